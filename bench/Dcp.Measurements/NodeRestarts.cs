@@ -62,7 +62,7 @@ public sealed class NodeRestarts(ITestOutputHelper output)
         config.Settings["max_client_conn"] = "1000";
         await FakeGossipNodes.PublishAsync(postgres, "app", cluster);
         await using var pooler = await DcpProcess.StartAsync(config);
-        await using var load = await NodeLoad.StartAsync(pooler, Clients);
+        await using var load = await TransactionLoad.StartAsync(pooler, Clients);
         await WaitUntilBalancedAsync(cluster);
         cluster.AddNode();
         await FakeGossipNodes.PublishAsync(postgres, "app", cluster);
@@ -84,7 +84,7 @@ public sealed class NodeRestarts(ITestOutputHelper output)
             new FakeClusterOptions { NodeCount = Nodes, InitialWait = TimeSpan.FromSeconds(initialWaitSeconds) }
         );
         await using var pooler = await StartAsync(cluster, isDcp, mode);
-        await using var load = await NodeLoad.StartAsync(pooler, Clients);
+        await using var load = await TransactionLoad.StartAsync(pooler, Clients);
         List<string> timesToBalance = [];
         foreach (var node in cluster.Nodes)
         {
@@ -108,7 +108,7 @@ public sealed class NodeRestarts(ITestOutputHelper output)
         await using var postgres = await PostgresServer.StartAsync();
         using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { NodeCount = Nodes });
         await using var pooler = await StartAsync(cluster, isDcp);
-        await using var load = await NodeLoad.StartAsync(pooler, Clients);
+        await using var load = await TransactionLoad.StartAsync(pooler, Clients);
         await WaitUntilBalancedAsync(cluster);
         var openConnections = cluster.Nodes[1].ConnectionCount;
         var errorsBefore = load.Errors.Count;
@@ -139,7 +139,7 @@ public sealed class NodeRestarts(ITestOutputHelper output)
         return isDcp ? DcpProcess.StartAsync(config) : PgBouncerProcess.StartAsync(config);
     }
 
-    private static string FormatStats(NodeLoad load)
+    private static string FormatStats(TransactionLoad load)
     {
         var codes = string.Join(
             ", ",

@@ -16,22 +16,26 @@ internal static class CommandLine
     {
         args = UrlArguments.MoveToEnvironment(args);
         var variables = EnvironmentVariables.FromProcess();
-        if (ProgramName.Is(IsReadyCommand.Name))
+        if (ProgramName.IsInvokedAs(IsReadyCommand.Name))
             return await new IsReadyCommand(variables).RunAsync(args, Console.Out, Console.Error);
 
         var pgBouncerArgs = PgBouncerCommand.GetArgumentsAfterName(args, variables);
-        if (pgBouncerArgs is not null || PgBouncerCommand.Accepts(args))
+        if (pgBouncerArgs is not null || PgBouncerCommand.IsPgBouncerInvocation(args))
         {
-            var code = await InvokeAsync(PgBouncerCommand.Create(variables), pgBouncerArgs ?? args, isPgBouncer: true);
-            return PgBouncerCommand.MapExitCode(code);
+            var exitCode = await InvokeAsync(
+                PgBouncerCommand.Create(variables),
+                pgBouncerArgs ?? args,
+                isPgBouncer: true
+            );
+            return PgBouncerCommand.MapExitCode(exitCode);
         }
 
         var root = DcpCommand.Create(createToolCommands(), variables);
         GroupedHelp.AddTo(root);
-        if (HelpTopic.Find(root, args) is not { Count: > 0 } topic)
+        if (HelpTopic.Find(root, args) is not { Count: > 0 } helpBlocks)
             return await InvokeAsync(root, args, isPgBouncer: false);
-        await HelpTopic.ShowAsync(topic);
-        return topic is [PageBlock.Missing] ? ExitCode.BadUsage : ExitCode.Success;
+        await HelpTopic.ShowAsync(helpBlocks);
+        return helpBlocks is [PageBlock.NotFound] ? ExitCode.BadUsage : ExitCode.Success;
     }
 
     private static async Task<int> InvokeAsync(RootCommand root, string[] args, bool isPgBouncer)
@@ -50,7 +54,7 @@ internal static class CommandLine
             IgnoredSignals.Restore();
 
         // No timeout after a signal: each command shuts down in its own way.
-        var code = await parsed.InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null });
-        return parsed.Errors.Count > 0 ? ExitCode.BadUsage : code;
+        var exitCode = await parsed.InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null });
+        return parsed.Errors.Count > 0 ? ExitCode.BadUsage : exitCode;
     }
 }

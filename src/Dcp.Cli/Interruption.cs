@@ -13,10 +13,10 @@ internal sealed class Interruption : IDisposable
     internal static readonly TimeSpan DuplicateWindow = TimeSpan.FromMilliseconds(150);
 
     private readonly TimeProvider _time;
-    private readonly CancellationTokenSource _source = new();
+    private readonly CancellationTokenSource _cancellationSource = new();
     private readonly PosixSignalRegistration[] _registrations;
     private readonly Lock _lock = new();
-    private int _signal;
+    private int _signalNumber;
     private long _signaledAt;
 
     internal Interruption(TimeProvider? time = null)
@@ -30,18 +30,18 @@ internal sealed class Interruption : IDisposable
         ];
     }
 
-    internal CancellationToken Token => _source.Token;
+    internal CancellationToken Token => _cancellationSource.Token;
 
-    internal bool IsInterrupted => _source.IsCancellationRequested;
+    internal bool IsInterrupted => _cancellationSource.IsCancellationRequested;
 
     /// <summary>The exit code that shells expect after a signal: 128 plus its number.</summary>
-    internal int ExitCode => 128 + Volatile.Read(ref _signal);
+    internal int ExitCode => 128 + Volatile.Read(ref _signalNumber);
 
     public void Dispose()
     {
         foreach (var registration in _registrations)
             registration.Dispose();
-        _source.Dispose();
+        _cancellationSource.Dispose();
     }
 
     /// <summary>Handles a signal. Any thread; <c>Cancel</c> of the context keeps the program running.</summary>
@@ -49,16 +49,16 @@ internal sealed class Interruption : IDisposable
     {
         lock (_lock)
         {
-            if (_signal != 0)
+            if (_signalNumber != 0)
             {
                 context.Cancel = _time.GetElapsedTime(_signaledAt) < DuplicateWindow;
                 return;
             }
 
-            (_signal, _signaledAt) = (signal, _time.GetTimestamp());
+            (_signalNumber, _signaledAt) = (signal, _time.GetTimestamp());
             context.Cancel = true;
         }
 
-        _source.Cancel();
+        _cancellationSource.Cancel();
     }
 }

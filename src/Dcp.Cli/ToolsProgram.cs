@@ -21,33 +21,33 @@ internal static partial class ToolsProgram
     internal static Command[] CreatePlaceholders() =>
         [.. s_verbs.Select(name => new Command(name, $"Requires the {Package} package."))];
 
-    /// <summary>The verb of the complete program at the beginning of these words; null if there is none.</summary>
-    internal static string? FindVerb(ReadOnlySpan<string> words)
+    /// <summary>The dcp-tools verb with which the arguments begin; null if there is none.</summary>
+    internal static string? FindVerb(ReadOnlySpan<string> args)
     {
-        if (words is ["help", ..])
-            words = words[1..];
-        return words.Length > 0 && Array.IndexOf(s_verbs, words[0]) >= 0 ? words[0] : null;
+        if (args is ["help", ..])
+            args = args[1..];
+        return args.Length > 0 && Array.IndexOf(s_verbs, args[0]) >= 0 ? args[0] : null;
     }
 
-    /// <summary>The words ask for the list of all verbs, which the complete program can describe.</summary>
-    internal static bool IsOverview(ReadOnlySpan<string> words) => words is [] or ["help" or "--help" or "-h" or "-?"];
+    /// <summary>The arguments ask for the list of all verbs, which only dcp-tools can describe in full.</summary>
+    internal static bool IsGeneralHelp(ReadOnlySpan<string> args) => args is [] or ["help" or "--help" or "-h" or "-?"];
 
     /// <summary>Replaces this process with the complete program. Returns only if that is not installed.</summary>
-    internal static void Exec(string[] words)
+    internal static void Exec(string[] args)
     {
         var program = Path.GetFullPath(Path.Combine(AppContext.BaseDirectory, RelativePath));
         if (File.Exists(program))
-            _ = Execute(program, ["dcp", .. words, null]);
+            _ = ExecV(program, ["dcp", .. args, null]);
     }
 
     /// <summary>Runs a verb of the complete program. Returns only if that is not installed.</summary>
-    internal static int Run(string verb, string[] words, TextWriter errors)
+    internal static int Run(string verb, string[] args, TextWriter errorWriter)
     {
-        Exec(words);
-        errors.WriteLine($"dcp: 'dcp {verb}' requires the {Package} package, which is not installed");
+        Exec(args);
+        errorWriter.WriteLine($"dcp: 'dcp {verb}' requires the {Package} package, which is not installed");
         return ExitCode.ExternalFailure;
     }
 
     [LibraryImport("libc", EntryPoint = "execv", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Execute(string program, string?[] words);
+    private static partial int ExecV(string program, string?[] argv);
 }

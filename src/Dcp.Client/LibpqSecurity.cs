@@ -9,11 +9,11 @@ public static class LibpqSecurity
     /// <summary>The value of sslrootcert that selects the system's trust store.</summary>
     public const string SystemAuthorities = "system";
 
-    public const string MissingAuthority =
+    public const string MissingAuthorityError =
         "sslmode=verify-ca needs sslrootcert: without it, any certificate from a public CA would be accepted";
 
     /// <summary>Parameters that can make a connection stricter, and the variables that have their defaults.</summary>
-    private static readonly Dictionary<string, string> s_variables = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, string> s_variablesByParameter = new(StringComparer.Ordinal)
     {
         ["sslmode"] = "PGSSLMODE",
         ["requiressl"] = "PGREQUIRESSL",
@@ -29,11 +29,11 @@ public static class LibpqSecurity
     };
 
     /// <summary>The variable that has a parameter's default; null if dcp reads none.</summary>
-    public static string? GetVariable(string parameter) => s_variables.GetValueOrDefault(parameter);
+    public static string? GetVariable(string parameter) => s_variablesByParameter.GetValueOrDefault(parameter);
 
     /// <summary>The parameter that protects a connection and is spelled like this name; null if none is.</summary>
     public static string? FindSimilar(string name) =>
-        s_variables.Keys.FirstOrDefault(known => Simplify(known) == Simplify(name));
+        s_variablesByParameter.Keys.FirstOrDefault(known => NormalizeName(known) == NormalizeName(name));
 
     /// <summary>
     /// Rewrites the parameters so that sslmode alone says whether the certificate is verified, and removes those that
@@ -46,12 +46,12 @@ public static class LibpqSecurity
         RequireTlsIf(parameters, "requiressl", "1");
         AddDefaults(parameters, getVariable);
 
-        var (mode, authority) = (Find(parameters, "sslmode"), Find(parameters, "sslrootcert"));
-        if (authority == SystemAuthorities && mode is not (null or "verify-full"))
+        var (sslMode, rootCert) = (Find(parameters, "sslmode"), Find(parameters, "sslrootcert"));
+        if (rootCert == SystemAuthorities && sslMode is not (null or "verify-full"))
             return "sslrootcert=system requires sslmode=verify-full";
-        if (authority == SystemAuthorities)
+        if (rootCert == SystemAuthorities)
             parameters["sslmode"] = "verify-full";
-        else if (authority is not null && mode == "require")
+        else if (rootCert is not null && sslMode == "require")
             parameters["sslmode"] = "verify-ca";
         return RemoveUnsupported(parameters);
     }
@@ -71,20 +71,20 @@ public static class LibpqSecurity
     /// </summary>
     private static void AddDefaults(IDictionary<string, string> parameters, Func<string, string?> getVariable)
     {
-        foreach (var (name, variable) in s_variables.Where(pair => pair.Key != "requiressl"))
+        foreach (var (name, variable) in s_variablesByParameter.Where(pair => pair.Key != "requiressl"))
         {
             if (getVariable(variable) is { Length: > 0 } value and not ("disable" or "allow" or "prefer"))
                 parameters.TryAdd(name, value);
         }
 
-        if (getVariable(s_variables["requiressl"]) == "1")
+        if (getVariable(s_variablesByParameter["requiressl"]) == "1")
             parameters.TryAdd("sslmode", "require");
         if (Find(parameters, "sslmode") is not ("require" or "verify-ca" or "verify-full"))
             return;
-        AddFile("sslrootcert", "root.crt");
-        AddFile("sslcrl", "root.crl");
+        AddDefaultFile("sslrootcert", "root.crt");
+        AddDefaultFile("sslcrl", "root.crl");
 
-        void AddFile(string name, string file)
+        void AddDefaultFile(string name, string file)
         {
             if (getVariable("HOME") is { Length: > 0 } home && File.Exists($"{home}/.postgresql/{file}"))
                 parameters.TryAdd(name, $"{home}/.postgresql/{file}");
@@ -117,5 +117,6 @@ public static class LibpqSecurity
     private static string? Find(IDictionary<string, string> parameters, string name) =>
         parameters.TryGetValue(name, out var value) ? value : null;
 
-    private static string Simplify(string name) => string.Concat(name.Where(char.IsAsciiLetter)).ToLowerInvariant();
+    private static string NormalizeName(string name) =>
+        string.Concat(name.Where(char.IsAsciiLetter)).ToLowerInvariant();
 }

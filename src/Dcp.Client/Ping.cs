@@ -20,10 +20,10 @@ public static class Ping
         using CancellationTokenSource timeoutSource = new(timeout);
         try
         {
-            var stream = await SimpleQueryClient.OpenAsync(settings, timeoutSource.Token).ConfigureAwait(false);
+            var stream = await SimpleQueryClient.OpenStreamAsync(settings, timeoutSource.Token).ConfigureAwait(false);
             using SimpleQueryClient client = new(settings, stream);
             await client.SendStartupAsync(timeoutSource.Token).ConfigureAwait(false);
-            var (type, _) = await client.ReadLoginAsync(timeoutSource.Token).ConfigureAwait(false);
+            var (type, _) = await client.ReadLoginMessageAsync(timeoutSource.Token).ConfigureAwait(false);
             return type is BackendCode.Authentication or BackendCode.NegotiateProtocolVersion
                 ? (Status.Accepting, "")
                 : (Status.NoResponse, "not a PostgreSQL response");

@@ -21,24 +21,24 @@ public static class ScramChallenge
     /// <exception cref="ServerErrorException">The server refuses the user without asking for a password.</exception>
     public static async Task<string?> FetchAsync(SimpleQuerySettings settings, CancellationToken cancellation)
     {
-        var stream = await SimpleQueryClient.OpenAsync(settings, cancellation).ConfigureAwait(false);
+        var stream = await SimpleQueryClient.OpenStreamAsync(settings, cancellation).ConfigureAwait(false);
         using SimpleQueryClient client = new(settings, stream);
         await client.SendStartupAsync(cancellation).ConfigureAwait(false);
-        var offer = await ReadAsync(SaslCode).ConfigureAwait(false);
-        if (offer is null)
+        var saslRequest = await ReadAuthMessageAsync(SaslCode).ConfigureAwait(false);
+        if (saslRequest is null)
             return null;
         ArrayBufferWriter<byte> output = new();
         BackendLogin login = new(ServerCredentials.FromPassword(settings.User, "never used"));
-        if (login.Receive((byte)BackendCode.Authentication, offer, output) != LoginStep.Continue)
+        if (login.Receive((byte)BackendCode.Authentication, saslRequest, output) != LoginStep.Continue)
             return null;
         await stream.WriteAsync(output.WrittenMemory, cancellation).ConfigureAwait(false);
-        return await ReadAsync(SaslContinueCode).ConfigureAwait(false) is { } challenge
+        return await ReadAuthMessageAsync(SaslContinueCode).ConfigureAwait(false) is { } challenge
             ? Encoding.ASCII.GetString(challenge.AsSpan(sizeof(int)))
             : null;
 
-        async Task<byte[]?> ReadAsync(int code)
+        async Task<byte[]?> ReadAuthMessageAsync(int code)
         {
-            var (type, body) = await client.ReadLoginAsync(cancellation).ConfigureAwait(false);
+            var (type, body) = await client.ReadLoginMessageAsync(cancellation).ConfigureAwait(false);
             var isExpected =
                 type == BackendCode.Authentication
                 && body.Length >= sizeof(int)

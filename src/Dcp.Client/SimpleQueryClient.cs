@@ -40,7 +40,7 @@ public sealed class SimpleQueryClient : IDisposable
         CancellationToken cancellation
     )
     {
-        var stream = await OpenAsync(settings, cancellation).ConfigureAwait(false);
+        var stream = await OpenStreamAsync(settings, cancellation).ConfigureAwait(false);
         return await LogInAsync(stream, settings, cancellation).ConfigureAwait(false);
     }
 
@@ -67,9 +67,8 @@ public sealed class SimpleQueryClient : IDisposable
         }
     }
 
-    /// <exception cref="ServerErrorException">The response is an error, or there was only an error before the
-    /// end.</exception>
-    /// <exception cref="IOException">The connection was lost.</exception>
+    /// <exception cref="ServerErrorException">The server sent an error, even if it then closed the
+    /// connection.</exception> <exception cref="IOException">The connection was lost.</exception>
     public async Task<SimpleQueryResult> QueryAsync(string text, CancellationToken cancellation)
     {
         ArrayBufferWriter<byte> output = new();
@@ -85,7 +84,7 @@ public sealed class SimpleQueryClient : IDisposable
             await _stream.WriteAsync(output.WrittenMemory, cancellation).ConfigureAwait(false);
             while (true)
             {
-                var (type, body) = await ReadAsync(cancellation).ConfigureAwait(false);
+                var (type, body) = await ReadMessageAsync(cancellation).ConfigureAwait(false);
                 if (type == BackendCode.ReadyForQuery)
                     break;
                 if (type == BackendCode.DataRow)
@@ -93,9 +92,9 @@ public sealed class SimpleQueryClient : IDisposable
                 else if (type == BackendCode.RowDescription)
                     columns = ReadColumns(body);
                 else if (type == BackendCode.ErrorResponse)
-                    error ??= new ServerErrorException(ReadFields(body));
+                    error ??= new ServerErrorException(ReadErrorFields(body));
                 else if (type == BackendCode.NoticeResponse)
-                    notices.Add(ReadFields(body));
+                    notices.Add(ReadErrorFields(body));
                 else if (type == BackendCode.CommandComplete)
                     tag = Encoding.UTF8.GetString(body.AsSpan().TrimEnd((byte)0));
             }
@@ -117,7 +116,7 @@ public sealed class SimpleQueryClient : IDisposable
     {
         ArrayBufferWriter<byte> output = new();
         FrontendMessages.WriteCancelRequest(output, _login!.ProcessId, _login.CancelKey.Span);
-        await using var stream = await OpenAsync(_settings, cancellation).ConfigureAwait(false);
+        await using var stream = await OpenStreamAsync(_settings, cancellation).ConfigureAwait(false);
         await stream.WriteAsync(output.WrittenMemory, cancellation).ConfigureAwait(false);
         await stream.ReadAsync(new byte[1], cancellation).ConfigureAwait(false);
     }
@@ -133,12 +132,12 @@ public sealed class SimpleQueryClient : IDisposable
     public void Dispose()
     {
         if (_isIdle)
-            Terminate();
+            SendTerminate();
         _assembler.Dispose();
         _stream.Dispose();
     }
 
-    private void Terminate()
+    private void SendTerminate()
     {
         _isIdle = false;
         ArrayBufferWriter<byte> output = new();
@@ -154,7 +153,7 @@ public sealed class SimpleQueryClient : IDisposable
         }
     }
 
-    internal static async Task<Stream> OpenAsync(SimpleQuerySettings settings, CancellationToken cancellation)
+    internal static async Task<Stream> OpenStreamAsync(SimpleQuerySettings settings, CancellationToken cancellation)
     {
         var endPoint = settings.EndPoint;
         var socket = endPoint switch
@@ -198,10 +197,10 @@ public sealed class SimpleQueryClient : IDisposable
     }
 
     /// <exception cref="ServerErrorException">The next message is an error, which ends a login.</exception>
-    internal async Task<(BackendCode Type, byte[] Body)> ReadLoginAsync(CancellationToken cancellation)
+    internal async Task<(BackendCode Type, byte[] Body)> ReadLoginMessageAsync(CancellationToken cancellation)
     {
-        var (type, body) = await ReadAsync(cancellation).ConfigureAwait(false);
-        return type == BackendCode.ErrorResponse ? throw new ServerErrorException(ReadFields(body)) : (type, body);
+        var (type, body) = await ReadMessageAsync(cancellation).ConfigureAwait(false);
+        return type == BackendCode.ErrorResponse ? throw new ServerErrorException(ReadErrorFields(body)) : (type, body);
     }
 
     private async Task LogInAsync(CancellationToken cancellation)
@@ -212,14 +211,14 @@ public sealed class SimpleQueryClient : IDisposable
             _settings.Secret is { } secret ? new ServerCredentials(_settings.User, secret)
                 : _settings.Password is { } password ? ServerCredentials.FromPassword(_settings.User, password)
                 : ServerCredentials.None(_settings.User),
-            binding: _settings.AuthPolicy.Binding == ChannelBindingMode.Require ? GetBinding() : null
+            binding: _settings.AuthPolicy.BindingMode == ChannelBindingMode.Require ? GetChannelBinding() : null
         )
         {
             Policy = _settings.AuthPolicy,
         };
         for (var step = LoginStep.Continue; step == LoginStep.Continue; )
         {
-            var (type, body) = await ReadLoginAsync(cancellation).ConfigureAwait(false);
+            var (type, body) = await ReadLoginMessageAsync(cancellation).ConfigureAwait(false);
             output.ResetWrittenCount();
             step = _login.Receive((byte)type, body, output);
             if (step == LoginStep.Failed)
@@ -229,22 +228,24 @@ public sealed class SimpleQueryClient : IDisposable
     }
 
     /// <summary>Null without TLS. .NET returns a header, then the binding's name and the certificate's hash.</summary>
-    private ChannelBinding? GetBinding()
+    private ChannelBinding? GetChannelBinding()
     {
         using var token = (_stream as SslStream)?.TransportContext.GetChannelBinding(ChannelBindingKind.Endpoint);
         if (token is null)
             return null;
         var bytes = new byte[token.Size];
         Marshal.Copy(token.DangerousGetHandle(), bytes, 0, bytes.Length);
-        var name = "tls-server-end-point:"u8;
-        return ChannelBinding.TlsServerEndPoint(bytes.AsSpan(bytes.AsSpan().IndexOf(name) + name.Length));
+        var bindingPrefix = "tls-server-end-point:"u8;
+        return ChannelBinding.TlsServerEndPoint(
+            bytes.AsSpan(bytes.AsSpan().IndexOf(bindingPrefix) + bindingPrefix.Length)
+        );
     }
 
-    private async Task<(BackendCode Type, byte[] Body)> ReadAsync(CancellationToken cancellation)
+    private async Task<(BackendCode Type, byte[] Body)> ReadMessageAsync(CancellationToken cancellation)
     {
         while (true)
         {
-            if (TryRead(out (BackendCode, byte[]) message))
+            if (TryReadMessage(out (BackendCode, byte[]) message))
                 return message;
             _readStart = 0;
             _readEnd = await _stream.ReadAsync(_readBuffer.AsMemory(), cancellation).ConfigureAwait(false);
@@ -253,7 +254,7 @@ public sealed class SimpleQueryClient : IDisposable
         }
     }
 
-    private bool TryRead(out (BackendCode Type, byte[] Body) message)
+    private bool TryReadMessage(out (BackendCode Type, byte[] Body) message)
     {
         var result = _assembler.Next(
             _readBuffer.AsSpan(_readStart, _readEnd - _readStart),
@@ -271,7 +272,7 @@ public sealed class SimpleQueryClient : IDisposable
         };
     }
 
-    private static ErrorFields ReadFields(byte[] body) =>
+    private static ErrorFields ReadErrorFields(byte[] body) =>
         ErrorFields.TryParse(body, out var fields)
             ? fields!
             : ErrorFields.Create("ERROR", "", "malformed error response");

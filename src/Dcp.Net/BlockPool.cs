@@ -7,14 +7,14 @@ namespace Dcp.Net;
 /// </summary>
 public sealed class BlockPool
 {
-    /// <summary>By size. Small ones first, because nearly all messages are small.</summary>
+    /// <summary>One free list per block size. Small ones first, because nearly all messages are small.</summary>
     private readonly FreeList[] _freeLists =
     [
-        new() { Size = 512, MaxCount = 4096 },
-        new() { Size = 2 * 1024, MaxCount = 2048 },
-        new() { Size = 8 * 1024, MaxCount = 512 },
-        new() { Size = 32 * 1024, MaxCount = 256 },
-        new() { Size = 128 * 1024, MaxCount = 32 },
+        new() { BlockSize = 512, MaxCount = 4096 },
+        new() { BlockSize = 2 * 1024, MaxCount = 2048 },
+        new() { BlockSize = 8 * 1024, MaxCount = 512 },
+        new() { BlockSize = 32 * 1024, MaxCount = 256 },
+        new() { BlockSize = 128 * 1024, MaxCount = 32 },
     ];
 
     /// <summary>The number of blocks out of the pool, minus those that came in from other pools.</summary>
@@ -30,10 +30,10 @@ public sealed class BlockPool
         for (var i = 0; i < _freeLists.Length; i++)
         {
             ref var freeList = ref _freeLists[i];
-            if (size > freeList.Size)
+            if (size > freeList.BlockSize)
                 continue;
             if (freeList.First is not { } block)
-                return new Block(freeList.Size, i);
+                return new Block(freeList.BlockSize, i);
             freeList.First = block.Next;
             freeList.Count--;
             block.Next = null;
@@ -62,7 +62,7 @@ public sealed class BlockPool
     {
         internal Block? First;
         internal int Count;
-        internal int Size;
+        internal int BlockSize;
         internal int MaxCount;
     }
 }

@@ -20,7 +20,7 @@ public abstract partial class Connection
         Owner = null;
         _input.Clear(Reactor.BlockPool);
         if (_output.IsEmpty || Error != SocketError.Success)
-            Finish();
+            FinishClose();
         else
             _lingerTimer = Reactor.Schedule(LingerTimeout, Abort);
     }
@@ -33,7 +33,7 @@ public abstract partial class Connection
         if (Error == SocketError.Success)
             Error = SocketError.OperationAborted;
         _input.Clear(Reactor.BlockPool);
-        Finish();
+        FinishClose();
     }
 
     /// <summary>
@@ -86,7 +86,7 @@ public abstract partial class Connection
             Error = error;
         DropOutput();
         if (IsClosed)
-            Finish();
+            FinishClose();
         else if (isFirstError)
             NotifyOwner();
     }
@@ -146,13 +146,13 @@ public abstract partial class Connection
             _output.Clear(Reactor.BlockPool);
     }
 
-    private void Finish()
+    private void FinishClose()
     {
         if (_isFinished)
             return;
         _isFinished = true;
         _lingerTimer?.Cancel();
         DropOutput();
-        Release();
+        ReleaseHandle();
     }
 }

@@ -14,8 +14,8 @@ public abstract partial class Connection
     public virtual bool SupportsTakeover => IsPlainSocket;
 
     /// <summary>
-    /// The number of the socket in the kernel; -1 if there is none. It belongs to the connection, and is only for
-    /// showing or sending.
+    /// The number of the socket in the kernel; -1 if there is none. It belongs to the connection: callers must not
+    /// close it.
     /// </summary>
     public virtual int Descriptor => -1;
 
@@ -68,7 +68,7 @@ public abstract partial class Connection
             return;
         }
 
-        Release();
+        ReleaseHandle();
         OnDetached(-1);
 
         void OnDetached(int descriptor)

@@ -56,7 +56,7 @@ public abstract partial class Connection
     /// Closes the handle and cancels pending operations. Only a pending send is still reported, as sent or failed,
     /// because its memory is in use until then.
     /// </summary>
-    private protected abstract void Release();
+    private protected abstract void ReleaseHandle();
 
     /// <summary>Leaves the present reactor, without pending operations. Called on it.</summary>
     private protected abstract void Detach();
@@ -68,7 +68,7 @@ public abstract partial class Connection
     /// Leaves this reactor, then runs <paramref name="onArrived"/> on the target. A layered connection, such as TLS,
     /// moves its inner connection first.
     /// </summary>
-    private protected virtual void Transfer(Reactor target, Action onArrived)
+    private protected virtual void TransferToReactor(Reactor target, Action onArrived)
     {
         Detach();
         target.Post(onArrived);
@@ -123,7 +123,7 @@ public abstract partial class Connection
             FailWithException(exception);
         }
 
-        Reactor.RunReady();
+        Reactor.RunReadyWaiters();
         _input.CloseWindow(Reactor.BlockPool);
         if (_receiveState == ReceiveState.On && _input.Length >= UnreadLimit)
             PauseReceiving();
@@ -140,10 +140,10 @@ public abstract partial class Connection
     }
 
     /// <summary>Notes that the kernel has accepted this many bytes of the block.</summary>
-    private protected void OnSent(int count)
+    private protected void OnSent(int byteCount)
     {
         _isSending = false;
-        _output.OnSent(count, Reactor.BlockPool);
+        _output.OnSent(byteCount, Reactor.BlockPool);
         if (!CanSend)
         {
             DropOutput();
@@ -159,7 +159,7 @@ public abstract partial class Connection
             if (_isShutdownRequested)
                 ShutdownSend();
             if (IsClosed)
-                Finish();
+                FinishClose();
         }
 
         if (!IsCongested || _output.Length > LowWaterMark)
@@ -180,7 +180,7 @@ public abstract partial class Connection
         if (IsClosed)
             return;
         RunGuarded(static self => self.Owner?.OnActivity(self));
-        Reactor.RunReady();
+        Reactor.RunReadyWaiters();
     }
 
     private void PauseReceiving()
@@ -199,7 +199,7 @@ public abstract partial class Connection
 
         var move = _pendingReactorMove!;
         _homeReactor = null;
-        Transfer(move.Target, () =>
+        TransferToReactor(move.Target, () =>
         {
             _pendingReactorMove = null;
             Reactor = move.Target;

@@ -40,7 +40,7 @@ public abstract partial class Connection : IBufferWriter<byte>
 
     private InputBuffer _input;
     private OutputQueue _output;
-    private EndPoint? _proxiedClient;
+    private EndPoint? _proxiedClientEndPoint;
 
     /// <summary>
     /// The reactor that may use the connection; null while it moves to another one. Only the reactor that it leaves
@@ -64,7 +64,7 @@ public abstract partial class Connection : IBufferWriter<byte>
     /// <summary>
     /// The address of the socket's peer, or of the client behind it (<see cref="SetProxiedClient"/>).
     /// </summary>
-    public EndPoint? RemoteEndPoint => _proxiedClient ?? PeerEndPoint;
+    public EndPoint? RemoteEndPoint => _proxiedClientEndPoint ?? PeerEndPoint;
 
     public abstract EndPoint? LocalEndPoint { get; }
 
@@ -101,7 +101,7 @@ public abstract partial class Connection : IBufferWriter<byte>
     private protected abstract EndPoint? PeerEndPoint { get; }
 
     /// <summary>The socket's peer is a load balancer that forwards the bytes of this client.</summary>
-    public void SetProxiedClient(EndPoint client) => _proxiedClient = client;
+    public void SetProxiedClient(EndPoint client) => _proxiedClientEndPoint = client;
 
     /// <summary>Removes <paramref name="count"/> bytes from the front of <see cref="Input"/>.</summary>
     public void Consume(int count)

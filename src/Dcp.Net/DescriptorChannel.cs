@@ -15,13 +15,13 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
 
     private const int ScmRights = 1;
     private const int MessageCloseOnExec = 0x40000000;
-    private const int ControlTruncated = 0x8;
+    private const int ControlTruncatedFlag = 0x8;
     private const int ShutdownBoth = 2;
-    private const int TooManyReferences = 109;
+    private const int TooManyReferencesErrno = 109;
     private const int DuplicateCloseOnExec = 1030;
     private const int MaxRetries = 10_000;
-    private const int HeaderSize = 16;
-    private const int ControlSize = HeaderSize + (MaxDescriptorsPerMessage * sizeof(int));
+    private const int ControlHeaderSize = 16;
+    private const int ControlBufferSize = ControlHeaderSize + (MaxDescriptorsPerMessage * sizeof(int));
 
     private int _descriptor = MakeBlocking(descriptor);
 
@@ -44,17 +44,17 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
     /// <exception cref="SocketException">The other process has ended, or the system refuses.</exception>
     public void Send(ReadOnlySpan<byte> bytes, ReadOnlySpan<int> descriptors)
     {
-        var control = stackalloc byte[ControlSize];
+        var control = stackalloc byte[ControlBufferSize];
         fixed (byte* data = bytes)
         {
-            for (var sent = 0; sent < bytes.Length; )
+            for (var sentBytes = 0; sentBytes < bytes.Length; )
             {
-                Iovec vector = new() { Base = data + sent, Length = (nuint)(bytes.Length - sent) };
+                Iovec vector = new() { Base = data + sentBytes, Length = (nuint)(bytes.Length - sentBytes) };
                 MsgHeader message = new() { Vectors = &vector, VectorCount = 1 };
-                if (sent == 0 && descriptors.Length > 0)
+                if (sentBytes == 0 && descriptors.Length > 0)
                     WriteDescriptors(ref message, control, descriptors);
                 var count = SendMessage(_descriptor, &message);
-                sent += count;
+                sentBytes += count;
             }
         }
     }
@@ -66,7 +66,7 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
     /// <exception cref="SocketException">The channel is broken, or this process may not open more files.</exception>
     public int Receive(Span<byte> buffer, List<int> descriptors)
     {
-        var control = stackalloc byte[ControlSize];
+        var control = stackalloc byte[ControlBufferSize];
         fixed (byte* data = buffer)
         {
             while (true)
@@ -77,14 +77,14 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
                     Vectors = &vector,
                     VectorCount = 1,
                     Control = control,
-                    ControlLength = ControlSize,
+                    ControlLength = ControlBufferSize,
                 };
                 var count = (int)Libc.ReceiveMessage(_descriptor, &message, MessageCloseOnExec);
                 if (count >= 0)
                 {
                     ReadDescriptors(message, control, descriptors);
                     // The kernel has dropped a descriptor, and later descriptors would be mismatched.
-                    return (message.Flags & ControlTruncated) == 0
+                    return (message.Flags & ControlTruncatedFlag) == 0
                         ? count
                         : throw new SocketException((int)SocketError.TooManyOpenSockets);
                 }
@@ -100,7 +100,7 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
     public void Shutdown() => _ = Libc.Shutdown(_descriptor, ShutdownBoth);
 
     /// <summary>Takes the descriptor out of the channel, which cannot be used afterwards.</summary>
-    public int Release()
+    public int DetachDescriptor()
     {
         var descriptor = _descriptor;
         _descriptor = -1;
@@ -116,11 +116,11 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
     public void Dispose()
     {
         if (_descriptor >= 0)
-            _ = Libc.Close(Release());
+            _ = Libc.Close(DetachDescriptor());
     }
 
     private static SocketException ToException(int errno) =>
-        errno == Errno.Again
+        errno == Errno.TryAgain
             ? new((int)SocketError.TimedOut, "the other process does not respond")
             : new((int)Errno.ToSocketError(errno));
 
@@ -137,11 +137,11 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
             MaxDescriptorsPerMessage,
             nameof(descriptors)
         );
-        var length = HeaderSize + (descriptors.Length * sizeof(int));
+        var length = ControlHeaderSize + (descriptors.Length * sizeof(int));
         *(nuint*)control = (nuint)length;
         *(int*)(control + 8) = Libc.SolSocket;
         *(int*)(control + 12) = ScmRights;
-        descriptors.CopyTo(new Span<int>(control + HeaderSize, descriptors.Length));
+        descriptors.CopyTo(new Span<int>(control + ControlHeaderSize, descriptors.Length));
         message.Control = control;
         message.ControlLength = (nuint)length;
     }
@@ -149,14 +149,14 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
     private static void ReadDescriptors(in MsgHeader message, byte* control, List<int> descriptors)
     {
         if (
-            message.ControlLength < HeaderSize
+            message.ControlLength < ControlHeaderSize
             || *(int*)(control + 8) != Libc.SolSocket
             || *(int*)(control + 12) != ScmRights
         )
             return;
-        var count = ((int)*(nuint*)control - HeaderSize) / sizeof(int);
+        var count = ((int)*(nuint*)control - ControlHeaderSize) / sizeof(int);
         for (var i = 0; i < count; i++)
-            descriptors.Add(((int*)(control + HeaderSize))[i]);
+            descriptors.Add(((int*)(control + ControlHeaderSize))[i]);
     }
 
     /// <summary>The kernel limits the number of descriptors in transit, until the other side receives them.</summary>
@@ -171,7 +171,7 @@ public sealed unsafe class DescriptorChannel(int descriptor) : IDisposable
             var errno = Marshal.GetLastPInvokeError();
             if (errno == Errno.Interrupted)
                 continue;
-            if (errno != TooManyReferences || retries >= MaxRetries)
+            if (errno != TooManyReferencesErrno || retries >= MaxRetries)
                 throw ToException(errno);
             spinWait.SpinOnce();
         }

@@ -6,7 +6,7 @@ namespace Dcp.Net;
 /// <summary>The process's limit of open files. Each connection uses one.</summary>
 public static unsafe class FileLimit
 {
-    private const int MaxReserved = 64;
+    private const int MaxReservedDescriptors = 64;
 
     /// <summary>
     /// Raises the soft limit to the hard one, which needs no privilege, and returns the result. Most shells start
@@ -27,11 +27,11 @@ public static unsafe class FileLimit
     /// <summary>The present limit.</summary>
     public static long GetCurrent() => ToInt64(Read().Soft);
 
-    /// <summary>Clients have used up the open files that are reserved for them.</summary>
+    /// <summary>Clients have used up their share of the open files.</summary>
     public static bool IsExhausted() => !HasFreeBelow(GetClientCeiling());
 
     /// <summary>Limit of simultaneous clients that need two descriptors each.</summary>
-    public static int GetMaxDescriptorPairs() => Math.Max(1, (GetClientCeiling() - MaxReserved) / 2);
+    public static int GetMaxDescriptorPairs() => Math.Max(1, (GetClientCeiling() - MaxReservedDescriptors) / 2);
 
     /// <summary>
     /// The lowest descriptor number that clients must not use. Those from there to the limit are kept for connections
@@ -41,7 +41,7 @@ public static unsafe class FileLimit
     internal static int GetClientCeiling(bool usesReserve = false)
     {
         var total = (int)Math.Min(Read().Soft, int.MaxValue);
-        var reserved = Math.Min(MaxReserved, total / 4);
+        var reserved = Math.Min(MaxReservedDescriptors, total / 4);
         return total - (usesReserve ? reserved / 2 : reserved);
     }
 
@@ -50,11 +50,11 @@ public static unsafe class FileLimit
     /// </summary>
     internal static bool HasFreeBelow(int ceiling)
     {
-        var next = Libc.EventFd(0, Libc.EventFdCloseOnExec);
-        if (next < 0)
+        var nextDescriptor = Libc.EventFd(0, Libc.EventFdCloseOnExec);
+        if (nextDescriptor < 0)
             return false;
-        _ = Libc.Close(next);
-        return next < ceiling;
+        _ = Libc.Close(nextDescriptor);
+        return nextDescriptor < ceiling;
     }
 
     private static Libc.ResourceLimit Read()
@@ -67,6 +67,6 @@ public static unsafe class FileLimit
 
     private static long ToInt64(ulong limit) => limit > long.MaxValue ? long.MaxValue : (long)limit;
 
-    private static IOException CreateError(string call) =>
-        new($"{call}(RLIMIT_NOFILE): {Marshal.GetLastPInvokeErrorMessage()}");
+    private static IOException CreateError(string functionName) =>
+        new($"{functionName}(RLIMIT_NOFILE): {Marshal.GetLastPInvokeErrorMessage()}");
 }

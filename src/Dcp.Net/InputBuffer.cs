@@ -9,16 +9,16 @@ internal unsafe struct InputBuffer
 {
     private byte* _window;
     private int _windowLength;
-    private Block? _retained;
+    private Block? _retainedBlock;
 
-    internal readonly int Length => _retained?.Length ?? _windowLength;
+    internal readonly int Length => _retainedBlock?.Length ?? _windowLength;
 
     internal readonly ReadOnlySpan<byte> Unread =>
-        _retained is null ? new ReadOnlySpan<byte>(_window, _windowLength) : _retained.WrittenSpan;
+        _retainedBlock is null ? new ReadOnlySpan<byte>(_window, _windowLength) : _retainedBlock.WrittenSpan;
 
     internal void OpenWindow(byte* data, int length, BlockPool pool)
     {
-        if (_retained is not null)
+        if (_retainedBlock is not null)
         {
             Retain(new ReadOnlySpan<byte>(data, length), pool);
             return;
@@ -39,15 +39,15 @@ internal unsafe struct InputBuffer
     internal void Consume(int count, BlockPool pool)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)count, (uint)Length, nameof(count));
-        if (_retained is null)
+        if (_retainedBlock is null)
         {
             _window += count;
             _windowLength -= count;
             return;
         }
 
-        _retained.Start += count;
-        if (_retained.Length == 0)
+        _retainedBlock.Start += count;
+        if (_retainedBlock.Length == 0)
             Clear(pool);
     }
 
@@ -61,38 +61,38 @@ internal unsafe struct InputBuffer
         block.Append(bytes);
         block.Append(Unread);
         Clear(pool);
-        _retained = block;
+        _retainedBlock = block;
     }
 
     internal void Clear(BlockPool pool)
     {
-        if (_retained is not null)
-            pool.Return(_retained);
-        _retained = null;
+        if (_retainedBlock is not null)
+            pool.Return(_retainedBlock);
+        _retainedBlock = null;
         _window = null;
         _windowLength = 0;
     }
 
     private void Retain(ReadOnlySpan<byte> bytes, BlockPool pool)
     {
-        if (_retained is null)
+        if (_retainedBlock is null)
         {
-            _retained = pool.Rent(bytes.Length);
+            _retainedBlock = pool.Rent(bytes.Length);
         }
-        else if (_retained.FreeLength < bytes.Length)
+        else if (_retainedBlock.FreeLength < bytes.Length)
         {
-            _retained.Compact();
-            if (_retained.FreeLength < bytes.Length)
+            _retainedBlock.Compact();
+            if (_retainedBlock.FreeLength < bytes.Length)
             {
                 // Twice the size, because a burst that arrives before receiving has stopped must not be copied again
                 // for each of its pieces.
-                var larger = pool.Rent(Math.Max(_retained.Length + bytes.Length, 2 * _retained.Length));
-                larger.Append(_retained.WrittenSpan);
-                pool.Return(_retained);
-                _retained = larger;
+                var larger = pool.Rent(Math.Max(_retainedBlock.Length + bytes.Length, 2 * _retainedBlock.Length));
+                larger.Append(_retainedBlock.WrittenSpan);
+                pool.Return(_retainedBlock);
+                _retainedBlock = larger;
             }
         }
 
-        _retained.Append(bytes);
+        _retainedBlock.Append(bytes);
     }
 }

@@ -26,7 +26,7 @@ public sealed record ListenSettings
     /// <summary>
     /// The listener also owns the file of the Unix socket in <see cref="Descriptor"/>, and removes it.
     /// </summary>
-    public bool OwnsFile { get; init; }
+    public bool OwnsSocketFile { get; init; }
 
     /// <summary>
     /// Also accept connections when the open files for clients are used up, as long as some are left.
@@ -40,8 +40,8 @@ public sealed record ListenSettings
     public UnixFileMode? UnixMode { get; init; }
 
     /// <summary>The id of the group for a Unix socket, or null for the process's own.</summary>
-    public uint? UnixGroup { get; init; }
+    public uint? UnixGroupId { get; init; }
 
     /// <summary>The options of accepted sockets.</summary>
-    public SocketSettings Sockets { get; init; } = SocketSettings.Default;
+    public SocketSettings SocketSettings { get; init; } = SocketSettings.Default;
 }

@@ -10,7 +10,7 @@ namespace Dcp.Net;
 /// </summary>
 public sealed class ListeningSocket : IDisposable
 {
-    private const int SetDescriptorFlags = 2;
+    private const int SetDescriptorFlagsCommand = 2;
 
     private readonly Socket _socket;
 
@@ -22,7 +22,7 @@ public sealed class ListeningSocket : IDisposable
         Descriptor = (int)_socket.SafeHandle.DangerousGetHandle();
 
         // Without close-on-exec, so that a child has it with the same number.
-        _ = Libc.Fcntl(Descriptor, SetDescriptorFlags, 0);
+        _ = Libc.Fcntl(Descriptor, SetDescriptorFlagsCommand, 0);
     }
 
     public int Descriptor { get; }

@@ -47,13 +47,13 @@ internal struct OutputQueue
         var head = Head!;
         head.Start += count;
         Length -= count;
-        while (Head is { Length: 0 } empty)
+        while (Head is { Length: 0 } emptyBlock)
         {
-            if (empty.Next is { } next)
+            if (emptyBlock.Next is { } next)
                 Head = next;
             else
                 Head = _tail = null;
-            pool.Return(empty);
+            pool.Return(emptyBlock);
         }
     }
 
@@ -78,10 +78,10 @@ internal struct OutputQueue
 
     private Block Link(Block block, BlockPool pool)
     {
-        if (Head is { Length: 0 } unused)
+        if (Head is { Length: 0 } unusedBlock)
         {
             // This block was requested and never written to, so a send must not begin with it.
-            pool.Return(unused);
+            pool.Return(unusedBlock);
             Head = _tail = null;
         }
 

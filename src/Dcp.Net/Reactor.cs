@@ -14,25 +14,25 @@ public abstract class Reactor
     [ThreadStatic]
     private static Reactor? t_current;
 
-    private readonly ConcurrentQueue<(Action<object?> Callback, object? State)> _posted = new();
+    private readonly ConcurrentQueue<(Action<object?> Callback, object? State)> _postedWork = new();
     private readonly TimerQueue _timers = new();
-    private readonly ReactorSynchronizationContext _context;
+    private readonly ReactorSynchronizationContext _synchronizationContext;
 
     /// <summary>
-    /// Set when work is posted, so that a turn need not check <see cref="_posted"/>, which is slower.
+    /// Set when work is posted, so that a turn need not check <see cref="_postedWork"/>, which is slower.
     /// </summary>
-    private bool _hasPosted;
+    private bool _hasPostedWork;
 
     /// <summary>The signals whose waiters are ready: a chain, in their order.</summary>
-    private Signal? _firstReady;
-    private Signal? _lastReady;
-    private bool _isRunningReady;
+    private Signal? _firstReadySignal;
+    private Signal? _lastReadySignal;
+    private bool _isRunningWaiters;
 
     private protected Reactor(int index, TimeProvider clock)
     {
         Index = index;
         Clock = clock;
-        _context = new ReactorSynchronizationContext(this);
+        _synchronizationContext = new ReactorSynchronizationContext(this);
         Now = clock.GetTimestamp();
     }
 
@@ -82,8 +82,8 @@ public abstract class Reactor
     /// <inheritdoc cref="Post(Action)"/>
     public void Post(Action<object?> callback, object? state)
     {
-        _posted.Enqueue((callback, state));
-        Volatile.Write(ref _hasPosted, true);
+        _postedWork.Enqueue((callback, state));
+        Volatile.Write(ref _hasPostedWork, true);
         Wake();
     }
 
@@ -112,8 +112,8 @@ public abstract class Reactor
 
     /// <summary>
     /// Creates a connection on this reactor from a connected socket that another process has handed off
-    /// (<see cref="Connection.HandOff"/>), with the input that had arrived there. It receives from the call of
-    /// <paramref name="onAdopted"/> on, which happens directly. The connection owns the descriptor.
+    /// (<see cref="Connection.HandOff"/>), with the input that had arrived there. Calls <paramref name="onAdopted"/>
+    /// synchronously, then starts to receive. The connection owns the descriptor.
     /// </summary>
     /// <exception cref="NotSupportedException">The transport has no descriptors.</exception>
     public void Adopt(int descriptor, ReadOnlySpan<byte> input, Action<Connection> onAdopted)
@@ -142,11 +142,11 @@ public abstract class Reactor
     /// <summary>Queues a signal's waiter, which runs when the current work has returned.</summary>
     internal void EnqueueReady(Signal signal)
     {
-        if (_lastReady is { } last)
+        if (_lastReadySignal is { } last)
             last.NextReady = signal;
         else
-            _firstReady = signal;
-        _lastReady = signal;
+            _firstReadySignal = signal;
+        _lastReadySignal = signal;
     }
 
     /// <summary>
@@ -159,58 +159,62 @@ public abstract class Reactor
     private protected abstract void Wake();
 
     /// <summary>Runs the ready waiters in order, until there are none. Nested calls return at once.</summary>
-    internal void RunReady()
+    internal void RunReadyWaiters()
     {
-        if (_isRunningReady || _firstReady is null)
+        if (_isRunningWaiters || _firstReadySignal is null)
             return;
-        _isRunningReady = true;
+        _isRunningWaiters = true;
         try
         {
-            while (_firstReady is { } signal)
+            while (_firstReadySignal is { } signal)
             {
                 if (signal.NextReady is { } next)
-                    (_firstReady, signal.NextReady) = (next, null);
+                    (_firstReadySignal, signal.NextReady) = (next, null);
                 else
-                    _firstReady = _lastReady = null;
-                signal.Fire();
+                    _firstReadySignal = _lastReadySignal = null;
+                signal.ResumeWaiter();
             }
         }
         finally
         {
-            _isRunningReady = false;
+            _isRunningWaiters = false;
         }
     }
 
-    private protected bool HasPosted => Volatile.Read(ref _hasPosted);
+    private protected bool HasPostedWork => Volatile.Read(ref _hasPostedWork);
 
-    private protected bool HasReady => _firstReady is not null;
+    private protected bool HasReadyWaiters => _firstReadySignal is not null;
 
     /// <summary>The time of the next timer, or <see cref="long.MaxValue"/>.</summary>
-    private protected long NextTimerAt => _timers.NextDue;
+    private protected long NextTimerAt => _timers.NextDueAt;
 
     private protected void UpdateNow() => Now = Clock.GetTimestamp();
 
-    /// <summary>Runs posted work (up to the present amount and a limit), and the waiters that it has woken.</summary>
+    /// <summary>Runs the work posted before this call, up to a limit, and the waiters that it wakes.</summary>
     private protected void RunPosted(int limit = int.MaxValue)
     {
         // Work that is posted from here on sets the flag again.
-        if (!HasPosted || !Interlocked.Exchange(ref _hasPosted, false))
+        if (!HasPostedWork || !Interlocked.Exchange(ref _hasPostedWork, false))
             return;
-        for (var n = Math.Min(_posted.Count, limit); n > 0 && _posted.TryDequeue(out var work); n--)
+        for (
+            var remaining = Math.Min(_postedWork.Count, limit);
+            remaining > 0 && _postedWork.TryDequeue(out var work);
+            remaining--
+        )
         {
             work.Callback(work.State);
-            RunReady();
+            RunReadyWaiters();
         }
 
-        if (!_posted.IsEmpty)
-            Volatile.Write(ref _hasPosted, true);
+        if (!_postedWork.IsEmpty)
+            Volatile.Write(ref _hasPostedWork, true);
     }
 
     private protected void RunTimers()
     {
-        if (_timers.NextDue <= Now)
+        if (_timers.NextDueAt <= Now)
             _timers.RunDue(Now);
-        RunReady();
+        RunReadyWaiters();
     }
 
     /// <summary>Makes the current thread this reactor's, until the result is disposed.</summary>
@@ -218,16 +222,17 @@ public abstract class Reactor
     {
         Scope scope = new(t_current, SynchronizationContext.Current);
         t_current = this;
-        SynchronizationContext.SetSynchronizationContext(_context);
+        SynchronizationContext.SetSynchronizationContext(_synchronizationContext);
         return scope;
     }
 
-    private protected readonly struct Scope(Reactor? outer, SynchronizationContext? context) : IDisposable
+    private protected readonly struct Scope(Reactor? previousReactor, SynchronizationContext? previousContext)
+        : IDisposable
     {
         public void Dispose()
         {
-            t_current = outer;
-            SynchronizationContext.SetSynchronizationContext(context);
+            t_current = previousReactor;
+            SynchronizationContext.SetSynchronizationContext(previousContext);
         }
     }
 }

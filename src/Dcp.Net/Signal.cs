@@ -11,7 +11,7 @@ namespace Dcp.Net;
 public sealed class Signal(Reactor reactor) : IValueTaskSource, IConnectionOwner
 {
     private Action<object?>? _continuation;
-    private object? _state;
+    private object? _continuationState;
     private short _token;
     private bool _isSet;
     private bool _isAwaited;
@@ -55,8 +55,8 @@ public sealed class Signal(Reactor reactor) : IValueTaskSource, IConnectionOwner
             throw new InvalidOperationException("A signal has one waiter.");
         _isAwaited = true;
         // A session always passes the same callback and state, and comparing a reference is cheaper than storing it.
-        if (!ReferenceEquals(_state, state))
-            _state = state;
+        if (!ReferenceEquals(_continuationState, state))
+            _continuationState = state;
         if (!ReferenceEquals(_continuation, resume))
             _continuation = resume;
         if (_isSet)
@@ -69,12 +69,12 @@ public sealed class Signal(Reactor reactor) : IValueTaskSource, IConnectionOwner
     void IConnectionOwner.OnActivity(Connection connection) => Set();
 
     /// <summary>Runs the waiter; called by the reactor.</summary>
-    internal void Fire()
+    internal void ResumeWaiter()
     {
         if (!_isAwaited)
             return;
         _isAwaited = false;
-        _continuation!(_state);
+        _continuation!(_continuationState);
     }
 
     ValueTaskSourceStatus IValueTaskSource.GetStatus(short token) =>
@@ -88,7 +88,7 @@ public sealed class Signal(Reactor reactor) : IValueTaskSource, IConnectionOwner
             throw new InvalidOperationException("This wait is over.");
         _token++;
         _isSet = false;
-        _state = null;
+        _continuationState = null;
     }
 
     void IValueTaskSource.OnCompleted(

@@ -14,13 +14,13 @@ internal sealed class TimerQueue
     /// The due time of the first timer, or <see cref="long.MaxValue"/>. It may be that of a timer that was cancelled
     /// since. Read at every turn, so it is kept apart from the queue.
     /// </summary>
-    internal long NextDue { get; private set; } = long.MaxValue;
+    internal long NextDueAt { get; private set; } = long.MaxValue;
 
-    internal ReactorTimer Add(long due, Action callback)
+    internal ReactorTimer Add(long dueAt, Action callback)
     {
         ReactorTimer timer = new(callback);
-        _queue.Enqueue(timer, (due, _sequence++));
-        NextDue = Math.Min(NextDue, due);
+        _queue.Enqueue(timer, (dueAt, _sequence++));
+        NextDueAt = Math.Min(NextDueAt, dueAt);
         return timer;
     }
 
@@ -35,10 +35,10 @@ internal sealed class TimerQueue
             _queue.Dequeue().Fire();
         }
 
-        NextDue = FindNext();
+        NextDueAt = FindNextDueAt();
     }
 
-    private long FindNext()
+    private long FindNextDueAt()
     {
         while (_queue.TryPeek(out var timer, out var key))
         {

@@ -18,8 +18,8 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
     private bool _isReceiving;
     private bool _isStoppingReceive;
     private bool _isPumping;
-    private bool _pumpAgain;
-    private bool _pumpQueued;
+    private bool _shouldPumpAgain;
+    private bool _isPumpQueued;
     private Action? _pendingReactorMove;
 
     private protected WrappedConnection(Connection inner)
@@ -68,11 +68,11 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
     private protected virtual void BeforePump() { }
 
     /// <summary>
-    /// Closes the connection below. Queued output was passed down, unless <paramref name="aborted"/> is true.
+    /// Closes the connection below. Queued output was passed down, unless <paramref name="isAborted"/> is true.
     /// </summary>
-    private protected virtual void ReleaseInner(bool aborted)
+    private protected virtual void ReleaseInner(bool isAborted)
     {
-        if (aborted)
+        if (isAborted)
             Inner.Abort();
         else
             Inner.Close();
@@ -83,7 +83,7 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
     {
         if (_isPumping)
         {
-            _pumpAgain = true;
+            _shouldPumpAgain = true;
             return;
         }
 
@@ -92,11 +92,11 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
         {
             do
             {
-                _pumpAgain = false;
+                _shouldPumpAgain = false;
                 BeforePump();
                 PumpInput();
                 PumpOutput();
-            } while (_pumpAgain);
+            } while (_shouldPumpAgain);
         }
         finally
         {
@@ -113,18 +113,18 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
     {
         if (_isPumping)
         {
-            _pumpAgain = true;
+            _shouldPumpAgain = true;
             return;
         }
 
-        if (_pumpQueued)
+        if (_isPumpQueued)
             return;
-        _pumpQueued = true;
+        _isPumpQueued = true;
         Reactor.Post(
             static state =>
             {
                 var connection = (WrappedConnection)state!;
-                connection._pumpQueued = false;
+                connection._isPumpQueued = false;
                 connection.RunGuarded(static self => ((WrappedConnection)self).Pump());
             },
             this
@@ -169,7 +169,7 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
 
     private protected override void ShutdownSend() => Inner.ShutdownOutput();
 
-    private protected override void Release()
+    private protected override void ReleaseHandle()
     {
         IsReleased = true;
         _isReceiving = _isStoppingReceive = false;
@@ -183,7 +183,7 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
     private protected override void Attach() => Inner.Owner = this;
 
     /// <summary>Moves after the connection below. Queued work on this reactor happens first.</summary>
-    private protected override void Transfer(Reactor target, Action onArrived)
+    private protected override void TransferToReactor(Reactor target, Action onArrived)
     {
         _pendingReactorMove = () =>
         {
@@ -199,10 +199,10 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
 
     private void RunPendingMove()
     {
-        if (_pendingReactorMove is not { } transfer || _pumpQueued)
+        if (_pendingReactorMove is not { } move || _isPumpQueued)
             return;
         _pendingReactorMove = null;
-        transfer();
+        move();
     }
 
     private void PumpInput()
@@ -219,14 +219,14 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
     {
         while (_sendBlock is { } block)
         {
-            var accepted = IsReleased ? 0 : Push(block.WrittenMemory);
-            if (accepted == 0 && block.Length > 0 && !IsReleased)
+            var acceptedBytes = IsReleased ? 0 : Push(block.WrittenMemory);
+            if (acceptedBytes == 0 && block.Length > 0 && !IsReleased)
                 return;
             _sendBlock = null;
-            if (accepted < 0)
+            if (acceptedBytes < 0)
                 OnFailed(Failure, isSendFailure: true);
             else
-                OnSent(accepted);
+                OnSent(acceptedBytes);
         }
     }
 }

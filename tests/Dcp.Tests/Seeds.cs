@@ -20,12 +20,12 @@ internal static class Seeds
         /// <summary>2^64 divided by the golden ratio, so that consecutive seeds differ in many bits.</summary>
         private const ulong SeedIncrement = 0x9E3779B97F4A7C15;
 
-        private uint _count;
+        private uint _caseCount;
 
         public override T Generate(PCG pcg, Size? min, out Size size)
         {
-            var number = Interlocked.Increment(ref _count);
-            return cases.Generate(new PCG(number, unchecked(number * SeedIncrement)), min, out size);
+            var caseNumber = Interlocked.Increment(ref _caseCount);
+            return cases.Generate(new PCG(caseNumber, unchecked(caseNumber * SeedIncrement)), min, out size);
         }
     }
 }

@@ -27,7 +27,7 @@ internal sealed class BenchClients : IAsyncDisposable
         CancellationToken cancellation
     )
     {
-        NpgsqlConnectionStringBuilder login = new()
+        NpgsqlConnectionStringBuilder connectionSettings = new()
         {
             Host = postgres.Host,
             Port = port,
@@ -39,7 +39,7 @@ internal sealed class BenchClients : IAsyncDisposable
             CommandTimeout = 0,
             SslMode = tls ? SslMode.Require : SslMode.Disable,
         };
-        NpgsqlSlimDataSourceBuilder builder = new(login.ConnectionString);
+        NpgsqlSlimDataSourceBuilder builder = new(connectionSettings.ConnectionString);
         builder.EnableTransportSecurity();
 
         // By default Npgsql queries the type catalog, which these clients do not need.

@@ -10,20 +10,20 @@ internal sealed record BenchMachine(string System, string Kernel, string Cpu, in
     public static BenchMachine Read() =>
         new(
             RuntimeInformation.OSDescription,
-            ReadLine("/proc/sys/kernel/osrelease"),
+            ReadFirstLine("/proc/sys/kernel/osrelease"),
             File.ReadLines("/proc/cpuinfo")
                 .FirstOrDefault(line => line.StartsWith("model name", StringComparison.Ordinal))
                 ?.Split(':', 2)[1]
                 .Trim()
                 ?? RuntimeInformation.ProcessArchitecture.ToString(),
-            new ProcFiles().Cores(),
+            new ProcFiles().CountCores(),
             // A JIT build has dcp.dll next to the executable; a native build is a single file.
             RuntimeInformation.FrameworkDescription
                 + (File.Exists(Path.Combine(AppContext.BaseDirectory, "dcp.dll")) ? ", JIT" : ", Native AOT"),
-            ReadLine("/proc/loadavg")
+            ReadFirstLine("/proc/loadavg")
         );
 
     public override string ToString() => $"{System}, kernel {Kernel}, {Cores} cores, {Cpu}; {Runtime}; load {Load}";
 
-    private static string ReadLine(string file) => File.ReadLines(file).First();
+    private static string ReadFirstLine(string file) => File.ReadLines(file).First();
 }

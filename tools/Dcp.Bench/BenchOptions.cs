@@ -31,7 +31,7 @@ internal sealed record BenchOptions
     /// <summary>pgbench's scale factor (<c>-s</c>), in units of 100,000 rows.</summary>
     public int Scale { get; init; }
 
-    /// <summary>Workloads from <see cref="BenchWorkloads.Expand"/>. Each gets its own series.</summary>
+    /// <summary>Workload names from <see cref="BenchWorkloads.Expand"/>. Each gets its own series.</summary>
     public IReadOnlyList<string> Works { get; init; } = [BenchWorkloads.Select];
 
     /// <summary>Milliseconds added to each round trip to the database; null for none.</summary>

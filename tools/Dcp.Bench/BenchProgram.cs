@@ -27,7 +27,7 @@ internal sealed record BenchProgram(
     /// <summary>Returns the path of an installed pooler or load balancer, or null.</summary>
     internal static string? FindExecutable(string name)
     {
-        // Debian installs them in /usr/sbin, which is not on most users' PATH.
+        // Debian installs these programs in /usr/sbin, which is not on most users' PATH.
         var defaultPath = $"/usr/sbin/{name}";
         return PostgresPrograms.FindOnPath(name) ?? (File.Exists(defaultPath) ? defaultPath : null);
     }
@@ -73,8 +73,8 @@ internal sealed record BenchProgram(
             expanded
                 .Append(line.StartsWith(prefix, StringComparison.Ordinal) ? line[prefix.Length..] : line)
                 .Append('\n');
-        foreach (var (word, value) in values)
-            expanded.Replace($"{{{word}}}", value);
+        foreach (var (placeholder, value) in values)
+            expanded.Replace($"{{{placeholder}}}", value);
         return expanded.ToString(0, expanded.Length - 1);
     }
 }

@@ -36,7 +36,7 @@ internal sealed record BenchRatio(
         (BenchSample First, BenchSample Second)[] pairs = [.. dcp.Samples.Zip(peer.Samples)];
         if (pairs.Length == 0 || dcp.Error is not null || peer.Error is not null)
             return null;
-        double[] totals =
+        double[] totalCpuRatios =
         [
             .. pairs
                 .Select(pair => pair.First.TotalCpuMicroseconds / pair.Second.TotalCpuMicroseconds)
@@ -49,7 +49,7 @@ internal sealed record BenchRatio(
             Spread.From(pairs.Select(pair => pair.First.TransactionsPerSecond / pair.Second.TransactionsPerSecond)),
             peer.Target,
             dcp.Work,
-            totals.Length == 0 ? null : Spread.From(totals)
+            totalCpuRatios.Length == 0 ? null : Spread.From(totalCpuRatios)
         );
     }
 }

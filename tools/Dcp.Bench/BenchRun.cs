@@ -21,7 +21,7 @@ internal sealed class BenchRun(TimeProvider time, Action<string> progress, Cance
     /// </summary>
     /// <param name="title">Prefix of the progress messages.</param>
     /// <param name="measureAsync">Receives the round number. Returns null if there is no result.</param>
-    /// <param name="warmsUp">
+    /// <param name="hasWarmUpRound">
     /// Adds a round 0, which opens connections and fills caches. Its results are discarded.
     /// </param>
     /// <returns>Each target's samples, in round order.</returns>
@@ -30,12 +30,12 @@ internal sealed class BenchRun(TimeProvider time, Action<string> progress, Cance
         IReadOnlyList<TTarget> targets,
         int rounds,
         Func<TTarget, int, Task<TSample?>> measureAsync,
-        bool warmsUp = true
+        bool hasWarmUpRound = true
     )
         where TSample : class
     {
         List<TSample>[] samples = [.. targets.Select(_ => new List<TSample>())];
-        for (var round = warmsUp ? 0 : 1; round <= rounds; round++)
+        for (var round = hasWarmUpRound ? 0 : 1; round <= rounds; round++)
         {
             for (var i = 0; i < targets.Count; i++)
             {

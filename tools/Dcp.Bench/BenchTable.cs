@@ -22,7 +22,7 @@ internal static class BenchTable
     {
         WriteConditions(console, report.Machine, report.Targets);
         var options = report.Options;
-        var workloadText = options.Works is [var only] ? only : $"{options.Works.Count} workloads";
+        var workloadText = options.Works is [var workload] ? workload : $"{options.Works.Count} workloads";
         console.WriteLine(
             $"{(options.HasOnlyLogins ? "logins only" : $"pgbench, {workloadText}, scale {options.Scale}")}, "
                 + $"{options.Rounds} rounds of {options.Seconds} s, pool {options.Pool}, transaction pooling, "
@@ -71,7 +71,7 @@ internal static class BenchTable
                 item.Mode,
                 $"{item.Clients}",
                 item.Target,
-                .. metrics.Select(metric => Format(item, metric.Value, metric.Format)),
+                .. metrics.Select(metric => FormatSpread(item, metric.Value, metric.Format)),
                 item.Error is null ? $"{item.Samples.Sum(sample => sample.Failed)}" : "ended",
             ];
             table.AddRow([.. cells.Skip(title is null ? 0 : 1).Select(Markup.Escape)]);
@@ -93,7 +93,7 @@ internal static class BenchTable
         string Describe(string mode, int clients) => $"{(title is null ? $"{mode}, " : "")}{clients} clients";
     }
 
-    private static string Format(BenchSeries series, Func<BenchSample, double?> value, string format)
+    private static string FormatSpread(BenchSeries series, Func<BenchSample, double?> value, string format)
     {
         double[] values = [.. series.Samples.Select(value).OfType<double>()];
         return values.Length == 0 ? "-" : Spread.From(values).Format(format);

@@ -13,15 +13,16 @@ internal sealed record BenchTarget(string Name, string Version, int Port, int? P
     public IReadOnlyList<int> MorePids { get; init; } = [];
 
     /// <summary>User and system CPU time of the target's processes, in microseconds.</summary>
-    internal double ReadCpuMicroseconds() => Pid is { } pid ? MorePids.Append(pid).Sum(ReadProcessCpu) : 0;
+    internal double ReadCpuMicroseconds() => Pid is { } pid ? MorePids.Append(pid).Sum(ReadTreeCpuMicroseconds) : 0;
 
     /// <summary>CPU time of a process and its children, in microseconds.</summary>
-    internal static double ReadProcessCpu(int pid) => ReadTreeTicks(pid) / ProcFiles.TicksPerSecond * 1_000_000;
+    internal static double ReadTreeCpuMicroseconds(int pid) =>
+        ReadTreeTicks(pid) / ProcFiles.TicksPerSecond * 1_000_000;
 
     public override string ToString() => Name;
 
     /// <summary>Includes children, because some poolers fork a process per client.</summary>
     private static double ReadTreeTicks(int pid) =>
-        (s_proc.CpuTicks(pid) is { } ticks ? ticks.Self + ticks.ReapedChildren : 0)
-        + s_proc.Children(pid).Sum(ReadTreeTicks);
+        (s_proc.ReadCpuTicks(pid) is { } ticks ? ticks.Self + ticks.ReapedChildren : 0)
+        + s_proc.ReadChildPids(pid).Sum(ReadTreeTicks);
 }

@@ -13,7 +13,7 @@ internal static class DcpExecutable
         $"dcp {typeof(DcpExecutable).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion}";
 
     /// <param name="files">The configuration file first, then any other files.</param>
-    internal static BenchProgram Serve(params (string Name, string Text)[] files) =>
+    internal static BenchProgram CreateServeProgram(params (string Name, string Text)[] files) =>
         new("dcp", Version, [Placeholder, "serve", $"{{directory}}/{files[0].Name}"], files);
 
     /// <param name="scratchDirectory">
@@ -47,10 +47,10 @@ internal static class DcpExecutable
 
     private static string Copy(string program, string scratchDirectory)
     {
-        foreach (var file in Directory.GetFiles(Path.GetDirectoryName(program)!).Where(IsNeeded))
+        foreach (var file in Directory.GetFiles(Path.GetDirectoryName(program)!).Where(IsNeededAtRunTime))
             File.Copy(file, Path.Combine(scratchDirectory, Path.GetFileName(file)));
         return Path.Combine(scratchDirectory, Path.GetFileName(program));
     }
 
-    private static bool IsNeeded(string file) => Path.GetExtension(file) is not (".dbg" or ".pdb");
+    private static bool IsNeededAtRunTime(string file) => Path.GetExtension(file) is not (".dbg" or ".pdb");
 }

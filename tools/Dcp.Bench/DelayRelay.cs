@@ -27,7 +27,7 @@ internal sealed partial class DelayRelay : IDisposable
         _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         _listener.Listen(1024);
         Port = ((IPEndPoint)_listener.LocalEndPoint!).Port;
-        _ = RunOnThreadAsync(Accept);
+        _ = RunOnThreadAsync(AcceptLoop);
     }
 
     internal int Port { get; }
@@ -38,7 +38,7 @@ internal sealed partial class DelayRelay : IDisposable
     private static Task RunOnThreadAsync(Action action) =>
         Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    private void Accept()
+    private void AcceptLoop()
     {
         try
         {
@@ -72,13 +72,13 @@ internal sealed partial class DelayRelay : IDisposable
 
     private void Forward(Socket from, Socket to)
     {
-        Queue<(long Arrival, byte[] Bytes)> inFlight = new();
+        Queue<(long ArrivedAt, byte[] Bytes)> inFlight = new();
         var buffer = new byte[ChunkBytes];
         var isOpen = true;
         while (isOpen || inFlight.Count > 0)
         {
             TimeSpan? wait = inFlight.TryPeek(out var next)
-                ? _oneWayDelay - Stopwatch.GetElapsedTime(next.Arrival)
+                ? _oneWayDelay - Stopwatch.GetElapsedTime(next.ArrivedAt)
                 : null;
             if (wait <= TimeSpan.Zero)
             {
@@ -104,8 +104,8 @@ internal sealed partial class DelayRelay : IDisposable
         const short PollIn = 1;
         PollRequest request = new((int)(socket?.Handle ?? -1), PollIn, 0);
         var (seconds, ticks) = Math.DivRem(timeout?.Ticks ?? 0, TimeSpan.TicksPerSecond);
-        var time = stackalloc long[] { seconds, ticks * TimeSpan.NanosecondsPerTick };
-        return Poll(&request, 1, timeout is null ? null : time, null) > 0;
+        var timespec = stackalloc long[] { seconds, ticks * TimeSpan.NanosecondsPerTick };
+        return Poll(&request, 1, timeout is null ? null : timespec, null) > 0;
     }
 
     [LibraryImport("libc", EntryPoint = "ppoll")]

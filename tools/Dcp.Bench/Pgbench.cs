@@ -7,7 +7,7 @@ namespace Dcp.Bench;
 /// <summary>Runs pgbench against the scratch database, directly or through a pooler.</summary>
 internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, CancellationToken cancellation)
 {
-    private static readonly int s_maxThreads = Math.Min(new ProcFiles().Cores(), 4);
+    private static readonly int s_maxThreads = Math.Min(new ProcFiles().CountCores(), 4);
 
     private readonly LoginClients _loginClients = new(postgres, options.Tls);
 
@@ -19,11 +19,11 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
             return;
         await RunAsync(postgres.Port, tls: false, "-i", "-q", "-s", $"{options.Scale}");
         using PgbenchFiles files = new();
-        var script = Path.Combine(files.Directory, "prepare.sql");
+        var scriptPath = Path.Combine(files.Directory, "prepare.sql");
         foreach (var sql in options.Works.Select(BenchWorkloads.GetSetupSql).OfType<string>())
         {
-            await File.WriteAllTextAsync(script, sql, cancellation);
-            await RunAsync(postgres.Port, tls: false, "-n", "-t", "1", "-f", script);
+            await File.WriteAllTextAsync(scriptPath, sql, cancellation);
+            await RunAsync(postgres.Port, tls: false, "-n", "-t", "1", "-f", scriptPath);
         }
     }
 
@@ -39,7 +39,10 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
     )
     {
         using PgbenchFiles files = new();
-        var (cpuBefore, databaseCpuBefore) = (target.ReadCpuMicroseconds(), BenchTarget.ReadProcessCpu(postgres.Pid));
+        var (cpuBefore, databaseCpuBefore) = (
+            target.ReadCpuMicroseconds(),
+            BenchTarget.ReadTreeCpuMicroseconds(postgres.Pid)
+        );
         var report =
             workload == BenchWorkloads.Login
                 ? await _loginClients.RunAsync(target, clients, seconds, cancellation)
@@ -47,7 +50,7 @@ internal sealed class Pgbench(ScratchPostgres postgres, BenchOptions options, Ca
                     await RunScriptAsync(target, workload, mode, clients, seconds, logsLatency, files)
                 );
         var cpu = target.ReadCpuMicroseconds() - cpuBefore;
-        var databaseCpu = BenchTarget.ReadProcessCpu(postgres.Pid) - databaseCpuBefore;
+        var databaseCpu = BenchTarget.ReadTreeCpuMicroseconds(postgres.Pid) - databaseCpuBefore;
 
         // pgbench reports no rate if no transaction completed.
         if (report is null)

@@ -52,7 +52,7 @@ internal static class Poolers
 
         var (versionSuffix, setting) =
             name == BenchOptions.DcpWithOpenSsl ? (" (tls_records = openssl)", "tls_records = openssl\n") : ("", "");
-        return DcpExecutable.Serve(("bench.ini", IniTemplate + setting), authFile) with
+        return DcpExecutable.CreateServeProgram(("bench.ini", IniTemplate + setting), authFile) with
         {
             Name = name,
             Version = DcpExecutable.Version + versionSuffix,

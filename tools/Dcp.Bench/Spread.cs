@@ -17,8 +17,8 @@ internal sealed record Spread(double Median, double Min, double Max)
     /// <summary>For example, <c>1.05 (1.01-1.10)</c>.</summary>
     public string Format(string format)
     {
-        return $"{Text(Median)} ({Text(Min)}-{Text(Max)})";
+        return $"{FormatValue(Median)} ({FormatValue(Min)}-{FormatValue(Max)})";
 
-        string Text(double value) => value.ToString(format, CultureInfo.InvariantCulture);
+        string FormatValue(double value) => value.ToString(format, CultureInfo.InvariantCulture);
     }
 }

@@ -5,7 +5,7 @@ namespace Dcp.Bench;
 /// <summary>Prints a row for each workload, with the ratios of dcp to the other poolers.</summary>
 internal static class WorkloadsTable
 {
-    private static readonly (string Heading, Func<BenchRatio, Spread?> Value)[] s_ratios =
+    private static readonly (string Heading, Func<BenchRatio, Spread?> Value)[] s_ratioColumns =
     [
         ("throughput", ratio => ratio.Throughput),
         ("pooler's CPU", ratio => ratio.Cpu),
@@ -25,7 +25,7 @@ internal static class WorkloadsTable
             "mode",
             "clients",
             .. series.Select(item => $"{item.Target}/s").Distinct(),
-            .. peers.SelectMany(peer => s_ratios.Select(column => $"dcp / {peer}\n{column.Heading}")),
+            .. peers.SelectMany(peer => s_ratioColumns.Select(column => $"dcp / {peer}\n{column.Heading}")),
         ];
         Table table = new() { Border = TableBorder.Simple };
         table.AddColumns([.. headings.Select(Markup.Escape)]);
@@ -42,7 +42,7 @@ internal static class WorkloadsTable
                 let ratio = ratios.FirstOrDefault(item =>
                     item.Peer == peer && (item.Work, item.Mode, item.Clients) == row.Key
                 )
-                from column in s_ratios
+                from column in s_ratioColumns
                 select (ratio is null ? null : column.Value(ratio))?.Format("0.00") ?? "-",
             ];
             table.AddRow([.. cells.Select(Markup.Escape)]);

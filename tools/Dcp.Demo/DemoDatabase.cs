@@ -12,12 +12,12 @@ internal static class DemoDatabase
     public const string Cockroach = "cockroach";
     public const string Postgres = "postgres";
 
-    /// <param name="report">Receives a message if PostgreSQL must be downloaded first.</param>
+    /// <param name="reportProgress">Receives a message if PostgreSQL must be downloaded first.</param>
     /// <exception cref="BadInputException">The name or the URI is invalid.</exception>
     /// <exception cref="DatabaseUnavailableException">No database is available, or it does not start.</exception>
     public static async Task<IWorkloadDatabase> StartAsync(
         DemoOptions options,
-        Action<string> report,
+        Action<string> reportProgress,
         CancellationToken cancellation
     )
     {
@@ -32,13 +32,15 @@ internal static class DemoDatabase
                 );
         }
 
-        var program = options.Database == Postgres ? null : FindCockroach(options);
-        if (program is not null)
-            return await ScratchCockroach.StartAsync(program, cancellation);
+        var cockroachPath = options.Database == Postgres ? null : FindCockroach(options);
+        if (cockroachPath is not null)
+            return await ScratchCockroach.StartAsync(cockroachPath, cancellation);
         ScratchPostgresOptions postgresOptions = new() { MaxConnections = options.MaxConnections };
         if (!PostgresPrograms.AreInstalled)
         {
-            report($"not found, downloading it to {PostgresDownloader.InstallDirectory} (nothing is installed)");
+            reportProgress(
+                $"not found, downloading it to {PostgresDownloader.InstallDirectory} (nothing is installed)"
+            );
             try
             {
                 _ = await PostgresDownloader.DownloadAsync(cancellation);
@@ -62,12 +64,12 @@ internal static class DemoDatabase
             return File.Exists(binary)
                 ? binary
                 : throw new DatabaseUnavailableException($"--binary {binary}: no such file");
-        var found = PostgresPrograms.FindOnPath("cockroach");
-        return found is null && options.Database == Cockroach
+        var foundPath = PostgresPrograms.FindOnPath("cockroach");
+        return foundPath is null && options.Database == Cockroach
             ? throw new DatabaseUnavailableException(
                 "'cockroach' was not found on the PATH. Download the CockroachDB binary and pass its path: "
                     + "dcp demo --database cockroach --binary PATH. Or use --database postgres."
             )
-            : found;
+            : foundPath;
     }
 }

@@ -1,9 +1,9 @@
 namespace Dcp.Demo;
 
-/// <summary>The demo's options. The defaults are in <see cref="DemoSize"/>.</summary>
+/// <summary>The demo's options. The defaults are in <see cref="DemoPreset"/>.</summary>
 internal sealed record DemoOptions
 {
-    public required int Connections { get; init; }
+    public required int ClientCount { get; init; }
 
     /// <summary>Server connections in dcp's pool.</summary>
     public required int PoolSize { get; init; }
@@ -37,11 +37,11 @@ internal sealed record DemoOptions
     public string? CockroachPath { get; init; }
 
     /// <summary>The largest number of clients in any run.</summary>
-    public int MaxConnections => ClientSteps.Append(Connections).Max();
+    public int MaxConnections => ClientSteps.Append(ClientCount).Max();
 
     /// <summary>The command line that repeats this demo, with all defaults spelled out and no passwords.</summary>
-    public string Command =>
-        $"dcp demo --connections {Connections} --pool-size {PoolSize} --workers {Workers} --rounds {Rounds} --duration {Duration.TotalSeconds}"
+    public string CommandLine =>
+        $"dcp demo --connections {ClientCount} --pool-size {PoolSize} --workers {Workers} --rounds {Rounds} --duration {Duration.TotalSeconds}"
         + $"{(Iterations is { } cycles ? $" --iterations {cycles}" : "")} --steps {string.Join(',', ClientSteps)} --flights {FlightCount}"
         + (
             Database is null
@@ -53,8 +53,8 @@ internal sealed record DemoOptions
 /// <summary>Default number and length of a demo's runs.</summary>
 /// <param name="Seconds">Duration of a run.</param>
 /// <param name="ClientSteps">The numbers of clients for the throughput and latency curves.</param>
-internal sealed record DemoSize(
-    int Connections,
+internal sealed record DemoPreset(
+    int ClientCount,
     int Workers,
     int Rounds,
     double Seconds,
@@ -63,8 +63,8 @@ internal sealed record DemoSize(
 )
 {
     /// <summary>Takes about two and a half minutes on two idle cores.</summary>
-    public static DemoSize Full { get; } = new(1024, 4, 3, 5, [4, 64, 1024], 100_000);
+    public static DemoPreset Full { get; } = new(1024, 4, 3, 5, [4, 64, 1024], 100_000);
 
     /// <summary>Takes a little over a minute.</summary>
-    public static DemoSize Quick { get; } = new(256, 2, 2, 3, [4, 32, 256], 100_000);
+    public static DemoPreset Quick { get; } = new(256, 2, 2, 3, [4, 32, 256], 100_000);
 }

@@ -53,7 +53,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             NeedsControl(options),
             CreateBaseOptions(options) with
             {
-                Connections = options.Connections,
+                Connections = options.ClientCount,
                 Iterations = options.Iterations,
                 Duration = options.Iterations is null ? options.Duration : null,
                 WarmUp = options.Iterations is null ? options.Duration / 2 : TimeSpan.Zero,
@@ -70,9 +70,9 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             HasControl: false,
             CreateStepOptions(
                 options,
-                options.ClientSteps.Any(step => step != options.Connections)
-                    ? [.. options.ClientSteps.Where(step => step != options.Connections)]
-                    : [options.Connections]
+                options.ClientSteps.Any(step => step != options.ClientCount)
+                    ? [.. options.ClientSteps.Where(step => step != options.ClientCount)]
+                    : [options.ClientCount]
             ) with
             {
                 Title = "By number of clients",
@@ -108,7 +108,7 @@ internal sealed record DemoPart(string Name, string Title, int Rounds, bool HasC
             HasControl: false,
             CreateBaseOptions(options) with
             {
-                Connections = Math.Max(1, options.Connections / 4),
+                Connections = Math.Max(1, options.ClientCount / 4),
                 Duration = options.Duration,
                 WarmUp = options.Duration / 3,
                 Rate = Math.Max(1, Math.Round(0.7 * cyclesPerSecond)),

@@ -33,7 +33,7 @@ internal sealed class DemoPooler : IAsyncDisposable
     public static async Task<DemoPooler> StartAsync(
         IWorkloadDatabase database,
         int poolSize,
-        int connections,
+        int maxClients,
         CancellationToken cancellation
     )
     {
@@ -44,12 +44,12 @@ internal sealed class DemoPooler : IAsyncDisposable
         var consolePassword = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
         var port = FreePort.Find();
         var directory = GuardedProcess.CreateDirectory("dcp-pool-");
-        var users = $"""
+        var authFile = $"""
             {Quote(uriSettings.Username)} {Quote(uriSettings.Password)}
             {Quote(ConsoleUser)} {Quote(consolePassword)}
 
             """;
-        var settings = $"""
+        var configText = $"""
             [databases]
             {Quote(databaseName)} = host={string.Join(',', uri.Hosts.Select(host => host.Host))} port={string.Join(
                 ',',
@@ -65,24 +65,24 @@ internal sealed class DemoPooler : IAsyncDisposable
             admin_users = {ConsoleUser}
             pool_mode = transaction
             default_pool_size = {poolSize}
-            max_client_conn = {connections + 50}
+            max_client_conn = {maxClients + 50}
             server_tls_sslmode = {FormatTlsMode(uriSettings.SslMode)}
             server_tls_ca_file = {uriSettings.RootCertificate}
 
             """;
-        await File.WriteAllTextAsync(Path.Combine(directory, "userlist.txt"), users, CancellationToken.None);
-        await File.WriteAllTextAsync(Path.Combine(directory, "dcp.ini"), settings, CancellationToken.None);
+        await File.WriteAllTextAsync(Path.Combine(directory, "userlist.txt"), authFile, CancellationToken.None);
+        await File.WriteAllTextAsync(Path.Combine(directory, "dcp.ini"), configText, CancellationToken.None);
         IReadOnlyList<string> command = [.. ProcessLauncher.SelfCommand, "serve", Path.Combine(directory, "dcp.ini")];
         var process = await GuardedProcess.StartAsync(directory, owner: null, "TERM", StopTimeout, command);
         try
         {
-            DemoPooler pool = new(
+            DemoPooler pooler = new(
                 process,
                 CreateUri(uriSettings.Username, uriSettings.Password, port, databaseName),
                 CreateUri(ConsoleUser, consolePassword, port, "pgbouncer")
             );
-            await pool.WaitUntilReadyAsync(cancellation);
-            return pool;
+            await pooler.WaitUntilReadyAsync(cancellation);
+            return pooler;
         }
         catch
         {
@@ -95,8 +95,8 @@ internal sealed class DemoPooler : IAsyncDisposable
 
     private async Task WaitUntilReadyAsync(CancellationToken cancellation)
     {
-        var login = PostgresUri.Parse(Uri.OriginalString).Settings;
-        await using var source = new NpgsqlSlimDataSourceBuilder(login.ConnectionString).Build();
+        var connectionSettings = PostgresUri.Parse(Uri.OriginalString).Settings;
+        await using var source = new NpgsqlSlimDataSourceBuilder(connectionSettings.ConnectionString).Build();
         await using var connection = await DatabaseReadiness.WaitAsync(source, _process, "dcp serve", cancellation);
     }
 

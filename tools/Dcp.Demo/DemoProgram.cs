@@ -22,7 +22,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     private readonly List<RunResult> _results = [];
 
     /// <summary>True if this or an earlier version of the demo gives a run this name.</summary>
-    public static bool IsRunName(string name) => RunNames().IsMatch(name);
+    public static bool IsRunName(string name) => RunNamePattern().IsMatch(name);
 
     /// <summary>Validates the options before a database is started.</summary>
     /// <exception cref="BadInputException">An option is invalid.</exception>
@@ -69,11 +69,11 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     private async Task LoadAsync(IWorkloadDatabase database, CancellationToken cancellation)
     {
         var step = display.Begin("Data");
-        Dictionary<string, string> sizes = new() { ["flights"] = $"{options.FlightCount}" };
+        Dictionary<string, string> setupArguments = new() { ["flights"] = $"{options.FlightCount}" };
         var elapsed = await new WorkloadSetup(time).RunAsync(
             WorkloadName,
             database.UserUri.OriginalString,
-            sizes,
+            setupArguments,
             new LoadProgress(step),
             cancellation
         );
@@ -120,10 +120,10 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     /// </summary>
     private async Task RunInterleavedAsync(DemoPart part, IWorkloadDatabase database, CancellationToken cancellation)
     {
-        TargetResults[] allResults = [new(false), new(true)];
+        TargetResults[] resultsByTarget = [new(false), new(true)];
         foreach (var (index, connections) in part.BaseOptions.Steps.Index())
         {
-            foreach (var targetResults in index % 2 == 0 ? allResults : allResults.Reverse())
+            foreach (var targetResults in index % 2 == 0 ? resultsByTarget : resultsByTarget.Reverse())
             {
                 if (targetResults.Failure is not null)
                     continue;
@@ -158,7 +158,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
         }
 
         _results.AddRange(
-            allResults.Select(targetResults =>
+            resultsByTarget.Select(targetResults =>
                 LevelMerger.Merge(targetResults.Levels, part.BaseOptions.Steps, targetResults.Failure)
             )
         );
@@ -177,7 +177,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
         var step = display.Begin(title);
         step.Report(0, "preparing the database");
         if (needsFreshData && database is ScratchPostgres scratch)
-            await scratch.SaveOrRestoreAsync(cancellation);
+            await scratch.SaveOrRestoreSnapshotAsync(cancellation);
         else if (needsFreshData)
             await new WorkloadSetup(time).ReloadAsync(
                 WorkloadName,
@@ -192,45 +192,45 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
         );
         if (!isPooled)
             return await MeasureAsync(step, runOptions, database, null, cancellation);
-        await using var pool = await DemoPooler.StartAsync(
+        await using var pooler = await DemoPooler.StartAsync(
             database,
             options.PoolSize,
             options.MaxConnections,
             cancellation
         );
-        return await MeasureAsync(step, runOptions, database, pool, cancellation);
+        return await MeasureAsync(step, runOptions, database, pooler, cancellation);
     }
 
     private async Task<RunResult> MeasureAsync(
         IDemoStep step,
         RunOptions runOptions,
         IWorkloadDatabase database,
-        DemoPooler? pool,
+        DemoPooler? pooler,
         CancellationToken cancellation
     )
     {
         runOptions = runOptions with
         {
-            Uri = (pool?.Uri ?? database.UserUri).OriginalString,
+            Uri = (pooler?.Uri ?? database.UserUri).OriginalString,
             Arguments = new Dictionary<string, string>(runOptions.Arguments)
             {
-                ["txn_pooling"] = pool is null ? "false" : "true",
+                ["txn_pooling"] = pooler is null ? "false" : "true",
             },
         };
         SamplingOptions samplingOptions = new()
         {
             DatabaseUri = database.AdminUri.OriginalString,
             DatabasePid = database.Pid,
-            ConsoleUri = pool?.ConsoleUri.OriginalString,
-            PoolerPid = pool?.Pid,
+            ConsoleUri = pooler?.ConsoleUri.OriginalString,
+            PoolerPid = pooler?.Pid,
             CockroachNodes = (database as ScratchCockroach)?.HttpUris,
         };
         await using var sampler = await RunSampling.StartAsync(samplingOptions, time, cancellation);
         var result = await new WorkloadRunner(time).RunAsync(runOptions, new RunProgressLine(step), cancellation);
         cancellation.ThrowIfCancellationRequested();
-        result = await sampler.AddToAsync(result);
+        result = await sampler.StopAndAddToAsync(result);
         step.End(Describe(result));
-        return RunConditions.AddTo(result, options, isPooled: pool is not null);
+        return RunConditions.AddTo(result, options, isPooled: pooler is not null);
     }
 
     private static string Describe(RunResult result)
@@ -243,7 +243,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     }
 
     [GeneratedRegex(@"^flights(\.(clients|tiny|rate))?\.(direct|managed)(-again)?(\.r[0-9]+)?$")]
-    private static partial Regex RunNames();
+    private static partial Regex RunNamePattern();
 
     /// <summary>Results of one target, for each number of clients so far.</summary>
     private sealed class TargetResults(bool isPooled)
@@ -264,9 +264,9 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     {
         public void Report(RunProgress value)
         {
-            if (value.Phase == RunPhase.Opening)
+            if (value.Phase == RunPhase.Connecting)
             {
-                step.Report(0, $"opening connections, {value.OpenConnections:#,0} of {value.Connections:#,0}");
+                step.Report(0, $"opening connections, {value.OpenConnections:#,0} of {value.TargetConnections:#,0}");
                 return;
             }
 

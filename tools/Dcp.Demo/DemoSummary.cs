@@ -32,7 +32,7 @@ internal static class DemoSummary
     private static string Heading(RunGroup group) =>
         group switch
         {
-            { Kind: RunKind.Rate } => FixedRate.Heading(group),
+            { Kind: RunKind.Rate } => FixedRateLatency.Heading(group),
             { Title.Length: > 0 } => group.Title,
             _ => "By number of clients",
         };

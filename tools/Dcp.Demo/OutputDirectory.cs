@@ -16,19 +16,19 @@ internal sealed class OutputDirectory
 
     /// <exception cref="BadInputException">The path is a file, or contains unrelated files.</exception>
     /// <exception cref="ExternalFailureException">The directory is not writable.</exception>
-    public static OutputDirectory Check(string path)
+    public static OutputDirectory Validate(string path)
     {
         if (File.Exists(path))
             throw new BadInputException($"--out {path}: exists and is not a directory");
-        var unrelated = Directory.Exists(path)
+        var unrelatedFile = Directory.Exists(path)
             ? Directory
                 .EnumerateFileSystemEntries(path)
                 .Select(Path.GetFileName)
                 .FirstOrDefault(name => !ReportDirectory.FileNames.Contains(name) && !IsRunFile(name!))
             : null;
-        if (unrelated is not null)
+        if (unrelatedFile is not null)
             throw new BadInputException(
-                $"--out {path}: '{unrelated}' was not created by the demo; use a new or empty directory"
+                $"--out {path}: '{unrelatedFile}' was not created by the demo; use a new or empty directory"
             );
         RequireWritable(path);
         return new OutputDirectory(path);
@@ -45,7 +45,7 @@ internal sealed class OutputDirectory
                 RunResultFile.Write(RunResultFile.GetPath(_path, result.RunName), result);
 
             // Leftover runs of the previous demo would otherwise appear in this report.
-            HashSet<string> written = [.. results.Select(result => result.RunName + RunResultFile.Extension)];
+            HashSet<string> writtenFiles = [.. results.Select(result => result.RunName + RunResultFile.Extension)];
             foreach (
                 var oldFile in Directory
                     .EnumerateFiles(_path)
@@ -53,7 +53,7 @@ internal sealed class OutputDirectory
                     .ToArray()
             )
             {
-                if (!written.Contains(Path.GetFileName(oldFile)))
+                if (!writtenFiles.Contains(Path.GetFileName(oldFile)))
                     File.Delete(oldFile);
             }
 

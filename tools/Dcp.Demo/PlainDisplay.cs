@@ -5,7 +5,7 @@ internal sealed class PlainDisplay(TextWriter output, TimeProvider time) : IDemo
 {
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(5);
 
-    private readonly long _start = time.GetTimestamp();
+    private readonly long _startedAt = time.GetTimestamp();
 
     public Task RunAsync(Func<Task> work) => work();
 
@@ -17,25 +17,25 @@ internal sealed class PlainDisplay(TextWriter output, TimeProvider time) : IDemo
 
     public IDemoStep Begin(string title) => new Step(this, title);
 
-    private void Write(string title, string detail)
+    private void WriteStepLine(string title, string detail)
     {
         lock (output)
-            output.WriteLine($"[{time.GetElapsedTime(_start).TotalSeconds, 6:0.0} s] {title}: {detail}");
+            output.WriteLine($"[{time.GetElapsedTime(_startedAt).TotalSeconds, 6:0.0} s] {title}: {detail}");
     }
 
     private sealed class Step(PlainDisplay display, string title) : IDemoStep
     {
-        private long _lastReportAt = display._start;
+        private long _lastReportAt = display._startedAt;
 
         public void Report(double? fraction, string detail)
         {
             if (display.TimeSince(_lastReportAt) < ReportInterval)
                 return;
             _lastReportAt = display.Now;
-            display.Write(title, fraction is { } part ? $"{part:0 %}, {detail}" : detail);
+            display.WriteStepLine(title, fraction is { } progress ? $"{progress:0 %}, {detail}" : detail);
         }
 
-        public void End(string detail) => display.Write(title, detail);
+        public void End(string detail) => display.WriteStepLine(title, detail);
     }
 
     private long Now => time.GetTimestamp();

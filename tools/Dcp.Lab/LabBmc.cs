@@ -11,9 +11,9 @@ namespace Dcp.Lab;
 /// </summary>
 internal sealed class LabBmc(LabDirectory lab, TimeProvider clock)
 {
-    private static readonly TimeSpan s_offTime = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_rebootDelay = TimeSpan.FromSeconds(1);
 
-    private readonly IReadOnlyList<string> _hosts = LabPlan.NodeNames(lab.ReadInfo().Nodes);
+    private readonly IReadOnlyList<string> _hostNames = LabPlan.NodeNames(lab.ReadInfo().Nodes);
 
     /// <summary>Runs until the process is killed.</summary>
     internal async Task RunAsync(CancellationToken cancellation)
@@ -44,7 +44,7 @@ internal sealed class LabBmc(LabDirectory lab, TimeProvider clock)
     {
         if (words is ["ping", ..])
             return "ok";
-        if (words is not [var action, var name] || !_hosts.Contains(name))
+        if (words is not [var action, var name] || !_hostNames.Contains(name))
             return $"error: invalid request: {string.Join(' ', words)}";
         LabHost host = new(lab, name);
         try
@@ -79,7 +79,7 @@ internal sealed class LabBmc(LabDirectory lab, TimeProvider clock)
     {
         try
         {
-            await Task.Delay(s_offTime, clock);
+            await Task.Delay(s_rebootDelay, clock);
             await host.BootAsync();
         }
         catch (Exception e) when (e is ClusterException or IOException)

@@ -12,7 +12,7 @@ namespace Dcp.Lab;
 /// </summary>
 internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> log, TimeProvider clock)
 {
-    private static readonly TimeSpan s_addressTimeout = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan s_vipTimeout = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan s_settleTimeout = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(20);
 
@@ -54,29 +54,29 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         log("preparing the database");
         await hosts.Database.CreateAsync(cancellation);
         log($"starting {hosts.Nodes.Count} hosts with Corosync, Pacemaker and dcp");
-        var conf = CorosyncConf.Write(
+        var corosyncConf = CorosyncConf.Write(
             lab.Name,
-            LabPlan.Nodes(info.Nodes),
+            LabPlan.CreateNodes(info.Nodes),
             CorosyncTiming.For(info.Nodes, info.TokenMs)
         );
-        var cib = Cib.CreateDocument(LabPlan.Model(info)).ToString();
-        var key = AuthKey.Create();
+        var cib = Cib.CreateDocument(LabPlan.CreateClusterModel(info)).ToString();
+        var authKey = AuthKey.Create();
         ClusterBundle
-            .Create(conf, key, cib, LabPlan.PoolerConfig(info), LabPlan.Nodes(info.Nodes))
+            .Create(corosyncConf, authKey, cib, LabPlan.CreatePoolerConfig(info), LabPlan.CreateNodes(info.Nodes))
             .Write(lab.BundleFile);
         foreach (var host in hosts.Nodes)
         {
-            host.Install(conf, key, cib, LabPlan.PoolerConfig(info));
-            await host.ChangeOwnerAsync();
+            host.Install(corosyncConf, authKey, cib, LabPlan.CreatePoolerConfig(info));
+            await host.SetPacemakerPermissionsAsync();
         }
 
         var startedAt = clock.GetTimestamp();
         await Task.WhenAll(hosts.Nodes.Select(host => host.BootAsync()));
         while (hosts.GetVipHolders().Count == 0)
         {
-            if (clock.GetElapsedTime(startedAt) > s_addressTimeout)
+            if (clock.GetElapsedTime(startedAt) > s_vipTimeout)
                 throw new ClusterException(
-                    $"no host started the VIP within {s_addressTimeout.TotalSeconds} s: "
+                    $"no host started the VIP within {s_vipTimeout.TotalSeconds} s: "
                         + $"{await hosts.FindProblemAsync(cancellation)}{ReadLogs(hosts)}"
                 );
             await Task.Delay(s_pollInterval, clock, cancellation);
@@ -90,8 +90,7 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
     }
 
     /// <summary>
-    /// Spreads the VIPs over the hosts. The first hosts to be ready got them all, and Pacemaker does not rebalance
-    /// them.
+    /// Spreads the VIPs over the hosts. The first hosts to be ready got all the VIPs, and Pacemaker does not rebalance.
     /// </summary>
     private static async Task BalanceVipsAsync(LabHosts hosts, CancellationToken cancellation)
     {
@@ -102,8 +101,8 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
                 continue;
             if (CountVips(holder) <= hosts.Nodes.Min(CountVips) + 1)
                 continue;
-            string[] move = [.. SelfCommand.Arguments, "cluster", "move", ResourceNames.Vip(i)];
-            if (await holder.RunAsync(move, s_settleTimeout, cancellation) is { Ok: false } result)
+            string[] moveCommand = [.. SelfCommand.Arguments, "cluster", "move", ResourceNames.Vip(i)];
+            if (await holder.RunAsync(moveCommand, s_settleTimeout, cancellation) is { Ok: false } result)
                 throw new ClusterException($"cannot spread the VIPs over the hosts: {result.ErrorMessage}");
             await hosts.WaitUntilStableAsync(s_settleTimeout, cancellation);
         }
@@ -132,14 +131,14 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
             source.CopyTo(target);
         }
 
-        WriteProgram(
+        WriteExecutable(
             $"{lab.LayersDirectory}/usr/sbin/{LabPlan.FenceAgent}",
             SelfCommand.CreateExecScript("lab", "fence")
         );
         AgentScripts.Write($"{lab.LayersDirectory}/usr/lib/ocf/resource.d");
     }
 
-    private static void WriteProgram(string path, string text)
+    private static void WriteExecutable(string path, string text)
     {
         File.WriteAllText(path, text);
         if (!OperatingSystem.IsWindows())

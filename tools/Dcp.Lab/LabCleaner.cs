@@ -16,19 +16,19 @@ internal static class LabCleaner
     /// <exception cref="ClusterException">Something could not be removed; the message names it.</exception>
     internal static async Task<int> CleanAsync(LabDirectory lab, TimeProvider clock)
     {
-        HashSet<int> terminated = [];
+        HashSet<int> killedPids = [];
         for (
             var startedAt = clock.GetTimestamp();
-            LabProcesses.FindInLab(lab) is { Count: > 0 } remaining;
+            LabProcesses.FindInLab(lab) is { Count: > 0 } remainingPids;
             await Task.Delay(s_pollInterval, clock)
         )
         {
             if (clock.GetElapsedTime(startedAt) > s_timeout)
-                throw new ClusterException($"cannot kill these lab processes: {string.Join(' ', remaining)}");
-            foreach (var pid in remaining)
+                throw new ClusterException($"cannot kill these lab processes: {string.Join(' ', remainingPids)}");
+            foreach (var pid in remainingPids)
             {
                 ProcessSignal.Send(pid, ProcessSignal.Kill);
-                terminated.Add(pid);
+                killedPids.Add(pid);
             }
         }
 
@@ -46,7 +46,7 @@ internal static class LabCleaner
         }
 
         // The parent directory stays, even if it is empty: another lab may be about to create its own there.
-        return terminated.Count;
+        return killedPids.Count;
     }
 
     /// <summary>Lists a lab's remaining processes, files and networks; empty after <see cref="CleanAsync"/>.</summary>

@@ -28,7 +28,7 @@ internal sealed class LabDatabase(LabDirectory lab, LabInfo info)
     internal async Task CreateAsync(CancellationToken cancellation)
     {
         await BootAsync(Hosts[0], cancellation);
-        await ControlAsync(Hosts[0], ["create"], cancellation);
+        await RunDatabaseScriptAsync(Hosts[0], ["create"], cancellation);
         await QueryAsync($"create role {LabPlan.User} login superuser", cancellation);
         await QueryAsync($"create database {LabPlan.DatabaseName} owner {LabPlan.User}", cancellation);
         await RestoreStandbyAsync(cancellation);
@@ -43,16 +43,16 @@ internal sealed class LabDatabase(LabDirectory lab, LabInfo info)
         try
         {
             await BootAsync(standby, cancellation);
-            await ControlAsync(standby, ["follow", primaryAddress.ToString()], cancellation);
+            await RunDatabaseScriptAsync(standby, ["follow", primaryAddress.ToString()], cancellation);
 
             // Set after the backup, so that the standby accepts commits by itself once it is promoted.
             await QueryAsync("alter system set synchronous_standby_names = '*'", cancellation);
             await QueryAsync("select pg_reload_conf()", cancellation);
-            const string States = "select sync_state from pg_stat_replication";
+            const string SyncStateSql = "select sync_state from pg_stat_replication";
             if (!await Polling.UntilAsync(IsSynchronousAsync, s_timeout, cancellation))
                 throw new ClusterException($"{standby.Name} did not become a synchronous standby");
 
-            async Task<bool> IsSynchronousAsync() => await QueryAsync(States, cancellation) == "sync";
+            async Task<bool> IsSynchronousAsync() => await QueryAsync(SyncStateSql, cancellation) == "sync";
         }
         catch
         {
@@ -63,21 +63,21 @@ internal sealed class LabDatabase(LabDirectory lab, LabInfo info)
     }
 
     /// <summary>Restarts the primary with a fast shutdown.</summary>
-    internal Task RestartAsync() => ControlAsync(Primary, ["restart", "fast"], CancellationToken.None);
+    internal Task RestartAsync() => RunDatabaseScriptAsync(Primary, ["restart", "fast"], CancellationToken.None);
 
     /// <summary>Ends the primary's processes without a checkpoint, and starts it with crash recovery.</summary>
-    internal Task CrashAsync() => ControlAsync(Primary, ["restart", "immediate"], CancellationToken.None);
+    internal Task CrashAsync() => RunDatabaseScriptAsync(Primary, ["restart", "immediate"], CancellationToken.None);
 
     /// <summary>Cuts the primary's power, and promotes the standby at once.</summary>
     internal async Task FailOverAsync()
     {
         var standby = Hosts.First(IsStandby);
         await Primary.PowerOffAsync();
-        await ControlAsync(standby, ["promote"], CancellationToken.None);
+        await RunDatabaseScriptAsync(standby, ["promote"], CancellationToken.None);
     }
 
     /// <summary>Ends all of a node's connections, which releases their locks.</summary>
-    internal Task DisconnectAsync(LabHost node, CancellationToken cancellation) =>
+    internal Task TerminateBackendsAsync(LabHost node, CancellationToken cancellation) =>
         QueryAsync(
             $"select pg_terminate_backend(pid) from pg_stat_activity where client_addr = '{LabPlan.GetAddress(node.Name)}'",
             cancellation
@@ -93,7 +93,7 @@ internal sealed class LabDatabase(LabDirectory lab, LabInfo info)
             throw new ClusterException($"{host.Name} did not boot");
     }
 
-    private Task<string> ControlAsync(LabHost host, string[] action, CancellationToken cancellation)
+    private Task<string> RunDatabaseScriptAsync(LabHost host, string[] action, CancellationToken cancellation)
     {
         var account = UnixAccount.ForDatabase() ?? throw new ClusterException("the lab requires root");
         string[] command =

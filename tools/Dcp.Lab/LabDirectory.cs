@@ -14,12 +14,18 @@ internal sealed partial class LabDirectory
 
     private const string ParentDirectory = "/run/dcp-lab";
 
-    private static readonly string[] s_logs = ["boot.log", "postgres.log", "log/corosync.out", "log/pacemakerd.out"];
+    private static readonly string[] s_logFiles =
+    [
+        "boot.log",
+        "postgres.log",
+        "log/corosync.out",
+        "log/pacemakerd.out",
+    ];
 
     /// <exception cref="ClusterInputException">The name is not suitable for a directory.</exception>
     internal LabDirectory(string name)
     {
-        if (!PlainName().IsMatch(name))
+        if (!ValidNamePattern().IsMatch(name))
             throw new ClusterInputException(
                 $"a lab name must be 1 to 20 lowercase letters, digits or hyphens, not '{name}'"
             );
@@ -57,7 +63,7 @@ internal sealed partial class LabDirectory
     /// <summary>The last lines of a host's logs, to append to an error message.</summary>
     internal string ReadLogTails(string host) =>
         string.Concat(
-            from name in s_logs
+            from name in s_logFiles
             let path = Path.Combine(HostDirectory(host), name)
             where File.Exists(path)
             from line in File.ReadLines(path).TakeLast(3)
@@ -81,5 +87,5 @@ internal sealed partial class LabDirectory
     }
 
     [GeneratedRegex("^[a-z0-9][a-z0-9-]{0,19}$")]
-    private static partial Regex PlainName();
+    private static partial Regex ValidNamePattern();
 }

@@ -13,14 +13,14 @@ internal sealed class LabFaults(LabHosts hosts)
     /// Moves the VIP through Pacemaker, as an administrator would, and waits until it has moved. A null target means
     /// any other host.
     /// </summary>
-    internal async Task<string> MoveAsync(string? to, CancellationToken cancellation = default)
+    internal async Task<string> MoveAsync(string? targetName, CancellationToken cancellation = default)
     {
         var holder = hosts.GetVipHolders() is [var first, ..]
             ? first
             : throw new ClusterException("no host holds the VIP");
-        var target = to is null
+        var target = targetName is null
             ? hosts.Nodes.First(host => host.Name != holder.Name && host.InitPid is not null)
-            : hosts.FindNode(to);
+            : hosts.FindNode(targetName);
         if (target.Name == holder.Name)
             return target.Name;
         List<string> command = ["crm_resource", "--resource", ResourceNames.Vip(0)];
@@ -51,9 +51,9 @@ internal sealed class LabFaults(LabHosts hosts)
     }
 
     /// <summary>Crashes the pooler, or the whole host as in a power failure.</summary>
-    internal static async Task KillAsync(LabHost host, string part)
+    internal static async Task KillAsync(LabHost host, string faultScope)
     {
-        if (part == "dcp")
+        if (faultScope == "dcp")
             ProcessSignal.Send(RequirePoolerPid(host), ProcessSignal.Kill);
         else
             await host.PowerOffAsync();
@@ -62,13 +62,13 @@ internal sealed class LabFaults(LabHosts hosts)
     /// <summary>
     /// Freezes the whole host or all dcp processes. This is the worst kind of failure, because connections stay open.
     /// </summary>
-    internal static void Freeze(LabHost host, string part)
+    internal static void Freeze(LabHost host, string faultScope)
     {
-        if (part == "dcp")
+        if (faultScope == "dcp")
         {
             // Freeze the supervisor first, or it would resume the pooler.
             var poolerPid = RequirePoolerPid(host);
-            if (LabProcesses.GetParent(poolerPid) is { } supervisorPid)
+            if (LabProcesses.GetParentPid(poolerPid) is { } supervisorPid)
                 ProcessSignal.Send(supervisorPid, ProcessSignal.Stop);
             ProcessSignal.Send(poolerPid, ProcessSignal.Stop);
         }
@@ -77,9 +77,9 @@ internal sealed class LabFaults(LabHosts hosts)
     }
 
     /// <summary>Cuts the host's network link, or only its route to the database.</summary>
-    internal static async Task CutAsync(LabHost host, string part)
+    internal static async Task CutNetworkAsync(LabHost host, string faultScope)
     {
-        if (part == "db")
+        if (faultScope == "db")
             ThrowIfFailed(await host.RunAsync(["ip", "route", "replace", "unreachable", LabPlan.DatabaseNetwork]));
         else
             await host.SetLinkAsync(up: false);

@@ -24,15 +24,15 @@ internal static class LabFenceAgent
             new XElement("vendor-url", "https://github.com"),
             new XElement(
                 "parameters",
-                Parameter("action", "string", "Fencing action", "reboot"),
-                Parameter("ip", "string", "Address of the BMC", null),
-                Parameter(
+                CreateParameter("action", "string", "Fencing action", "reboot"),
+                CreateParameter("ip", "string", "Address of the BMC", null),
+                CreateParameter(
                     "ipport",
                     "integer",
                     "Port of the BMC",
                     LabPlan.BmcPort.ToString(CultureInfo.InvariantCulture)
                 ),
-                Parameter("plug", "string", "Host to fence", null)
+                CreateParameter("plug", "string", "Host to fence", null)
             ),
             new XElement(
                 "actions",
@@ -120,7 +120,7 @@ internal static class LabFenceAgent
         }
     }
 
-    private static XElement Parameter(string name, string type, string text, string? defaultValue)
+    private static XElement CreateParameter(string name, string type, string description, string? defaultValue)
     {
         XElement content = new("content", new XAttribute("type", type));
         if (defaultValue is not null)
@@ -131,7 +131,7 @@ internal static class LabFenceAgent
             new XAttribute("unique", 0),
             new XAttribute("required", defaultValue is null ? 1 : 0),
             content,
-            new XElement("shortdesc", new XAttribute("lang", "en"), text)
+            new XElement("shortdesc", new XAttribute("lang", "en"), description)
         );
     }
 }

@@ -10,7 +10,7 @@ namespace Dcp.Lab;
 
 /// <summary>
 /// One host of a lab, with its own mount, network, pid, ipc and uts namespaces. The command line and the lab's BMC are
-/// different processes; only the one with the host's lock may power it on or off.
+/// different processes; only the process that holds the host's lock may power the host on or off.
 /// </summary>
 internal sealed class LabHost(LabDirectory lab, string name)
 {
@@ -42,12 +42,12 @@ internal sealed class LabHost(LabDirectory lab, string name)
             Directory.CreateDirectory($"{hostDirectory}/{directory}");
         File.WriteAllText($"{hostDirectory}/corosync/corosync.conf", corosyncConf);
         File.WriteAllBytes($"{hostDirectory}/corosync/authkey", authKey);
-        File.WriteAllText($"{hostDirectory}/upper{ClusterBundle.PoolerFile}", poolerConfig);
+        File.WriteAllText($"{hostDirectory}/upper{ClusterBundle.PoolerConfigPath}", poolerConfig);
         File.WriteAllText($"{hostDirectory}/pacemaker/cib/cib.xml", cib);
         Chmod($"{hostDirectory}/corosync/authkey", UnixFileMode.UserRead);
     }
 
-    internal async Task ChangeOwnerAsync()
+    internal async Task SetPacemakerPermissionsAsync()
     {
         var hostDirectory = lab.HostDirectory(name);
         await ExternalTool.GetOutputAsync([
@@ -74,16 +74,16 @@ internal sealed class LabHost(LabDirectory lab, string name)
             return;
         await _switch.UnplugAsync(name);
         var address = $"{LabPlan.GetAddress(name)}/{LabPlan.PrefixLength}";
-        var isMember = name is not (LabPlan.ClientHost or LabPlan.DatabaseHost or LabPlan.Standby);
+        var isClusterNode = name is not (LabPlan.ClientHost or LabPlan.DatabaseHost or LabPlan.StandbyHost);
         List<string> command =
         [
             .. LabNamespace.UnshareCommand,
             "bash",
-            $"{lab.ScriptsDirectory}/{(isMember ? "host.sh" : "service.sh")}",
+            $"{lab.ScriptsDirectory}/{(isClusterNode ? "host.sh" : "service.sh")}",
             lab.Root,
             name,
             address,
-            LabPlan.GetAddress6(name),
+            LabPlan.GetIPv6Cidr(name),
         ];
         var initPid = await _namespace.StartAsync(command);
         await _switch.PlugInAsync(name, initPid);

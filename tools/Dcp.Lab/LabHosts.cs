@@ -62,7 +62,7 @@ internal sealed class LabHosts
     /// </summary>
     internal async Task<string?> FindProblemAsync(CancellationToken cancellation = default)
     {
-        // The cluster itself takes a moment to notice.
+        // Check the hosts directly first, because Pacemaker takes a moment to notice a failure.
         foreach (var host in Nodes)
         {
             if (host.InitPid is null)
@@ -82,7 +82,7 @@ internal sealed class LabHosts
                 is not { IsOnline: true, IsUnclean: false } node
             )
                 return $"{host.Name} is not a cluster member";
-            if (node.DatabaseAttribute != "1")
+            if (node.ReachabilityAttribute != "1")
                 return $"{host.Name} cannot reach any database";
             if (
                 !view.Resources.Any(resource =>
@@ -100,8 +100,8 @@ internal sealed class LabHosts
         {
             if (view.FindHost(ResourceNames.Vip(i)) is null)
                 return $"no host holds {ResourceNames.Vip(i)}";
-            if (Nodes.Count(host => host.HasAddress(Vips[i])) is var holders && holders != 1)
-                return $"{holders} hosts hold {ResourceNames.Vip(i)}";
+            if (Nodes.Count(host => host.HasAddress(Vips[i])) is var holderCount && holderCount != 1)
+                return $"{holderCount} hosts hold {ResourceNames.Vip(i)}";
         }
 
         return null;

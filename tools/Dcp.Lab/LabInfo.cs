@@ -2,7 +2,9 @@ using System.Text.Json.Serialization;
 
 namespace Dcp.Lab;
 
-/// <summary>The options that a lab was created with; kept in its directory.</summary>
+/// <summary>
+/// The options that a lab was created with; kept in its directory. <c>TokenMs</c> is Corosync's token timeout.
+/// </summary>
 /// <param name="IPv6">Adds one IPv6 address after the <paramref name="Vips"/> IPv4 addresses.</param>
 internal sealed record LabInfo(int Nodes, int TokenMs, int Vips = 1, bool IPv6 = false, bool HasStandby = false);
 

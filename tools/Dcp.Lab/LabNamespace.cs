@@ -60,7 +60,10 @@ internal sealed class LabNamespace(LabDirectory lab, string name)
 
         )
         {
-            if (LabProcesses.GetChild(parentPid) is { } initPid && LabProcesses.GetStartTime(initPid) is { } startTime)
+            if (
+                LabProcesses.GetFirstChildPid(parentPid) is { } initPid
+                && LabProcesses.GetStartTime(initPid) is { } startTime
+            )
             {
                 await File.WriteAllTextAsync(PidFile, $"{initPid} {startTime}");
                 return initPid;

@@ -15,7 +15,7 @@ namespace Dcp.Lab;
 internal static class LabPlan
 {
     internal const int PrefixLength = 24;
-    internal const int PrefixLength6 = 64;
+    internal const int IPv6PrefixLength = 64;
     internal const int PoolerPort = 6432;
     internal const int DashboardPort = 8404;
     internal const int DatabasePort = 5432;
@@ -24,7 +24,7 @@ internal static class LabPlan
     internal const string DatabaseHost = "db";
 
     /// <summary>The host that begins as the standby. Each failover swaps the roles.</summary>
-    internal const string Standby = "db2";
+    internal const string StandbyHost = "db2";
     internal const string FenceAgent = "fence_dcp_lab";
     internal const string DatabaseName = "app";
     internal const string User = "app";
@@ -32,33 +32,33 @@ internal static class LabPlan
     internal const int MaxVips = 4;
 
     /// <summary>The first VIP, which the drill uses.</summary>
-    internal static readonly IPAddress Vip = Address(100);
-    internal static readonly IPAddress BmcAddress = Address(254);
+    internal static readonly IPAddress Vip = CreateAddress(100);
+    internal static readonly IPAddress BmcAddress = CreateAddress(254);
 
     /// <summary>The addresses of both database hosts.</summary>
     internal static readonly string DatabaseNetwork = $"{GetAddress(DatabaseHost)}/31";
 
     internal static IReadOnlyList<string> NodeNames(int count) => [.. Enumerable.Range(1, count).Select(HostName)];
 
-    internal static IReadOnlyList<ClusterNode> Nodes(int count) =>
-        [.. Enumerable.Range(1, count).Select(i => new ClusterNode(HostName(i), i, [Address(i)]))];
+    internal static IReadOnlyList<ClusterNode> CreateNodes(int count) =>
+        [.. Enumerable.Range(1, count).Select(i => new ClusterNode(HostName(i), i, [CreateAddress(i)]))];
 
     internal static IReadOnlyList<string> DatabaseHosts(LabInfo info) =>
-        info.HasStandby ? [DatabaseHost, Standby] : [DatabaseHost];
+        info.HasStandby ? [DatabaseHost, StandbyHost] : [DatabaseHost];
 
-    internal static IPAddress GetAddress(string host) => Address(HostNumber(host));
+    internal static IPAddress GetAddress(string host) => CreateAddress(HostNumber(host));
 
     internal static string GetMac(string host) => $"02:dc:00:00:00:{HostNumber(host):x2}";
 
-    internal static string GetAddress6(string host) => $"{Address6(HostNumber(host))}/{PrefixLength6}";
+    internal static string GetIPv6Cidr(string host) => $"{CreateIPv6Address(HostNumber(host))}/{IPv6PrefixLength}";
 
     internal static IReadOnlyList<IPAddress> GetVips(LabInfo info) =>
         [
-            .. Enumerable.Range(0, info.Vips).Select(i => Address(100 + i)),
-            .. info.IPv6 ? [Address6(100)] : Array.Empty<IPAddress>(),
+            .. Enumerable.Range(0, info.Vips).Select(i => CreateAddress(100 + i)),
+            .. info.IPv6 ? [CreateIPv6Address(100)] : Array.Empty<IPAddress>(),
         ];
 
-    internal static ClusterModel Model(LabInfo info) =>
+    internal static ClusterModel CreateClusterModel(LabInfo info) =>
         new()
         {
             Nodes = NodeNames(info.Nodes),
@@ -67,7 +67,7 @@ internal static class LabPlan
                 .. GetVips(info)
                     .Select(address => new Vip(
                         address,
-                        address.AddressFamily == AddressFamily.InterNetwork ? PrefixLength : PrefixLength6,
+                        address.AddressFamily == AddressFamily.InterNetwork ? PrefixLength : IPv6PrefixLength,
                         "eth0"
                     )),
             ],
@@ -84,7 +84,7 @@ internal static class LabPlan
                         ]
                     )),
             ],
-            PoolerFile = ClusterBundle.PoolerFile,
+            PoolerConfigPath = ClusterBundle.PoolerConfigPath,
             FencingTimeoutSeconds = 20,
             Port = PoolerPort,
             DrainSeconds = 15,
@@ -92,7 +92,7 @@ internal static class LabPlan
         };
 
     /// <summary>dcp's configuration for each host. The lab does not test authentication.</summary>
-    internal static string PoolerConfig(LabInfo info) =>
+    internal static string CreatePoolerConfig(LabInfo info) =>
         $"""
             [databases]
             {DatabaseName} = {FormatDatabaseEntry(info)}
@@ -114,12 +114,12 @@ internal static class LabPlan
 
             [cluster]
             name = lab
-            {string.Join('\n', Nodes(info.Nodes).Select(node => $"node {node.Name} = {node.Addresses[0]}"))}
+            {string.Join('\n', CreateNodes(info.Nodes).Select(node => $"node {node.Name} = {node.Addresses[0]}"))}
             {string.Join(
                 '\n',
-                Model(info).Vips.Select(vip => $"vip = {vip.Address}/{vip.PrefixLength} {vip.Interface}")
+                CreateClusterModel(info).Vips.Select(vip => $"vip = {vip.Address}/{vip.PrefixLength} {vip.Interface}")
             )}
-            {string.Join('\n', Model(info).FenceDevices.Select(FormatFenceLine))}
+            {string.Join('\n', CreateClusterModel(info).FenceDevices.Select(FormatFenceLine))}
 
             """;
 
@@ -140,13 +140,13 @@ internal static class LabPlan
         {
             ClientHost => 250,
             DatabaseHost => 200,
-            Standby => 201,
+            StandbyHost => 201,
             _ => int.Parse(host.AsSpan(2), NumberStyles.None, CultureInfo.InvariantCulture),
         };
 
     private static string HostName(int number) => $"ha{number}";
 
-    private static IPAddress Address(int hostNumber) => new([10, 77, 0, (byte)hostNumber]);
+    private static IPAddress CreateAddress(int hostNumber) => new([10, 77, 0, (byte)hostNumber]);
 
-    private static IPAddress Address6(int hostNumber) => IPAddress.Parse($"fd77::{hostNumber}");
+    private static IPAddress CreateIPv6Address(int hostNumber) => IPAddress.Parse($"fd77::{hostNumber}");
 }

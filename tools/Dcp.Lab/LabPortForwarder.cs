@@ -23,8 +23,11 @@ internal sealed partial class LabPortForwarder(LabDirectory lab)
 
     /// <summary>The ports on 127.0.0.1 for PostgreSQL clients and the dashboard; null if there are none.</summary>
     internal (int Pooler, int Dashboard)? Ports =>
-        File.Exists(PortsFile) && File.ReadAllText(PortsFile).Split(' ') is [var pooler, var dashboard]
-            ? (int.Parse(pooler, CultureInfo.InvariantCulture), int.Parse(dashboard, CultureInfo.InvariantCulture))
+        File.Exists(PortsFile) && File.ReadAllText(PortsFile).Split(' ') is [var poolerPort, var dashboardPort]
+            ? (
+                int.Parse(poolerPort, CultureInfo.InvariantCulture),
+                int.Parse(dashboardPort, CultureInfo.InvariantCulture)
+            )
             : null;
 
     /// <summary>
@@ -51,7 +54,7 @@ internal sealed partial class LabPortForwarder(LabDirectory lab)
     {
         TcpListener[] listeners = [];
         // Only this short-lived thread changes its namespace. The others stay in the lab's network with the VIPs.
-        Thread thread = new(() => listeners = [.. ListenIn(outerNamespace)]);
+        Thread thread = new(() => listeners = [.. ListenInNamespace(outerNamespace)]);
         thread.Start();
         thread.Join();
         var ports = listeners.Select(listener => ((IPEndPoint)listener.LocalEndpoint).Port);
@@ -60,17 +63,17 @@ internal sealed partial class LabPortForwarder(LabDirectory lab)
         await Task.WhenAll(listeners.Zip(s_targetPorts, (listener, port) => ServeAsync(listener, port, cancellation)));
     }
 
-    private static IEnumerable<TcpListener> ListenIn(string namespacePath)
+    private static IEnumerable<TcpListener> ListenInNamespace(string namespacePath)
     {
         using var handle = File.OpenHandle(namespacePath);
         if (SetNamespace((int)handle.DangerousGetHandle(), CloneNewNet) != 0)
             throw new ClusterException($"cannot enter {namespacePath}: {Marshal.GetLastPInvokeErrorMessage()}");
         foreach (var port in s_targetPorts)
-            yield return Listen(port) ?? Listen(0)!;
+            yield return TryListen(port) ?? TryListen(0)!;
     }
 
     /// <summary>Returns null if the port is in use.</summary>
-    private static TcpListener? Listen(int port)
+    private static TcpListener? TryListen(int port)
     {
         TcpListener listener = new(IPAddress.Loopback, port);
         try

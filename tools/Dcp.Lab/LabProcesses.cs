@@ -36,7 +36,7 @@ internal static class LabProcesses
     /// <summary>The process was stopped by a signal, and does nothing until it is resumed.</summary>
     internal static bool IsFrozen(int pid) => ReadStat(pid) is ["T", ..];
 
-    internal static int? GetChild(int pid)
+    internal static int? GetFirstChildPid(int pid)
     {
         try
         {
@@ -53,20 +53,20 @@ internal static class LabProcesses
     /// <summary>All processes in the pid namespace of <paramref name="initPid"/>, itself included.</summary>
     internal static IReadOnlyList<int> FindInNamespace(int initPid)
     {
-        var pidNamespace = GetNamespace(initPid);
-        return pidNamespace is null ? [] : [.. ListAll().Where(pid => GetNamespace(pid) == pidNamespace)];
+        var pidNamespace = GetPidNamespace(initPid);
+        return pidNamespace is null ? [] : [.. ListAllPids().Where(pid => GetPidNamespace(pid) == pidNamespace)];
     }
 
     /// <summary>All processes with the lab's marker, except this process and its ancestors.</summary>
     internal static IReadOnlyList<int> FindInLab(LabDirectory lab)
     {
         HashSet<int> ancestors = [];
-        for (int? pid = Environment.ProcessId; pid is > 1; pid = GetParent(pid.Value))
+        for (int? pid = Environment.ProcessId; pid is > 1; pid = GetParentPid(pid.Value))
             ancestors.Add(pid.Value);
         var marker = Encoding.UTF8.GetBytes($"{LabDirectory.MarkerVariable}={lab.Name}\0");
         return
         [
-            .. ListAll()
+            .. ListAllPids()
                 .Where(pid =>
                     !ancestors.Contains(pid) && GetStartTime(pid) is not null && HasMarker(ReadEnvironment(pid), marker)
                 ),
@@ -85,14 +85,14 @@ internal static class LabProcesses
         }
     }
 
-    private static IEnumerable<int> ListAll() =>
+    private static IEnumerable<int> ListAllPids() =>
         Directory
             .GetDirectories("/proc")
             .Select(Path.GetFileName)
             .Where(name => name is { Length: > 0 } && char.IsAsciiDigit(name[0]))
             .Select(name => int.Parse(name!, CultureInfo.InvariantCulture));
 
-    private static string? GetNamespace(int pid)
+    private static string? GetPidNamespace(int pid)
     {
         try
         {
@@ -104,7 +104,7 @@ internal static class LabProcesses
         }
     }
 
-    internal static int? GetParent(int pid) =>
+    internal static int? GetParentPid(int pid) =>
         ReadStat(pid) is [_, var parent, ..] ? int.Parse(parent, CultureInfo.InvariantCulture) : null;
 
     /// <summary>The process's stat fields, starting at its state; null if there is no such process.</summary>

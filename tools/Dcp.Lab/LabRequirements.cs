@@ -7,7 +7,7 @@ namespace Dcp.Lab;
 /// <summary>Checks and installs the prerequisites for a lab.</summary>
 internal static class LabRequirements
 {
-    private static readonly (string Path, string Package)[] s_files =
+    private static readonly (string Path, string Package)[] s_requiredFiles =
     [
         ("/usr/sbin/corosync", "corosync"),
         ("/usr/sbin/pacemakerd", "pacemaker"),
@@ -59,7 +59,7 @@ internal static class LabRequirements
     {
         List<string> packages =
         [
-            .. s_files.Where(file => !Path.Exists(file.Path)).Select(file => file.Package).Distinct(),
+            .. s_requiredFiles.Where(file => !Path.Exists(file.Path)).Select(file => file.Package).Distinct(),
         ];
         if (PostgresPrograms.FindOnPath("ip") is null)
             packages.Add("iproute2");

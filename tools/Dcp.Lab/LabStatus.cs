@@ -5,7 +5,10 @@ using Dcp.Cluster.Pacemaker;
 
 namespace Dcp.Lab;
 
-/// <summary>The state of a lab, as text or JSON.</summary>
+/// <summary>
+/// The state of a lab, as text or JSON. <c>Trouble</c> is the first problem found, <c>Connect</c> the pooler's URI, and
+/// <c>Page</c> the dashboard's URL.
+/// </summary>
 internal sealed record LabStatus(
     string Name,
     bool Quorum,
@@ -55,8 +58,10 @@ internal sealed record LabStatus(
 
     private static LabHostStatus GetHostStatus(LabHost host, ClusterView? view, IReadOnlyList<IPAddress> vips)
     {
-        var node = view?.Nodes.FirstOrDefault(found => found.Name == host.Name);
-        var dcp = view?.Resources.FirstOrDefault(found => found.IsPooler && found.Node == host.Name);
+        var node = view?.Nodes.FirstOrDefault(candidate => candidate.Name == host.Name);
+        var poolerResource = view?.Resources.FirstOrDefault(candidate =>
+            candidate.IsPooler && candidate.Node == host.Name
+        );
         return new LabHostStatus(
             host.Name,
             host.InitPid is not null,
@@ -68,14 +73,14 @@ internal sealed record LabStatus(
                 _ => "offline",
             },
             [.. Enumerable.Range(0, vips.Count).Where(i => host.HasAddress(vips[i])).Select(ResourceNames.Vip)],
-            dcp switch
+            poolerResource switch
             {
                 null => "-",
                 { HasFailed: true } => "FAILED",
                 { IsActive: true } => "running",
                 _ => "stopped",
             },
-            node?.DatabaseAttribute switch
+            node?.ReachabilityAttribute switch
             {
                 "1" => "reached",
                 "0" => "UNREACHABLE",
@@ -89,7 +94,10 @@ internal sealed record LabStatus(
 [JsonSourceGenerationOptions(WriteIndented = true, PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 internal sealed partial class LabStatusJson : JsonSerializerContext;
 
-/// <summary>One host of a lab, as <c>dcp lab status</c> shows it.</summary>
+/// <summary>
+/// One host of a lab, as <c>dcp lab status</c> shows it. <c>Member</c>, <c>Dcp</c> and <c>Database</c> are the states
+/// of its membership, its pooler and its route to the database.
+/// </summary>
 internal sealed record LabHostStatus(
     string Name,
     bool Power,

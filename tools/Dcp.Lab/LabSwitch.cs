@@ -36,13 +36,13 @@ internal sealed class LabSwitch(LabDirectory lab)
             ["address", "add", $"{LabPlan.BmcAddress}/{LabPlan.PrefixLength}", "dev", Bridge],
         ];
         foreach (var step in steps)
-            await IpAsync(initPid, step);
+            await RunIpAsync(initPid, step);
     }
 
     /// <summary>Connects a host to the bridge.</summary>
     internal async Task PlugInAsync(string host, int initPid)
     {
-        await IpAsync(
+        await RunIpAsync(
             RequireInitPid(),
             [
                 "link",
@@ -59,7 +59,7 @@ internal sealed class LabSwitch(LabDirectory lab)
                 initPid.ToString(CultureInfo.InvariantCulture),
             ]
         );
-        await IpAsync(RequireInitPid(), ["link", "set", host, "master", Bridge, "up"]);
+        await RunIpAsync(RequireInitPid(), ["link", "set", host, "master", Bridge, "up"]);
     }
 
     /// <summary>Permanently removes a host's link; does nothing if it has none.</summary>
@@ -68,7 +68,7 @@ internal sealed class LabSwitch(LabDirectory lab)
 
     /// <summary>Sets a host's link up or down.</summary>
     internal Task SetLinkAsync(string host, bool up) =>
-        IpAsync(RequireInitPid(), ["link", "set", host, up ? "up" : "down"]);
+        RunIpAsync(RequireInitPid(), ["link", "set", host, up ? "up" : "down"]);
 
     /// <summary>
     /// Builds a command that runs in the switch's network, but sees this machine's files and processes.
@@ -79,7 +79,7 @@ internal sealed class LabSwitch(LabDirectory lab)
     private int RequireInitPid() =>
         InitPid ?? throw new ClusterException($"the switch of lab '{lab.Name}' is gone; clean up with 'dcp lab down'");
 
-    private static Task<string> IpAsync(int initPid, IEnumerable<string> arguments) =>
+    private static Task<string> RunIpAsync(int initPid, IEnumerable<string> arguments) =>
         ExternalTool.GetOutputAsync(IpCommand(initPid, arguments));
 
     private static IReadOnlyList<string> IpCommand(int initPid, IEnumerable<string> arguments) =>

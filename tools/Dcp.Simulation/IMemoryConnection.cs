@@ -7,5 +7,5 @@ internal interface IMemoryConnection
     MemoryReactor? HomeReactor { get; }
 
     /// <summary>Does some of the pending work, and requests another turn if any remains.</summary>
-    void Process(SchedulingRandom choices);
+    void Process(SchedulingRandom random);
 }

@@ -8,7 +8,7 @@ public sealed class MemoryClock : TimeProvider
 {
     private static readonly DateTimeOffset Epoch = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    private readonly PriorityQueue<(Timer Timer, int Version), (long Due, long Order)> _timers = new();
+    private readonly PriorityQueue<(Timer Timer, int Version), (long DueAt, long Order)> _timers = new();
     private long _now;
     private long _sequence;
 
@@ -18,14 +18,14 @@ public sealed class MemoryClock : TimeProvider
 
     public override TimeZoneInfo LocalTimeZone => TimeZoneInfo.Utc;
 
-    internal long NextDue
+    internal long NextTimerAt
     {
         get
         {
             while (_timers.TryPeek(out var entry, out var key))
             {
                 if (entry.Timer.Version == entry.Version)
-                    return key.Due;
+                    return key.DueAt;
                 _timers.Dequeue();
             }
 
@@ -47,9 +47,9 @@ public sealed class MemoryClock : TimeProvider
     internal void MoveTo(long timestamp) => _now = Math.Max(_now, timestamp);
 
     /// <summary>Fires the first due timer. False if there is none.</summary>
-    internal bool FireDue()
+    internal bool TryFireTimer()
     {
-        if (NextDue > _now)
+        if (NextTimerAt > _now)
             return false;
         _timers.Dequeue().Timer.Fire();
         return true;

@@ -6,14 +6,14 @@ namespace Dcp.Simulation;
 
 /// <summary>
 /// One end of an in-memory connection. Only its reactor uses its side of the pipes. The other end calls
-/// <see cref="Notify"/> when there is work, and the reactor then calls <see cref="Process"/>.
+/// <see cref="Schedule"/> when there is work, and the reactor then calls <see cref="Process"/>.
 /// </summary>
 internal sealed class MemoryConnection(
     MemoryReactor reactor,
     int id,
     MemoryPipe input,
     MemoryPipe output,
-    MemoryAddress address
+    MemoryConnectionInfo info
 ) : Connection(reactor), IMemoryConnection
 {
     private MemoryConnection? _peer;
@@ -24,13 +24,13 @@ internal sealed class MemoryConnection(
     private bool _isStopRequested;
     private bool _isReleased;
 
-    private protected override EndPoint? PeerEndPoint => address.Remote;
+    private protected override EndPoint? PeerEndPoint => info.Remote;
 
-    public override EndPoint? LocalEndPoint => address.Local;
+    public override EndPoint? LocalEndPoint => info.Local;
 
-    public override uint? PeerUserId => address.UserId;
+    public override uint? PeerUserId => info.UserId;
 
-    public override int? PeerProcessId => address.ProcessId;
+    public override int? PeerProcessId => info.ProcessId;
 
     internal bool MaySplitInput { get; init; } = true;
 
@@ -45,7 +45,7 @@ internal sealed class MemoryConnection(
         (first._peer, second._peer) = (second, first);
 
     /// <summary>Schedules this connection on its reactor. Any thread.</summary>
-    internal void Notify()
+    internal void Schedule()
     {
         if (Interlocked.Exchange(ref _isScheduled, 1) == 0)
             _homeReactor?.ScheduleWork(this);
@@ -54,80 +54,80 @@ internal sealed class MemoryConnection(
     /// <summary>Registers with the reactor. Runs on that reactor.</summary>
     internal void Register()
     {
-        var home = (MemoryReactor)Reactor;
-        home.Add(this);
-        _homeReactor = home;
+        var homeReactor = (MemoryReactor)Reactor;
+        homeReactor.Add(this);
+        _homeReactor = homeReactor;
         _isScheduled = 1;
-        home.ScheduleWork(this);
+        homeReactor.ScheduleWork(this);
     }
 
     /// <summary>
     /// Does the pending work. Any callback may move the connection to another thread, which then owns it.
     /// </summary>
-    public void Process(SchedulingRandom choices)
+    public void Process(SchedulingRandom random)
     {
         Interlocked.Exchange(ref _isScheduled, 0);
-        var home = _homeReactor;
-        var sendFirst = choices.FlipCoin();
+        var homeReactor = _homeReactor;
+        var sendFirst = random.FlipCoin();
         if (sendFirst)
-            Send(choices);
-        if (!ReferenceEquals(home, _homeReactor))
+            Send(random);
+        if (!ReferenceEquals(homeReactor, _homeReactor))
             return;
-        if (_isStopRequested && !choices.FlipCoin())
-            ReportStop();
+        if (_isStopRequested && !random.FlipCoin())
+            ReportReceiveStopped();
         else
-            Deliver(choices);
-        if (!sendFirst && ReferenceEquals(home, _homeReactor))
-            Send(choices);
-        if (ReferenceEquals(home, _homeReactor) && HasWork)
-            Notify();
+            DeliverInput(random);
+        if (!sendFirst && ReferenceEquals(homeReactor, _homeReactor))
+            Send(random);
+        if (ReferenceEquals(homeReactor, _homeReactor) && HasWork)
+            Schedule();
     }
 
     private protected override void StartReceive()
     {
         _isReceiving = true;
-        Notify();
+        Schedule();
     }
 
     private protected override void StopReceive()
     {
         _isStopRequested = true;
-        Notify();
+        Schedule();
     }
 
     private protected override void StartSend(Block block)
     {
         _sendBlock = block;
-        Notify();
+        Schedule();
     }
 
     private protected override void ShutdownSend()
     {
         output.CloseWriter(MemoryPipe.CloseKind.Graceful);
-        _peer!.Notify();
+        _peer!.Schedule();
     }
 
     /// <summary>
     /// Behaves like TCP. An orderly close shuts down the sending direction, but resets the connection if there are
     /// unread bytes. An abort resets it, and may lose data in transit.
     /// </summary>
-    private protected override void Release()
+    private protected override void ReleaseHandle()
     {
         _isReleased = true;
         _isReceiving = _isStopRequested = false;
-        var home = (MemoryReactor)Reactor;
-        home.Remove(this);
+        var homeReactor = (MemoryReactor)Reactor;
+        homeReactor.Remove(this);
         var isAborted = Error != SocketError.Success;
         var hadUnreadBytes = input.CloseReader();
-        var keptBytes = isAborted ? home.Choices.BytesKeptOnReset() : int.MaxValue;
+        var keptBytes = isAborted ? homeReactor.Random.BytesKeptOnReset() : int.MaxValue;
         output.CloseWriter(
             isAborted || hadUnreadBytes ? MemoryPipe.CloseKind.Reset : MemoryPipe.CloseKind.Graceful,
             keptBytes
         );
-        home.Choices.RecordEvent(id, isAborted ? -2 : -1);
-        _peer!.Notify();
+        homeReactor.Random.RecordEvent(id, isAborted ? -2 : -1);
+        _peer!.Schedule();
         if (_sendBlock is not null)
-            Notify();
+            Schedule();
     }
 
     private protected override void Detach()
@@ -138,7 +138,7 @@ internal sealed class MemoryConnection(
 
     private protected override void Attach() => Register();
 
-    private void Send(SchedulingRandom choices)
+    private void Send(SchedulingRandom random)
     {
         if (_sendBlock is not { } block)
             return;
@@ -150,33 +150,33 @@ internal sealed class MemoryConnection(
         }
 
         var bytes = block.WrittenSpan;
-        var accepted = output.Write(bytes[..choices.NextSendSize(bytes.Length)]);
-        if (accepted == 0 && bytes.Length > 0)
+        var acceptedCount = output.Write(bytes[..random.NextSendSize(bytes.Length)]);
+        if (acceptedCount == 0 && bytes.Length > 0)
             return;
         _sendBlock = null;
-        if (accepted < 0)
+        if (acceptedCount < 0)
         {
             OnFailed(SocketError.ConnectionReset, isSendFailure: true);
             return;
         }
 
-        _peer!.Notify();
-        OnSent(accepted);
+        _peer!.Schedule();
+        OnSent(acceptedCount);
     }
 
-    private unsafe void Deliver(SchedulingRandom choices)
+    private unsafe void DeliverInput(SchedulingRandom random)
     {
         if (!_isReceiving)
             return;
         var bytes = input.Peek();
         if (bytes.Length > 0)
         {
-            var length = choices.NextReceiveSize(bytes.Length, MaySplitInput);
-            choices.RecordEvent(id, length);
+            var length = random.NextReceiveSize(bytes.Length, MaySplitInput);
+            random.RecordEvent(id, length);
             fixed (byte* data = bytes)
                 OnReceived(data, length);
             if (input.Remove(length))
-                _peer!.Notify();
+                _peer!.Schedule();
             return;
         }
 
@@ -184,14 +184,14 @@ internal sealed class MemoryConnection(
         if (closeKind == MemoryPipe.CloseKind.None)
             return;
         _isReceiving = _isStopRequested = false;
-        choices.RecordEvent(id, 0);
+        random.RecordEvent(id, 0);
         if (closeKind == MemoryPipe.CloseKind.Graceful)
             OnInputEnded();
         else
             OnFailed(SocketError.ConnectionReset, isSendFailure: false);
     }
 
-    private void ReportStop()
+    private void ReportReceiveStopped()
     {
         _isReceiving = _isStopRequested = false;
         OnReceiveStopped();

@@ -28,9 +28,9 @@ internal sealed class MemoryListener(
         return ValueTask.CompletedTask;
     }
 
-    internal MemoryReactor NextReactor(SchedulingRandom choices) =>
-        choices.IsShuffled
-            ? reactors[choices.Pick(reactors.Length)]
+    internal MemoryReactor NextReactor(SchedulingRandom random) =>
+        random.IsShuffled
+            ? reactors[random.Pick(reactors.Length)]
             : reactors[(int)((uint)Interlocked.Increment(ref _lastReactorIndex) % reactors.Length)];
 
     /// <summary>Called on the connection's reactor.</summary>

@@ -11,7 +11,7 @@ internal sealed class MemoryListenerTable
 
     private readonly Lock _gate = new();
     private readonly List<MemoryListener> _listeners = [];
-    private readonly HashSet<EndPoint> _blackholed = [];
+    private readonly HashSet<EndPoint> _blackholedEndPoints = [];
     private int _nextPort = FirstEphemeralPort;
 
     internal MemoryListener Bind(
@@ -50,13 +50,13 @@ internal sealed class MemoryListenerTable
     internal void Blackhole(EndPoint endPoint)
     {
         lock (_gate)
-            _blackholed.Add(endPoint);
+            _blackholedEndPoints.Add(endPoint);
     }
 
     internal bool IsBlackholed(EndPoint endPoint)
     {
         lock (_gate)
-            return _blackholed.Contains(endPoint);
+            return _blackholedEndPoints.Contains(endPoint);
     }
 
     /// <summary>Finds the listener bound to this address, or else a wildcard listener on its port.</summary>

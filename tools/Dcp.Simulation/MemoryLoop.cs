@@ -55,9 +55,9 @@ internal sealed class MemoryLoop(MemoryReactor reactor)
 
     private TimeSpan GetSleepTime()
     {
-        if (reactor.NextDue == long.MaxValue)
+        if (reactor.NextTimerDueAt == long.MaxValue)
             return Timeout.InfiniteTimeSpan;
-        var remaining = reactor.Elapsed(reactor.Clock.GetTimestamp(), reactor.NextDue);
+        var remaining = reactor.Elapsed(reactor.Clock.GetTimestamp(), reactor.NextTimerDueAt);
         return remaining <= TimeSpan.Zero
             ? TimeSpan.Zero
             : TimeSpan.FromMilliseconds(Math.Min(remaining.TotalMilliseconds + 1, 60_000));

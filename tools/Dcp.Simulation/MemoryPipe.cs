@@ -63,17 +63,17 @@ internal sealed class MemoryPipe(int capacity)
         {
             if (_isReaderClosed)
                 return -1;
-            var accepted = Math.Min(bytes.Length, capacity - _count);
-            _isWriterWaiting = accepted < bytes.Length;
-            if (accepted == 0)
+            var acceptedCount = Math.Min(bytes.Length, capacity - _count);
+            _isWriterWaiting = acceptedCount < bytes.Length;
+            if (acceptedCount == 0)
                 return 0;
             _ring ??= ArrayPool<byte>.Shared.Rent(capacity);
             var offset = (_start + _count) % capacity;
-            var firstPartLength = Math.Min(accepted, capacity - offset);
+            var firstPartLength = Math.Min(acceptedCount, capacity - offset);
             bytes[..firstPartLength].CopyTo(_ring.AsSpan(offset));
-            bytes[firstPartLength..accepted].CopyTo(_ring);
-            _count += accepted;
-            return accepted;
+            bytes[firstPartLength..acceptedCount].CopyTo(_ring);
+            _count += acceptedCount;
+            return acceptedCount;
         }
     }
 
@@ -95,7 +95,7 @@ internal sealed class MemoryPipe(int capacity)
             _start = (_start + count) % capacity;
             _count -= count;
             if (_count == 0)
-                Free();
+                ReturnBuffer();
             var shouldWakeWriter = _isWriterWaiting;
             _isWriterWaiting = false;
             return shouldWakeWriter;
@@ -115,7 +115,7 @@ internal sealed class MemoryPipe(int capacity)
                 return;
             _count = keptBytes;
             if (_count == 0)
-                Free();
+                ReturnBuffer();
         }
     }
 
@@ -127,12 +127,12 @@ internal sealed class MemoryPipe(int capacity)
             var hadUnreadBytes = _count > 0 || _isWriterWaiting;
             _isReaderClosed = true;
             _count = 0;
-            Free();
+            ReturnBuffer();
             return hadUnreadBytes;
         }
     }
 
-    private void Free()
+    private void ReturnBuffer()
     {
         _start = 0;
         if (_ring is null)

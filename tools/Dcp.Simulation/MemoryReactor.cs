@@ -11,34 +11,34 @@ public sealed class MemoryReactor : Reactor
 {
     private readonly MemoryTransport _transport;
     private readonly List<Slot<Connection>> _queuedSends = [];
-    private readonly ConcurrentQueue<IMemoryConnection> _scheduled = new();
-    private readonly List<Slot<IMemoryConnection>> _runnable = [];
+    private readonly ConcurrentQueue<IMemoryConnection> _scheduledConnections = new();
+    private readonly List<Slot<IMemoryConnection>> _runnableConnections = [];
     private readonly HashSet<Connection> _connections = [];
     private readonly MemoryLoop _loop;
 
-    internal MemoryReactor(MemoryTransport transport, int index, TimeProvider clock, SchedulingRandom choices)
+    internal MemoryReactor(MemoryTransport transport, int index, TimeProvider clock, SchedulingRandom random)
         : base(index, clock)
     {
         _transport = transport;
-        Choices = choices;
+        Random = random;
         _loop = new MemoryLoop(this);
     }
 
-    internal SchedulingRandom Choices { get; }
+    internal SchedulingRandom Random { get; }
 
     internal MemoryLoop Loop => _loop;
 
     /// <summary>True if work is pending. With threads, only the reactor's own thread may read this.</summary>
     internal bool IsRunnable =>
-        HasPosted
-        || HasReady
+        HasPostedWork
+        || HasReadyWaiters
         || _queuedSends.Count > 0
-        || _runnable.Count > 0
-        || !_scheduled.IsEmpty
+        || _runnableConnections.Count > 0
+        || !_scheduledConnections.IsEmpty
         || NextTimerAt <= Clock.GetTimestamp();
 
     /// <summary>The time of the next timer.</summary>
-    internal long NextDue => NextTimerAt;
+    internal long NextTimerDueAt => NextTimerAt;
 
     internal override ValueTask<ConnectResult> OpenAsync(EndPoint endPoint, SocketSettings settings, TimeSpan timeout)
     {
@@ -87,7 +87,7 @@ public sealed class MemoryReactor : Reactor
     /// <summary>Schedules a connection's work. Any thread.</summary>
     internal void ScheduleWork(IMemoryConnection connection)
     {
-        _scheduled.Enqueue(connection);
+        _scheduledConnections.Enqueue(connection);
         if (!IsCurrent)
             Wake();
     }
@@ -98,7 +98,7 @@ public sealed class MemoryReactor : Reactor
         using var scope = Enter();
         UpdateNow();
         action();
-        RunReady();
+        RunReadyWaiters();
     }
 
     /// <summary>Runs this reactor on the calling thread until <paramref name="isStopped"/>.</summary>
@@ -117,7 +117,7 @@ public sealed class MemoryReactor : Reactor
     internal void RunTurn()
     {
         using var scope = Enter();
-        if (Choices.IsShuffled)
+        if (Random.IsShuffled)
             RunShuffledTurn();
         else
             RunOrderedTurn();
@@ -130,7 +130,7 @@ public sealed class MemoryReactor : Reactor
     }
 
     internal string Describe() =>
-        $"reactor {Index}: {(HasPosted ? "posted work, " : "")}{(HasReady ? "waiters, " : "")}{_runnable.Count + _scheduled.Count} of {ConnectionCount} connection(s) with work";
+        $"reactor {Index}: {(HasPostedWork ? "posted work, " : "")}{(HasReadyWaiters ? "waiters, " : "")}{_runnableConnections.Count + _scheduledConnections.Count} of {ConnectionCount} connection(s) with work";
 
     private protected override void Wake() => _loop.Wake();
 
@@ -138,13 +138,13 @@ public sealed class MemoryReactor : Reactor
     {
         TurnCount++;
         UpdateNow();
-        RunReady();
+        RunReadyWaiters();
         RunTimers();
         RunPosted();
         MoveScheduledToRunnable();
-        for (var i = 0; i < _runnable.Count; i++)
-            Dispatch(_runnable[i].Item);
-        _runnable.Clear();
+        for (var i = 0; i < _runnableConnections.Count; i++)
+            Dispatch(_runnableConnections[i].Item);
+        _runnableConnections.Clear();
         SendAll();
     }
 
@@ -152,27 +152,27 @@ public sealed class MemoryReactor : Reactor
     {
         TurnCount++;
         UpdateNow();
-        for (var n = 1 + Choices.Pick(3); n > 0; n--)
+        for (var n = 1 + Random.Pick(3); n > 0; n--)
             RunRandomStep();
         SendAll();
     }
 
     private void RunRandomStep()
     {
-        RunReady();
+        RunReadyWaiters();
         MoveScheduledToRunnable();
-        switch (Choices.Pick(2 + Math.Min(_runnable.Count, 4)))
+        switch (Random.Pick(2 + Math.Min(_runnableConnections.Count, 4)))
         {
             case 0:
                 RunTimers();
                 break;
             case 1:
-                RunPosted(1 + Choices.Pick(2));
+                RunPosted(1 + Random.Pick(2));
                 break;
             default:
-                var index = Choices.Pick(_runnable.Count);
-                var connection = _runnable[index].Item;
-                _runnable.RemoveAt(index);
+                var index = Random.Pick(_runnableConnections.Count);
+                var connection = _runnableConnections[index].Item;
+                _runnableConnections.RemoveAt(index);
                 Dispatch(connection);
                 break;
         }
@@ -180,24 +180,24 @@ public sealed class MemoryReactor : Reactor
 
     private void MoveScheduledToRunnable()
     {
-        for (var n = _scheduled.Count; n > 0 && _scheduled.TryDequeue(out var connection); n--)
-            _runnable.Add(new(connection));
+        for (var n = _scheduledConnections.Count; n > 0 && _scheduledConnections.TryDequeue(out var connection); n--)
+            _runnableConnections.Add(new(connection));
     }
 
     private void Dispatch(IMemoryConnection connection)
     {
-        var home = connection.HomeReactor;
-        if (home == this)
-            connection.Process(Choices);
+        var homeReactor = connection.HomeReactor;
+        if (homeReactor == this)
+            connection.Process(Random);
         else
-            home?.ScheduleWork(connection); // Null while it migrates; it is scheduled on arrival.
+            homeReactor?.ScheduleWork(connection); // Null during a migration; the new reactor schedules the connection.
     }
 
     private void SendAll()
     {
         for (var i = 0; i < _queuedSends.Count; i++)
         {
-            var index = i + Choices.Pick(_queuedSends.Count - i);
+            var index = i + Random.Pick(_queuedSends.Count - i);
             (_queuedSends[i], _queuedSends[index]) = (_queuedSends[index], _queuedSends[i]);
             _queuedSends[i].Item.SendQueuedOutput();
         }

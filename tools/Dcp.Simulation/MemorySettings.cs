@@ -5,7 +5,7 @@ public sealed record MemorySettings
 {
     public static readonly MemorySettings Default = new();
 
-    public int Reactors { get; init; } = 1;
+    public int ReactorCount { get; init; } = 1;
 
     /// <summary>
     /// With a seed, reactors and deliveries run in random order, and data is fragmented. The same seed

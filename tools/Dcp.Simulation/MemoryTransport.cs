@@ -18,7 +18,7 @@ public sealed class MemoryTransport : Transport
     private readonly MemoryReactor[] _allReactors;
     private readonly MemoryListenerTable _listeners = new();
     private readonly MemoryClock? _clock;
-    private readonly ConcurrentDictionary<EndPoint, Func<ScriptedPeer>> _scripts = new();
+    private readonly ConcurrentDictionary<EndPoint, Func<ScriptedPeer>> _peerFactories = new();
     private int _lastConnectionId;
     private bool _isRunning;
 
@@ -26,9 +26,9 @@ public sealed class MemoryTransport : Transport
     {
         _settings = settings ?? MemorySettings.Default;
         _clock = _settings.Clock is null ? new MemoryClock() : null;
-        Choices = new SchedulingRandom(_settings.Seed, _settings.SplitSeed);
-        _reactors = [.. Enumerable.Range(0, _settings.Reactors).Select(CreateReactor)];
-        TestReactor = CreateReactor(_settings.Reactors);
+        Random = new SchedulingRandom(_settings.Seed, _settings.SplitSeed);
+        _reactors = [.. Enumerable.Range(0, _settings.ReactorCount).Select(CreateReactor)];
+        TestReactor = CreateReactor(_settings.ReactorCount);
         _allReactors = [.. _reactors, TestReactor];
     }
 
@@ -40,17 +40,17 @@ public sealed class MemoryTransport : Transport
     public TimeProvider Clock => _clock ?? _settings.Clock!;
 
     /// <summary>A hash of all events so far, which is the same for identical runs.</summary>
-    public ulong Fingerprint => Choices.Fingerprint;
+    public ulong EventHash => Random.EventHash;
 
     /// <summary>The user and process id that the accepting side sees for new connections over Unix sockets.</summary>
-    public (uint UserId, int ProcessId)? Credentials { get; set; }
+    public (uint UserId, int ProcessId)? PeerCredentials { get; set; }
 
     /// <summary>
     /// An additional reactor, not in <see cref="Reactors"/>, for the test's side of connections.
     /// </summary>
     internal MemoryReactor TestReactor { get; }
 
-    internal SchedulingRandom Choices { get; }
+    internal SchedulingRandom Random { get; }
 
     public override Listener Listen(EndPoint endPoint, ListenSettings settings, Action<Connection> onAccepted) =>
         _listeners.Bind(endPoint, settings, onAccepted, _reactors);
@@ -67,16 +67,16 @@ public sealed class MemoryTransport : Transport
         _isRunning = true;
         try
         {
-            var next = 0;
+            var nextReactorIndex = 0;
             for (var turns = 0; ; turns++)
             {
                 if (turns == maxTurns)
                     throw new InvalidOperationException(DescribeBusyReactors(maxTurns));
-                if (_clock is not null && _clock.FireDue())
+                if (_clock is not null && _clock.TryFireTimer())
                     continue;
-                if (ChooseRunnable(ref next) is not { } reactor)
+                if (ChooseRunnable(ref nextReactorIndex) is not { } reactor)
                     return;
-                Choices.RecordEvent(reactor.Index, turns);
+                Random.RecordEvent(reactor.Index, turns);
                 reactor.RunTurn();
             }
         }
@@ -94,9 +94,9 @@ public sealed class MemoryTransport : Transport
         var end = _clock.GetTimestamp() + time.Ticks;
         for (Run(); ; Run())
         {
-            var next = Math.Min(_clock.NextDue, _allReactors.Min(reactor => reactor.NextDue));
-            _clock.MoveTo(Math.Min(next, end));
-            if (next <= end)
+            var nextTimerAt = Math.Min(_clock.NextTimerAt, _allReactors.Min(reactor => reactor.NextTimerDueAt));
+            _clock.MoveTo(Math.Min(nextTimerAt, end));
+            if (nextTimerAt <= end)
                 continue;
             Run();
             return;
@@ -134,16 +134,17 @@ public sealed class MemoryTransport : Transport
     /// <summary>Silently drops connection attempts to an address.</summary>
     public void Blackhole(EndPoint endPoint) => _listeners.Blackhole(endPoint);
 
-    /// <summary>Serves each connection to the address with a new script. Any thread.</summary>
-    public void ServeScripted(EndPoint endPoint, Func<ScriptedPeer> createPeer) => _scripts[endPoint] = createPeer;
+    /// <summary>Serves each connection to the address with a new scripted peer. Any thread.</summary>
+    public void ServeScripted(EndPoint endPoint, Func<ScriptedPeer> createPeer) =>
+        _peerFactories[endPoint] = createPeer;
 
-    /// <summary>Connects a script to a listener. Any thread.</summary>
+    /// <summary>Connects a scripted peer to a listener. Any thread.</summary>
     /// <exception cref="SocketException">There is no listener.</exception>
-    public void ConnectScripted(EndPoint endPoint, ScriptedPeer script)
+    public void ConnectScripted(EndPoint endPoint, ScriptedPeer peer)
     {
         var listener = _listeners.Find(endPoint) ?? throw new SocketException((int)SocketError.ConnectionRefused);
-        MemoryAddress address = new(endPoint, _listeners.AllocateClientAddress(endPoint), null, null);
-        ScriptedConnection connection = new(listener.NextReactor(Choices), script, address);
+        MemoryConnectionInfo address = new(endPoint, _listeners.AllocateClientAddress(endPoint), null, null);
+        ScriptedConnection connection = new(listener.NextReactor(Random), peer, address);
         connection.Reactor.Post(() =>
         {
             connection.Register();
@@ -162,7 +163,7 @@ public sealed class MemoryTransport : Transport
     internal void Open(
         MemoryReactor reactor,
         EndPoint endPoint,
-        EndPoint? from,
+        EndPoint? localEndPoint,
         TimeSpan timeout,
         Action<ConnectResult> onConnected
     )
@@ -174,18 +175,18 @@ public sealed class MemoryTransport : Transport
             return;
         }
 
-        if (_scripts.TryGetValue(endPoint, out var script))
+        if (_peerFactories.TryGetValue(endPoint, out var createPeer))
         {
-            ScriptedConnection scripted = new(
+            ScriptedConnection scriptedConnection = new(
                 reactor,
-                script(),
-                new MemoryAddress(_listeners.AllocateClientAddress(endPoint), endPoint, null, null)
+                createPeer(),
+                new(_listeners.AllocateClientAddress(endPoint), endPoint, null, null)
             );
             reactor.Post(() =>
             {
-                scripted.Register();
-                scripted.EnsureReceiving();
-                onConnected(ConnectResult.Connected(scripted));
+                scriptedConnection.Register();
+                scriptedConnection.EnsureReceiving();
+                onConnected(ConnectResult.Connected(scriptedConnection));
             });
             return;
         }
@@ -196,18 +197,18 @@ public sealed class MemoryTransport : Transport
             return;
         }
 
-        var local = from ?? _listeners.AllocateClientAddress(endPoint);
-        var credentials = endPoint is UnixDomainSocketEndPoint ? Credentials : null;
+        var local = localEndPoint ?? _listeners.AllocateClientAddress(endPoint);
+        var credentials = endPoint is UnixDomainSocketEndPoint ? PeerCredentials : null;
         var id = Interlocked.Add(ref _lastConnectionId, 2);
         MemoryPipe outbound = new(_settings.PipeCapacity);
         MemoryPipe inbound = new(_settings.PipeCapacity);
-        MemoryConnection client = new(reactor, id, inbound, outbound, new MemoryAddress(local, endPoint, null, null));
+        MemoryConnection client = new(reactor, id, inbound, outbound, new(local, endPoint, null, null));
         MemoryConnection server = new(
-            listener.NextReactor(reactor.Choices),
+            listener.NextReactor(reactor.Random),
             id + 1,
             outbound,
             inbound,
-            new MemoryAddress(listener.LocalEndPoint, local, credentials?.UserId, credentials?.ProcessId)
+            new(listener.LocalEndPoint, local, credentials?.UserId, credentials?.ProcessId)
         )
         {
             MaySplitInput = _settings.SplitsRequests,
@@ -227,17 +228,17 @@ public sealed class MemoryTransport : Transport
     }
 
     private MemoryReactor CreateReactor(int index) =>
-        new(this, index, Clock, _clock is null ? new SchedulingRandom(null) : Choices);
+        new(this, index, Clock, _clock is null ? new SchedulingRandom(null) : Random);
 
-    private MemoryReactor? ChooseRunnable(ref int next)
+    private MemoryReactor? ChooseRunnable(ref int nextIndex)
     {
-        var start = Choices.IsShuffled ? Choices.Pick(_allReactors.Length) : next;
+        var start = Random.IsShuffled ? Random.Pick(_allReactors.Length) : nextIndex;
         for (var i = 0; i < _allReactors.Length; i++)
         {
             var index = (start + i) % _allReactors.Length;
             if (!_allReactors[index].IsRunnable)
                 continue;
-            next = index + 1;
+            nextIndex = index + 1;
             return _allReactors[index];
         }
 

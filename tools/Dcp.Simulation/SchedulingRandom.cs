@@ -7,11 +7,11 @@ namespace Dcp.Simulation;
 internal sealed class SchedulingRandom(int? seed, int? splitSeed = null)
 {
     private readonly Random? _random = seed is { } value ? new Random(value) : null;
-    private readonly Random? _splits = splitSeed is { } value ? new Random(value) : null;
+    private readonly Random? _splitRandom = splitSeed is { } value ? new Random(value) : null;
 
     internal bool IsShuffled => _random is not null;
 
-    internal ulong Fingerprint { get; private set; } = 14695981039346656037;
+    internal ulong EventHash { get; private set; } = 14695981039346656037;
 
     /// <summary>A number below <paramref name="count"/>; 0 without a seed.</summary>
     internal int Pick(int count) => _random is null || count < 2 ? 0 : _random.Next(count);
@@ -22,13 +22,14 @@ internal sealed class SchedulingRandom(int? seed, int? splitSeed = null)
     internal int NextSendSize(int length) => NextSize(_random, length);
 
     /// <summary>As <see cref="NextSendSize"/>, but an ordered run may split too.</summary>
-    internal int NextReceiveSize(int length, bool maySplit) => NextSize(_random ?? (maySplit ? _splits : null), length);
+    internal int NextReceiveSize(int length, bool maySplit) =>
+        NextSize(_random ?? (maySplit ? _splitRandom : null), length);
 
     /// <summary>The number of bytes in transit that survive a reset: all, or any smaller number.</summary>
     internal int BytesKeptOnReset() => FlipCoin() ? Pick(16 * 1024) : int.MaxValue;
 
     internal void RecordEvent(int eventKind, int detail) =>
-        Fingerprint = (((Fingerprint ^ (uint)eventKind) * 1099511628211) ^ (uint)detail) * 1099511628211;
+        EventHash = (((EventHash ^ (uint)eventKind) * 1099511628211) ^ (uint)detail) * 1099511628211;
 
     private static int NextSize(Random? random, int length)
     {

@@ -6,7 +6,7 @@ namespace Dcp.Simulation;
 /// <summary>
 /// A connection with a <see cref="ScriptedPeer"/> as its other end. Both run on the same reactor and migrate together.
 /// </summary>
-internal sealed class ScriptedConnection(MemoryReactor reactor, ScriptedPeer script, MemoryAddress address)
+internal sealed class ScriptedConnection(MemoryReactor reactor, ScriptedPeer peer, MemoryConnectionInfo info)
     : Connection(reactor),
         IMemoryConnection
 {
@@ -19,13 +19,13 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, ScriptedPeer scr
     private bool _isStopRequested;
     private bool _isReleased;
 
-    private protected override EndPoint? PeerEndPoint => address.Remote;
+    private protected override EndPoint? PeerEndPoint => info.Remote;
 
-    public override EndPoint? LocalEndPoint => address.Local;
+    public override EndPoint? LocalEndPoint => info.Local;
 
     public MemoryReactor? HomeReactor => _homeReactor;
 
-    public void Process(SchedulingRandom choices)
+    public void Process(SchedulingRandom random)
     {
         _isScheduled = false;
         Send();
@@ -36,14 +36,14 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, ScriptedPeer scr
         }
         else if (_isReceiving && _responseLength > 0)
         {
-            Deliver();
+            DeliverResponse();
         }
     }
 
     /// <summary>Registers with its first reactor. Runs on that reactor.</summary>
     internal void Register()
     {
-        AppendResponse(script.InitialBytes.Span);
+        AppendResponse(peer.InitialBytes.Span);
         Attach();
     }
 
@@ -51,19 +51,19 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, ScriptedPeer scr
     {
         _isReceiving = true;
         if (_responseLength > 0)
-            Notify();
+            Schedule();
     }
 
     private protected override void StopReceive()
     {
         _isStopRequested = true;
-        Notify();
+        Schedule();
     }
 
     private protected override void StartSend(Block block)
     {
         _sendBlock = block;
-        Notify();
+        Schedule();
     }
 
     private protected override void ShutdownSend()
@@ -71,13 +71,13 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, ScriptedPeer scr
         // Scripts ignore the end of the stream.
     }
 
-    private protected override void Release()
+    private protected override void ReleaseHandle()
     {
         _isReleased = true;
         _isReceiving = _isStopRequested = false;
         ((MemoryReactor)Reactor).Remove(this);
         if (_sendBlock is not null)
-            Notify();
+            Schedule();
     }
 
     private protected override void Detach()
@@ -89,12 +89,12 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, ScriptedPeer scr
 
     private protected override void Attach()
     {
-        var home = (MemoryReactor)Reactor;
-        home.Add(this);
-        _homeReactor = home;
+        var homeReactor = (MemoryReactor)Reactor;
+        homeReactor.Add(this);
+        _homeReactor = homeReactor;
     }
 
-    private void Notify()
+    private void Schedule()
     {
         if (_isScheduled)
             return;
@@ -108,11 +108,11 @@ internal sealed class ScriptedConnection(MemoryReactor reactor, ScriptedPeer scr
             return;
         _sendBlock = null;
         if (!_isReleased)
-            AppendResponse(script.Respond(block.WrittenSpan).Span);
+            AppendResponse(peer.Respond(block.WrittenSpan).Span);
         OnSent(_isReleased ? 0 : block.Length);
     }
 
-    private unsafe void Deliver()
+    private unsafe void DeliverResponse()
     {
         var length = _responseLength;
         _responseLength = 0;

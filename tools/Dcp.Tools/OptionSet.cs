@@ -6,18 +6,18 @@ namespace Dcp.Tools;
 internal class OptionSet<T>
 {
     private readonly List<Option> _options = [];
-    private readonly List<Func<T, ParseResult, T>> _readers = [];
+    private readonly List<Func<T, ParseResult, T>> _appliers = [];
 
-    /// <param name="set">Called if the option has a value.</param>
-    internal Option Add<TValue>(Option<TValue> option, Func<T, TValue, T> set)
+    /// <param name="apply">Called if the option has a value.</param>
+    internal Option Add<TValue>(Option<TValue> option, Func<T, TValue, T> apply)
     {
         _options.Add(option);
-        _readers.Add((values, parsed) => parsed.GetValue(option) is { } value ? set(values, value) : values);
+        _appliers.Add((values, parsed) => parsed.GetValue(option) is { } value ? apply(values, value) : values);
         return option;
     }
 
-    internal void AddFlag(string name, string description, Func<T, T> set) =>
-        Add(new Option<bool>(name) { Description = description }, (values, value) => value ? set(values) : values);
+    internal void AddFlag(string name, string description, Func<T, T> apply) =>
+        Add(new Option<bool>(name) { Description = description }, (values, value) => value ? apply(values) : values);
 
     internal void AddTo(Command command)
     {
@@ -26,5 +26,6 @@ internal class OptionSet<T>
     }
 
     /// <summary>Applies the command line's options to the given values.</summary>
-    internal T Read(ParseResult parsed, T values) => _readers.Aggregate(values, (all, read) => read(all, parsed));
+    internal T Read(ParseResult parsed, T values) =>
+        _appliers.Aggregate(values, (current, applyOption) => applyOption(current, parsed));
 }

@@ -23,9 +23,13 @@ internal sealed class ReportFileOption : Option<FileInfo?>
     }
 
     /// <summary>Writes the report if the option was given.</summary>
-    internal async Task WriteAsync<T>(ParseResult parsed, T report, JsonTypeInfo<T> json)
+    internal async Task WriteAsync<T>(ParseResult parsed, T report, JsonTypeInfo<T> typeInfo)
     {
         if (parsed.GetValue(this) is { } file)
-            await File.WriteAllTextAsync(file.FullName, JsonSerializer.Serialize(report, json), CancellationToken.None);
+            await File.WriteAllTextAsync(
+                file.FullName,
+                JsonSerializer.Serialize(report, typeInfo),
+                CancellationToken.None
+            );
     }
 }

@@ -22,7 +22,7 @@ internal sealed class WorkloadSetup(TimeProvider time)
     {
         var workload = WorkloadRegistry.Find(workloadName);
         IReadOnlyDictionary<string, string> arguments = runArguments
-            .Where(given => workload.InitArguments.Any(known => known.Name == given.Key))
+            .Where(argument => workload.InitArguments.Any(definition => definition.Name == argument.Key))
             .ToDictionary();
         if (workload.MainTable is string table)
         {
@@ -30,7 +30,7 @@ internal sealed class WorkloadSetup(TimeProvider time)
                 PostgresUri.Parse(uri),
                 ApplicationName,
                 null,
-                (connection, _) => LoadedData.ReadAsync(connection, table, cancellation),
+                (connection, _) => LoadedDataSize.ReadAsync(connection, table, cancellation),
                 cancellation
             );
             arguments = data?.InitArguments

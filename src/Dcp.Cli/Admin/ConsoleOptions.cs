@@ -15,7 +15,7 @@ internal sealed class ConsoleOptions(string applicationName)
 {
     private const string PasswordVariable = "PGPASSWORD";
 
-    internal Argument<string[]> Words { get; init; } =
+    internal Argument<string[]> Arguments { get; init; } =
         new("CONNINFO")
         {
             Description =
@@ -23,13 +23,13 @@ internal sealed class ConsoleOptions(string applicationName)
             Arity = ArgumentArity.ZeroOrMore,
         };
 
-    internal Option<string?> Config { get; } =
+    internal Option<string?> ConfigOption { get; } =
         new("--config", "-c")
         {
             Description = "Connect to the local dcp that uses this configuration file, over its Unix socket.",
         };
 
-    internal Option<string?> User { get; } =
+    internal Option<string?> UserOption { get; } =
         new("--user", "-u")
         {
             Description =
@@ -37,43 +37,43 @@ internal sealed class ConsoleOptions(string applicationName)
                 + "operating system user.",
         };
 
-    /// <summary>The console, and the remaining words of the command line.</summary>
+    /// <summary>Returns the console's connection settings and the remaining arguments.</summary>
     /// <exception cref="BadInputException">The console's address is invalid or missing.</exception>
     /// <exception cref="InvalidDataException">The file has errors.</exception>
-    internal (SimpleQuerySettings Console, string[] Words) Read(ParseResult parsed)
+    internal (SimpleQuerySettings Console, string[] Arguments) Read(ParseResult parsed)
     {
-        var words = parsed.GetValue(Words) ?? [];
-        var user = parsed.GetValue(User);
-        var warnings = parsed.InvocationConfiguration.Error;
+        var words = parsed.GetValue(Arguments) ?? [];
+        var user = parsed.GetValue(UserOption);
+        var warningWriter = parsed.InvocationConfiguration.Error;
         var variables = EnvironmentVariables.FromProcess();
-        if (parsed.GetValue(Config) is { } file)
-            return (WithPassword(FromConfig(ConfigSource.Find(file, variables)!, user), warnings), words);
+        if (parsed.GetValue(ConfigOption) is { } file)
+            return (WithPassword(FromConfig(ConfigSource.Find(file, variables)!, user), warningWriter), words);
         var hasConnInfo =
             words is [var first, ..] && (first.Contains('=') || first.Contains("://", StringComparison.Ordinal));
         // A container runs one dcp, so look for the configuration where 'dcp serve' does.
         if (!hasConnInfo && variables.IsInContainer)
-            return (WithPassword(FromConfig(ConfigSource.Find(null, variables)!, user), warnings), words);
+            return (WithPassword(FromConfig(ConfigSource.Find(null, variables)!, user), warningWriter), words);
         if (!hasConnInfo)
             throw new BadInputException(
                 "specify the console first: postgresql://admin@127.0.0.1:6432, 'host=127.0.0.1 port=6432 user=admin', "
                     + "or --config FILE"
             );
-        var settings = ParseConnectionString(words[0], out var ignored);
-        if (ignored.Any())
-            warnings.WriteLine($"dcp: ignored connection parameters: {string.Join(", ", ignored)}");
+        var settings = ParseConnectionString(words[0], out var ignoredParameters);
+        if (ignoredParameters.Any())
+            warningWriter.WriteLine($"dcp: ignored connection parameters: {string.Join(", ", ignoredParameters)}");
         if (user is not null)
             settings.Username = user;
-        return (WithPassword(settings, warnings), words[1..]);
+        return (WithPassword(settings, warningWriter), words[1..]);
     }
 
     /// <summary>
-    /// The console of the dcp with this configuration, without a password. By TCP if its Unix socket is missing, as in
-    /// a container whose files are read-only.
+    /// Returns the console's connection settings for this configuration, without a password. Uses TCP if the Unix
+    /// socket is missing, as in a read-only container.
     /// </summary>
     /// <exception cref="InvalidDataException">The configuration has errors.</exception>
     internal static SimpleQuerySettings GetConnectionSettings(ConfigSource source, string applicationName)
     {
-        var pooler = Load(source);
+        var pooler = LoadPoolerSettings(source);
         if (
             pooler.ListenAddr.Names.Count > 0
             && !Path.Exists(Target.GetSocketPath(pooler.UnixSocketDir, pooler.ListenPort))
@@ -82,12 +82,15 @@ internal sealed class ConsoleOptions(string applicationName)
         return ClientSettings.From(FromConfig(pooler, source.Name, null), applicationName);
     }
 
-    private static NpgsqlConnectionStringBuilder ParseConnectionString(string text, out IEnumerable<string> ignored)
+    private static NpgsqlConnectionStringBuilder ParseConnectionString(
+        string text,
+        out IEnumerable<string> ignoredParameters
+    )
     {
         if (text.Contains("://", StringComparison.Ordinal))
         {
             var uri = PostgresUri.ParseConsole(text);
-            ignored = uri.IgnoredParameters;
+            ignoredParameters = uri.IgnoredParameters;
             return uri.Settings;
         }
 
@@ -97,11 +100,11 @@ internal sealed class ConsoleOptions(string applicationName)
         var settings = PostgresUri.ConsoleSettings();
         foreach (var (name, value) in pairs)
             settings.Set(name, value);
-        ignored = settings.IgnoredParameters;
+        ignoredParameters = settings.IgnoredParameters;
         return settings.Build(Environment.GetEnvironmentVariable);
     }
 
-    private static PoolerSettings Load(ConfigSource source)
+    private static PoolerSettings LoadPoolerSettings(ConfigSource source)
     {
         var (pooler, problems) = ConfigLoader.LoadSettings(source);
         return pooler
@@ -111,7 +114,7 @@ internal sealed class ConsoleOptions(string applicationName)
     }
 
     private static NpgsqlConnectionStringBuilder FromConfig(ConfigSource source, string? user) =>
-        FromConfig(Load(source), source.Name, user);
+        FromConfig(LoadPoolerSettings(source), source.Name, user);
 
     private static NpgsqlConnectionStringBuilder FromConfig(PoolerSettings pooler, string file, string? user)
     {
@@ -130,8 +133,8 @@ internal sealed class ConsoleOptions(string applicationName)
     }
 
     /// <summary>
-    /// A relative directory starts at dcp's working directory, which may differ from this process's. The next best
-    /// guess is the file's directory.
+    /// Resolves a relative unix_socket_dir. It is relative to dcp's working directory, which is unknown here, so this
+    /// tries the current directory and then the configuration file's.
     /// </summary>
     private static string FindSocketDirectory(PoolerSettings pooler, string file)
     {
@@ -166,14 +169,14 @@ internal sealed class ConsoleOptions(string applicationName)
     /// Finds the password in the same places as libpq, and in the same order: the command line, the environment, the
     /// password file.
     /// </summary>
-    private SimpleQuerySettings WithPassword(NpgsqlConnectionStringBuilder settings, TextWriter warnings)
+    private SimpleQuerySettings WithPassword(NpgsqlConnectionStringBuilder settings, TextWriter warningWriter)
     {
         if (string.IsNullOrEmpty(settings.Password))
             settings.Password = Environment.GetEnvironmentVariable(PasswordVariable);
         if (!string.IsNullOrEmpty(settings.Password) || PasswordFile.GetPath(settings) is not { } path)
             return ClientSettings.From(settings, applicationName);
         settings.Password = PasswordFile.Find(path, settings, warning =>
-            warnings.WriteLine($"dcp: {ResultFormatter.Sanitize(warning)}")
+            warningWriter.WriteLine($"dcp: {ResultFormatter.Sanitize(warning)}")
         );
         return ClientSettings.From(settings, applicationName) with
         {

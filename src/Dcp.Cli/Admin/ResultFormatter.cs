@@ -61,11 +61,11 @@ internal static class ResultFormatter
     /// <summary>
     /// Replaces control characters. Names come from clients, and could otherwise move the terminal's cursor, or worse.
     /// </summary>
-    internal static string Sanitize(string text, bool keepLines = false) =>
+    internal static string Sanitize(string text, bool keepLineBreaks = false) =>
         string.Concat(
             text.Select(c =>
                 char.GetUnicodeCategory(c) is UnicodeCategory.Control or UnicodeCategory.Format
-                && !(keepLines && c is '\n' or '\t')
+                && !(keepLineBreaks && c is '\n' or '\t')
                     ? '\ufffd'
                     : c
             )
@@ -99,7 +99,7 @@ internal static class ResultFormatter
             null => "",
             "" => "\"\"",
             // Names come from clients, and a spreadsheet would run a text that begins like a formula.
-            _ => CsvField.EscapeText(Sanitize(value, keepLines: true)),
+            _ => CsvField.EscapeText(Sanitize(value, keepLineBreaks: true)),
         };
 
     // int8, int2, int4, float4, float8, numeric: https://www.postgresql.org/docs/current/catalog-pg-type.html

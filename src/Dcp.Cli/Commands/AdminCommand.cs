@@ -20,7 +20,7 @@ internal static class AdminCommand
     {
         ConsoleOptions consoleOptions = new("dcp admin")
         {
-            Words = new("CONNINFO COMMAND")
+            Arguments = new("CONNINFO COMMAND")
             {
                 Description =
                     "The admin console (postgresql://admin@host:6432 or 'host=... port=... user=...'; omit with "
@@ -28,30 +28,30 @@ internal static class AdminCommand
                 Arity = ArgumentArity.ZeroOrMore,
             },
         };
-        Option<bool> csv = new("--csv") { Description = "Print the result as CSV." };
-        Option<bool> json = new("--json") { Description = "Print the result as JSON." };
+        Option<bool> csvOption = new("--csv") { Description = "Print the result as CSV." };
+        Option<bool> jsonOption = new("--json") { Description = "Print the result as JSON." };
         Command command = new(
             "admin",
             "Run a console command. The password comes from CONNINFO, PGPASSWORD, or PGPASSFILE (~/.pgpass)."
         )
         {
-            consoleOptions.Words,
-            consoleOptions.Config,
-            consoleOptions.User,
-            csv,
-            json,
+            consoleOptions.Arguments,
+            consoleOptions.ConfigOption,
+            consoleOptions.UserOption,
+            csvOption,
+            jsonOption,
         };
         command.Validators.Add(result =>
         {
-            if (result.GetValue(csv) && result.GetValue(json))
+            if (result.GetValue(csvOption) && result.GetValue(jsonOption))
                 result.AddError("--csv and --json cannot be used together.");
         });
         return command.WithAction(
             (parsed, interruption) =>
                 RunAsync(
                     consoleOptions.Read(parsed),
-                    parsed.GetValue(csv) ? ResultFormatter.FormatCsv
-                        : parsed.GetValue(json) ? ResultFormatter.FormatJson
+                    parsed.GetValue(csvOption) ? ResultFormatter.FormatCsv
+                        : parsed.GetValue(jsonOption) ? ResultFormatter.FormatJson
                         : ResultFormatter.FormatTable,
                     parsed.InvocationConfiguration,
                     interruption
@@ -70,19 +70,22 @@ internal static class AdminCommand
     {
         if (invocation.Words.Length == 0)
             throw new BadInputException("no command specified; SHOW HELP lists the commands");
-        var text = ConsoleCommandBuilder.Join(invocation.Words);
+        var commandText = ConsoleCommandBuilder.Join(invocation.Words);
         using var client = await ConsoleLogin.ConnectAsync(invocation.Console, interruption.Token);
         try
         {
-            var result = await QueryAsync(client, text, interruption);
+            var result = await QueryAsync(client, commandText, interruption);
             foreach (var notice in result.Notices)
                 await streams.Error.WriteLineAsync(
-                    ResultFormatter.Sanitize($"{notice.Severity}: {notice.Message}{notice.Detail}", keepLines: true)
+                    ResultFormatter.Sanitize(
+                        $"{notice.Severity}: {notice.Message}{notice.Detail}",
+                        keepLineBreaks: true
+                    )
                 );
             await streams.Output.WriteAsync(format(result));
             return ExitCode.Success;
         }
-        catch (IOException) when (IsImmediateShutdown(text))
+        catch (IOException) when (IsImmediateShutdown(commandText))
         {
             return ExitCode.Success;
         }
@@ -105,31 +108,31 @@ internal static class AdminCommand
     /// </summary>
     private static async Task<SimpleQueryResult> QueryAsync(
         SimpleQueryClient client,
-        string text,
+        string commandText,
         Interruption interruption
     )
     {
-        using CancellationTokenSource abort = new();
-        var queryTask = client.QueryAsync(text, abort.Token);
+        using CancellationTokenSource abortSource = new();
+        var queryTask = client.QueryAsync(commandText, abortSource.Token);
         try
         {
             return await queryTask.WaitAsync(interruption.Token);
         }
         catch (OperationCanceledException) when (interruption.IsInterrupted)
         {
-            abort.CancelAfter(s_cancelTimeout);
+            abortSource.CancelAfter(s_cancelTimeout);
             while (!queryTask.IsCompleted)
             {
                 try
                 {
-                    await client.CancelAsync(abort.Token);
+                    await client.CancelAsync(abortSource.Token);
                 }
                 catch (Exception e) when (e is IOException or SocketException)
                 {
                     // The query's result will show whether the console is gone or only refuses new connections.
                 }
 
-                await Task.WhenAny(queryTask, Task.Delay(s_cancelRetryInterval, abort.Token));
+                await Task.WhenAny(queryTask, Task.Delay(s_cancelRetryInterval, abortSource.Token));
             }
 
             return await queryTask;
@@ -137,6 +140,6 @@ internal static class AdminCommand
     }
 
     /// <summary>SHUTDOWN without an argument closes the connection instead of responding.</summary>
-    private static bool IsImmediateShutdown(string text) =>
-        text.Trim(' ', '\t', ';').Equals("SHUTDOWN", StringComparison.OrdinalIgnoreCase);
+    private static bool IsImmediateShutdown(string commandText) =>
+        commandText.Trim(' ', '\t', ';').Equals("SHUTDOWN", StringComparison.OrdinalIgnoreCase);
 }

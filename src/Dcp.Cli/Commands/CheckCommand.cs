@@ -20,13 +20,13 @@ internal static class CheckCommand
 
     public static Command Create(EnvironmentVariables? variables = null)
     {
-        SourceArgument argument = new("FILE", variables ?? EnvironmentVariables.None);
-        Option<bool> sources = new("--sources")
+        SourceArgument sourceArgument = new("FILE", variables ?? EnvironmentVariables.None);
+        Option<bool> sourcesOption = new("--sources")
         {
             Description = "List the configured settings and their sources. Always on with environment variables.",
         };
-        Option<bool> json = new("--json") { Description = "Print the result as JSON." };
-        Option<bool> reload = new("--reload")
+        Option<bool> jsonOption = new("--json") { Description = "Print the result as JSON." };
+        Option<bool> reloadOption = new("--reload")
         {
             Description = "Fail only if a running dcp would reject the file. Use this before a reload.",
         };
@@ -37,25 +37,25 @@ internal static class CheckCommand
         };
         Command command = new(Name, "Check a configuration. Reports every problem with its line or variable.")
         {
-            json,
-            reload,
+            jsonOption,
+            reloadOption,
             askOption,
-            sources,
+            sourcesOption,
         };
-        argument.AddTo(command);
+        sourceArgument.AddTo(command);
         command.SetAction(
             async (parsed, _) =>
             {
-                var source = argument.Read(parsed);
+                var source = sourceArgument.Read(parsed);
                 var path = source.Name;
-                var (config, problems) = parsed.GetValue(reload)
+                var (config, problems) = parsed.GetValue(reloadOption)
                     ? ConfigLoader.Load(source)
                     : await CheckAsync(source, parsed.GetValue(askOption));
-                var showsSources = parsed.GetValue(sources) || source.Variables is not null;
+                var showsSources = parsed.GetValue(sourcesOption) || source.Variables is not null;
                 var settings = config is not null && showsSources ? GetSettings(config) : null;
                 var ok = Count(problems, ProblemSeverity.Error) == 0;
                 var streams = parsed.InvocationConfiguration;
-                if (parsed.GetValue(json))
+                if (parsed.GetValue(jsonOption))
                     streams.Output.WriteLine(
                         JsonSerializer.Serialize(
                             new CheckReport(
@@ -70,7 +70,7 @@ internal static class CheckCommand
                         )
                     );
                 else
-                    WriteLines(streams.Output, streams.Error, path, problems, settings ?? []);
+                    WriteTextReport(streams.Output, streams.Error, path, problems, settings ?? []);
                 return ok ? 0 : 1;
             }
         );
@@ -84,7 +84,7 @@ internal static class CheckCommand
     )
     {
         var path = source.Name;
-        if (source.File is not null && HaproxyImporter.IsHaproxy(path))
+        if (source.File is not null && HaproxyImporter.IsHaproxyFile(path))
             return (
                 null,
                 [
@@ -162,7 +162,7 @@ internal static class CheckCommand
                     }
                 );
 
-    private static void WriteLines(
+    private static void WriteTextReport(
         TextWriter output,
         TextWriter error,
         string path,
@@ -176,13 +176,13 @@ internal static class CheckCommand
             error.WriteLine(problem);
         var errors = Count(problems, ProblemSeverity.Error);
         var warnings = Count(problems, ProblemSeverity.Warning);
-        output.WriteLine($"{path}: {Plural(errors, "error")}, {Plural(warnings, "warning")}");
+        output.WriteLine($"{path}: {FormatCount(errors, "error")}, {FormatCount(warnings, "warning")}");
     }
 
     private static int Count(IReadOnlyList<ConfigProblem> problems, ProblemSeverity severity) =>
         problems.Count(p => p.Severity == severity);
 
-    private static string Plural(int count, string word) => count == 1 ? $"1 {word}" : $"{count} {word}s";
+    private static string FormatCount(int count, string word) => count == 1 ? $"1 {word}" : $"{count} {word}s";
 }
 
 /// <summary>The output of <c>--json</c>.</summary>

@@ -8,9 +8,9 @@ namespace Dcp.Cli.Commands;
 /// <summary>The command line of dcp, with one file for each verb.</summary>
 internal static class DcpCommand
 {
-    /// <param name="tools">The commands of tools/, or placeholders for them.</param>
+    /// <param name="toolCommands">The commands of tools/, or placeholders for them.</param>
     /// <param name="variables">The environment of the process; null for an empty one.</param>
-    internal static RootCommand Create(Command[] tools, EnvironmentVariables? variables = null)
+    internal static RootCommand Create(Command[] toolCommands, EnvironmentVariables? variables = null)
     {
         variables ??= EnvironmentVariables.None;
         RootCommand root = new("A distributed connection pooler for PostgreSQL and CockroachDB.")
@@ -27,7 +27,7 @@ internal static class DcpCommand
             OcfCommand.Create(),
             ManualCommand.Create(),
         };
-        foreach (var tool in tools)
+        foreach (var tool in toolCommands)
             root.Add(tool);
         VersionAction.AddTo(root, Product.Version);
         return root;

@@ -11,7 +11,7 @@ namespace Dcp.Cli.Commands;
 internal sealed class GroupedHelp(CommandLineAction defaultHelp) : SynchronousCommandLineAction
 {
     private const int NameWidth = 11;
-    private const int MaxTextLength = 85;
+    private const int MaxSummaryLength = 85;
 
     private static readonly (string Title, string[] Commands)[] s_groups =
     [
@@ -66,8 +66,8 @@ internal sealed class GroupedHelp(CommandLineAction defaultHelp) : SynchronousCo
             end = sentenceEnd;
         var summary = (end < 0 ? text : text[..end]).TrimEnd('.');
         return
-            summary.Length <= MaxTextLength
-            || summary.LastIndexOf(", ", MaxTextLength, StringComparison.Ordinal) is not (> 0 and var comma)
+            summary.Length <= MaxSummaryLength
+            || summary.LastIndexOf(", ", MaxSummaryLength, StringComparison.Ordinal) is not (> 0 and var comma)
             ? summary
             : summary[..comma];
     }

@@ -15,7 +15,7 @@ internal static class HelpTopic
     private const int MaxWidth = 100;
 
     /// <summary>Exit code of a shell that does not find a program.</summary>
-    private const int CommandNotFound = 127;
+    private const int CommandNotFoundExitCode = 127;
 
     /// <summary>Finds the text for a help command; empty for other commands.</summary>
     internal static IReadOnlyList<PageBlock> Find(RootCommand root, string[] args) =>
@@ -30,12 +30,12 @@ internal static class HelpTopic
     {
         var (width, height) = Console.IsOutputRedirected ? (MaxWidth, int.MaxValue) : TopTerminal.Size;
         var text = PageFormatter.Format(blocks, Math.Min(width, MaxWidth), TopTerminal.HasColours);
-        if (text.AsSpan().Count('\n') < height || !await TryPageAsync(text))
+        if (text.AsSpan().Count('\n') < height || !await TryShowInPagerAsync(text))
             await Console.Out.WriteAsync(text);
     }
 
     /// <summary>Shows the text in a pager. False if this host has none.</summary>
-    private static async Task<bool> TryPageAsync(string text)
+    private static async Task<bool> TryShowInPagerAsync(string text)
     {
         ProcessStartInfo info = new("sh", ["-c", "exec ${PAGER:-less}"]) { RedirectStandardInput = true };
         info.Environment.TryAdd("LESS", "FRX");
@@ -53,7 +53,7 @@ internal static class HelpTopic
             }
 
             await pager.WaitForExitAsync();
-            return pager.ExitCode != CommandNotFound;
+            return pager.ExitCode != CommandNotFoundExitCode;
         }
         catch (Win32Exception)
         {

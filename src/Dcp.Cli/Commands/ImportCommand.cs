@@ -16,17 +16,17 @@ internal static class ImportCommand
             Description = "An haproxy.cfg, and optionally the pgbouncer.ini of a PgBouncer used with it.",
             Arity = new ArgumentArity(1, 2),
         };
-        Option<FileInfo?> output = new("--output", "-o")
+        Option<FileInfo?> outputOption = new("--output", "-o")
         {
             Description = "Output file [default: stdout]. An existing file is never overwritten.",
             HelpName = "FILE",
         };
-        Command command = new("import", "Convert an haproxy.cfg. Lists what was not imported.") { files, output };
+        Command command = new("import", "Convert an haproxy.cfg. Lists what was not imported.") { files, outputOption };
         command.SetAction(
             (parsed, _) =>
                 RunAsync(
                     parsed.GetRequiredValue(files),
-                    parsed.GetValue(output),
+                    parsed.GetValue(outputOption),
                     parsed.InvocationConfiguration.Output,
                     parsed.InvocationConfiguration.Error
                 )
@@ -38,8 +38,8 @@ internal static class ImportCommand
     {
         var (text, problems) = files switch
         {
-            [var only] => HaproxyImporter.Translate(only),
-            [var first, var second] when HaproxyImporter.IsHaproxy(first) => MergedImport.Translate(second, first),
+            [var file] => HaproxyImporter.Translate(file),
+            [var first, var second] when HaproxyImporter.IsHaproxyFile(first) => MergedImport.Translate(second, first),
             _ => MergedImport.Translate(files[0], files[1]),
         };
         foreach (var problem in problems)

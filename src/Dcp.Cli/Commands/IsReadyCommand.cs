@@ -17,29 +17,39 @@ internal sealed class IsReadyCommand(EnvironmentVariables variables)
     /// <summary>The exit code for invalid parameters.</summary>
     private const int NoAttemptExitCode = 3;
 
-    private readonly Option<string?> _host = new("--host", "-h") { Description = "Host or socket directory." };
-    private readonly Option<string?> _port = new("--port", "-p") { Description = "Port." };
-    private readonly Option<string?> _user = new("--username", "-U") { Description = "User." };
-    private readonly Option<string?> _database = new("--dbname", "-d")
+    private readonly Option<string?> _hostOption = new("--host", "-h") { Description = "Host or socket directory." };
+    private readonly Option<string?> _portOption = new("--port", "-p") { Description = "Port." };
+    private readonly Option<string?> _userOption = new("--username", "-U") { Description = "User." };
+    private readonly Option<string?> _databaseOption = new("--dbname", "-d")
     {
         Description = "Database name or connection string.",
     };
-    private readonly Option<bool> _quiet = new("--quiet", "-q") { Description = "Print nothing." };
-    private readonly Option<ushort> _timeout = new("--timeout", "-t")
+    private readonly Option<bool> _quietOption = new("--quiet", "-q") { Description = "Print nothing." };
+    private readonly Option<ushort> _timeoutOption = new("--timeout", "-t")
     {
         Description = "Seconds to wait; 0 disables the timeout.",
         DefaultValueFactory = _ => 3,
     };
 
-    internal async Task<int> RunAsync(string[] words, TextWriter output, TextWriter errors)
+    internal async Task<int> RunAsync(string[] args, TextWriter output, TextWriter errorWriter)
     {
         // Not a RootCommand, which would take -h for help.
-        Command command = new(Name) { _host, _port, _user, _database, _quiet, _timeout };
-        var parsed = command.Parse(words);
+        Command command = new(Name)
+        {
+            _hostOption,
+            _portOption,
+            _userOption,
+            _databaseOption,
+            _quietOption,
+            _timeoutOption,
+        };
+        var parsed = command.Parse(args);
         var parameters = parsed.Errors.Count == 0 ? GetParameters(parsed) : null;
         if (parameters is null || !ushort.TryParse(parameters["port"], out var port) || port == 0)
         {
-            await errors.WriteLineAsync($"usage: {Name} [-h HOST] [-p PORT] [-U USER] [-d DATABASE] [-t SECONDS] [-q]");
+            await errorWriter.WriteLineAsync(
+                $"usage: {Name} [-h HOST] [-p PORT] [-U USER] [-d DATABASE] [-t SECONDS] [-q]"
+            );
             return NoAttemptExitCode;
         }
 
@@ -47,8 +57,8 @@ internal sealed class IsReadyCommand(EnvironmentVariables variables)
         EndPoint endPoint = target.IsUnix
             ? SimpleQuerySettings.CreateUnixEndPoint(target.SocketPath)
             : new DnsEndPoint(target.Host, port);
-        var seconds = parsed.GetValue(_timeout);
-        var (result, _) = await Ping.ProbeAsync(
+        var timeoutSeconds = parsed.GetValue(_timeoutOption);
+        var (status, _) = await Ping.ProbeAsync(
             new SimpleQuerySettings(
                 endPoint,
                 parameters["user"],
@@ -56,17 +66,17 @@ internal sealed class IsReadyCommand(EnvironmentVariables variables)
                 null,
                 Name
             ),
-            seconds == 0 ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(seconds)
+            timeoutSeconds == 0 ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(timeoutSeconds)
         );
-        var text = result switch
+        var text = status switch
         {
             Ping.Status.Accepting => "accepting connections",
             Ping.Status.Rejecting => "rejecting connections",
             _ => "no response",
         };
-        if (!parsed.GetValue(_quiet))
+        if (!parsed.GetValue(_quietOption))
             await output.WriteLineAsync($"{target.Host}:{port} - {text}");
-        return (int)result;
+        return (int)status;
     }
 
     /// <summary>The parameters by libpq's names; null if a connection string is invalid.</summary>
@@ -74,13 +84,13 @@ internal sealed class IsReadyCommand(EnvironmentVariables variables)
     {
         Dictionary<string, string> parameters = new(StringComparer.Ordinal)
         {
-            ["host"] = GetOptionOrVariable(_host, "PGHOST") ?? "localhost",
-            ["port"] = GetOptionOrVariable(_port, "PGPORT") ?? "5432",
-            ["user"] = GetOptionOrVariable(_user, "PGUSER") ?? "postgres",
+            ["host"] = GetOptionOrVariable(_hostOption, "PGHOST") ?? "localhost",
+            ["port"] = GetOptionOrVariable(_portOption, "PGPORT") ?? "5432",
+            ["user"] = GetOptionOrVariable(_userOption, "PGUSER") ?? "postgres",
         };
-        if (GetOptionOrVariable(_database, "PGDATABASE") is not { } database)
+        if (GetOptionOrVariable(_databaseOption, "PGDATABASE") is not { } database)
             return parameters;
-        if (ParsePairs(database) is not { } pairs)
+        if (ParseDatabaseOption(database) is not { } pairs)
             return null;
         foreach (var (key, value) in pairs)
             parameters[key] = value;
@@ -90,10 +100,10 @@ internal sealed class IsReadyCommand(EnvironmentVariables variables)
             new[] { parsed.GetValue(option), variables[variable] }.FirstOrDefault(text => !string.IsNullOrEmpty(text));
     }
 
-    private static IEnumerable<KeyValuePair<string, string>>? ParsePairs(string database)
+    private static IEnumerable<KeyValuePair<string, string>>? ParseDatabaseOption(string database)
     {
         if (database.Contains("://", StringComparison.Ordinal))
-            return DatabaseUrl.Parse(new Variable(database, default), new ProblemList())?.Keys;
+            return DatabaseUrl.Parse(new Variable(database, default), new ProblemList())?.Parameters;
         if (!database.Contains('='))
             return [new("dbname", database)];
         var pairs = PairReader.Read(database, out var error);

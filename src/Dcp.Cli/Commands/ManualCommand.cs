@@ -18,8 +18,8 @@ internal static class ManualCommand
         {
             var text =
                 parsed.GetRequiredValue(page) == ProgramPage.Name
-                    ? ProgramPage.Write((RootCommand)parsed.RootCommandResult.Command)
-                    : ConfigurationPage.Write();
+                    ? ProgramPage.Render((RootCommand)parsed.RootCommandResult.Command)
+                    : ConfigurationPage.Render();
             parsed.InvocationConfiguration.Output.Write(text);
             return ExitCode.Success;
         });

@@ -16,7 +16,8 @@ internal static class PgBouncerCommand
     /// Returns true if the arguments are a PgBouncer command line. dcp's verbs work under any program name: dcp starts
     /// itself with them, and <c>check</c> and <c>top</c> are also useful after PgBouncer was replaced.
     /// </summary>
-    internal static bool Accepts(string[] arguments) => ProgramName.IsPgBouncer && !BeginsWithVerb(arguments);
+    internal static bool IsPgBouncerInvocation(string[] arguments) =>
+        ProgramName.IsPgBouncer && !BeginsWithVerb(arguments);
 
     /// <summary>
     /// The arguments begin with a verb. A single argument that is an existing file is a configuration, even if it has a

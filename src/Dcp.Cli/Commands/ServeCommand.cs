@@ -18,25 +18,25 @@ internal static class ServeCommand
 {
     internal const string Name = "serve";
 
-    private static readonly Option<bool> s_quiet = new("--quiet", "-q") { Description = "Do not log to stderr." };
-    private static readonly Option<bool> s_verbose = new("--verbose", "-v") { Description = "Log more detail." };
+    private static readonly Option<bool> s_quietOption = new("--quiet", "-q") { Description = "Do not log to stderr." };
+    private static readonly Option<bool> s_verboseOption = new("--verbose", "-v") { Description = "Log more detail." };
 
-    private static readonly Option<bool> s_reboot = new("--reboot", "-R")
+    private static readonly Option<bool> s_rebootOption = new("--reboot", "-R")
     {
         Description = "Do an online restart: take over from the running process, which then exits.",
     };
 
-    private static readonly Option<bool> s_daemon = new("--daemon", "-d")
+    private static readonly Option<bool> s_daemonOption = new("--daemon", "-d")
     {
         Description = "Run in the background once startup has succeeded.",
     };
 
-    private static readonly Option<string?> s_user = new("--user", "-u")
+    private static readonly Option<string?> s_userOption = new("--user", "-u")
     {
         Description = "Run as this operating system user. Overrides the user setting.",
     };
 
-    private static readonly Option<bool> s_supervised = new(SuperviseCommand.SupervisedOption)
+    private static readonly Option<bool> s_supervisedOption = new(SuperviseCommand.SupervisedOption)
     {
         Description = "Exit when the supervisor exits.",
         Hidden = true,
@@ -46,25 +46,25 @@ internal static class ServeCommand
     {
         Command command = new(Name, "Run the pooler with a configuration file or a database URL.")
         {
-            s_quiet,
-            s_verbose,
-            s_reboot,
-            s_daemon,
-            s_user,
-            s_supervised,
+            s_quietOption,
+            s_verboseOption,
+            s_rebootOption,
+            s_daemonOption,
+            s_userOption,
+            s_supervisedOption,
         };
-        SourceArgument source = new("file", variables);
-        source.AddTo(command);
+        SourceArgument sourceArgument = new("file", variables);
+        sourceArgument.AddTo(command);
         command.SetAction(
             (parsed, _) =>
                 RunAsync(
-                    source.Read(parsed),
-                    parsed.GetValue(s_quiet),
-                    parsed.GetValue(s_verbose),
-                    parsed.GetValue(s_supervised),
-                    parsed.GetValue(s_reboot),
-                    parsed.GetValue(s_daemon),
-                    parsed.GetValue(s_user)
+                    sourceArgument.Read(parsed),
+                    parsed.GetValue(s_quietOption),
+                    parsed.GetValue(s_verboseOption),
+                    parsed.GetValue(s_supervisedOption),
+                    parsed.GetValue(s_rebootOption),
+                    parsed.GetValue(s_daemonOption),
+                    parsed.GetValue(s_userOption)
                 )
         );
         return command;
@@ -105,7 +105,7 @@ internal static class ServeCommand
             takeover?.Listeners.ForEach(listener => InheritedSockets.TakeOver(takeover, listener));
             using var pidFile = PidFile.Write(
                 settings.PidFile,
-                takeover is null ? null : takeover.ProcessId ?? PidFile.ReadPid(settings.PidFile)
+                takeover is null ? null : takeover.OldProcessId ?? PidFile.ReadPid(settings.PidFile)
             );
             using var logger = OpenLog(settings, quiet, verbose);
             await using var pooler = Pooler.Create(
@@ -117,7 +117,7 @@ internal static class ServeCommand
             );
             using Signals signals = new(pooler);
             pooler.Log.Note(DescriptorEstimate.Describe(config, fileLimit));
-            pooler.Report(problems.Where(problem => problem.Severity == ProblemSeverity.Fault));
+            pooler.LogProblems(problems.Where(problem => problem.Severity == ProblemSeverity.Fault));
             ReportIgnoredVariables(pooler, source);
             pooler.SharesSockets = takeover is not null;
             await pooler.StartAsync();
@@ -138,7 +138,7 @@ internal static class ServeCommand
                 Daemon.ReportReady(logger);
             if (takeover is null)
                 PrintNextSteps(pooler, config);
-            await pooler.Ended;
+            await pooler.ShutdownTask;
             return ExitCode.Success;
         }
         catch (Exception exception) when (exception is SocketException or IOException or UnauthorizedAccessException)
@@ -188,17 +188,22 @@ internal static class ServeCommand
             : TakeoverReceiver.RequestAsync(settings);
 
     private static LineLoggerProvider OpenLog(PoolerSettings settings, bool quiet, bool verbose) =>
-        new(TimeProvider.System, !quiet, settings.LogFile is { Length: > 0 } log ? log : null, settings.LogFormat)
+        new(
+            TimeProvider.System,
+            !quiet,
+            settings.LogFile is { Length: > 0 } logFile ? logFile : null,
+            settings.LogFormat
+        )
         {
             Syslog = settings.Syslog ? new Syslog(settings.SyslogIdent, settings.SyslogFacility) : null,
-            Verbose = Math.Max(settings.Verbose, verbose ? 1 : 0),
+            Verbosity = Math.Max(settings.Verbose, verbose ? 1 : 0),
         };
 
     private static async Task<int> StartDaemonAsync(
         PoolerSettings settings,
         ConfigSource source,
         bool verbose,
-        bool takeOver,
+        bool shouldTakeOver,
         string? user
     )
     {
@@ -217,7 +222,7 @@ internal static class ServeCommand
             command.Insert(command.Count - 1, source.File);
         if (verbose)
             command.Add("--verbose");
-        if (takeOver)
+        if (shouldTakeOver)
             command.Add("--reboot");
         if (user is not null)
             command.AddRange(["--user", user]);

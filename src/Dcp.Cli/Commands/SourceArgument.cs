@@ -6,7 +6,7 @@ namespace Dcp.Cli.Commands;
 /// <summary>The argument that names a configuration: a file, a URL, or nothing if variables describe one.</summary>
 internal sealed class SourceArgument(string name, EnvironmentVariables variables)
 {
-    private readonly Argument<string?> _file = new(name)
+    private readonly Argument<string?> _argument = new(name)
     {
         Description =
             $"A file in pgbouncer.ini format, or a database URL ({DatabaseUrl.ExpectedFormat}). If omitted, dcp reads "
@@ -16,10 +16,10 @@ internal sealed class SourceArgument(string name, EnvironmentVariables variables
 
     internal void AddTo(Command command)
     {
-        command.Arguments.Add(_file);
+        command.Arguments.Add(_argument);
         command.Validators.Add(result =>
         {
-            var file = result.GetValue(_file);
+            var file = result.GetValue(_argument);
             if (file is not null && variables.HasAny(EnvironmentVariables.CommandLineVariable))
                 result.AddError("specify either a configuration file or a URL, not both");
             else if (file is "" || ConfigSource.Find(file, variables) is null)
@@ -27,5 +27,5 @@ internal sealed class SourceArgument(string name, EnvironmentVariables variables
         });
     }
 
-    internal ConfigSource Read(ParseResult parsed) => ConfigSource.Find(parsed.GetValue(_file), variables)!;
+    internal ConfigSource Read(ParseResult parsed) => ConfigSource.Find(parsed.GetValue(_argument), variables)!;
 }

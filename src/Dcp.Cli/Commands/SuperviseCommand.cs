@@ -17,7 +17,7 @@ internal static class SuperviseCommand
     /// <summary>Tells <c>dcp serve</c> that a supervisor has started it.</summary>
     internal const string SupervisedOption = "--supervised";
 
-    private static readonly Argument<FileInfo> s_file = new("file")
+    private static readonly Argument<FileInfo> s_fileArgument = new("file")
     {
         Description = "Configuration file in pgbouncer.ini format.",
     };
@@ -26,9 +26,9 @@ internal static class SuperviseCommand
     {
         Command command = new(Name, "Run the pooler and restart it if it crashes. New clients wait during the restart.")
         {
-            s_file,
+            s_fileArgument,
         };
-        command.SetAction((parsed, _) => RunAsync(parsed.GetRequiredValue(s_file)));
+        command.SetAction((parsed, _) => RunAsync(parsed.GetRequiredValue(s_fileArgument)));
         return command;
     }
 
@@ -44,7 +44,7 @@ internal static class SuperviseCommand
             using LineLoggerProvider logger = new(
                 TimeProvider.System,
                 true,
-                config.Pooler.LogFile is { Length: > 0 } log ? log : null,
+                config.Pooler.LogFile is { Length: > 0 } logFile ? logFile : null,
                 config.Pooler.LogFormat,
                 // Signals and commands that rotate the log reach dcp, not this process.
                 keepsFileOpen: false

@@ -14,40 +14,44 @@ internal static class TopCommand
     internal static Command Create()
     {
         ConsoleOptions consoleOptions = new("dcp top");
-        Option<double> interval = new("--interval", "-i")
+        Option<double> intervalOption = new("--interval", "-i")
         {
             Description = "Refresh interval in seconds.",
             DefaultValueFactory = _ => 1,
         };
-        interval.Validators.Add(result =>
+        intervalOption.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<double>() is not (>= 0.1 and <= 3600))
                 result.AddError("--interval must be between 0.1 and 3600 seconds.");
         });
-        Option<bool> once = new("--once") { Description = "Print a snapshot of one interval and exit." };
+        Option<bool> onceOption = new("--once") { Description = "Print a snapshot of one interval and exit." };
         Command command = new(
             "top",
             "Monitor a running dcp. The password comes from CONNINFO, PGPASSWORD, or PGPASSFILE (~/.pgpass)."
         )
         {
-            consoleOptions.Words,
-            consoleOptions.Config,
-            consoleOptions.User,
-            interval,
-            once,
+            consoleOptions.Arguments,
+            consoleOptions.ConfigOption,
+            consoleOptions.UserOption,
+            intervalOption,
+            onceOption,
         };
         return command.WithAction(
             async (parsed, interruption) =>
             {
                 var output = parsed.InvocationConfiguration.Output;
-                var (settings, rest) = consoleOptions.Read(parsed);
-                if (rest.Length > 0)
-                    throw new BadInputException($"unexpected argument '{rest[0]}'");
-                var isOnce = parsed.GetValue(once);
+                var (settings, extraArgs) = consoleOptions.Read(parsed);
+                if (extraArgs.Length > 0)
+                    throw new BadInputException($"unexpected argument '{extraArgs[0]}'");
+                var isOnce = parsed.GetValue(onceOption);
                 if (!isOnce && Console.IsOutputRedirected)
                     throw new BadInputException("stdout is not a terminal; use --once to print a snapshot");
                 using TopReader reader = new(settings, TimeProvider.System);
-                TopProgram program = new(reader, TimeSpan.FromSeconds(parsed.GetValue(interval)), TimeProvider.System);
+                TopProgram program = new(
+                    reader,
+                    TimeSpan.FromSeconds(parsed.GetValue(intervalOption)),
+                    TimeProvider.System
+                );
                 try
                 {
                     await (

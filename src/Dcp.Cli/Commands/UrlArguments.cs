@@ -11,21 +11,21 @@ namespace Dcp.Cli.Commands;
 internal static partial class UrlArguments
 {
     /// <summary>
-    /// Starts the program again in the same process, without the URLs. Returns the remaining words if there is no URL,
-    /// or if the system refuses.
+    /// Starts the program again in the same process, without the URLs. Returns the remaining arguments if there is no
+    /// URL, or if exec fails.
     /// </summary>
-    internal static string[] MoveToEnvironment(string[] words)
+    internal static string[] MoveToEnvironment(string[] args)
     {
-        if (words is not [ServeCommand.Name or CheckCommand.Name, ..] || !words.Any(IsUrl))
-            return words;
-        var urls = string.Join('\n', words.Where(IsUrl));
-        string[] rest = [.. words.Where(word => !IsUrl(word))];
+        if (args is not [ServeCommand.Name or CheckCommand.Name, ..] || !args.Any(IsUrl))
+            return args;
+        var urls = string.Join('\n', args.Where(IsUrl));
+        string[] otherArgs = [.. args.Where(word => !IsUrl(word))];
 
         // .NET keeps a copy of the environment, which the C library does not see.
         Environment.SetEnvironmentVariable(EnvironmentVariables.CommandLineVariable, urls);
-        if (SetVariable(EnvironmentVariables.CommandLineVariable, urls, overwrite: 1) == 0)
-            _ = Execute(SelfCommand.ArgumentsAsInvoked[0], [.. SelfCommand.ArgumentsAsInvoked, .. rest, null]);
-        return rest;
+        if (SetEnv(EnvironmentVariables.CommandLineVariable, urls, overwrite: 1) == 0)
+            _ = ExecV(SelfCommand.ArgumentsAsInvoked[0], [.. SelfCommand.ArgumentsAsInvoked, .. otherArgs, null]);
+        return otherArgs;
     }
 
     /// <summary>Other connection strings count too, so that their error does not show the password.</summary>
@@ -36,8 +36,8 @@ internal static partial class UrlArguments
         ) && !File.Exists(word);
 
     [LibraryImport("libc", EntryPoint = "setenv", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int SetVariable(string name, string value, int overwrite);
+    private static partial int SetEnv(string name, string value, int overwrite);
 
     [LibraryImport("libc", EntryPoint = "execv", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Execute(string program, string?[] words);
+    private static partial int ExecV(string program, string?[] argv);
 }

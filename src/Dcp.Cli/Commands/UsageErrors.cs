@@ -38,13 +38,13 @@ internal static partial class UsageErrors
     {
         var command = parsed.CommandResult.Command;
         var unmatched = parsed.UnmatchedTokens is [var word, ..] ? word : null;
-        var lines = (FindMistypedOption(parsed) ?? unmatched) is { } first
-            ? [$"unrecognized argument '{first}'{Suggest(command, first)}"]
+        var lines = (FindMistypedOption(parsed) ?? unmatched) is { } unrecognized
+            ? [$"unrecognized argument '{unrecognized}'{FormatSuggestion(command, unrecognized)}"]
             : parsed.Errors.Select(error => Simplify(error.Message)).Distinct();
         return $"{string.Concat(lines.Select(line => $"dcp: {line}\n"))}See '{GetCommandName(parsed)} --help'.\n";
     }
 
-    private static string Suggest(Command command, string word)
+    private static string FormatSuggestion(Command command, string word)
     {
         var names = word.StartsWith('-')
             ? command
@@ -66,28 +66,28 @@ internal static partial class UsageErrors
     // Replaces .NET's names of types in the parser's messages, which mean nothing to users.
     private static string Simplify(string message)
     {
-        var choice = InvalidChoicePattern().Match(message);
-        if (choice.Success)
-            return $"invalid value '{choice.Groups["word"].Value}'; expected one of: "
+        var choiceMatch = InvalidChoicePattern().Match(message);
+        if (choiceMatch.Success)
+            return $"invalid value '{choiceMatch.Groups["word"].Value}'; expected one of: "
                 + string.Join(
                     ", ",
-                    WordPattern().Matches(choice.Groups["words"].Value).Select(word => word.Groups[1].Value)
+                    QuotedWordPattern().Matches(choiceMatch.Groups["words"].Value).Select(word => word.Groups[1].Value)
                 );
-        var match = InvalidTypePattern().Match(message);
-        if (!match.Success)
+        var typeMatch = InvalidTypePattern().Match(message);
+        if (!typeMatch.Success)
             return message.TrimEnd('.');
         var kind =
-            match.Groups["type"].Value.Contains("Int", StringComparison.Ordinal) ? "integer"
-            : match.Groups["type"].Value.Contains("Double", StringComparison.Ordinal) ? "number"
+            typeMatch.Groups["type"].Value.Contains("Int", StringComparison.Ordinal) ? "integer"
+            : typeMatch.Groups["type"].Value.Contains("Double", StringComparison.Ordinal) ? "number"
             : "value";
-        return $"{match.Groups["option"].Value}: '{match.Groups["word"].Value}' is not a valid {kind}";
+        return $"{typeMatch.Groups["option"].Value}: '{typeMatch.Groups["word"].Value}' is not a valid {kind}";
     }
 
     [GeneratedRegex("^Argument '(?<word>.*)' not recognized\\. Must be one of:(?<words>.*)$", RegexOptions.Singleline)]
     private static partial Regex InvalidChoicePattern();
 
     [GeneratedRegex("'([^']*)'")]
-    private static partial Regex WordPattern();
+    private static partial Regex QuotedWordPattern();
 
     [GeneratedRegex(
         "^Cannot parse argument '(?<word>.*)' for (option|command) '(?<option>[^']+)' as expected type '(?<type>.*)'\\.$"

@@ -25,7 +25,7 @@ internal static class Verb
         command.SetAction(
             async (parsed, _) =>
             {
-                var error = parsed.InvocationConfiguration.Error;
+                var errorWriter = parsed.InvocationConfiguration.Error;
                 using Interruption interruption = new();
                 try
                 {
@@ -35,21 +35,21 @@ internal static class Verb
                 {
                     return interruptedMessage is null
                         ? interruption.ExitCode
-                        : await ReportErrorAsync(error, interruptedMessage, interruption.ExitCode);
+                        : await ReportErrorAsync(errorWriter, interruptedMessage, interruption.ExitCode);
                 }
                 catch (Exception e) when (GetExitCode(e, badInputCode) is { } code)
                 {
-                    var detail = (e as ServerErrorException)?.Detail is { } more ? $"\n{more}" : "";
-                    return await ReportErrorAsync(error, e.Message + detail, code);
+                    var detail = (e as ServerErrorException)?.Detail is { } serverDetail ? $"\n{serverDetail}" : "";
+                    return await ReportErrorAsync(errorWriter, e.Message + detail, code);
                 }
             }
         );
         return command;
     }
 
-    internal static async Task<int> ReportErrorAsync(TextWriter error, string message, int code)
+    internal static async Task<int> ReportErrorAsync(TextWriter errorWriter, string message, int code)
     {
-        await error.WriteLineAsync($"dcp: {ResultFormatter.Sanitize(message, keepLines: true)}");
+        await errorWriter.WriteLineAsync($"dcp: {ResultFormatter.Sanitize(message, keepLineBreaks: true)}");
         return code;
     }
 

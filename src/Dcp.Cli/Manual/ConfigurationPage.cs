@@ -7,15 +7,15 @@ internal static class ConfigurationPage
 {
     internal const string Name = "dcp.ini";
 
-    internal static string Write()
+    internal static string Render()
     {
         ManPageWriter page = new(Name, 5, "configuration file for dcp");
-        page.Section("DESCRIPTION");
-        page.Paragraph(
+        page.AddSection("DESCRIPTION");
+        page.AddParagraph(
             "The file has the format of PgBouncer's `pgbouncer.ini`, and dcp also accepts an existing one. "
                 + "`dcp check` FILE reports each problem with its line number."
         );
-        page.Example(
+        page.AddExample(
             """
             ; comments must be on their own line
             [databases]
@@ -28,15 +28,15 @@ internal static class ConfigurationPage
             query_wait_timeout = 30s
             """
         );
-        page.Paragraph(
+        page.AddParagraph(
             "Time units are ms, s, min, h and d. Size units are kB, MB and GB. `%include` FILE inserts another file."
         );
-        page.Section("[pgbouncer]");
+        page.AddSection("[pgbouncer]");
         foreach (var setting in SettingsTable.All)
-            page.Entry(
+            page.AddEntry(
                 setting.Name,
-                Describe(setting.Allowed, setting.Description, setting.NoEffectReason)
-                    + (setting.Default is { Length: > 0 } value ? $" Default: {value}." : "")
+                Describe(setting.AllowedValues, setting.Description, setting.NoEffectReason)
+                    + (setting.DefaultText is { Length: > 0 } value ? $" Default: {value}." : "")
                     + (setting.IsChangeable ? "" : " Changing it requires a restart.")
             );
         WriteKeys(
@@ -56,8 +56,8 @@ internal static class ConfigurationPage
         WriteKeys(page, "server NAME, in [frontend NAME]", "A host that the frontend forwards to.", TargetKeys.All);
         WriteKeys(page, "[web]", "The web dashboard, for monitoring and administration.", WebKeys.All);
         WriteKeys(page, "[metrics]", "Metrics export over OTLP.", MetricsKeys.All);
-        page.Section("SEE ALSO");
-        page.Paragraph(
+        page.AddSection("SEE ALSO");
+        page.AddParagraph(
             "`dcp`(1). `dcp help` PAGE shows the page docs/PAGE.md. The pages are also in /usr/share/doc/dcp/docs."
         );
         return page.ToString();
@@ -71,12 +71,12 @@ internal static class ConfigurationPage
     )
         where TModel : class
     {
-        page.Section(section);
-        page.Paragraph(introduction);
+        page.AddSection(section);
+        page.AddParagraph(introduction);
         foreach (var key in keys)
-            page.Entry(key.Name, Describe(key.Allowed, key.Description, key.NoEffectReason));
+            page.AddEntry(key.Name, Describe(key.AllowedValues, key.Description, key.NoEffectReason));
     }
 
-    private static string Describe(string allowed, string description, string? noEffectReason) =>
-        $"{description} Value: {allowed}.{(noEffectReason is null ? "" : $" Accepted but has no effect: {noEffectReason}.")}";
+    private static string Describe(string allowedValues, string description, string? noEffectReason) =>
+        $"{description} Value: {allowedValues}.{(noEffectReason is null ? "" : $" Accepted but has no effect: {noEffectReason}.")}";
 }

@@ -15,22 +15,22 @@ internal sealed partial class ManPageWriter
     internal ManPageWriter(string name, int section, string summary)
     {
         _text.Append($".TH {name.ToUpperInvariant()} {section} \"\" \"{Product.Version}\" \"\"\n");
-        Section("NAME");
+        AddSection("NAME");
         _text.Append($"{Escape(name)} \\- {Escape(summary)}\n");
     }
 
-    internal void Section(string title) => _text.Append($".SH \"{Escape(title)}\"\n");
+    internal void AddSection(string title) => _text.Append($".SH \"{Escape(title)}\"\n");
 
-    internal void Heading(string title) => _text.Append($".SS \"{Escape(title)}\"\n");
+    internal void AddHeading(string title) => _text.Append($".SS \"{Escape(title)}\"\n");
 
-    internal void Paragraph(string text) => _text.Append($".PP\n{FormatInlineCode(text)}\n");
+    internal void AddParagraph(string text) => _text.Append($".PP\n{FormatInlineCode(text)}\n");
 
     /// <summary>Adds a term with its explanation indented below it.</summary>
-    internal void Entry(string term, string text) =>
+    internal void AddEntry(string term, string text) =>
         _text.Append($".TP\n.B \"{Escape(term)}\"\n{FormatInlineCode(text)}\n");
 
     /// <summary>Adds lines without changes.</summary>
-    internal void Example(string lines)
+    internal void AddExample(string lines)
     {
         _text.Append(".PP\n.nf\n.RS 4\n");
         foreach (var line in lines.TrimEnd('\n').Split('\n'))

@@ -29,7 +29,7 @@ internal static partial class ManualTopics
     };
 
     /// <summary>Names of the pages.</summary>
-    internal static IReadOnlyList<string> Pages { get; } =
+    internal static IReadOnlyList<string> PageNames { get; } =
     [
         .. typeof(ManualTopics)
             .Assembly.GetManifestResourceNames()
@@ -44,9 +44,9 @@ internal static partial class ManualTopics
     {
         var name = ToPageName(topic);
         name = s_aliases.GetValueOrDefault(name, name);
-        if (Pages.Contains(name))
-            return Read(name);
-        var pages = Pages.Select(page => (Name: page, Blocks: Read(page))).ToList();
+        if (PageNames.Contains(name))
+            return ReadPage(name);
+        var pages = PageNames.Select(page => (Name: page, Blocks: ReadPage(page))).ToList();
         if (
             pages.Find(page => page.Blocks is [PageBlock.Heading title, ..] && ToPageName(title.Text) == name).Blocks is
             { } titledPage
@@ -68,7 +68,7 @@ internal static partial class ManualTopics
         ];
         return textMatches.Length > 0
             ? textMatches
-            : [new PageBlock.Missing($"No manual entry for {topic}. `dcp help manual` lists all pages.")];
+            : [new PageBlock.NotFound($"No manual entry for {topic}. `dcp help manual` lists all pages.")];
     }
 
     private static string ToPageName(string topic) => topic.Replace(' ', '-').Replace('/', '-').ToLowerInvariant();
@@ -77,10 +77,10 @@ internal static partial class ManualTopics
     /// Finds matching rows of tables, and paragraphs that contain a text, each under the name of its page.
     /// </summary>
     private static IEnumerable<PageBlock> FindBlocks(
-        string page,
+        string pageName,
         IReadOnlyList<PageBlock> blocks,
         Func<IReadOnlyList<string>, bool> matchesRow,
-        string? text = null
+        string? searchText = null
     )
     {
         var section = "";
@@ -94,12 +94,13 @@ internal static partial class ManualTopics
                 {
                     Rows = [.. table.Rows.Where(matchesRow)],
                 },
-                PageBlock.Paragraph paragraph when text is not null && ContainsTopic(paragraph.Text, text) => paragraph,
+                PageBlock.Paragraph paragraph
+                    when searchText is not null && ContainsTopic(paragraph.Text, searchText) => paragraph,
                 _ => null,
             };
             if (found is null)
                 continue;
-            yield return new PageBlock.Heading($"{page}: {section}");
+            yield return new PageBlock.Heading($"{pageName}: {section}");
             yield return found;
         }
     }
@@ -114,7 +115,7 @@ internal static partial class ManualTopics
     private static bool ContainsTopic(string text, string topic) =>
         text.Replace("`", "", StringComparison.Ordinal).Contains(topic, StringComparison.OrdinalIgnoreCase);
 
-    private static List<PageBlock> Read(string page)
+    private static List<PageBlock> ReadPage(string page)
     {
         using var stream = typeof(ManualTopics).Assembly.GetManifestResourceStream($"{Folder}{page}{Extension}")!;
         using StreamReader reader = new(stream);

@@ -5,35 +5,38 @@ namespace Dcp.Cli.Manual;
 /// <summary>Reads the subset of Markdown that the documentation uses.</summary>
 internal static partial class MarkdownReader
 {
-    private const string Fence = "```";
+    private const string CodeFence = "```";
 
     internal static List<PageBlock> Read(string page)
     {
         List<PageBlock> blocks = [];
         var lines = CommentPattern().Replace(page, "").Split('\n');
-        for (var at = 0; at < lines.Length; )
+        for (var lineIndex = 0; lineIndex < lines.Length; )
         {
-            if (string.IsNullOrWhiteSpace(lines[at]))
+            if (string.IsNullOrWhiteSpace(lines[lineIndex]))
             {
-                at++;
+                lineIndex++;
                 continue;
             }
 
-            var (block, length) = ReadBlock(lines, at);
+            var (block, lineCount) = ReadBlock(lines, lineIndex);
             blocks.Add(block);
-            at += length;
+            lineIndex += lineCount;
         }
 
         return blocks;
     }
 
-    /// <summary>Reads the block at the beginning of the lines, and returns its number of lines.</summary>
-    private static (PageBlock Block, int Length) ReadBlock(string[] lines, int at)
+    /// <summary>Reads the block that starts at the given line, and returns it with its number of lines.</summary>
+    private static (PageBlock Block, int Length) ReadBlock(string[] lines, int lineIndex)
     {
-        var line = lines[at];
-        if (line.StartsWith(Fence, StringComparison.Ordinal))
+        var line = lines[lineIndex];
+        if (line.StartsWith(CodeFence, StringComparison.Ordinal))
         {
-            string[] code = [.. lines[(at + 1)..].TakeWhile(next => !next.StartsWith(Fence, StringComparison.Ordinal))];
+            string[] code =
+            [
+                .. lines[(lineIndex + 1)..].TakeWhile(next => !next.StartsWith(CodeFence, StringComparison.Ordinal)),
+            ];
             return (new PageBlock.Code(code), code.Length + 2);
         }
 
@@ -41,17 +44,17 @@ internal static partial class MarkdownReader
             return (new PageBlock.Heading(StripMarkup(line.TrimStart('#').Trim())), 1);
         if (line[0] == '|')
         {
-            string[][] rows = [.. lines[at..].TakeWhile(next => next is ['|', ..]).Select(SplitCells)];
+            string[][] rows = [.. lines[lineIndex..].TakeWhile(next => next is ['|', ..]).Select(SplitCells)];
             return (new PageBlock.Table(rows[0], rows[2..]), rows.Length);
         }
 
         string[] continuation =
         [
-            .. lines[(at + 1)..].TakeWhile(next => next.Length > 0 && !BlockStartPattern().IsMatch(next)),
+            .. lines[(lineIndex + 1)..].TakeWhile(next => next.Length > 0 && !BlockStartPattern().IsMatch(next)),
         ];
-        var mark = ListItemPattern().Match(line).Value;
-        var text = string.Join(' ', continuation.Prepend(line[mark.Length..]).Select(part => part.Trim()));
-        return (new PageBlock.Paragraph(mark.TrimStart(), StripMarkup(text)), continuation.Length + 1);
+        var listMarker = ListItemPattern().Match(line).Value;
+        var text = string.Join(' ', continuation.Prepend(line[listMarker.Length..]).Select(part => part.Trim()));
+        return (new PageBlock.Paragraph(listMarker.TrimStart(), StripMarkup(text)), continuation.Length + 1);
     }
 
     private static string[] SplitCells(string row) =>
@@ -62,7 +65,10 @@ internal static partial class MarkdownReader
         ];
 
     private static string StripMarkup(string text) =>
-        TagPattern().Replace(LinkPattern().Replace(text, "$1"), "").Replace("**", "", StringComparison.Ordinal).Trim();
+        AnchorTagPattern()
+            .Replace(LinkPattern().Replace(text, "$1"), "")
+            .Replace("**", "", StringComparison.Ordinal)
+            .Trim();
 
     [GeneratedRegex(@"[ ]?<!--.*?-->\n?", RegexOptions.Singleline)]
     private static partial Regex CommentPattern();
@@ -81,5 +87,5 @@ internal static partial class MarkdownReader
     private static partial Regex LinkPattern();
 
     [GeneratedRegex(@"</?a\b[^>]*>")]
-    private static partial Regex TagPattern();
+    private static partial Regex AnchorTagPattern();
 }

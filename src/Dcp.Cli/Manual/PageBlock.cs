@@ -5,11 +5,11 @@ internal abstract record PageBlock
 {
     internal sealed record Heading(string Text) : PageBlock;
 
-    /// <param name="Mark">Mark of a list item: <c>- </c> or <c>1. </c>; empty for a paragraph.</param>
-    internal record Paragraph(string Mark, string Text) : PageBlock;
+    /// <param name="ListMarker">Mark of a list item: <c>- </c> or <c>1. </c>; empty for a paragraph.</param>
+    internal record Paragraph(string ListMarker, string Text) : PageBlock;
 
     /// <summary>Says that the manual has nothing about a topic.</summary>
-    internal sealed record Missing(string Text) : Paragraph("", Text);
+    internal sealed record NotFound(string Text) : Paragraph("", Text);
 
     internal sealed record Code(IReadOnlyList<string> Lines) : PageBlock;
 

@@ -15,23 +15,27 @@ internal sealed partial class PageFormatter(int width, bool isStyled)
 
     internal static string Format(IEnumerable<PageBlock> blocks, int width, bool isStyled)
     {
-        PageFormatter page = new(width, isStyled);
+        PageFormatter formatter = new(width, isStyled);
         foreach (var block in blocks)
-            page.Write(block);
-        return page._text.ToString().TrimStart('\n');
+            formatter.Write(block);
+        return formatter._text.ToString().TrimStart('\n');
     }
 
     private void Write(PageBlock block)
     {
-        if (block is not PageBlock.Paragraph { Mark.Length: > 0 })
+        if (block is not PageBlock.Paragraph { ListMarker.Length: > 0 })
             _text.Append('\n');
         switch (block)
         {
             case PageBlock.Heading heading:
-                Wrap($"`{heading.Text.Replace("`", "", StringComparison.Ordinal)}`");
+                WriteWrapped($"`{heading.Text.Replace("`", "", StringComparison.Ordinal)}`");
                 break;
             case PageBlock.Paragraph paragraph:
-                Wrap(paragraph.Text, firstLinePrefix: paragraph.Mark, indent: paragraph.Mark.Length);
+                WriteWrapped(
+                    paragraph.Text,
+                    firstLinePrefix: paragraph.ListMarker,
+                    indent: paragraph.ListMarker.Length
+                );
                 break;
             case PageBlock.Code code:
                 foreach (var line in code.Lines)
@@ -68,17 +72,21 @@ internal sealed partial class PageFormatter(int width, bool isStyled)
 
     private void WriteAsList(IReadOnlyList<string> header, IReadOnlyList<string> row)
     {
-        Wrap(row[0]);
+        WriteWrapped(row[0]);
         for (var column = 1; column < row.Count; column++)
         {
             if (row[column].Length > 0)
-                Wrap(row.Count > 2 ? $"{header[column]}: {row[column]}" : row[column], new string(' ', Indent), Indent);
+                WriteWrapped(
+                    row.Count > 2 ? $"{header[column]}: {row[column]}" : row[column],
+                    new string(' ', Indent),
+                    Indent
+                );
         }
     }
 
     /// <param name="firstLinePrefix">Text at the beginning of the first line.</param>
     /// <param name="indent">Indentation of the other lines.</param>
-    private void Wrap(string text, string firstLinePrefix = "", int indent = 0)
+    private void WriteWrapped(string text, string firstLinePrefix = "", int indent = 0)
     {
         // Each word of code has its own backticks, so that a line can end anywhere.
         var words = CodePattern()
@@ -104,7 +112,7 @@ internal sealed partial class PageFormatter(int width, bool isStyled)
 
     private string ApplyStyle(string line) => CodePattern().Replace(line, isStyled ? "\e[1m$1\e[0m" : "$1");
 
-    /// <summary>The visible length.</summary>
+    /// <summary>The length without backticks, which are not printed.</summary>
     private static int VisibleLength(string text) => text.Length - text.AsSpan().Count('`');
 
     [GeneratedRegex("`([^`]+)`")]

@@ -38,7 +38,7 @@ internal sealed class TopLatencies
     /// </summary>
     private static Dictionary<((string, string, string) Kind, double Bound), double> ReadCounts(TopSample? sample) =>
         (sample?["HISTOGRAMS"] ?? [])
-            .GroupBy(row => ((row.Text("database"), row.Text("user"), row.Text("what")), ParseBound(row)))
+            .GroupBy(row => ((row.Text("database"), row.Text("user"), row.Text("what")), ParseUpperBound(row)))
             .ToDictionary(rows => rows.Key, rows => rows.Sum(row => row.Number("count")));
 
     /// <summary>
@@ -57,7 +57,7 @@ internal sealed class TopLatencies
         return _buckets.Count == 0 ? 0 : _buckets[^1].Bound;
     }
 
-    private static double ParseBound(TopRow row) =>
+    private static double ParseUpperBound(TopRow row) =>
         double.TryParse(row.Text("le_us"), CultureInfo.InvariantCulture, out var bound)
             ? bound
             : double.PositiveInfinity;

@@ -25,35 +25,37 @@ internal sealed class TopProblems(IReadOnlyList<TopRow> rows)
         "state",
     ];
 
-    internal IReadOnlyList<TopRow> Active { get; } =
-    [.. rows.Where(problem => problem.Text("until").Length == 0).OrderBy(GetRank)];
+    internal IReadOnlyList<TopRow> ActiveRows { get; } =
+    [.. rows.Where(problem => problem.Text("until").Length == 0).OrderBy(GetDiagnosticRank)];
 
     /// <summary>Only the first diagnoses are wrapped, to leave room for the tables.</summary>
-    internal IEnumerable<TopCell[]> Lines(int width)
+    internal IEnumerable<TopCell[]> GetLines(int width)
     {
         var wrappedCount = 0;
-        foreach (var problem in Active.Take(MaxProblems))
+        foreach (var problem in ActiveRows.Take(MaxProblems))
         {
             var text = ResultFormatter.Sanitize(problem.Text("text"));
             var style = problem.Text("kind") is "pinned" or "busy" or "pool" or "state"
                 ? TopStyle.Warning
                 : TopStyle.Bad;
             foreach (
-                var line in GetRank(problem) >= 0 && ++wrappedCount <= MaxWrappedProblems ? Wrap(text, width) : [text]
+                var line in GetDiagnosticRank(problem) >= 0 && ++wrappedCount <= MaxWrappedProblems
+                    ? Wrap(text, width)
+                    : [text]
             )
                 yield return [new(line, style)];
         }
 
-        if (Active.Count > MaxProblems)
-            yield return [new($"{Active.Count - MaxProblems} more: SHOW PROBLEMS", TopStyle.Bad)];
+        if (ActiveRows.Count > MaxProblems)
+            yield return [new($"{ActiveRows.Count - MaxProblems} more: SHOW PROBLEMS", TopStyle.Bad)];
     }
 
-    private static int GetRank(TopRow problem) => Array.IndexOf(s_diagnosticKinds, problem.Text("kind"));
+    private static int GetDiagnosticRank(TopRow problem) => Array.IndexOf(s_diagnosticKinds, problem.Text("kind"));
 
     /// <summary>Breaks a text at spaces. The last line has all that remains.</summary>
     private static IEnumerable<string> Wrap(string text, int width)
     {
-        for (var lines = 1; lines < MaxLinesPerProblem && text.Length > width; lines++)
+        for (var lineCount = 1; lineCount < MaxLinesPerProblem && text.Length > width; lineCount++)
         {
             var end = text.LastIndexOf(' ', Math.Max(0, width));
             if (end <= 0)

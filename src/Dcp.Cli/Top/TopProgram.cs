@@ -26,9 +26,9 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
         var now = await reader.ReadAsync(cancellation);
         TopScreen screen = new(before, now, clock.GetElapsedTime(before.Timestamp, now.Timestamp).TotalSeconds);
         StringBuilder text = new();
-        foreach (var line in screen.Header(FormatTime()).Concat(screen.Body(int.MaxValue)))
+        foreach (var line in screen.GetHeaderLines(FormatCurrentTime()).Concat(screen.GetBodyLines(int.MaxValue)))
         {
-            TopRenderer.Render(text, line, int.MaxValue, colours: TopTerminal.HasColours);
+            TopRenderer.Render(text, line, int.MaxValue, useColours: TopTerminal.HasColours);
             text.Append('\n');
         }
 
@@ -43,7 +43,7 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
         do Render(terminal);
         while (
             await HandleKeysWhileAsync(terminal, token => Task.Delay(interval, clock, token), cancellation)
-            && await HandleKeysWhileAsync(terminal, ReadAsync, cancellation)
+            && await HandleKeysWhileAsync(terminal, ReadSampleAsync, cancellation)
         );
     }
 
@@ -56,12 +56,12 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
         CancellationToken cancellation
     )
     {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var task = startTask(stop.Token);
+        using var stopSource = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var task = startTask(stopSource.Token);
         var shouldQuit = false;
         while (!task.IsCompleted && !shouldQuit)
         {
-            await Task.WhenAny(task, terminal.Events.WaitToReadAsync(stop.Token).AsTask());
+            await Task.WhenAny(task, terminal.Events.WaitToReadAsync(stopSource.Token).AsTask());
             cancellation.ThrowIfCancellationRequested();
             while (!shouldQuit && terminal.Events.TryRead(out var keyOrResize))
             {
@@ -70,7 +70,7 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
             }
         }
 
-        await stop.CancelAsync();
+        await stopSource.CancelAsync();
         await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!shouldQuit)
             await task;
@@ -80,10 +80,10 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
     private void AddSample(TopSample sample)
     {
         _samples.Add(sample);
-        _sampleTimeText = FormatTime();
+        _sampleTimeText = FormatCurrentTime();
     }
 
-    private async Task ReadAsync(CancellationToken cancellation)
+    private async Task ReadSampleAsync(CancellationToken cancellation)
     {
         try
         {
@@ -153,10 +153,10 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
             now,
             before is null ? 0 : clock.GetElapsedTime(before.Timestamp, now.Timestamp).TotalSeconds
         );
-        List<IReadOnlyList<TopCell>> lines = [.. screen.Header(_sampleTimeText, _readError is not null, width)];
+        List<IReadOnlyList<TopCell>> lines = [.. screen.GetHeaderLines(_sampleTimeText, _readError is not null, width)];
         if (_readError is { } problem)
             lines.Add([new(Admin.ResultFormatter.Sanitize(problem), TopStyle.Bad)]);
-        List<TopCell[]> body = [.. screen.Body(width, _order, _filter)];
+        List<TopCell[]> body = [.. screen.GetBodyLines(width, _order, _filter)];
         var visibleRows = Math.Max(1, height - lines.Count - 1);
         _scrollOffset = Math.Clamp(_scrollOffset, 0, Math.Max(0, body.Count - visibleRows));
         lines.AddRange(body.Skip(_scrollOffset).Take(visibleRows));
@@ -176,5 +176,5 @@ internal sealed class TopProgram(TopReader reader, TimeSpan interval, TimeProvid
         return $"q quit   s sorted by {_order.ToLabel()}   {filter}{more}";
     }
 
-    private string FormatTime() => clock.GetLocalNow().ToString("HH:mm:ss", CultureInfo.InvariantCulture);
+    private string FormatCurrentTime() => clock.GetLocalNow().ToString("HH:mm:ss", CultureInfo.InvariantCulture);
 }

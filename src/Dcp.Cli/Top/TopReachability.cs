@@ -18,31 +18,31 @@ internal sealed class TopReachability(IReadOnlyList<TopRow> targets, IReadOnlyLi
     /// Returns lines for: how many databases and frontends are reachable, the unreachable ones that have no reported
     /// problem, and the down hosts of the rest.
     /// </summary>
-    internal IEnumerable<TopCell[]> Lines()
+    internal IEnumerable<TopCell[]> GetLines()
     {
-        var owners = targets.GroupBy(row => (Kind: row.Text("kind"), Name: row.Text("owner"))).ToList();
-        if (owners.Count == 0)
+        var targetsByOwner = targets.GroupBy(row => (Kind: row.Text("kind"), Name: row.Text("owner"))).ToList();
+        if (targetsByOwner.Count == 0)
             yield break;
-        var unreachable = owners
+        var unreachable = targetsByOwner
             .Where(owner =>
                 owner.All(IsDown) || (owner.Key.Kind == DatabaseKind && _databasesWithProblems.Contains(owner.Key.Name))
             )
             .ToList();
         yield return
         [
-            .. owners
+            .. targetsByOwner
                 .GroupBy(owner => owner.Key.Kind)
-                .OrderBy(kind => kind.Key, StringComparer.Ordinal)
-                .Select(kind =>
+                .OrderBy(ownersOfKind => ownersOfKind.Key, StringComparer.Ordinal)
+                .Select(ownersOfKind =>
                 {
-                    var reachableOrUntried = kind.Except(unreachable).ToList();
+                    var reachableOrUntried = ownersOfKind.Except(unreachable).ToList();
                     var untriedCount = reachableOrUntried.Count(owner => owner.All(IsUntried));
                     return new TopCell(
-                        untriedCount == kind.Count()
-                            ? $"{kind.Key}s not tried yet   "
-                            : $"{kind.Key}s {reachableOrUntried.Count - untriedCount} of {kind.Count()} reachable"
+                        untriedCount == ownersOfKind.Count()
+                            ? $"{ownersOfKind.Key}s not tried yet   "
+                            : $"{ownersOfKind.Key}s {reachableOrUntried.Count - untriedCount} of {ownersOfKind.Count()} reachable"
                                 + (untriedCount > 0 ? $", {untriedCount} not tried yet   " : "   "),
-                        reachableOrUntried.Count < kind.Count() ? TopStyle.Bad : TopStyle.Plain
+                        reachableOrUntried.Count < ownersOfKind.Count() ? TopStyle.Bad : TopStyle.Plain
                     );
                 }),
         ];
@@ -58,7 +58,7 @@ internal sealed class TopReachability(IReadOnlyList<TopRow> targets, IReadOnlyLi
             ];
         }
 
-        var downHosts = owners.Except(unreachable).SelectMany(owner => owner).Where(IsDown).ToList();
+        var downHosts = targetsByOwner.Except(unreachable).SelectMany(owner => owner).Where(IsDown).ToList();
         if (downHosts.Count > 0)
             yield return
             [

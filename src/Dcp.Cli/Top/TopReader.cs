@@ -8,20 +8,20 @@ namespace Dcp.Cli.Top;
 /// Reads all stats from a console over one connection, which it opens again if it was lost. Used by one task at a
 /// time.
 /// </summary>
-internal sealed class TopReader(SimpleQuerySettings console, TimeProvider clock) : IDisposable
+internal sealed class TopReader(SimpleQuerySettings consoleSettings, TimeProvider clock) : IDisposable
 {
-    private const string Pools = "POOLS";
+    private const string PoolsCommand = "POOLS";
 
     /// <summary>
     /// The same as POOLS, with the size of each pool, which a console with PgBouncer's columns leaves out.
     /// </summary>
-    private const string DcpPools = "DCP_POOLS";
+    private const string DcpPoolsCommand = "DCP_POOLS";
 
     private static readonly string[] s_showCommands =
     [
         "STATE",
-        DcpPools,
-        Pools,
+        DcpPoolsCommand,
+        PoolsCommand,
         "STATS_TOTALS",
         "FRONTENDS",
         "TARGETS",
@@ -49,15 +49,15 @@ internal sealed class TopReader(SimpleQuerySettings console, TimeProvider clock)
             _client ??= await ConnectAsync(cancellation);
             timeoutSource.CancelAfter(s_responseTimeout);
             Dictionary<string, IReadOnlyList<TopRow>> tables = [];
-            tables["VERSION"] = await QueryAsync("VERSION", timeoutSource.Token);
+            tables["VERSION"] = await ShowAsync("VERSION", timeoutSource.Token);
             foreach (var command in s_showCommands.Where(command => !_unsupportedCommands.Contains(command)))
             {
-                var table = command == DcpPools ? Pools : command;
-                if (tables.ContainsKey(table))
+                var tableName = command == DcpPoolsCommand ? PoolsCommand : command;
+                if (tables.ContainsKey(tableName))
                     continue;
                 try
                 {
-                    tables[table] = await QueryAsync(command, timeoutSource.Token);
+                    tables[tableName] = await ShowAsync(command, timeoutSource.Token);
                 }
                 catch (ServerErrorException)
                 {
@@ -90,10 +90,10 @@ internal sealed class TopReader(SimpleQuerySettings console, TimeProvider clock)
     private Task<SimpleQueryClient> ConnectAsync(CancellationToken cancellation)
     {
         _unsupportedCommands.Clear();
-        return ConsoleLogin.ConnectAsync(console, cancellation);
+        return ConsoleLogin.ConnectAsync(consoleSettings, cancellation);
     }
 
-    private async Task<IReadOnlyList<TopRow>> QueryAsync(string command, CancellationToken cancellation)
+    private async Task<IReadOnlyList<TopRow>> ShowAsync(string command, CancellationToken cancellation)
     {
         var result = await _client!.QueryAsync($"SHOW {command}", cancellation);
         var names = result.Columns.Select(column => column.Name);

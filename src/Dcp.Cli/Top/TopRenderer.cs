@@ -7,14 +7,14 @@ namespace Dcp.Cli.Top;
 /// </summary>
 internal static class TopRenderer
 {
-    internal static void Render(StringBuilder output, IReadOnlyList<TopCell> line, int width, bool colours)
+    internal static void Render(StringBuilder output, IReadOnlyList<TopCell> line, int width, bool useColours)
     {
         var remaining = width;
         foreach (var cell in line)
         {
             var text = cell.Text.Length <= remaining ? cell.Text : cell.Text[..remaining];
             remaining -= text.Length;
-            if (!colours || cell.Style == TopStyle.Plain || text.Length == 0)
+            if (!useColours || cell.Style == TopStyle.Plain || text.Length == 0)
                 output.Append(text);
             else
                 output.Append(GetEscapeSequence(cell.Style)).Append(text).Append("\u001b[0m");

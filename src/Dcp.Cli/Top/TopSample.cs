@@ -11,7 +11,7 @@ internal sealed record TopSample(long Timestamp, IReadOnlyDictionary<string, IRe
     internal string Version => this["VERSION"] is [var row, ..] ? row.Text("version").Split(" . ")[^1] : "";
 
     /// <summary>The row of a table with these values; null if there was none.</summary>
-    internal TopRow? Find(string table, params ReadOnlySpan<(string Column, string Value)> key)
+    internal TopRow? FindRow(string table, params ReadOnlySpan<(string Column, string Value)> key)
     {
         foreach (var row in this[table])
         {

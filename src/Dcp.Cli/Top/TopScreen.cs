@@ -4,8 +4,8 @@ namespace Dcp.Cli.Top;
 
 /// <summary>Converts two samples to the lines of a screen: the present state, and the events between them.</summary>
 /// <param name="before">Null if there is only one sample, so that no rate is known.</param>
-/// <param name="seconds">The time between the two samples.</param>
-internal sealed class TopScreen(TopSample? before, TopSample now, double seconds)
+/// <param name="elapsedSeconds">The time between the two samples.</param>
+internal sealed class TopScreen(TopSample? before, TopSample now, double elapsedSeconds)
 {
     private const string ConsoleDatabase = "pgbouncer";
     private const int MaxHolders = 8;
@@ -16,77 +16,84 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
         now
     );
 
-    private readonly TopStateCosts _stateCosts = new(before, now, seconds);
+    private readonly TopStateCosts _stateCosts = new(before, now, elapsedSeconds);
 
     /// <summary>The lines about the whole process, which are always visible.</summary>
     /// <param name="timeText">The time of these stats.</param>
     /// <param name="isStale">The stats are old, because the last read failed.</param>
     /// <param name="width">The width of the screen.</param>
-    internal IEnumerable<TopCell[]> Header(string timeText, bool isStale = false, int width = int.MaxValue)
+    internal IEnumerable<TopCell[]> GetHeaderLines(string timeText, bool isStale = false, int width = int.MaxValue)
     {
-        var pools = Pools().ToList();
+        var pools = GetPools().ToList();
         var state =
             isStale ? new TopCell("no response since", TopStyle.Bad)
-            : now.Find("STATE", ("key", "paused"))?.Text("value") == "yes" ? new TopCell("paused", TopStyle.Warning)
-            : now.Find("STATE", ("key", "suspended"))?.Text("value") == "yes"
+            : now.FindRow("STATE", ("key", "paused"))?.Text("value") == "yes" ? new TopCell("paused", TopStyle.Warning)
+            : now.FindRow("STATE", ("key", "suspended"))?.Text("value") == "yes"
                 ? new TopCell("suspended", TopStyle.Warning)
             : new TopCell("active", TopStyle.Good);
-        var waiting = pools.Sum(pool => pool.Number("cl_waiting"));
+        var waitingCount = pools.Sum(pool => pool.Number("cl_waiting"));
         yield return
         [
             new($"{now.Version}  ", TopStyle.Heading),
             state,
-            isStale ? $" {timeText}" : $"  {now.Find("STATE", ("key", "transport"))?.Text("value")}  {timeText}",
+            isStale ? $" {timeText}" : $"  {now.FindRow("STATE", ("key", "transport"))?.Text("value")}  {timeText}",
         ];
-        var resetting = pools.Sum(pool => pool.Number("sv_tested"));
-        TopCell[] connections =
+        var resettingCount = pools.Sum(pool => pool.Number("sv_tested"));
+        TopCell[] connectionCells =
         [
             $"clients {TopNumbers.FormatCount(pools.Sum(pool => pool.Number("cl_active")))} active ",
-            new($"{TopNumbers.FormatCount(waiting)} waiting", waiting > 0 ? TopStyle.Warning : TopStyle.Plain),
+            new(
+                $"{TopNumbers.FormatCount(waitingCount)} waiting",
+                waitingCount > 0 ? TopStyle.Warning : TopStyle.Plain
+            ),
             $"   servers {TopNumbers.FormatCount(pools.Sum(pool => pool.Number("sv_active")))} active "
                 + $"{TopNumbers.FormatCount(pools.Sum(pool => pool.Number("sv_idle") + pool.Number("sv_used")))} idle"
-                + (resetting > 0 ? $" {TopNumbers.FormatCount(resetting)} resetting" : ""),
+                + (resettingCount > 0 ? $" {TopNumbers.FormatCount(resettingCount)} resetting" : ""),
         ];
-        var rates =
+        var ratesText =
             $"{FormatTotalRate("xact_count")} tx/s  {FormatTotalRate("query_count")} queries/s   in "
             + $"{FormatTotalRate("bytes_received", TopNumbers.FormatBytes)}B/s  out {FormatTotalRate("bytes_sent", TopNumbers.FormatBytes)}B/s";
-        if (connections.Sum(cell => cell.Text.Length) + 3 + rates.Length <= width)
+        if (connectionCells.Sum(cell => cell.Text.Length) + 3 + ratesText.Length <= width)
         {
-            yield return [.. connections, $"   {rates}"];
+            yield return [.. connectionCells, $"   {ratesText}"];
         }
         else
         {
-            yield return connections;
-            yield return [rates];
+            yield return connectionCells;
+            yield return [ratesText];
         }
 
         TopProblems problems = new(now["PROBLEMS"]);
-        foreach (var line in new TopReachability(now["TARGETS"], problems.Active).Lines().Concat(problems.Lines(width)))
+        foreach (
+            var line in new TopReachability(now["TARGETS"], problems.ActiveRows)
+                .GetLines()
+                .Concat(problems.GetLines(width))
+        )
             yield return line;
     }
 
     /// <summary>The tables, which may be longer than the screen.</summary>
     /// <param name="filter">Only show rows with this text; empty for all.</param>
-    internal IEnumerable<TopCell[]> Body(int width, TopOrder order = TopOrder.Waiting, string filter = "") =>
+    internal IEnumerable<TopCell[]> GetBodyLines(int width, TopOrder order = TopOrder.Waiting, string filter = "") =>
         new[]
         {
-            PoolTable(order),
-            HolderTable(),
-            LatencyTable(),
-            _stateCosts.PoolTable(),
-            _stateCosts.CauseTable(),
-            StatementTable(),
-            FrontendTable(),
-            TargetTable(),
-            NodeTable(),
+            BuildPoolTable(order),
+            BuildHolderTable(),
+            BuildLatencyTable(),
+            _stateCosts.BuildPoolTable(),
+            _stateCosts.BuildCauseTable(),
+            BuildStatementTable(),
+            BuildFrontendTable(),
+            BuildTargetTable(),
+            BuildNodeTable(),
         }
-            .Select(table => table.Lines(width, filter).ToList())
+            .Select(table => table.GetLines(width, filter).ToList())
             .Where(lines => lines.Count > 0)
             .SelectMany(lines => lines.Prepend([]));
 
-    private IEnumerable<TopRow> Pools() => now["POOLS"].Where(pool => pool.Text("database") != ConsoleDatabase);
+    private IEnumerable<TopRow> GetPools() => now["POOLS"].Where(pool => pool.Text("database") != ConsoleDatabase);
 
-    private TopTable PoolTable(TopOrder order)
+    private TopTable BuildPoolTable(TopOrder order)
     {
         TopTable table = new(
             "POOL",
@@ -104,27 +111,27 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
             new("MODE", 3)
         );
         foreach (
-            var pool in Pools()
+            var pool in GetPools()
                 .OrderByDescending(pool => order == TopOrder.Waiting ? pool.Number("cl_waiting") : 0)
                 .ThenBy(pool => order == TopOrder.Name ? pool.Text("database") : "", StringComparer.Ordinal)
                 .ThenByDescending(pool => order == TopOrder.Clients ? pool.Number("cl_active") : 0)
-                .ThenByDescending(pool => GetCount(pool, "total"))
+                .ThenByDescending(pool => GetEventCount(pool, "total"))
                 .ThenByDescending(pool => pool.Number("cl_active"))
         )
         {
-            var waiting = pool.Number("cl_waiting");
-            var maxWait = (pool.Number("maxwait") * 1e6) + pool.Number("maxwait_us");
+            var waitingCount = pool.Number("cl_waiting");
+            var maxWaitUs = (pool.Number("maxwait") * 1e6) + pool.Number("maxwait_us");
             table.Add(
                 Sanitize(pool.Text("database")),
                 Sanitize(pool.Text("user")),
                 TopNumbers.FormatCount(pool.Number("cl_active")),
-                new(TopNumbers.FormatCount(waiting), waiting > 0 ? TopStyle.Warning : TopStyle.Plain),
-                new(TopNumbers.FormatTime(maxWait), maxWait > 1e6 ? TopStyle.Bad : TopStyle.Plain),
+                new(TopNumbers.FormatCount(waitingCount), waitingCount > 0 ? TopStyle.Warning : TopStyle.Plain),
+                new(TopNumbers.FormatTime(maxWaitUs), maxWaitUs > 1e6 ? TopStyle.Bad : TopStyle.Plain),
                 TopNumbers.FormatCount(pool.Number("sv_active")),
                 TopNumbers.FormatCount(pool.Number("sv_idle") + pool.Number("sv_used")),
                 pool.Has("pool_size") ? TopNumbers.FormatCount(pool.Number("pool_size")) : "",
-                FormatPerSecond(GetCount(pool, "total")),
-                FormatPerSecond(GetCount(pool, "server")),
+                FormatPerSecond(GetEventCount(pool, "total")),
+                FormatPerSecond(GetEventCount(pool, "server")),
                 TopNumbers.FormatCount(pool.Number("sv_tested")),
                 TopNumbers.FormatCount(pool.Number("sv_login")),
                 pool.Text("pool_mode")
@@ -135,7 +142,7 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
     }
 
     /// <summary>Lists the clients that have held a server in the same state for a second or more.</summary>
-    private TopTable HolderTable()
+    private TopTable BuildHolderTable()
     {
         TopTable table = new(
             "SERVER HELD BY",
@@ -146,7 +153,7 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
             ">FOR",
             "STATEMENT"
         );
-        var poolsWithWaiters = Pools()
+        var poolsWithWaiters = GetPools()
             .Where(pool => pool.Number("cl_waiting") > 0)
             .Select(pool => (pool.Text("database"), pool.Text("user")))
             .ToHashSet();
@@ -178,7 +185,7 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
         return table;
     }
 
-    private TopTable LatencyTable()
+    private TopTable BuildLatencyTable()
     {
         TopTable table = new(
             "LATENCY",
@@ -193,8 +200,10 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
             new(">SERVER LOGIN p99", 4)
         );
         foreach (
-            var pool in Pools()
-                .Where(pool => GetCount(pool, "total") + GetCount(pool, "server") + GetCount(pool, "login") > 0)
+            var pool in GetPools()
+                .Where(pool =>
+                    GetEventCount(pool, "total") + GetEventCount(pool, "server") + GetEventCount(pool, "login") > 0
+                )
         )
         {
             var waitP99 = GetLatencies(pool, "wait")?.GetQuantile(0.99) ?? 0;
@@ -216,7 +225,7 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
     }
 
     /// <summary>The statements that took most time in the database in the last hour.</summary>
-    private TopTable StatementTable()
+    private TopTable BuildStatementTable()
     {
         TopTable table = new(
             "LAST HOUR",
@@ -229,18 +238,18 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
             new(">ERRORS", 4),
             "STATEMENT"
         );
-        var total = now["STATEMENTS"].Sum(row => row.Number("database_ms"));
+        var totalDatabaseMs = now["STATEMENTS"].Sum(row => row.Number("database_ms"));
         foreach (var row in now["STATEMENTS"].Where(row => row.Has("database")).Take(MaxStatements))
         {
             var totalMs = row.Number("total_ms");
             table.Add(
                 Sanitize($"{row.Text("database")}/{row.Text("user")}"),
-                Percent(row.Number("database_ms"), total),
+                FormatPercent(row.Number("database_ms"), totalDatabaseMs),
                 TopNumbers.FormatCount(row.Number("calls")),
                 TopNumbers.FormatTime(row.Number("mean_ms") * 1e3),
                 TopNumbers.FormatTime(row.Number("max_ms") * 1e3),
-                Percent(row.Number("wait_ms"), totalMs),
-                Percent(row.Number("send_ms"), totalMs),
+                FormatPercent(row.Number("wait_ms"), totalMs),
+                FormatPercent(row.Number("send_ms"), totalMs),
                 TopNumbers.FormatCount(row.Number("errors")),
                 Sanitize(row.Text("statement"))
             );
@@ -248,10 +257,10 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
 
         return table;
 
-        static string Percent(double part, double whole) => whole > 0 ? $"{part * 100 / whole:0}%" : "-";
+        static string FormatPercent(double part, double whole) => whole > 0 ? $"{part * 100 / whole:0}%" : "-";
     }
 
-    private TopTable FrontendTable()
+    private TopTable BuildFrontendTable()
     {
         TopTable table = new(
             "FRONTEND",
@@ -267,7 +276,7 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
         );
         foreach (var row in now["FRONTENDS"].OrderBy(row => row.Number("targets_up") > 0))
         {
-            var old = before?.Find("FRONTENDS", ("name", row.Text("name")));
+            var oldRow = before?.FindRow("FRONTENDS", ("name", row.Text("name")));
             var targetsUp = row.Number("targets_up");
             table.Add(
                 Sanitize(row.Text("name")),
@@ -277,9 +286,9 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
                     row.Number("waiting") > 0 ? TopStyle.Warning : TopStyle.Plain
                 ),
                 TopNumbers.FormatCount(row.Number("maxconn")),
-                FormatRate(row, old, "total_sessions", TopNumbers.FormatCount),
-                FormatRate(row, old, "bytes_in", TopNumbers.FormatBytes),
-                FormatRate(row, old, "bytes_out", TopNumbers.FormatBytes),
+                FormatRate(row, oldRow, "total_sessions", TopNumbers.FormatCount),
+                FormatRate(row, oldRow, "bytes_in", TopNumbers.FormatBytes),
+                FormatRate(row, oldRow, "bytes_out", TopNumbers.FormatBytes),
                 TopNumbers.FormatCount(row.Number("errors")),
                 TopNumbers.FormatCount(row.Number("retries")),
                 new(
@@ -294,7 +303,7 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
         return table;
     }
 
-    private TopTable TargetTable()
+    private TopTable BuildTargetTable()
     {
         TopTable table = new(
             "TARGET",
@@ -310,7 +319,7 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
         );
         foreach (var row in now["TARGETS"].OrderBy(row => !TopReachability.IsDown(row)))
         {
-            var old = before?.Find(
+            var oldRow = before?.FindRow(
                 "TARGETS",
                 ("owner", row.Text("owner")),
                 ("kind", row.Text("kind")),
@@ -331,7 +340,7 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
                 Sanitize(row.Text("role")),
                 TopNumbers.FormatCount(row.Number("connections")),
                 row.Text("weight") + (row.Number("backup") > 0 ? "b" : ""),
-                FormatRate(row, old, "total_connections", TopNumbers.FormatCount),
+                FormatRate(row, oldRow, "total_connections", TopNumbers.FormatCount),
                 TopNumbers.FormatCount(row.Number("connect_errors")),
                 row.Text("history"),
                 new(Sanitize(row.Text("last_check")), TopStyle.Faint)
@@ -341,7 +350,7 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
         return table;
     }
 
-    private TopTable NodeTable()
+    private TopTable BuildNodeTable()
     {
         TopTable table = new("NODE", "STATE", "VERSION", "DETAIL");
         foreach (var row in now["NODES"])
@@ -366,7 +375,7 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
     private TopLatencies? GetLatencies(TopRow pool, string kind) =>
         _latencies.GetValueOrDefault((pool.Text("database"), pool.Text("user"), kind));
 
-    private double GetCount(TopRow pool, string kind) => GetLatencies(pool, kind)?.Count ?? 0;
+    private double GetEventCount(TopRow pool, string kind) => GetLatencies(pool, kind)?.Count ?? 0;
 
     private string FormatQuantile(TopRow pool, string kind, double quantile) =>
         GetLatencies(pool, kind) is { Count: > 0 } latencies
@@ -374,17 +383,19 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double seconds
             : "-";
 
     private string FormatPerSecond(double count) =>
-        before is null || seconds <= 0 ? "-" : TopNumbers.FormatCount(count / seconds);
+        before is null || elapsedSeconds <= 0 ? "-" : TopNumbers.FormatCount(count / elapsedSeconds);
 
-    private string FormatRate(TopRow row, TopRow? old, string column, Func<double, string> format) =>
-        old is null || seconds <= 0 ? "-" : format(Math.Max(0, row.Number(column) - old.Number(column)) / seconds);
+    private string FormatRate(TopRow row, TopRow? oldRow, string column, Func<double, string> format) =>
+        oldRow is null || elapsedSeconds <= 0
+            ? "-"
+            : format(Math.Max(0, row.Number(column) - oldRow.Number(column)) / elapsedSeconds);
 
     private string FormatTotalRate(string column, Func<double, string>? format = null)
     {
-        if (before is null || seconds <= 0)
+        if (before is null || elapsedSeconds <= 0)
             return "-";
         var delta = Sum(now) - Sum(before);
-        return (format ?? TopNumbers.FormatCount)(Math.Max(0, delta) / seconds);
+        return (format ?? TopNumbers.FormatCount)(Math.Max(0, delta) / elapsedSeconds);
 
         double Sum(TopSample sample) =>
             sample["STATS_TOTALS"].Where(row => row.Text("database") != ConsoleDatabase).Sum(row => row.Number(column));

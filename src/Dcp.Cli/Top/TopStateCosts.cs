@@ -4,12 +4,12 @@ namespace Dcp.Cli.Top;
 
 /// <summary>The cost of session state between two samples. Rows without a cost are left out.</summary>
 /// <param name="before">Null if there is only one sample, so that no rate is known.</param>
-/// <param name="seconds">The time between the two samples.</param>
-internal sealed class TopStateCosts(TopSample? before, TopSample now, double seconds)
+/// <param name="elapsedSeconds">The time between the two samples.</param>
+internal sealed class TopStateCosts(TopSample? before, TopSample now, double elapsedSeconds)
 {
     private const int MaxCauses = 5;
 
-    internal TopTable PoolTable()
+    internal TopTable BuildPoolTable()
     {
         TopTable table = new(
             "SESSION STATE",
@@ -18,7 +18,7 @@ internal sealed class TopStateCosts(TopSample? before, TopSample now, double sec
             new(">RESTORES/S", 1),
             new(">ANSWERED BY DCP/S", 2)
         );
-        foreach (var (row, rate) in Rates("STATE_COSTS"))
+        foreach (var (row, rate) in GetRowsWithRates("STATE_COSTS"))
         {
             if (rate("questions") + rate("cleanings") + rate("restores") + rate("own_answers") > 0)
                 table.Add(
@@ -34,10 +34,12 @@ internal sealed class TopStateCosts(TopSample? before, TopSample now, double sec
     }
 
     /// <summary>A reason has its own line, because it does not fit next to its statement.</summary>
-    internal TopTable CauseTable()
+    internal TopTable BuildCauseTable()
     {
         TopTable table = new("STATE CAUSES", new(">STATE QUERIES/S", 1), new(">RESETS/S", 2), "STATEMENT");
-        foreach (var (row, rate) in Rates("STATE_CAUSES").Where(entry => Cost(entry.Rate) > 0).Take(MaxCauses))
+        foreach (
+            var (row, rate) in GetRowsWithRates("STATE_CAUSES").Where(entry => GetCost(entry.Rate) > 0).Take(MaxCauses)
+        )
         {
             table.Add(
                 FormatPool(row),
@@ -52,20 +54,20 @@ internal sealed class TopStateCosts(TopSample? before, TopSample now, double sec
     }
 
     /// <summary>The rows of a table with the rates of their columns, the most expensive first.</summary>
-    private IEnumerable<(TopRow Row, Func<string, double> Rate)> Rates(string table)
+    private IEnumerable<(TopRow Row, Func<string, double> Rate)> GetRowsWithRates(string table)
     {
-        if (before is null || seconds <= 0)
+        if (before is null || elapsedSeconds <= 0)
             return [];
-        var old = before[table].ToLookup(GetKey);
+        var oldRows = before[table].ToLookup(GetKey);
         return now[table]
-            .Select(row => (Row: row, Rate: CreateRateLookup(row, old[GetKey(row)].FirstOrDefault())))
-            .OrderByDescending(entry => Cost(entry.Rate));
+            .Select(row => (Row: row, Rate: CreateRateLookup(row, oldRows[GetKey(row)].FirstOrDefault())))
+            .OrderByDescending(entry => GetCost(entry.Rate));
     }
 
-    private Func<string, double> CreateRateLookup(TopRow row, TopRow? old) =>
-        column => Math.Max(0, row.Number(column) - (old?.Number(column) ?? 0)) / seconds;
+    private Func<string, double> CreateRateLookup(TopRow row, TopRow? oldRow) =>
+        column => Math.Max(0, row.Number(column) - (oldRow?.Number(column) ?? 0)) / elapsedSeconds;
 
-    private static double Cost(Func<string, double> rate) => rate("questions") + rate("cleanings");
+    private static double GetCost(Func<string, double> rate) => rate("questions") + rate("cleanings");
 
     private static (string, string, string, string) GetKey(TopRow row) =>
         (row.Text("database"), row.Text("user"), row.Text("statement"), row.Text("reason"));

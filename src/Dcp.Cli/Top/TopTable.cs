@@ -16,7 +16,7 @@ internal readonly record struct TopColumn(string Title, int DropPriority = 0)
 /// <summary>A table of the screen: a title, and as many columns and as much of each line as fit.</summary>
 internal sealed class TopTable(params TopColumn[] columns)
 {
-    private const int Gap = 2;
+    private const int ColumnGap = 2;
 
     /// <summary>The minimum width of texts, however narrow the screen is.</summary>
     private const int MinWidth = 14;
@@ -39,7 +39,7 @@ internal sealed class TopTable(params TopColumn[] columns)
     /// longest texts are cut, so that the numbers stay visible.
     /// </summary>
     /// <param name="filter">Only show rows with this text; empty for all.</param>
-    internal IEnumerable<TopCell[]> Lines(int width, string filter = "")
+    internal IEnumerable<TopCell[]> GetLines(int width, string filter = "")
     {
         var rows = _rows.FindAll(row =>
             Array.Exists(row, cell => cell.Text.Contains(filter, StringComparison.OrdinalIgnoreCase))
@@ -57,7 +57,7 @@ internal sealed class TopTable(params TopColumn[] columns)
         var widths = shownColumns.Select(i => naturalWidths[i]).ToArray();
         ShrinkColumns(shownColumns, widths, width);
         if (!columns[shownColumns[^1]].IsNumber)
-            widths[^1] = (int)Math.Max(1, width - widths[..^1].Sum(columnWidth => (long)columnWidth + Gap));
+            widths[^1] = (int)Math.Max(1, width - widths[..^1].Sum(columnWidth => (long)columnWidth + ColumnGap));
         yield return FormatRow(
             [.. shownColumns.Select(i => new TopCell(columns[i].Heading, TopStyle.Heading))],
             shownColumns,
@@ -83,8 +83,8 @@ internal sealed class TopTable(params TopColumn[] columns)
         ];
         while (
             shownColumns.Sum(i =>
-                (long)(columns[i].IsNumber ? naturalWidths[i] : Math.Min(naturalWidths[i], ReadableWidth)) + Gap
-            ) - Gap
+                (long)(columns[i].IsNumber ? naturalWidths[i] : Math.Min(naturalWidths[i], ReadableWidth)) + ColumnGap
+            ) - ColumnGap
                 > width
             && shownColumns.MaxBy(i => columns[i].DropPriority) is var columnToDrop
             && columns[columnToDrop].DropPriority > 0
@@ -95,28 +95,28 @@ internal sealed class TopTable(params TopColumn[] columns)
 
     private void ShrinkColumns(int[] shownColumns, int[] widths, int width)
     {
-        // The last text gets what is left.
+        // The last column gets the remaining width.
         for (
             var excess =
-                widths[..^1].Sum(columnWidth => (long)columnWidth + Gap) + Math.Min(widths[^1], MinWidth) - width;
+                widths[..^1].Sum(columnWidth => (long)columnWidth + ColumnGap) + Math.Min(widths[^1], MinWidth) - width;
             excess > 0;
             excess--
         )
         {
-            var longest = -1;
+            var widestColumn = -1;
             for (var i = 0; i < widths.Length - 1; i++)
             {
                 if (
                     !columns[shownColumns[i]].IsNumber
                     && widths[i] > MinWidth
-                    && (longest < 0 || widths[i] > widths[longest])
+                    && (widestColumn < 0 || widths[i] > widths[widestColumn])
                 )
-                    longest = i;
+                    widestColumn = i;
             }
 
-            if (longest < 0)
+            if (widestColumn < 0)
                 return;
-            widths[longest]--;
+            widths[widestColumn]--;
         }
     }
 
@@ -139,7 +139,7 @@ internal sealed class TopTable(params TopColumn[] columns)
                                 columns[shownColumns[i]].IsNumber ? cell.Text.PadLeft(widths[i])
                                 : i == row.Length - 1 ? TruncateEnd(cell.Text, widths[i])
                                 : TruncateMiddle(cell.Text, widths[i]).PadRight(widths[i])
-                            ) + (i == row.Length - 1 ? "" : new string(' ', Gap)),
+                            ) + (i == row.Length - 1 ? "" : new string(' ', ColumnGap)),
                     }
             ),
         ];

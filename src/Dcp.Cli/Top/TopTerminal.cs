@@ -49,14 +49,14 @@ internal sealed class TopTerminal : IDisposable
         (Math.Max(MinWidth, Console.WindowWidth), Math.Max(MinHeight, Console.WindowHeight));
 
     /// <summary>Writes over the old content, line by line, to avoid flicker.</summary>
-    internal void Show(IReadOnlyList<IReadOnlyList<TopCell>> lines, int width, bool colours)
+    internal void Show(IReadOnlyList<IReadOnlyList<TopCell>> lines, int width, bool useColours)
     {
         StringBuilder frame = new("\u001b[H");
         for (var i = 0; i < lines.Count; i++)
         {
             if (i > 0)
                 frame.Append("\r\n");
-            TopRenderer.Render(frame, lines[i], width, colours);
+            TopRenderer.Render(frame, lines[i], width, useColours);
             frame.Append("\u001b[K");
         }
 

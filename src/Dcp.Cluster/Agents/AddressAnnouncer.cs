@@ -13,7 +13,7 @@ internal static class AddressAnnouncer
     private const byte OverrideFlag = 0x20;
     private const byte TargetLinkLayerOption = 2;
     private const int HopLimit = 255;
-    private static readonly IPAddress s_allNodes = IPAddress.Parse("ff02::1");
+    private static readonly IPAddress s_allNodesMulticast = IPAddress.Parse("ff02::1");
 
     /// <exception cref="ClusterException">The message cannot be sent.</exception>
     internal static void Announce(string device, IPAddress address)
@@ -26,15 +26,15 @@ internal static class AddressAnnouncer
         }
 
         var nic = Networks.GetInterface(device);
-        var index = nic.GetIPProperties().GetIPv6Properties().Index;
+        var interfaceIndex = nic.GetIPProperties().GetIPv6Properties().Index;
         try
         {
             using Socket socket = new(AddressFamily.InterNetworkV6, SocketType.Raw, ProtocolType.IcmpV6);
-            socket.SetSocketOption(SocketOptionLevel.IPv6, SocketOptionName.MulticastInterface, index);
+            socket.SetSocketOption(SocketOptionLevel.IPv6, SocketOptionName.MulticastInterface, interfaceIndex);
             socket.SetSocketOption(SocketOptionLevel.IPv6, SocketOptionName.MulticastTimeToLive, HopLimit);
             socket.SendTo(
-                CreateMessage(address, nic.GetPhysicalAddress().GetAddressBytes()),
-                new IPEndPoint(new IPAddress(s_allNodes.GetAddressBytes(), index), 0)
+                CreateAdvertisement(address, nic.GetPhysicalAddress().GetAddressBytes()),
+                new IPEndPoint(new IPAddress(s_allNodesMulticast.GetAddressBytes(), interfaceIndex), 0)
             );
         }
         catch (SocketException e)
@@ -44,7 +44,7 @@ internal static class AddressAnnouncer
     }
 
     /// <summary>The message without its checksum, which the kernel fills in.</summary>
-    internal static byte[] CreateMessage(IPAddress address, byte[] macAddress)
+    internal static byte[] CreateAdvertisement(IPAddress address, byte[] macAddress)
     {
         var message = new byte[24 + 8];
         message[0] = AdvertisementType;

@@ -5,17 +5,20 @@ namespace Dcp.Cluster.Agents;
 /// <summary><c>dcp ocf NAME ACTION</c>: runs dcp as Pacemaker's resource agent. The exit code is an OCF code.</summary>
 internal static class AgentProgram
 {
-    internal const string Pooler = "pooler";
-    internal const string Vip = "vip";
+    internal const string PoolerAgentName = "pooler";
+    internal const string VipAgentName = "vip";
 
-    internal static async Task<int> RunAsync(string agent, string action, AgentContext context, TimeProvider clock)
+    internal static async Task<int> RunAsync(string agentName, string action, AgentContext context, TimeProvider clock)
     {
-        if (agent is not (Pooler or Vip))
-            return context.Fail(OcfCode.BadArguments, $"unknown agent '{agent}'; use {Pooler} or {Vip}");
+        if (agentName is not (PoolerAgentName or VipAgentName))
+            return context.Fail(
+                OcfCode.BadArguments,
+                $"unknown agent '{agentName}'; use {PoolerAgentName} or {VipAgentName}"
+            );
         if (action is "meta-data")
         {
             await context
-                .Output.WriteAsync(agent == Pooler ? PoolerAgent.Metadata : VipAgent.Metadata)
+                .Output.WriteAsync(agentName == PoolerAgentName ? PoolerAgent.Metadata : VipAgent.Metadata)
                 .ConfigureAwait(false);
             return OcfCode.Success;
         }
@@ -24,14 +27,14 @@ internal static class AgentProgram
             return context.Fail(OcfCode.BadArguments, "missing parameter config (dcp's configuration file)");
 
         // This comes before the file is read, because the cluster's version may replace a file that is invalid.
-        if (agent == Pooler && action is "start" or "monitor" && context.IsMemberPooler)
+        if (agentName == PoolerAgentName && action is "start" or "monitor" && context.IsMemberPooler)
             await HelperProcess.EnsureRunningAsync(isForStart: action == "start").ConfigureAwait(false);
-        var file = PoolerFile.Read(path, isForStart: agent == Pooler && action == "start");
-        if (file.Problem is { } problem && !WorksWithoutConfig(agent, action))
+        var file = PoolerFile.Read(path, isForStart: agentName == PoolerAgentName && action == "start");
+        if (file.LoadError is { } problem && !WorksWithoutConfig(agentName, action))
             return context.Fail(OcfCode.NotInstalled, problem);
         try
         {
-            return agent == Pooler
+            return agentName == PoolerAgentName
                 ? await RunPoolerAsync(action, new PoolerAgent(context, file, clock), context).ConfigureAwait(false)
                 : await RunVipAsync(action, new VipAgent(context, file.Config, clock), context).ConfigureAwait(false);
         }
@@ -45,8 +48,8 @@ internal static class AgentProgram
     /// Returns true for actions that must work even if the file has become invalid since dcp started. Otherwise a
     /// mistake in the file would cause the host to be fenced, or prevent an address from using a working dcp.
     /// </summary>
-    private static bool WorksWithoutConfig(string agent, string action) =>
-        action is "stop" or "monitor" or "status" || (agent == Vip && action == "start");
+    private static bool WorksWithoutConfig(string agentName, string action) =>
+        action is "stop" or "monitor" or "status" || (agentName == VipAgentName && action == "start");
 
     private static async Task<int> RunPoolerAsync(string action, PoolerAgent agent, AgentContext context) =>
         action switch

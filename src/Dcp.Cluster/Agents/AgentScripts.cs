@@ -43,17 +43,17 @@ internal static class AgentScripts
         esac
         """;
 
-    internal static string CreateScript(string agent) =>
-        $"{SelfCommand.CreateCallScript("ocf", agent)}{ExitCodeHandling}\n{(agent == AgentProgram.Pooler ? PoolerFallback : VipFallback)}\n";
+    internal static string CreateScript(string agentName) =>
+        $"{SelfCommand.CreateCallScript("ocf", agentName)}{ExitCodeHandling}\n{(agentName == AgentProgram.PoolerAgentName ? PoolerFallback : VipFallback)}\n";
 
     /// <param name="directory">The directory resource.d, usually <c>/usr/lib/ocf/resource.d</c>.</param>
     internal static void Write(string directory)
     {
         Directory.CreateDirectory($"{directory}/{ResourceNames.Provider}");
-        foreach (var agent in new[] { AgentProgram.Pooler, AgentProgram.Vip })
+        foreach (var agentName in new[] { AgentProgram.PoolerAgentName, AgentProgram.VipAgentName })
         {
-            var path = $"{directory}/{ResourceNames.Provider}/{agent}";
-            File.WriteAllText(path, CreateScript(agent));
+            var path = $"{directory}/{ResourceNames.Provider}/{agentName}";
+            File.WriteAllText(path, CreateScript(agentName));
             if (!OperatingSystem.IsWindows())
                 File.SetUnixFileMode(path, ExecutableMode);
         }

@@ -12,11 +12,11 @@ internal sealed class Arp : IDisposable
     private const int PacketLength = 28;
 
     /// <summary>ARP's EtherType, in network byte order.</summary>
-    private static readonly short s_protocol = IPAddress.HostToNetworkOrder((short)0x0806);
+    private static readonly short s_etherType = IPAddress.HostToNetworkOrder((short)0x0806);
 
     private readonly Socket _socket;
     private readonly byte[] _macAddress;
-    private readonly BroadcastEndPoint _broadcast;
+    private readonly BroadcastEndPoint _broadcastEndPoint;
 
     /// <exception cref="ClusterException">There is no such interface, or the privilege is missing.</exception>
     internal Arp(string device)
@@ -25,11 +25,11 @@ internal sealed class Arp : IDisposable
         _macAddress = nic.GetPhysicalAddress().GetAddressBytes();
         if (_macAddress.Length != 6)
             _macAddress = new byte[6];
-        _broadcast = new BroadcastEndPoint(nic.GetIPProperties().GetIPv4Properties().Index);
+        _broadcastEndPoint = new BroadcastEndPoint(nic.GetIPProperties().GetIPv4Properties().Index);
         try
         {
-            _socket = new Socket(AddressFamily.Packet, SocketType.Dgram, (ProtocolType)s_protocol);
-            _socket.Bind(_broadcast);
+            _socket = new Socket(AddressFamily.Packet, SocketType.Dgram, (ProtocolType)s_etherType);
+            _socket.Bind(_broadcastEndPoint);
         }
         catch (SocketException e)
         {
@@ -77,7 +77,7 @@ internal sealed class Arp : IDisposable
         ];
         try
         {
-            _socket.SendTo(packet, _broadcast);
+            _socket.SendTo(packet, _broadcastEndPoint);
         }
         catch (SocketException e)
         {
@@ -88,7 +88,7 @@ internal sealed class Arp : IDisposable
     /// <summary>
     /// A sockaddr_ll for all hosts: family, protocol, interface, kind, packet type, length, hardware address.
     /// </summary>
-    private sealed class BroadcastEndPoint(int index) : EndPoint
+    private sealed class BroadcastEndPoint(int interfaceIndex) : EndPoint
     {
         public override AddressFamily AddressFamily => AddressFamily.Packet;
 
@@ -96,8 +96,8 @@ internal sealed class Arp : IDisposable
         {
             SocketAddress address = new(AddressFamily.Packet, 20);
             var bytes = address.Buffer.Span;
-            BitConverter.TryWriteBytes(bytes[2..], s_protocol);
-            BitConverter.TryWriteBytes(bytes[4..], index);
+            BitConverter.TryWriteBytes(bytes[2..], s_etherType);
+            BitConverter.TryWriteBytes(bytes[4..], interfaceIndex);
             bytes[11] = 6;
             bytes.Slice(12, 6).Fill(0xff);
             return address;

@@ -6,7 +6,7 @@ namespace Dcp.Cluster.Agents;
 /// </summary>
 internal sealed class HangDetector
 {
-    internal static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
+    internal static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(100);
 
     // A single check may happen between two steps of a working dcp.
     private const int MaxAsleepSamples = 10;
@@ -18,12 +18,12 @@ internal sealed class HangDetector
     /// <summary>
     /// Adds the states of all of dcp's threads, one letter each (proc_pid_stat(5)). True if dcp is frozen.
     /// </summary>
-    internal bool AddSample(string states)
+    internal bool AddSample(string threadStates)
     {
-        _stoppedSamples = states.Length > 0 && states.All(state => state == 'T') ? _stoppedSamples + 1 : 0;
+        _stoppedSamples = threadStates.Length > 0 && threadStates.All(state => state == 'T') ? _stoppedSamples + 1 : 0;
 
         // A process stopped by a debugger (t) is different, because it will continue.
-        _asleepSamples = states.All(state => state is 'S' or 'T' or 'Z') ? _asleepSamples + 1 : 0;
+        _asleepSamples = threadStates.All(state => state is 'S' or 'T' or 'Z') ? _asleepSamples + 1 : 0;
         return _stoppedSamples >= MaxStoppedSamples || _asleepSamples >= MaxAsleepSamples;
     }
 }

@@ -15,9 +15,9 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
     /// <summary>Pacemaker forgets attributes when it restarts, so they are sent again.</summary>
     private static readonly TimeSpan s_resendInterval = TimeSpan.FromSeconds(10);
 
-    // If a database is down, all hosts lose it, but each notices at a different time. When their reports take effect
-    // together, no address moves. Without the delay, every address would move once needlessly. A file may also
-    // be missing for the moment in which it is replaced.
+    // If a database is down, each host notices at a different time. The delay makes their reports take effect together,
+    // so no address moves. Without the delay, every address would move once needlessly. A file may also be missing for
+    // the moment in which it is replaced.
     private const string DampeningDelay = "2s";
 
     /// <summary>After this time, all reports have taken effect.</summary>
@@ -34,12 +34,12 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
     /// Reports what has changed, and everything from time to time. If that fails, dcp still works: the next call then
     /// reports everything again.
     /// </summary>
-    internal async Task ReportAsync(PoolerFile file, bool force, NodeReport? served = null)
+    internal async Task ReportAsync(PoolerFile file, bool force, NodeReport? nodeReport = null)
     {
         force |= record.LastReport is null || record.GetReportAge(clock) >= s_resendInterval;
         try
         {
-            await ReportChangesAsync(file, force, served).ConfigureAwait(false);
+            await ReportChangesAsync(file, force, nodeReport).ConfigureAwait(false);
         }
         catch (Exception e) when (e is ClusterException or IOException or UnauthorizedAccessException)
         {
@@ -47,36 +47,37 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
         }
     }
 
-    private async Task ReportChangesAsync(PoolerFile file, bool force, NodeReport? served)
+    private async Task ReportChangesAsync(PoolerFile file, bool force, NodeReport? nodeReport)
     {
         if (file.Config is { } config)
         {
-            var databaseState = await PoolerEndPoint.ReachesDatabaseAsync(config, clock).ConfigureAwait(false)
+            var reachability = await PoolerEndPoint.ReachesDatabaseAsync(config, clock).ConfigureAwait(false)
                 ? "1"
                 : "0";
-            if (record.DatabaseState != databaseState)
+            if (record.DatabaseReachability != reachability)
             {
                 force = true;
-                record.DatabaseState = databaseState;
+                record.DatabaseReachability = reachability;
             }
             if (force)
-                await SetAsync(ResourceNames.ReachabilityAttribute, databaseState, DampeningDelay)
+                await SetAttributeAsync(ResourceNames.ReachabilityAttribute, reachability, DampeningDelay)
                     .ConfigureAwait(false);
         }
-        var isUnfit = record.HasMissingFiles || served is { HasNoUsers: true } or { IsBehind: true };
-        var port = (isUnfit ? 0 : record.Port).ToString(CultureInfo.InvariantCulture);
+        var cannotServe = record.HasMissingFiles || nodeReport is { HasNoUsers: true } or { IsConfigBehind: true };
+        var port = (cannotServe ? 0 : record.Port).ToString(CultureInfo.InvariantCulture);
         var digest = file.ComputeDigest() ?? InvalidConfigDigest;
-        if (!force && record.LastReport == $"{port} {digest} {served}")
+        if (!force && record.LastReport == $"{port} {digest} {nodeReport}")
             return;
-        await SetAsync(ResourceNames.PortAttribute, port, DampeningDelay).ConfigureAwait(false);
-        await SetAsync(ResourceNames.ConfigDigestAttribute, digest, "0").ConfigureAwait(false);
-        if (served is not null)
-            await SetAsync(ResourceNames.ServedAttribute, served.ToString(), "0").ConfigureAwait(false);
-        record.LastReport = $"{port} {digest} {served}";
+        await SetAttributeAsync(ResourceNames.PortAttribute, port, DampeningDelay).ConfigureAwait(false);
+        await SetAttributeAsync(ResourceNames.ConfigDigestAttribute, digest, "0").ConfigureAwait(false);
+        if (nodeReport is not null)
+            await SetAttributeAsync(ResourceNames.NodeReportAttribute, nodeReport.ToString(), "0")
+                .ConfigureAwait(false);
+        record.LastReport = $"{port} {digest} {nodeReport}";
     }
 
     /// <exception cref="ClusterException">Pacemaker has not accepted the value.</exception>
-    private static async Task SetAsync(string name, string value, string delay)
+    private static async Task SetAttributeAsync(string name, string value, string delay)
     {
         if (
             !await ExternalTool

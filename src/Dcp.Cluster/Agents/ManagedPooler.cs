@@ -7,11 +7,11 @@ namespace Dcp.Cluster.Agents;
 /// <summary>Finds the dcp that Pacemaker runs on this host, for use outside the resource agent.</summary>
 internal static class ManagedPooler
 {
-    /// <summary>Null if Pacemaker runs none.</summary>
+    /// <summary>Returns the record of the running dcp; null if Pacemaker runs none.</summary>
     internal static PoolerRecord? Find()
     {
         PoolerRecord record = new(AgentContext.DefaultStateDirectory, ResourceNames.Pooler);
-        return record.ProcessId is { } pid && ProcessGroup.IsAlive(pid) ? record : null;
+        return record.SupervisorPid is { } pid && ProcessGroup.IsAlive(pid) ? record : null;
     }
 
     /// <summary>The dcp that listens on this configuration's address is the one that Pacemaker runs.</summary>

@@ -9,14 +9,14 @@ namespace Dcp.Cluster.Agents;
 /// <summary>Compares a member's running dcp with its files.</summary>
 internal static class MemberReport
 {
-    /// <param name="served">Null if the running dcp is too old to tell.</param>
-    internal static NodeReport Create(PoolerFile file, ServedConfig? served, int supervisor)
+    /// <param name="servedConfig">Null if the running dcp is too old to tell.</param>
+    internal static NodeReport Create(PoolerFile file, ServedConfig? servedConfig, int supervisorPid)
     {
         NodeReport report = new()
         {
-            Digests = [.. served?.ListCompared(file.Config, ConfigDirectory.Default) ?? []],
-            HasNoUsers = served?.HasNoUsers ?? file.HasNoUsers,
-            IsBehind = HelperProcess.IsBehind,
+            Digests = [.. servedConfig?.ListSharedDigests(file.Config, ConfigDirectory.Default) ?? []],
+            HasNoUsers = servedConfig?.HasNoUsers ?? file.HasNoUsers,
+            IsConfigBehind = HelperProcess.IsConfigBehind,
         };
         if (file.Config is not { } config)
             return report;
@@ -24,14 +24,14 @@ internal static class MemberReport
         {
             report = report with
             {
-                NeedsReload = [.. served?.ListNeedingReload(config) ?? []],
-                NeedsRestart = [.. served?.ListNeedingRestart(config) ?? []],
-                RunsAsRoot = RunsAsRoot(config, supervisor),
+                NamesNeedingReload = [.. servedConfig?.ListNeedingReload(config) ?? []],
+                NamesNeedingRestart = [.. servedConfig?.ListNeedingRestart(config) ?? []],
+                RunsAsRoot = RunsAsRoot(config, supervisorPid),
             };
 
             // The next edit overwrites these files, so this is the only chance to keep them for a rollback.
-            if (report.NeedsReload.Count == 0 && file.Fault is null)
-                ConfigStore.Default.SetServed(ConfigDirectory.Default.Read(config));
+            if (report.NamesNeedingReload.Count == 0 && file.Fault is null)
+                ConfigStore.Default.SetServed(ConfigDirectory.Default.ReadSharedFiles(config));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -42,12 +42,13 @@ internal static class MemberReport
     }
 
     /// <summary>
-    /// With the user setting, dcp gives up root by itself, but has no access to Corosync until it is adopted.
+    /// With the user setting, dcp gives up root by itself, but has no access to Corosync until its account is set up
+    /// for the cluster.
     /// </summary>
-    private static bool RunsAsRoot(DcpConfig config, int supervisor) =>
+    private static bool RunsAsRoot(DcpConfig config, int supervisorPid) =>
         PoolerAccount.Choose(config) is { } account
         && (
             account != PoolerAccount.ReadCurrent()
-            || (string.IsNullOrEmpty(config.Pooler.User) && ProcessGroup.IsRoot(supervisor))
+            || (string.IsNullOrEmpty(config.Pooler.User) && ProcessGroup.IsRoot(supervisorPid))
         );
 }

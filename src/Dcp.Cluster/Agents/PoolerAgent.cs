@@ -12,7 +12,7 @@ namespace Dcp.Cluster.Agents;
 /// <param name="file">The configuration. If it is invalid, a running dcp is still monitored and stopped.</param>
 internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimeProvider clock)
 {
-    private const string NoSocket = "its socket is not in the state file or the configuration";
+    private const string NoSocketMessage = "its socket is not in the state file or the configuration";
 
     private static readonly TimeSpan s_responseTimeout = TimeSpan.FromSeconds(1);
 
@@ -54,15 +54,15 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
         SaveRecord(pid, config);
         for (var startedAt = clock.GetTimestamp(); clock.GetElapsedTime(startedAt) < s_startTimeout; )
         {
-            if (await AskAsync(s_responseTimeout).ConfigureAwait(false) is (var served, null))
+            if (await ProbeAsync(s_responseTimeout).ConfigureAwait(false) is (var servedConfig, null))
             {
                 _record.HasMissingFiles = file.Fault is not null;
-                await ReportAsync(pid, served, force: true).ConfigureAwait(false);
+                await ReportAsync(pid, servedConfig, force: true).ConfigureAwait(false);
                 return OcfCode.Success;
             }
 
             // IsSupervisor would not work here: a process's command line is empty for a moment during exec.
-            if (!ProcessGroup.HasLeader(pid))
+            if (!ProcessGroup.IsLeaderAlive(pid))
                 return context.Fail(OcfCode.GenericError, "dcp exited during startup; see its log");
             await Task.Delay(s_pollInterval, clock).ConfigureAwait(false);
         }
@@ -94,7 +94,7 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
     /// </summary>
     internal async Task<int> StopAsync()
     {
-        if (FindSupervisor() is { } pid)
+        if (FindSupervisorPid() is { } pid)
         {
             // Floating addresses were drained before they moved, so the remaining clients use the host's own address.
             var isGraceful =
@@ -132,45 +132,48 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
     /// <param name="skipsReporting">Only check whether it is running.</param>
     internal async Task<int> MonitorAsync(bool skipsReporting = false)
     {
-        if (FindSupervisor() is not { } pid)
+        if (FindSupervisorPid() is not { } pid)
             return OcfCode.NotRunning;
-        var (served, problem) = await AskUnlessFrozenAsync(pid, skipsReporting ? s_responseTimeout : s_monitorTimeout)
+        var (servedConfig, problem) = await ProbeUnlessFrozenAsync(
+                pid,
+                skipsReporting ? s_responseTimeout : s_monitorTimeout
+            )
             .ConfigureAwait(false);
         _record.IsUnresponsive = problem is not null;
         if (problem is not null)
             return context.Fail(OcfCode.GenericError, $"dcp's admin console is not responding: {problem}");
         // The record could not be written, or was removed. dcp has responded at this configuration's socket.
-        if (_record.ProcessId != pid && file.Config is { } config)
+        if (_record.SupervisorPid != pid && file.Config is { } config)
             SaveRecord(pid, config);
         if (skipsReporting)
             return OcfCode.Success;
         await ReloadWhenRepairedAsync().ConfigureAwait(false);
-        await ReportAsync(pid, served, force: false).ConfigureAwait(false);
+        await ReportAsync(pid, servedConfig, force: false).ConfigureAwait(false);
         return OcfCode.Success;
     }
 
-    private async Task ReportAsync(int pid, ServedConfig? served, bool force)
+    private async Task ReportAsync(int pid, ServedConfig? servedConfig, bool force)
     {
-        var report = context.IsMemberPooler ? MemberReport.Create(file, served, pid) : null;
+        var report = context.IsMemberPooler ? MemberReport.Create(file, servedConfig, pid) : null;
         await _reporter.ReportAsync(file, force, report).ConfigureAwait(false);
     }
 
-    private Task<(ServedConfig? Served, string? Problem)> AskAsync(TimeSpan timeout) =>
+    private Task<(ServedConfig? Served, string? Problem)> ProbeAsync(TimeSpan timeout) =>
         PoolerEndPoint.FindLocal(context, file.Config)?.MonitorAsync(timeout)
-        ?? Task.FromResult<(ServedConfig?, string?)>((null, NoSocket));
+        ?? Task.FromResult<(ServedConfig?, string?)>((null, NoSocketMessage));
 
     /// <summary>A frozen dcp is not waited for.</summary>
-    private async Task<(ServedConfig? Served, string? Problem)> AskUnlessFrozenAsync(int pid, TimeSpan timeout)
+    private async Task<(ServedConfig? Served, string? Problem)> ProbeUnlessFrozenAsync(int pid, TimeSpan timeout)
     {
-        var result = AskAsync(timeout);
-        for (HangDetector hangDetector = new(); !result.IsCompleted; )
+        var probeTask = ProbeAsync(timeout);
+        for (HangDetector hangDetector = new(); !probeTask.IsCompleted; )
         {
-            await Task.WhenAny(result, Task.Delay(HangDetector.Interval, clock)).ConfigureAwait(false);
-            if (!result.IsCompleted && hangDetector.AddSample(ProcessGroup.GetThreadStates(pid)))
+            await Task.WhenAny(probeTask, Task.Delay(HangDetector.SampleInterval, clock)).ConfigureAwait(false);
+            if (!probeTask.IsCompleted && hangDetector.AddSample(ProcessGroup.GetThreadStates(pid)))
                 return (null, "the process is frozen");
         }
 
-        return await result.ConfigureAwait(false);
+        return await probeTask.ConfigureAwait(false);
     }
 
     internal async Task<int> ReloadAsync() =>
@@ -180,7 +183,7 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
 
     private Task<string?> RunCommandAsync(string command, TimeSpan timeout) =>
         PoolerEndPoint.FindLocal(context, file.Config)?.RunCommandAsync(command, timeout)
-        ?? Task.FromResult<string?>(NoSocket);
+        ?? Task.FromResult<string?>(NoSocketMessage);
 
     /// <summary>
     /// Reloads the configuration when missing files are available again, so that no one has to send RELOAD.
@@ -209,18 +212,21 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
     /// The process in the record, or else the one with the right command line. The record may not have been written, or
     /// someone may have restarted dcp.service.
     /// </summary>
-    private int? FindSupervisor() =>
-        _record.ProcessId is { } pid && IsSupervisor(pid)
+    private int? FindSupervisorPid() =>
+        _record.SupervisorPid is { } pid && IsSupervisor(pid)
             ? pid
-            : ProcessGroup.FindSessionLeaders().Cast<int?>().FirstOrDefault(leader => IsSupervisor(leader!.Value));
+            : ProcessGroup
+                .FindSessionLeaders()
+                .Cast<int?>()
+                .FirstOrDefault(leaderPid => IsSupervisor(leaderPid!.Value));
 
     /// <summary>Checks that the process id does not belong to another process by now.</summary>
     private bool IsSupervisor(int pid)
     {
         try
         {
-            var words = File.ReadAllText($"/proc/{pid}/cmdline").Split('\0');
-            return words.Contains("supervise") && words.Contains(file.Path);
+            var arguments = File.ReadAllText($"/proc/{pid}/cmdline").Split('\0');
+            return arguments.Contains("supervise") && arguments.Contains(file.Path);
         }
         catch (IOException)
         {

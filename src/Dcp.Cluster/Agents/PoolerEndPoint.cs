@@ -26,46 +26,59 @@ internal sealed class PoolerEndPoint(string socketPath)
     /// is known.
     /// </summary>
     internal static PoolerEndPoint? FindLocal(AgentContext context, DcpConfig? config) =>
-        (PoolerRecord.FindSocket(context.StateDirectory) ?? (config is null ? null : GetSocketPath(config))) is { } path
+        (PoolerRecord.FindSocketPath(context.StateDirectory) ?? (config is null ? null : GetSocketPath(config)))
+            is { } path
             ? new PoolerEndPoint(path)
             : null;
 
     /// <summary>Null if dcp has answered; otherwise the reason.</summary>
     /// <param name="ignoreNotRunning">Null also if dcp is not running.</param>
     internal Task<string?> RunCommandAsync(string command, TimeSpan timeout, bool ignoreNotRunning = false) =>
-        RunAsync("dcp", (client, cancellation) => client.QueryAsync(command, cancellation), timeout, ignoreNotRunning);
+        RunOnConsoleAsync(
+            "dcp",
+            (client, cancellation) => client.QueryAsync(command, cancellation),
+            timeout,
+            ignoreNotRunning
+        );
 
-    /// <summary>Checks that dcp answers, and asks what it serves. A dcp of an earlier version does not tell.</summary>
+    /// <summary>
+    /// Checks that dcp responds, and queries its loaded configuration, which older versions do not report.
+    /// </summary>
     internal async Task<(ServedConfig? Served, string? Problem)> MonitorAsync(TimeSpan timeout)
     {
-        ServedConfig? served = null;
-        var problem = await RunAsync(ClusterMonitorLogin.ApplicationName, AskAsync, timeout, false)
+        ServedConfig? servedConfig = null;
+        var problem = await RunOnConsoleAsync(
+                ClusterMonitorLogin.ApplicationName,
+                QueryServedConfigAsync,
+                timeout,
+                false
+            )
             .ConfigureAwait(false);
-        return (served, problem);
+        return (servedConfig, problem);
 
-        async Task AskAsync(SimpleQueryClient client, CancellationToken cancellation)
+        async Task QueryServedConfigAsync(SimpleQueryClient client, CancellationToken cancellation)
         {
             try
             {
-                served = ServedConfig.From(
+                servedConfig = ServedConfig.From(
                     (await client.QueryAsync(ServedConfig.Query, cancellation).ConfigureAwait(false)).Rows
                 );
             }
             catch (ServerErrorException)
             {
-                // An error is an answer too.
+                // An error response also shows that dcp is alive.
             }
         }
     }
 
-    private async Task<string?> RunAsync(
-        string application,
+    private async Task<string?> RunOnConsoleAsync(
+        string applicationName,
         Func<SimpleQueryClient, CancellationToken, Task> action,
         TimeSpan timeout,
         bool ignoreNotRunning
     )
     {
-        using CancellationTokenSource timer = new(timeout);
+        using CancellationTokenSource timeoutSource = new(timeout);
         try
         {
             SimpleQuerySettings settings = new(
@@ -73,10 +86,12 @@ internal sealed class PoolerEndPoint(string socketPath)
                 DcpConfig.ConsoleDatabase,
                 DcpConfig.ConsoleDatabase,
                 null,
-                application
+                applicationName
             );
-            using var client = await SimpleQueryClient.ConnectAsync(settings, timer.Token).ConfigureAwait(false);
-            await action(client, timer.Token).ConfigureAwait(false);
+            using var client = await SimpleQueryClient
+                .ConnectAsync(settings, timeoutSource.Token)
+                .ConfigureAwait(false);
+            await action(client, timeoutSource.Token).ConfigureAwait(false);
             return null;
         }
         catch (SocketException) when (ignoreNotRunning)
@@ -101,7 +116,7 @@ internal sealed class PoolerEndPoint(string socketPath)
         var targets = config.Entries.SelectMany(database => database.Targets).Distinct().ToList();
         if (targets.Count == 0)
             return true;
-        var probes = targets.Select(target => ProbeAsync(target, clock)).ToList();
+        var probes = targets.Select(target => ProbeDatabaseAsync(target, clock)).ToList();
         while (probes.Count > 0)
         {
             var completedProbe = await Task.WhenAny(probes).ConfigureAwait(false);
@@ -113,11 +128,11 @@ internal sealed class PoolerEndPoint(string socketPath)
         return false;
     }
 
-    private static async Task<bool> ProbeAsync(Target target, TimeProvider clock)
+    private static async Task<bool> ProbeDatabaseAsync(Target target, TimeProvider clock)
     {
         // The length, and the code of an SSLRequest:
         // https://www.postgresql.org/docs/current/protocol-message-formats.html
-        byte[] request = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
+        byte[] sslRequest = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
         try
         {
             using Socket connection = target.IsUnix
@@ -127,7 +142,7 @@ internal sealed class PoolerEndPoint(string socketPath)
                 ? connection.ConnectAsync(new UnixDomainSocketEndPoint(target.SocketPath))
                 : connection.ConnectAsync(target.Host, target.Port);
             await WaitAsync(connectTask, s_connectTimeout, SelectMode.SelectWrite).ConfigureAwait(false);
-            await connection.SendAsync(request).ConfigureAwait(false);
+            await connection.SendAsync(sslRequest).ConfigureAwait(false);
             // Peek leaves the response in the socket, where Poll can see it after a timeout.
             var response = new byte[1];
             var receiveTask = connection.ReceiveAsync(response, SocketFlags.Peek);

@@ -17,9 +17,11 @@ internal sealed record PoolerFile
     internal DcpConfig? Config { get; init; }
 
     /// <summary>The reason why there is no configuration.</summary>
-    internal string? Problem { get; init; }
+    internal string? LoadError { get; init; }
 
-    /// <summary>The part that would be missing if dcp started with the file, for example its users.</summary>
+    /// <summary>
+    /// A problem that would not prevent a start but would leave dcp incomplete, such as a missing auth_file.
+    /// </summary>
     internal string? Fault { get; init; }
 
     internal bool HasNoUsers => Config is { HasNoUsers: true, Frontends.Count: 0 };
@@ -32,15 +34,15 @@ internal sealed record PoolerFile
     internal static PoolerFile Read(string path, bool isForStart)
     {
         var (config, problems) = isForStart
-            ? WithSocketDirectory(() => ConfigLoader.Load(path))
+            ? LoadWithSocketDirectory(() => ConfigLoader.Load(path))
             : ConfigLoader.Load(path);
         if (config is null)
-            return new PoolerFile { Path = path, Problem = JoinProblems(ProblemSeverity.Error) };
+            return new PoolerFile { Path = path, LoadError = JoinProblems(ProblemSeverity.Error) };
         return config.Pooler.UnixSocketDir.Length == 0
             ? new PoolerFile
             {
                 Path = path,
-                Problem = $"{path}: unix_socket_dir is empty, so the agent cannot reach the admin console",
+                LoadError = $"{path}: unix_socket_dir is empty, so the agent cannot reach the admin console",
             }
             : new PoolerFile
             {
@@ -55,8 +57,10 @@ internal sealed record PoolerFile
                 : null;
     }
 
-    /// <summary>Loads a configuration under the same conditions as a start.</summary>
-    internal static (DcpConfig? Config, IReadOnlyList<ConfigProblem> Problems) WithSocketDirectory(
+    /// <summary>
+    /// Loads a configuration as a start does: if the socket directory is missing, creates it and loads again.
+    /// </summary>
+    internal static (DcpConfig? Config, IReadOnlyList<ConfigProblem> Problems) LoadWithSocketDirectory(
         Func<(DcpConfig? Config, IReadOnlyList<ConfigProblem> Problems)> load
     )
     {

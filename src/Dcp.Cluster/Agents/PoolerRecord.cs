@@ -7,50 +7,50 @@ namespace Dcp.Cluster.Agents;
 /// on disk may have changed since, or be broken, but this record is sufficient to stop the running dcp and to use its
 /// console. If a stop failed because of a broken configuration, the host would be fenced.
 /// </summary>
-internal sealed class PoolerRecord(string stateDirectory, string name)
+internal sealed class PoolerRecord(string stateDirectory, string resourceName)
 {
-    private const string UnresponsiveFile = "silent";
-    private const string SocketFile = "socket";
-    private const string DatabaseFile = "database";
-    private const string ReportFile = "report";
-    private const string PortFile = "port";
-    private const string IncompleteFile = "incomplete";
+    private const string UnresponsiveExtension = "silent";
+    private const string SocketExtension = "socket";
+    private const string ReachabilityExtension = "database";
+    private const string ReportExtension = "report";
+    private const string PortExtension = "port";
+    private const string IncompleteExtension = "incomplete";
 
     /// <param name="context">A clone has one instance per host, so its number is left out.</param>
     internal static PoolerRecord From(AgentContext context) =>
-        new(context.StateDirectory, context.Instance.Split(':')[0]);
+        new(context.StateDirectory, context.InstanceName.Split(':')[0]);
 
     /// <summary>The process id of the supervisor, which is also that of its group.</summary>
-    internal int? ProcessId =>
-        int.TryParse(Read("pid"), NumberStyles.None, CultureInfo.InvariantCulture, out var pid) ? pid : null;
+    internal int? SupervisorPid =>
+        int.TryParse(ReadValue("pid"), NumberStyles.None, CultureInfo.InvariantCulture, out var pid) ? pid : null;
 
     /// <summary>The path of dcp's console socket; null if unknown.</summary>
-    internal string? SocketPath => Read(SocketFile);
+    internal string? SocketPath => ReadValue(SocketExtension);
 
     /// <summary>The last monitor got no answer, so a graceful shutdown is pointless.</summary>
     internal bool IsUnresponsive
     {
-        get => File.Exists(GetPath(UnresponsiveFile));
-        set => WriteFlag(UnresponsiveFile, value);
+        get => File.Exists(GetPath(UnresponsiveExtension));
+        set => WriteFlag(UnresponsiveExtension, value);
     }
 
-    /// <summary>The last report about the database: 1 or 0, or null if there was none.</summary>
-    internal string? DatabaseState
+    /// <summary>The last reported reachability of the databases: 1 or 0; null if none was reported.</summary>
+    internal string? DatabaseReachability
     {
-        get => Read(DatabaseFile);
-        set => WriteValue(DatabaseFile, value!);
+        get => ReadValue(ReachabilityExtension);
+        set => WriteValue(ReachabilityExtension, value!);
     }
 
     /// <summary>The last reported port and configuration digest.</summary>
     internal string? LastReport
     {
-        get => Read(ReportFile);
-        set => WriteValue(ReportFile, value!);
+        get => ReadValue(ReportExtension);
+        set => WriteValue(ReportExtension, value!);
     }
 
     /// <summary>The time since <see cref="LastReport"/> was set. The clock may have been set back since.</summary>
     internal TimeSpan GetReportAge(TimeProvider clock) =>
-        (clock.GetUtcNow() - File.GetLastWriteTimeUtc(GetPath(ReportFile))).Duration();
+        (clock.GetUtcNow() - File.GetLastWriteTimeUtc(GetPath(ReportExtension))).Duration();
 
     /// <summary>
     /// Files that clients need were missing at the last check, such as the list of users. dcp may have been restarted
@@ -58,8 +58,8 @@ internal sealed class PoolerRecord(string stateDirectory, string name)
     /// </summary>
     internal bool HasMissingFiles
     {
-        get => File.Exists(GetPath(IncompleteFile));
-        set => WriteFlag(IncompleteFile, value);
+        get => File.Exists(GetPath(IncompleteExtension));
+        set => WriteFlag(IncompleteExtension, value);
     }
 
     /// <summary>
@@ -70,19 +70,19 @@ internal sealed class PoolerRecord(string stateDirectory, string name)
         get =>
             // Earlier versions did not write the port, but the socket's name ends with it.
             int.TryParse(
-                Read(PortFile) ?? SocketPath?.Split('.')[^1],
+                ReadValue(PortExtension) ?? SocketPath?.Split('.')[^1],
                 NumberStyles.None,
                 CultureInfo.InvariantCulture,
                 out var port
             )
                 ? port
                 : 0;
-        set => WriteValue(PortFile, value.ToString(CultureInfo.InvariantCulture));
+        set => WriteValue(PortExtension, value.ToString(CultureInfo.InvariantCulture));
     }
 
     internal void Write(int pid, string socketPath)
     {
-        WriteValue(SocketFile, socketPath);
+        WriteValue(SocketExtension, socketPath);
         WriteValue("pid", pid.ToString(CultureInfo.InvariantCulture));
     }
 
@@ -93,33 +93,33 @@ internal sealed class PoolerRecord(string stateDirectory, string name)
             var extension in new[]
             {
                 "pid",
-                SocketFile,
-                DatabaseFile,
-                UnresponsiveFile,
-                ReportFile,
-                PortFile,
-                IncompleteFile,
+                SocketExtension,
+                ReachabilityExtension,
+                UnresponsiveExtension,
+                ReportExtension,
+                PortExtension,
+                IncompleteExtension,
             }
         )
             WriteFlag(extension, false);
     }
 
     /// <summary>The console socket of the dcp that was started here; null if there is none.</summary>
-    internal static string? FindSocket(string stateDirectory) =>
-        FindFiles(stateDirectory, SocketFile).Select(ReadFile).FirstOrDefault(text => text is not null);
+    internal static string? FindSocketPath(string stateDirectory) =>
+        FindFiles(stateDirectory, SocketExtension).Select(ReadFile).FirstOrDefault(text => text is not null);
 
     /// <summary>The last monitor of a dcp on this host got no answer.</summary>
     internal static bool IsAnyUnresponsive(string stateDirectory) =>
-        FindFiles(stateDirectory, UnresponsiveFile).Length > 0;
+        FindFiles(stateDirectory, UnresponsiveExtension).Length > 0;
 
     /// <summary>At the last check, this host could not reach a database.</summary>
     internal static bool HasAnyLostDatabase(string stateDirectory) =>
-        FindFiles(stateDirectory, DatabaseFile).Any(file => ReadFile(file) == "0");
+        FindFiles(stateDirectory, ReachabilityExtension).Any(file => ReadFile(file) == "0");
 
     private static string[] FindFiles(string stateDirectory, string extension) =>
         Directory.Exists(stateDirectory) ? Directory.GetFiles(stateDirectory, $"dcp-*.{extension}") : [];
 
-    private string? Read(string extension) => ReadFile(GetPath(extension));
+    private string? ReadValue(string extension) => ReadFile(GetPath(extension));
 
     /// <summary>Null without content. Another agent may remove the file at any time.</summary>
     private static string? ReadFile(string path)
@@ -159,5 +159,5 @@ internal sealed class PoolerRecord(string stateDirectory, string name)
             File.Delete(GetPath(extension));
     }
 
-    private string GetPath(string extension) => Path.Combine(stateDirectory, $"dcp-{name}.{extension}");
+    private string GetPath(string extension) => Path.Combine(stateDirectory, $"dcp-{resourceName}.{extension}");
 }

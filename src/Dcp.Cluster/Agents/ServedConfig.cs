@@ -5,11 +5,11 @@ using Dcp.Server.Config.Schema;
 namespace Dcp.Cluster.Agents;
 
 /// <summary>The configuration that the running dcp serves, according to SHOW FINGERPRINT.</summary>
-/// <param name="Files">The digest of each file, by its path.</param>
-/// <param name="Settings">The digest of each setting that is not at its default.</param>
+/// <param name="FileDigests">The digest of each file, by its path.</param>
+/// <param name="SettingDigests">The digest of each setting that is not at its default.</param>
 internal sealed record ServedConfig(
-    IReadOnlyDictionary<string, string> Files,
-    IReadOnlyDictionary<string, string> Settings,
+    IReadOnlyDictionary<string, string> FileDigests,
+    IReadOnlyDictionary<string, string> SettingDigests,
     bool HasNoUsers
 )
 {
@@ -21,37 +21,37 @@ internal sealed record ServedConfig(
         return rows.Count == 0
             ? null
             : new ServedConfig(
-                Select(ConfigFingerprint.FileKind),
-                Select(ConfigFingerprint.SettingKind),
-                Select(ConfigFingerprint.UsersKind).ContainsValue(ConfigFingerprint.NoUsers)
+                GetDigests(ConfigFingerprint.FileKind),
+                GetDigests(ConfigFingerprint.SettingKind),
+                GetDigests(ConfigFingerprint.UsersKind).ContainsValue(ConfigFingerprint.NoUsers)
             );
 
-        Dictionary<string, string> Select(string kind) =>
+        Dictionary<string, string> GetDigests(string kind) =>
             rows.Where(row => row[0] == kind).ToDictionary(row => row[1] ?? "", row => row[2] ?? "");
     }
 
     /// <summary>The files and settings that have to be equal on all nodes, with their digests.</summary>
     /// <param name="config">The configuration on disk; null if it is invalid.</param>
-    internal IEnumerable<(string Name, string Digest)> ListCompared(DcpConfig? config, ConfigDirectory directory)
+    internal IEnumerable<(string Name, string Digest)> ListSharedDigests(DcpConfig? config, ConfigDirectory directory)
     {
         // A certificate that the nodes do not share may rightly differ.
-        var rules = config is null ? [] : ConfigFiles.Rules(config).ToHashSet();
-        return Files
-            .Where(file => rules.Contains(file.Key) || directory.GetSharedName(file.Key) is not null)
+        var ruleFiles = config is null ? [] : ConfigFiles.NonTlsFiles(config).ToHashSet();
+        return FileDigests
+            .Where(file => ruleFiles.Contains(file.Key) || directory.GetSharedName(file.Key) is not null)
             .Select(file => (file.Key, file.Value))
-            .Concat(Settings.Select(setting => (setting.Key, setting.Value)));
+            .Concat(SettingDigests.Select(setting => (setting.Key, setting.Value)));
     }
 
     /// <summary>The files and settings that a reload would change.</summary>
     internal IEnumerable<string> ListNeedingReload(DcpConfig config) =>
-        FindDifferences(Files, ConfigFingerprint.ReadFiles(config))
+        FindDifferences(FileDigests, ConfigFingerprint.DigestFiles(config))
             .Concat(FindChangedSettings(config).Except(ListNeedingRestart(config)));
 
     internal IEnumerable<string> ListNeedingRestart(DcpConfig config) =>
         FindChangedSettings(config).Where(name => SettingsTable.Find(name) is { IsChangeable: false });
 
     private IEnumerable<string> FindChangedSettings(DcpConfig config) =>
-        FindDifferences(Settings, ConfigFingerprint.GetSettings(config));
+        FindDifferences(SettingDigests, ConfigFingerprint.DigestSettings(config));
 
     private static IEnumerable<string> FindDifferences(
         IReadOnlyDictionary<string, string> left,

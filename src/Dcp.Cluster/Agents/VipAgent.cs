@@ -19,7 +19,7 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
     // Long enough for a host under full load. An address is useless while its dcp still refuses clients.
     private static readonly TimeSpan s_acceptTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan s_drainMargin = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan s_drainTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_defaultDrainTimeout = TimeSpan.FromSeconds(10);
 
     internal static string Metadata =>
         AgentMetadata.Write(
@@ -60,7 +60,7 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
             return $"ip must be an IPv4 or IPv6 address, not '{context.GetString("ip")}'";
         if (PrefixLength < 1 || PrefixLength > Networks.GetBitCount(address))
             return $"cidr_netmask must be from 1 to {Networks.GetBitCount(address)}, not '{context.GetString("cidr_netmask")}'";
-        return context.GetDuration("drain", s_drainTimeout) is null
+        return context.GetDuration("drain", s_defaultDrainTimeout) is null
             ? $"drain must be a duration such as 10s, not '{context.GetString("drain")}'"
             : null;
     }
@@ -116,7 +116,7 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
         // lose its transactions.
         var drainTimeout = PoolerRecord.HasAnyLostDatabase(context.StateDirectory)
             ? TimeSpan.Zero
-            : context.GetDuration("drain", s_drainTimeout)!.Value;
+            : context.GetDuration("drain", s_defaultDrainTimeout)!.Value;
         if (!PoolerRecord.IsAnyUnresponsive(context.StateDirectory))
             await RunCommandAsync(
                     $"DRAIN \"{Address} {(long)drainTimeout.TotalMilliseconds}\"",
@@ -149,7 +149,7 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
     }
 
     /// <summary>The interface that has the address; null if there is none.</summary>
-    private string? FindCurrentInterface() => Networks.FindInterface(found => found.Address.Equals(Address));
+    private string? FindCurrentInterface() => Networks.FindInterface(unicast => unicast.Address.Equals(Address));
 
     private string? ChooseInterface() => context.GetString("nic") ?? Networks.FindInterfaceInNetwork(Address);
 }

@@ -38,7 +38,7 @@ internal sealed record ClusterConfig
             Vips = Vips,
             FenceDevices = FenceDevices,
             WatchdogSeconds = WatchdogSeconds,
-            PoolerFile = poolerFile,
+            PoolerConfigPath = poolerFile,
             FencingTimeoutSeconds = FencingTimeoutSeconds,
             Port = Port,
             DrainSeconds = DrainSeconds,

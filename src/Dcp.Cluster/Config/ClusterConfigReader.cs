@@ -85,14 +85,19 @@ internal sealed class ClusterConfigReader
                 ApplyQuorumDevice(entry.Value);
                 break;
             case ["token"]:
-                if (ParseMilliseconds(entry.Value) is { } token and >= CorosyncTiming.MinTokenTimeoutMs and <= 60_000)
-                    _tokenTimeoutMs = token;
+                if (
+                    ParseMilliseconds(entry.Value)
+                    is { } tokenTimeoutMs
+                        and >= CorosyncTiming.MinTokenTimeoutMs
+                        and <= 60_000
+                )
+                    _tokenTimeoutMs = tokenTimeoutMs;
                 else
                     AddError($"token must be from {CorosyncTiming.MinTokenTimeoutMs}ms to 60s, not '{entry.Value}'");
                 break;
             case ["hosts"]:
-                if (HostKind.All.FirstOrDefault(kind => kind.Name == entry.Value) is { } found)
-                    _hostKind = found;
+                if (HostKind.All.FirstOrDefault(kind => kind.Name == entry.Value) is { } hostKind)
+                    _hostKind = hostKind;
                 else
                     AddError(
                         $"hosts must be one of {string.Join(", ", HostKind.All.Select(kind => kind.Name))}, "
@@ -100,8 +105,8 @@ internal sealed class ClusterConfigReader
                     );
                 break;
             case ["drain"]:
-                if (ParseMilliseconds(entry.Value) is { } drain and <= 600_000)
-                    _drainSeconds = drain / 1000;
+                if (ParseMilliseconds(entry.Value) is { } drainMs and <= 600_000)
+                    _drainSeconds = drainMs / 1000;
                 else
                     AddError($"drain must be a duration such as 10s, not '{entry.Value}'");
                 break;
@@ -128,7 +133,7 @@ internal sealed class ClusterConfigReader
         if (_nodes.Any(node => node.Name == name))
             AddError($"node {name} is listed twice");
 
-        // The entry of a removed host. The ones after it keep their numbers, which identify them in Corosync.
+        // The placeholder of a removed host, so that the nodes after it keep their Corosync node IDs.
         if (value == NoneValue)
             return;
         List<IPAddress> addresses = [];
@@ -170,25 +175,25 @@ internal sealed class ClusterConfigReader
         if (_vips.Any(vip => vip.Address.Equals(address)))
             AddError($"vip {address} is listed twice");
         if (
-            words.ElementAtOrDefault(1) is { } device
-            && device.Any(c => !char.IsAsciiLetterOrDigit(c) && !"-._:@".Contains(c))
+            words.ElementAtOrDefault(1) is { } interfaceName
+            && interfaceName.Any(c => !char.IsAsciiLetterOrDigit(c) && !"-._:@".Contains(c))
         )
-            AddError($"vip {address}: '{CheckResult.ToSingleLine(device)}' is not a valid interface name");
+            AddError($"vip {address}: '{CheckResult.ToSingleLine(interfaceName)}' is not a valid interface name");
         _vips.Add(new Vip(address, prefix, words.ElementAtOrDefault(1)));
     }
 
-    private void AddFence(string node, string value, Position at)
+    private void AddFence(string node, string value, Position position)
     {
-        var end = value.IndexOf(' ', StringComparison.Ordinal);
-        var agent = end < 0 ? value : value[..end];
-        var pairs = PairReader.Read(end < 0 ? "" : value[end..], out var error);
+        var agentEnd = value.IndexOf(' ', StringComparison.Ordinal);
+        var agent = agentEnd < 0 ? value : value[..agentEnd];
+        var pairs = PairReader.Read(agentEnd < 0 ? "" : value[agentEnd..], out var error);
         if (error is not null)
             AddError($"fence {node}: {error}");
         if (!agent.StartsWith("fence_", StringComparison.Ordinal) || agent.Contains('/', StringComparison.Ordinal))
             AddError($"fence {node}: the agent name must begin with fence_ and contain no slash, not '{agent}'");
         if (_fenceDevices.Any(entry => entry.Device.Node == node))
             AddError($"fence {node} is listed twice");
-        _fenceDevices.Add((new FenceDevice(node, agent, pairs), at));
+        _fenceDevices.Add((new FenceDevice(node, agent, pairs), position));
     }
 
     private void ApplyQuorumDevice(string value)
@@ -209,7 +214,9 @@ internal sealed class ClusterConfigReader
                     $"qnetd requires an even number of nodes; {_nodes.Count} nodes cannot split into equal halves"
                 );
             if (
-                _nodes.Any(node => node.Name == device.Host || node.Addresses.Any(own => own.ToString() == device.Host))
+                _nodes.Any(node =>
+                    node.Name == device.Host || node.Addresses.Any(address => address.ToString() == device.Host)
+                )
             )
                 AddError($"qnetd {device.Host} is a cluster node; the quorum device must be outside the cluster");
         }
@@ -275,18 +282,18 @@ internal sealed class ClusterConfigReader
     private ClusterConfig Build(int port)
     {
         var tokenTimeoutMs = _tokenTimeoutMs ?? _hostKind.TokenTimeoutMs;
-        var device = _quorumDevice is { } given
-            ? new QuorumDevice(given.Host, given.HasTls, Math.Max(QuorumDevice.MinTimeoutMs, tokenTimeoutMs))
+        var quorumDevice = _quorumDevice is { } configured
+            ? new QuorumDevice(configured.Host, configured.HasTls, Math.Max(QuorumDevice.MinTimeoutMs, tokenTimeoutMs))
             : null;
 
         // The watchdog must not reset a host that has only paused, or that waits for the quorum device.
         var watchdogSeconds = Math.Max(
             MinWatchdogSeconds,
-            Math.Max(tokenTimeoutMs * 3 / 2, (device?.SyncTimeoutMs ?? 0) * 4 / 3) / 1000
+            Math.Max(tokenTimeoutMs * 3 / 2, (quorumDevice?.SyncTimeoutMs ?? 0) * 4 / 3) / 1000
         );
         return new ClusterConfig
         {
-            QuorumDevice = device,
+            QuorumDevice = quorumDevice,
             WatchdogSeconds = _hasWatchdog ? watchdogSeconds : null,
             Name = _name!,
             Nodes = _nodes,

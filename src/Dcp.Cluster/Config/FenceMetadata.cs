@@ -54,13 +54,13 @@ internal static class FenceMetadata
         }
 
         var givenNames = device.Parameters.Select(pair => pair.Key).Concat(s_suppliedParameters).ToHashSet();
-        var missing = parameters
+        var missingName = parameters
             .Where(parameter =>
                 (string?)parameter.Attribute("required") == "1"
                 && parameter.Element("content")?.Attribute("default") is null
             )
             .Select(parameter => (string)parameter.Attribute("name")!)
             .FirstOrDefault(name => !givenNames.Contains(name));
-        return missing is null ? null : $"{device.Agent} requires parameter '{missing}'";
+        return missingName is null ? null : $"{device.Agent} requires parameter '{missingName}'";
     }
 }

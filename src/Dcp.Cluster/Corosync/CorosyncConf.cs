@@ -17,7 +17,7 @@ internal static class CorosyncConf
 
     // Without token_coefficient, 650 ms would be added to the token for the third host and each further one.
     internal static string Write(
-        string cluster,
+        string clusterName,
         IReadOnlyList<ClusterNode> nodes,
         CorosyncTiming timing,
         QuorumDevice? device = null
@@ -25,7 +25,7 @@ internal static class CorosyncConf
         $$"""
             totem {
                 version: 2
-                cluster_name: {{cluster}}
+                cluster_name: {{clusterName}}
                 transport: knet
                 crypto_cipher: aes256
                 crypto_hash: sha256

@@ -20,10 +20,10 @@ internal static class NodeIds
                 entry[name] = value;
             else if (
                 line == "}"
-                && entry.TryGetValue("name", out var node)
-                && int.TryParse(entry.GetValueOrDefault("nodeid"), CultureInfo.InvariantCulture, out var number)
+                && entry.TryGetValue("name", out var nodeName)
+                && int.TryParse(entry.GetValueOrDefault("nodeid"), CultureInfo.InvariantCulture, out var nodeId)
             )
-                ids[node] = number;
+                ids[nodeName] = nodeId;
         }
 
         return ids;
@@ -33,10 +33,10 @@ internal static class NodeIds
     internal static string? ValidateChange(string oldConf, string newConf)
     {
         var oldIds = Parse(oldConf);
-        foreach (var (name, number) in Parse(newConf).OrderBy(node => node.Value))
+        foreach (var (name, newId) in Parse(newConf).OrderBy(node => node.Value))
         {
-            if (oldIds.TryGetValue(name, out var oldId) && oldId != number)
-                return $"the node ID of {name} would change from {oldId} to {number}. Keep the order of the nodes in "
+            if (oldIds.TryGetValue(name, out var oldId) && oldId != newId)
+                return $"the node ID of {name} would change from {oldId} to {newId}. Keep the order of the nodes in "
                     + "[cluster]: add new nodes last, and replace a removed node's line with 'node NAME = none'";
         }
 

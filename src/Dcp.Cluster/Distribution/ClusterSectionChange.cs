@@ -13,16 +13,19 @@ internal sealed class ClusterSectionChange(ClusterConfig cluster)
 {
     private readonly ClusterMember _member = new();
 
-    /// <summary>Corosync has other nodes than the configuration.</summary>
+    /// <summary>Corosync's node list differs from that of the new configuration.</summary>
     internal bool ChangesNodes =>
-        !NodeIds.Parse(_member.ReadConf() ?? "").Keys.ToHashSet().SetEquals(cluster.Nodes.Select(node => node.Name));
+        !NodeIds
+            .Parse(_member.ReadCorosyncConf() ?? "")
+            .Keys.ToHashSet()
+            .SetEquals(cluster.Nodes.Select(node => node.Name));
 
-    internal bool ChangesCorosync => CreateBundle().CorosyncConf != _member.ReadConf();
+    internal bool ChangesCorosync => CreateBundle().CorosyncConf != _member.ReadCorosyncConf();
 
     /// <exception cref="ClusterInputException">The text has no valid [cluster].</exception>
-    internal static ClusterSectionChange From(string poolerConfig)
+    internal static ClusterSectionChange From(string poolerConfigText)
     {
-        var (config, problems) = ConfigLoader.LoadText(poolerConfig, ClusterBundle.PoolerFile);
+        var (config, problems) = ConfigLoader.LoadText(poolerConfigText, ClusterBundle.PoolerConfigPath);
         ClusterConfig? cluster = null;
         if (config is not null)
             (cluster, problems) = ClusterConfigReader.Read(config);
@@ -35,21 +38,24 @@ internal sealed class ClusterSectionChange(ClusterConfig cluster)
     {
         var bundle = CreateBundle();
         _member.RequireSameCluster(bundle);
-        var conf = _member.ReadConf()!;
+        var conf = _member.ReadCorosyncConf()!;
         if (NodeIds.ValidateChange(conf, bundle.CorosyncConf) is { } conflict)
             throw new ClusterInputException(conflict);
-        var current = NodeIds.Parse(conf).Keys.ToList();
-        var desired = cluster.Nodes.Select(node => node.Name).ToList();
-        await MemberChange.RequireOfflineAsync(current.Except(desired)).ConfigureAwait(false);
+        var currentNodes = NodeIds.Parse(conf).Keys.ToList();
+        var desiredNodes = cluster.Nodes.Select(node => node.Name).ToList();
+        await MemberChange.RequireOfflineAsync(currentNodes.Except(desiredNodes)).ConfigureAwait(false);
 
-        // A node that is away gets dcp's files when it returns, but it needs Corosync's configuration to return.
-        if (ChangesCorosync && current.Intersect(desired).Except(nodes).ToList() is { Count: > 0 } away)
+        // An offline node gets dcp's files when it returns, but it needs Corosync's configuration to return.
+        if (
+            ChangesCorosync
+            && currentNodes.Intersect(desiredNodes).Except(nodes).ToList() is { Count: > 0 } offlineNodes
+        )
             throw new ClusterInputException(
-                $"this change of [cluster] needs all nodes, but {string.Join(", ", away)} is offline"
+                $"this change of [cluster] needs all nodes, but {string.Join(", ", offlineNodes)} is offline"
             );
         foreach (var device in cluster.FenceDevices)
             await FenceMetadata.CheckAsync(device).ConfigureAwait(false);
-        await Watchdog.CheckAsync(bundle, isRunning: true).ConfigureAwait(false);
+        await Watchdog.CheckAsync(bundle, isClusterRunning: true).ConfigureAwait(false);
         ClusterDaemons.CheckQuorumDevice(bundle);
         await AddressCheck.CheckAsync(bundle, isMember: true).ConfigureAwait(false);
     }
@@ -59,12 +65,12 @@ internal sealed class ClusterSectionChange(ClusterConfig cluster)
     /// <summary>Runs on each node in turn, after it has installed the configuration.</summary>
     internal static async Task UpdateCorosyncAsync(CancellationToken cancellation)
     {
-        var text = await File.ReadAllTextAsync(ClusterBundle.PoolerFile, cancellation).ConfigureAwait(false);
+        var text = await File.ReadAllTextAsync(ClusterBundle.PoolerConfigPath, cancellation).ConfigureAwait(false);
         var change = From(text);
         if (change.ChangesCorosync)
             await change._member.JoinAsync(change.CreateBundle(text), force: true, cancellation).ConfigureAwait(false);
     }
 
-    private ClusterBundle CreateBundle(string poolerConfig = "") =>
-        ClusterBundle.Create(cluster, poolerConfig, _member.ReadKey(cluster.Name));
+    private ClusterBundle CreateBundle(string poolerConfigText = "") =>
+        ClusterBundle.Create(cluster, poolerConfigText, _member.ReadKey(cluster.Name));
 }

@@ -10,19 +10,19 @@ namespace Dcp.Cluster.Distribution;
 /// </summary>
 internal static partial class ConfigDiff
 {
-    private const string Hidden = "********";
+    private const string MaskText = "********";
 
     internal static IReadOnlyList<string> Describe(ConfigSet before, ConfigSet after)
     {
         List<string> lines = [];
         foreach (var name in before.Files.Keys.Union(after.Files.Keys).Order(StringComparer.Ordinal))
         {
-            var (old, now) = (GetText(before, name), GetText(after, name));
-            if (old == now)
+            var (oldText, newText) = (GetText(before, name), GetText(after, name));
+            if (oldText == newText)
                 continue;
-            lines.Add($"{name}: {(old is null ? "new" : now is null ? "no longer used" : "changed")}");
-            if (now is not null)
-                lines.AddRange(DescribeFile(old ?? "", now).Select(line => $"  {line}"));
+            lines.Add($"{name}: {(oldText is null ? "new" : newText is null ? "no longer used" : "changed")}");
+            if (newText is not null)
+                lines.AddRange(DescribeFile(oldText ?? "", newText).Select(line => $"  {line}"));
         }
 
         return lines;
@@ -41,10 +41,12 @@ internal static partial class ConfigDiff
     private static IEnumerable<string> DescribeFile(string before, string after)
     {
         if (after.Contains("-----BEGIN ", StringComparison.Ordinal))
-            return CertificateExpiry.Find(after) is { } expiry ? [$"certificate valid until {expiry:yyyy-MM-dd}"] : [];
-        var (old, now) = (ReadLines(before), ReadLines(after));
-        var removed = old.Except(now).Select(Show).OfType<string>().ToList();
-        var added = now.Except(old).Select(Show).OfType<string>().ToList();
+            return CertificateExpiry.FindEarliestExpiry(after) is { } expiry
+                ? [$"certificate valid until {expiry:yyyy-MM-dd}"]
+                : [];
+        var (oldLines, newLines) = (ReadLines(before), ReadLines(after));
+        var removed = oldLines.Except(newLines).Select(FormatMasked).OfType<string>().ToList();
+        var added = newLines.Except(oldLines).Select(FormatMasked).OfType<string>().ToList();
 
         // Two lines that look the same differ in a hidden part.
         return
@@ -56,23 +58,24 @@ internal static partial class ConfigDiff
     }
 
     /// <summary>Null for a line of an unknown kind.</summary>
-    private static string? Show((string? Section, string Text) line)
+    private static string? FormatMasked((string? Section, string Text) line)
     {
-        if (line.Section is null && UserLine().Match(line.Text) is { Success: true } user)
-            return $"user {user.Value}";
-        if (line.Section is null && RuleLine().IsMatch(line.Text))
+        if (line.Section is null && UserLinePattern().Match(line.Text) is { Success: true } userMatch)
+            return $"user {userMatch.Value}";
+        if (line.Section is null && HbaRulePattern().IsMatch(line.Text))
             return Mask(line.Text);
         if (
             line.Section is null
             || line.Text.Split('=', 2, StringSplitOptions.TrimEntries) is not [var name, var value]
         )
             return null;
-        var isPlain = line.Section is Sections.Pooler or Sections.Databases or Sections.Users or Sections.Cluster;
-        var isSecret = line.Section == Sections.Pooler && SecretSetting().IsMatch(name);
-        return $"[{line.Section}] {name} = {(isPlain && !isSecret ? Mask(value) : Hidden)}";
+        var isKnownSection =
+            line.Section is Sections.Pooler or Sections.Databases or Sections.Users or Sections.Cluster;
+        var isSecret = line.Section == Sections.Pooler && SecretSettingPattern().IsMatch(name);
+        return $"[{line.Section}] {name} = {(isKnownSection && !isSecret ? Mask(value) : MaskText)}";
     }
 
-    private static string Mask(string text) => SecretValue().Replace(text, Hidden);
+    private static string Mask(string text) => SecretValuePattern().Replace(text, MaskText);
 
     private static List<(string? Section, string Text)> ReadLines(string text)
     {
@@ -93,18 +96,18 @@ internal static partial class ConfigDiff
         set.Files.TryGetValue(name, out var content) ? Encoding.UTF8.GetString(content) : null;
 
     [GeneratedRegex("""^"(?:[^"]|"")*"(?=\s)""")]
-    private static partial Regex UserLine();
+    private static partial Regex UserLinePattern();
 
     [GeneratedRegex(@"^(local|host\w*|include\w*)\s")]
-    private static partial Regex RuleLine();
+    private static partial Regex HbaRulePattern();
 
     [GeneratedRegex("(pass|secret|token|key|ldap)(?!.*_file$)", RegexOptions.IgnoreCase)]
-    private static partial Regex SecretSetting();
+    private static partial Regex SecretSettingPattern();
 
     /// <summary>The value of a parameter with a secret, and the password in a URL.</summary>
     [GeneratedRegex(
         """(?<=(pass|secret|token|key|query|command)[\w-]*\s*=\s*)('(?:[^']|'')*'|"[^"]*"|\S+)|(?<=://[^:/\s]*:)\S+(?=@)""",
         RegexOptions.IgnoreCase
     )]
-    private static partial Regex SecretValue();
+    private static partial Regex SecretValuePattern();
 }

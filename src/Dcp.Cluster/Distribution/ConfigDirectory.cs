@@ -11,7 +11,7 @@ internal sealed class ConfigDirectory(string root)
 {
     private const UnixFileMode GroupFileMode = ClusterFiles.OwnerOnly | UnixFileMode.GroupRead;
 
-    internal static ConfigDirectory Default { get; } = new(Path.GetDirectoryName(ClusterBundle.PoolerFile)!);
+    internal static ConfigDirectory Default { get; } = new(Path.GetDirectoryName(ClusterBundle.PoolerConfigPath)!);
 
     internal string Root => root;
 
@@ -28,19 +28,19 @@ internal sealed class ConfigDirectory(string root)
     {
         if (!Path.IsPathRooted(path))
             return null;
-        var full = Path.GetFullPath(path);
-        if (!full.StartsWith($"{root}/", StringComparison.Ordinal))
+        var fullPath = Path.GetFullPath(path);
+        if (!fullPath.StartsWith($"{root}/", StringComparison.Ordinal))
             return null;
-        return WithParents(full).Any(part => new FileInfo(part).LinkTarget is not null)
+        return ListPathAndParents(fullPath).Any(part => new FileInfo(part).LinkTarget is not null)
             ? null
-            : full[(root.Length + 1)..];
+            : fullPath[(root.Length + 1)..];
     }
 
     /// <summary>Null if the file is missing.</summary>
     internal byte[]? ReadFile(string name) => File.Exists(GetPath(name)) ? File.ReadAllBytes(GetPath(name)) : null;
 
     /// <summary>The shared files. If they are too large for a set, the largest are left out.</summary>
-    internal ConfigSet Read(DcpConfig config)
+    internal ConfigSet ReadSharedFiles(DcpConfig config)
     {
         Dictionary<string, byte[]> files = [];
         long size = 0;
@@ -57,10 +57,14 @@ internal sealed class ConfigDirectory(string root)
         ListFiles(config).Where(File.Exists).Select(GetSharedName).OfType<string>().Distinct();
 
     /// <summary>The shared files that dcp finds by listing a directory.</summary>
-    internal IEnumerable<string> ListFound(DcpConfig config) =>
+    internal IEnumerable<string> ListDiscovered(DcpConfig config) =>
         ListFiles(config)
             .Except(ConfigFiles.All(config))
-            .Concat(config.Hba.Files.Where(Directory.Exists).SelectMany(rules => Directory.GetFiles(rules, "*.conf")))
+            .Concat(
+                config
+                    .Hba.Files.Where(Directory.Exists)
+                    .SelectMany(rulesDirectory => Directory.GetFiles(rulesDirectory, "*.conf"))
+            )
             .Select(GetSharedName)
             .OfType<string>()
             .Intersect(ListShared(config));
@@ -80,27 +84,27 @@ internal sealed class ConfigDirectory(string root)
             account is null ? null : new FileOwner(0, account.GroupId)
         );
         if (account is not null)
-            Grant(path, account);
+            GrantReadAccess(path, account);
     }
 
     /// <summary>Lets dcp's account read the files in this directory that the configuration names.</summary>
-    internal void Grant(DcpConfig config, PoolerAccount account)
+    internal void GrantReadAccess(DcpConfig config, PoolerAccount account)
     {
-        foreach (var path in PoolerAccount.ListInputs(config).Where(File.Exists))
+        foreach (var path in PoolerAccount.ListInputFiles(config).Where(File.Exists))
         {
             if (GetSharedName(path) is { } name)
-                Grant(GetPath(name), account);
+                GrantReadAccess(GetPath(name), account);
         }
     }
 
-    private void Grant(string path, PoolerAccount account)
+    private void GrantReadAccess(string path, PoolerAccount account)
     {
-        // A file of dcp's own account may be one that another job of that account renews.
+        // Leave files owned by dcp's account unchanged: another job of that account may renew them.
         if (FileOwner.Of(path).UserId == account.UserId)
             return;
         ClusterFiles.SetMode(path, GroupFileMode);
         new FileOwner(FileOwner.Of(path).UserId, account.GroupId).Apply(path);
-        foreach (var directory in WithParents(path).Skip(1).Append(root))
+        foreach (var directory in ListPathAndParents(path).Skip(1).Append(root))
         {
             var mode = ClusterFiles.GetMode(directory);
             if (mode.HasFlag(UnixFileMode.OtherRead | UnixFileMode.OtherExecute))
@@ -111,11 +115,12 @@ internal sealed class ConfigDirectory(string root)
     }
 
     /// <summary>The path and its parents below the root.</summary>
-    private IEnumerable<string> WithParents(string path)
+    private IEnumerable<string> ListPathAndParents(string path)
     {
         for (var part = path; part != root; part = Path.GetDirectoryName(part)!)
             yield return part;
     }
 
-    private static IEnumerable<string> ListFiles(DcpConfig config) => ConfigFiles.ExpandUsers(ConfigFiles.All(config));
+    private static IEnumerable<string> ListFiles(DcpConfig config) =>
+        ConfigFiles.ExpandPerUserFiles(ConfigFiles.All(config));
 }

@@ -6,8 +6,9 @@ namespace Dcp.Cluster.Distribution;
 /// <summary>Replaces a node's shared files by those of a set, without losing an edit that exists only here.</summary>
 internal sealed class ConfigInstaller(ConfigDirectory directory, ConfigStore store, PoolerAccount? account)
 {
-    /// <summary>The files that the set would replace, although their content is known only to this node.</summary>
-    /// <param name="knownHashes">Content that the set's author has seen.</param>
+    /// <summary>Lists the locally edited files that the set would overwrite.</summary>
+    /// <param name="knownHashes">Hashes of files that the pushing node has served, which do not count as local
+    /// edits.</param>
     internal IReadOnlyList<string> FindLocalEdits(ConfigSet set, IReadOnlyCollection<string> knownHashes) =>
         [
             .. from file in set.Files
@@ -40,7 +41,7 @@ internal sealed class ConfigInstaller(ConfigDirectory directory, ConfigStore sto
         return notes;
     }
 
-    /// <summary>Writes all files or none, and removes those that dcp would read in addition.</summary>
+    /// <summary>Writes all files or none, and removes files outside the set that dcp would still read.</summary>
     /// <param name="onRemove">Is called before a file is removed.</param>
     internal void Write(ConfigSet set, Action<string>? onRemove = null)
     {
@@ -52,7 +53,7 @@ internal sealed class ConfigInstaller(ConfigDirectory directory, ConfigStore sto
 
             // A directory of access rules or of users' certificates may have a file that the set has dropped.
             var config = ConfigLoader.Load(directory.MainFile).Config;
-            foreach (var name in config is null ? [] : directory.ListFound(config).Except(set.Files.Keys).ToList())
+            foreach (var name in config is null ? [] : directory.ListDiscovered(config).Except(set.Files.Keys).ToList())
             {
                 onRemove?.Invoke(name);
                 files.Remove(directory.GetPath(name));

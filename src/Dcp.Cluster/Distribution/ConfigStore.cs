@@ -43,7 +43,7 @@ internal sealed class ConfigStore(string root)
         set => Write("installed", value, SyncJson.Default.InstalledFiles);
     }
 
-    /// <summary>The set that this node checked last. It has the set before the cluster commits to it.</summary>
+    /// <summary>The set that this node checked last, stored before the cluster commits to it.</summary>
     internal ConfigSet? Staged
     {
         get => Read("staged", SyncJson.Default.ConfigSet);
@@ -85,10 +85,10 @@ internal sealed class ConfigStore(string root)
     private void Prune()
     {
         var installed = Installed;
-        string?[] needed = [installed.Digest, installed.PreviousDigest];
+        string?[] neededDigests = [installed.Digest, installed.PreviousDigest];
         foreach (var file in ListSets().OrderByDescending(file => file.LastWriteTimeUtc).Skip(MaxVersions))
         {
-            if (!needed.Contains(Path.GetFileNameWithoutExtension(file.Name)))
+            if (!neededDigests.Contains(Path.GetFileNameWithoutExtension(file.Name)))
                 file.Delete();
         }
     }
@@ -97,9 +97,9 @@ internal sealed class ConfigStore(string root)
     internal string SaveCopy(string path)
     {
         var content = File.ReadAllBytes(path);
-        var copy = $"{root}/saved/{Path.GetFileName(path)}.{ConfigSet.Hash(content)[..8]}";
-        Write(copy, content);
-        return $"saved the previous {path} as {copy}";
+        var copyPath = $"{root}/saved/{Path.GetFileName(path)}.{ConfigSet.Hash(content)[..8]}";
+        Write(copyPath, content);
+        return $"saved the previous {path} as {copyPath}";
     }
 
     /// <summary>Removes everything except the saved copies.</summary>

@@ -13,11 +13,11 @@ namespace Dcp.Cluster.Distribution;
 /// </summary>
 internal static class ConfigTrial
 {
-    internal const string Command = "trial";
+    internal const string CommandName = "trial";
     internal const string StagedOption = "--staged";
 
     // The copy exists only in the process's own mount namespace, where it hides the real directory.
-    private const string OnCopy = """
+    private const string RunOnCopyScript = """
         mkdir -p "$2"
         mount -t tmpfs -o mode=700 tmpfs "$2"
         cp -a "$1/." "$2"
@@ -30,19 +30,19 @@ internal static class ConfigTrial
 
     /// <summary>Tries the installed files. Null if the account can use them; otherwise the reason.</summary>
     internal static Task<string?> TryInstalledAsync(PoolerAccount account) =>
-        StartAsync([.. SelfCommand.Arguments, "cluster", Command, account.Name]);
+        RunProcessAsync([.. SelfCommand.Arguments, "cluster", CommandName, account.Name]);
 
     /// <summary>Tries <see cref="ConfigStore.Staged"/>. Null if dcp could serve it; otherwise the reason.</summary>
     internal static Task<string?> TryStagedAsync() =>
-        StartAsync([
-            .. (string[])["unshare", "--mount", "--propagation", "private", "sh", "-ec", OnCopy, Command],
+        RunProcessAsync([
+            .. (string[])["unshare", "--mount", "--propagation", "private", "sh", "-ec", RunOnCopyScript, CommandName],
             ConfigDirectory.Default.Root,
-            $"{StatusSnapshot.RunDirectory}/{Command}",
+            $"{StatusSnapshot.RunDirectory}/{CommandName}",
             .. SelfCommand.Arguments,
-            .. (string[])["cluster", Command, StagedOption],
+            .. (string[])["cluster", CommandName, StagedOption],
         ]);
 
-    /// <summary>The trial's own process. It cannot return to root afterwards.</summary>
+    /// <summary>Runs the trial in this process, which cannot regain root afterwards.</summary>
     /// <exception cref="ClusterInputException">The configuration has problems.</exception>
     internal static void Run(bool isStaged, string? accountName)
     {
@@ -56,24 +56,24 @@ internal static class ConfigTrial
         }
 
         // As at a start, root creates the socket's directory and lets the account read its files.
-        var (asRoot, _) = PoolerFile.WithSocketDirectory(() => ConfigLoader.Load(directory.MainFile));
+        var (configAsRoot, _) = PoolerFile.LoadWithSocketDirectory(() => ConfigLoader.Load(directory.MainFile));
         if (accountName is not null)
         {
-            if (asRoot is not null && PoolerAccount.Find(accountName) is { } account)
-                directory.Grant(asRoot, account);
+            if (configAsRoot is not null && PoolerAccount.Find(accountName) is { } account)
+                directory.GrantReadAccess(configAsRoot, account);
             SystemAccount.SwitchTo(accountName);
         }
 
         var file = PoolerFile.Read(directory.MainFile, isForStart: false);
-        if ((file.Problem ?? file.Fault) is { } problem)
+        if ((file.LoadError ?? file.Fault) is { } problem)
             throw new ClusterInputException(problem);
         if (isStaged && file.HasNoUsers)
             throw new ClusterInputException("no user could log in with this configuration");
-        foreach (var path in PoolerAccount.ListInputs(file.Config!).Where(File.Exists))
+        foreach (var path in PoolerAccount.ListInputFiles(file.Config!).Where(File.Exists))
             File.OpenRead(path).Dispose();
     }
 
-    private static async Task<string?> StartAsync(IReadOnlyList<string> command)
+    private static async Task<string?> RunProcessAsync(IReadOnlyList<string> command)
     {
         var result = await ExternalTool.RunAsync(command, s_timeout).ConfigureAwait(false);
         return result.Ok ? null : result.ErrorMessage.Replace("dcp: ", "", StringComparison.Ordinal);

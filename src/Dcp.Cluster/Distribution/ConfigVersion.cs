@@ -11,30 +11,37 @@ namespace Dcp.Cluster.Distribution;
 /// <param name="IsClusterPending">Corosync and Pacemaker may not have this version's [cluster] yet.</param>
 internal sealed record ConfigVersion(int Number, string Digest, string? PreviousDigest, bool IsClusterPending = false)
 {
-    internal const string Property = "dcp-config-version";
+    internal const string PropertyName = "dcp-config-version";
 
-    private const string NoPrevious = "-";
-    private const string Pending = "pending";
+    private const string NoPreviousWord = "-";
+    private const string PendingWord = "pending";
 
     /// <summary>Null if nothing was ever pushed.</summary>
     /// <exception cref="ClusterException">Pacemaker does not answer.</exception>
     internal static async Task<ConfigVersion?> ReadAsync() =>
-        Parse(await ClusterProperty.ReadAsync(Property).ConfigureAwait(false));
+        Parse(await ClusterProperty.ReadAsync(PropertyName).ConfigureAwait(false));
 
     /// <summary>Later versions of dcp may add words.</summary>
     internal static ConfigVersion? Parse(string? text) =>
-        text?.Split(' ') is [var number, var digest, var previous, .. var rest]
-        && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var parsed)
-            ? new ConfigVersion(parsed, digest, previous == NoPrevious ? null : previous, rest.Contains(Pending))
+        text?.Split(' ') is [var numberText, var digest, var previousDigest, .. var rest]
+        && int.TryParse(numberText, NumberStyles.None, CultureInfo.InvariantCulture, out var parsed)
+            ? new ConfigVersion(
+                parsed,
+                digest,
+                previousDigest == NoPreviousWord ? null : previousDigest,
+                rest.Contains(PendingWord)
+            )
             : null;
 
     public override string ToString() =>
-        $"{Number} {Digest} {PreviousDigest ?? NoPrevious}{(IsClusterPending ? $" {Pending}" : "")}";
+        $"{Number} {Digest} {PreviousDigest ?? NoPreviousWord}{(IsClusterPending ? $" {PendingWord}" : "")}";
 
     /// <exception cref="ClusterException">The cluster's version is no longer the expected one.</exception>
     internal async Task CommitAsync(ConfigVersion? expected)
     {
-        if (!await ClusterProperty.TryReplaceAsync(Property, expected?.ToString(), ToString()).ConfigureAwait(false))
+        if (
+            !await ClusterProperty.TryReplaceAsync(PropertyName, expected?.ToString(), ToString()).ConfigureAwait(false)
+        )
             throw new ClusterException("another push has changed the cluster meanwhile; see 'dcp cluster status'");
     }
 }

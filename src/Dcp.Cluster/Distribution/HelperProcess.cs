@@ -8,7 +8,7 @@ namespace Dcp.Cluster.Distribution;
 /// </summary>
 internal static class HelperProcess
 {
-    internal const string Command = "helper";
+    internal const string CommandName = "helper";
 
     private const string LockFile = $"{StatusSnapshot.RunDirectory}/helper.lock";
     private const string BehindFile = $"{StatusSnapshot.RunDirectory}/behind";
@@ -16,20 +16,20 @@ internal static class HelperProcess
     private static readonly TimeSpan s_catchUpTimeout = TimeSpan.FromSeconds(20);
 
     /// <summary>This node lacks the cluster's version of the configuration.</summary>
-    internal static bool IsBehind
+    internal static bool IsConfigBehind
     {
         get => File.Exists(BehindFile);
         set
         {
             if (value)
                 File.WriteAllBytes(BehindFile, []);
-            else if (IsBehind)
+            else if (IsConfigBehind)
                 File.Delete(BehindFile);
         }
     }
 
     /// <summary>This process's program has been replaced.</summary>
-    internal static bool IsOutdated =>
+    internal static bool IsExecutableReplaced =>
         new FileInfo("/proc/self/exe").LinkTarget?.EndsWith(" (deleted)", StringComparison.Ordinal) == true;
 
     /// <summary>Null if a helper is running.</summary>
@@ -54,15 +54,15 @@ internal static class HelperProcess
     {
         try
         {
-            if (TryLock() is { } unused)
+            if (TryLock() is { } lockFile)
             {
-                await unused.DisposeAsync().ConfigureAwait(false);
-                await SelfCommand.StartDetachedAsync("cluster", Command).ConfigureAwait(false);
+                await lockFile.DisposeAsync().ConfigureAwait(false);
+                await SelfCommand.StartDetachedAsync("cluster", CommandName).ConfigureAwait(false);
             }
 
             if (!isForStart || await ConfigVersion.ReadAsync().ConfigureAwait(false) is not { } version)
                 return;
-            IsBehind = !await Polling
+            IsConfigBehind = !await Polling
                 .UntilAsync(() => Task.FromResult(!ConfigStore.Default.Installed.IsBehind(version)), s_catchUpTimeout)
                 .ConfigureAwait(false);
         }

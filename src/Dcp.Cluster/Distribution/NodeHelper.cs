@@ -11,19 +11,19 @@ namespace Dcp.Cluster.Distribution;
 /// Does the work on each node that needs root, so that dcp itself does not: it checks and installs pushed
 /// configurations, and publishes Pacemaker's state. It has no socket except its connection to Corosync.
 /// </summary>
-internal sealed class NodeHelper(string node, SyncChannel channel, TimeProvider clock)
+internal sealed class NodeHelper(string nodeName, SyncChannel channel, TimeProvider clock)
 {
-    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_reloadTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>The helper outlasts a restart of Pacemaker, which it may have caused itself.</summary>
     private static readonly TimeSpan s_pacemakerTimeout = TimeSpan.FromSeconds(30);
 
     private readonly ConfigStore _store = ConfigStore.Default;
-    private readonly StatusPublisher _status = new(clock);
-    private ConfigVersion? _version;
-    private Guid _fetchId;
-    private IReadOnlyList<string> _notes = [];
+    private readonly StatusPublisher _statusPublisher = new(clock);
+    private ConfigVersion? _clusterVersion;
+    private Guid _fetchRequestId;
+    private IReadOnlyList<string> _installNotes = [];
     private string? _lastError;
 
     private ConfigInstaller Installer => new(ConfigDirectory.Default, _store, PoolerAccount.ReadCurrent());
@@ -31,26 +31,26 @@ internal sealed class NodeHelper(string node, SyncChannel channel, TimeProvider 
     /// <summary>Runs until Pacemaker or Corosync stops, or the program is upgraded.</summary>
     internal static async Task RunAsync(TimeProvider clock, CancellationToken cancellation)
     {
-        using var instance = HelperProcess.TryLock();
-        if (instance is null)
+        using var instanceLock = HelperProcess.TryLock();
+        if (instanceLock is null)
             return;
         using SyncChannel channel = new();
-        var node = await ClusterControl.GetNodeNameAsync().ConfigureAwait(false);
-        await LeaveCheck.ClearMarkAsync(node).ConfigureAwait(false);
-        await new NodeHelper(node, channel, clock).LoopAsync(cancellation).ConfigureAwait(false);
+        var nodeName = await ClusterControl.GetNodeNameAsync().ConfigureAwait(false);
+        await LeaveCheck.ClearMarkAsync(nodeName).ConfigureAwait(false);
+        await new NodeHelper(nodeName, channel, clock).LoopAsync(cancellation).ConfigureAwait(false);
     }
 
     private async Task LoopAsync(CancellationToken cancellation)
     {
-        var answeredAt = clock.GetTimestamp();
-        while (!HelperProcess.IsOutdated && clock.GetElapsedTime(answeredAt) < s_pacemakerTimeout)
+        var lastResponseAt = clock.GetTimestamp();
+        while (!HelperProcess.IsExecutableReplaced && clock.GetElapsedTime(lastResponseAt) < s_pacemakerTimeout)
         {
             if (await TryPollAsync(cancellation).ConfigureAwait(false))
-                answeredAt = clock.GetTimestamp();
-            for (var polledAt = clock.GetTimestamp(); clock.GetElapsedTime(polledAt) < s_interval; )
+                lastResponseAt = clock.GetTimestamp();
+            for (var polledAt = clock.GetTimestamp(); clock.GetElapsedTime(polledAt) < s_pollInterval; )
             {
                 cancellation.ThrowIfCancellationRequested();
-                foreach (var message in channel.Receive(s_interval))
+                foreach (var message in channel.Receive(s_pollInterval))
                     await HandleAsync(message, cancellation).ConfigureAwait(false);
             }
         }
@@ -60,7 +60,7 @@ internal sealed class NodeHelper(string node, SyncChannel channel, TimeProvider 
     private async Task<bool> TryPollAsync(CancellationToken cancellation)
     {
         XElement cib;
-        var askedAt = clock.GetUtcNow();
+        var queriedAt = clock.GetUtcNow();
         try
         {
             cib = XElement.Parse(
@@ -72,16 +72,16 @@ internal sealed class NodeHelper(string node, SyncChannel channel, TimeProvider 
             return false;
         }
 
-        _version = ConfigVersion.Parse(ClusterProperty.Find(cib, ConfigVersion.Property));
-        await LogErrorAsync(() => CatchUpAsync(cancellation)).ConfigureAwait(false);
-        HelperProcess.IsBehind = _version is not null && _store.Installed.IsBehind(_version);
-        await LogErrorAsync(() => _status.PublishAsync(cib, askedAt)).ConfigureAwait(false);
+        _clusterVersion = ConfigVersion.Parse(ClusterProperty.Find(cib, ConfigVersion.PropertyName));
+        await RunAndLogErrorAsync(() => CatchUpAsync(cancellation)).ConfigureAwait(false);
+        HelperProcess.IsConfigBehind = _clusterVersion is not null && _store.Installed.IsBehind(_clusterVersion);
+        await RunAndLogErrorAsync(() => _statusPublisher.PublishAsync(cib, queriedAt)).ConfigureAwait(false);
         return true;
     }
 
     private async Task CatchUpAsync(CancellationToken cancellation)
     {
-        if (_version is not { } version || !_store.Installed.IsBehind(version))
+        if (_clusterVersion is not { } version || !_store.Installed.IsBehind(version))
             return;
         if (_store.Find(version.Digest) is { } set)
         {
@@ -91,24 +91,24 @@ internal sealed class NodeHelper(string node, SyncChannel channel, TimeProvider 
 
         // A new node takes what the others serve, which someone may have changed by other means since the last push.
         var action = _store.Installed.Version == 0 ? SyncAction.FetchServed : SyncAction.Fetch;
-        SyncMessage request = new(_fetchId = Guid.NewGuid(), action) { Digest = version.Digest };
+        SyncMessage request = new(_fetchRequestId = Guid.NewGuid(), action) { Digest = version.Digest };
         await channel.SendAsync(request, cancellation).ConfigureAwait(false);
     }
 
     private async Task InstallAsync(ConfigVersion version, ConfigSet set)
     {
-        _notes = Installer.Install(version, set, clock.GetUtcNow());
-        HelperProcess.IsBehind = false;
-        foreach (var line in _notes.Append($"installed version {version.Number} of the configuration"))
+        _installNotes = Installer.Install(version, set, clock.GetUtcNow());
+        HelperProcess.IsConfigBehind = false;
+        foreach (var line in _installNotes.Append($"installed version {version.Number} of the configuration"))
             await HelperProcess.LogAsync(line).ConfigureAwait(false);
         await ReloadAsync().ConfigureAwait(false);
     }
 
     private static async Task ReloadAsync()
     {
-        if (ManagedPooler.Find() is not { SocketPath: { } socket })
+        if (ManagedPooler.Find() is not { SocketPath: { } socketPath })
             return;
-        var problem = await new PoolerEndPoint(socket)
+        var problem = await new PoolerEndPoint(socketPath)
             .RunCommandAsync("RELOAD", s_reloadTimeout, ignoreNotRunning: true)
             .ConfigureAwait(false);
         if (problem is not null)
@@ -119,19 +119,19 @@ internal sealed class NodeHelper(string node, SyncChannel channel, TimeProvider 
     {
         if (message.From is not null)
         {
-            if (message.Id == _fetchId)
-                await LogErrorAsync(() => OnFetchedAsync(message)).ConfigureAwait(false);
+            if (message.Id == _fetchRequestId)
+                await RunAndLogErrorAsync(() => OnFetchedAsync(message)).ConfigureAwait(false);
             return;
         }
 
-        if ((message.To ?? node) != node)
+        if ((message.To ?? nodeName) != nodeName)
             return;
-        SyncMessage reply = new(message.Id, message.Action) { From = node };
+        SyncMessage reply = new(message.Id, message.Action) { From = nodeName };
         try
         {
-            reply = await AnswerAsync(message, reply, cancellation).ConfigureAwait(false);
+            reply = await HandleRequestAsync(message, reply, cancellation).ConfigureAwait(false);
         }
-        catch (Exception e) when (IsExpected(e))
+        catch (Exception e) when (IsExpectedError(e))
         {
             reply = reply with { Error = e.Message };
         }
@@ -141,14 +141,18 @@ internal sealed class NodeHelper(string node, SyncChannel channel, TimeProvider 
 
     private async Task OnFetchedAsync(SyncMessage reply)
     {
-        if (reply.Set is not { } set || _version is not { } version || reply.Digest != version.Digest)
+        if (reply.Set is not { } set || _clusterVersion is not { } version || reply.Digest != version.Digest)
             return;
         var isWanted = set.Digest == version.Digest || _store.Installed.Version == 0;
         if (isWanted && _store.Installed.IsBehind(version))
             await InstallAsync(version, set).ConfigureAwait(false);
     }
 
-    private async Task<SyncMessage> AnswerAsync(SyncMessage request, SyncMessage reply, CancellationToken cancellation)
+    private async Task<SyncMessage> HandleRequestAsync(
+        SyncMessage request,
+        SyncMessage reply,
+        CancellationToken cancellation
+    )
     {
         switch (request.Action)
         {
@@ -161,8 +165,8 @@ internal sealed class NodeHelper(string node, SyncChannel channel, TimeProvider 
             case SyncAction.Check when request.Set is { } set:
                 return reply with { Error = await CheckAsync(set, request).ConfigureAwait(false) };
             case SyncAction.Install:
-                await InstallRequestedAsync(request.Version, cancellation).ConfigureAwait(false);
-                (reply, _notes) = (reply with { Notes = _notes }, []);
+                await OnInstallRequestAsync(request.Version, cancellation).ConfigureAwait(false);
+                (reply, _installNotes) = (reply with { Notes = _installNotes }, []);
                 return reply;
             case SyncAction.UpdateCorosync:
                 await ClusterSectionChange.UpdateCorosyncAsync(cancellation).ConfigureAwait(false);
@@ -175,8 +179,8 @@ internal sealed class NodeHelper(string node, SyncChannel channel, TimeProvider 
     /// <summary>Null if this node could install and serve the set.</summary>
     private async Task<string?> CheckAsync(ConfigSet set, SyncMessage request)
     {
-        if (!request.Force && Installer.FindLocalEdits(set, request.KnownHashes ?? []) is { Count: > 0 } edited)
-            return $"{string.Join(", ", edited)} has its own changes there. Push from {node} to keep them, or use "
+        if (!request.Force && Installer.FindLocalEdits(set, request.KnownHashes ?? []) is { Count: > 0 } editedFiles)
+            return $"{string.Join(", ", editedFiles)} has its own changes there. Push from {nodeName} to keep them, or use "
                 + "--force to replace them and keep a copy";
         _store.Staged = set;
         return await ConfigTrial.TryStagedAsync().ConfigureAwait(false);
@@ -185,34 +189,37 @@ internal sealed class NodeHelper(string node, SyncChannel channel, TimeProvider 
     /// <summary>
     /// The request only saves time. The version comes from Pacemaker, as it does for a node that was away.
     /// </summary>
-    private async Task InstallRequestedAsync(int number, CancellationToken cancellation)
+    private async Task OnInstallRequestAsync(int versionNumber, CancellationToken cancellation)
     {
-        var isKnown = await Polling
+        var hasVersionArrived = await Polling
             .UntilAsync(
-                async () => (_version = await ConfigVersion.ReadAsync().ConfigureAwait(false))?.Number >= number,
+                async () =>
+                    (_clusterVersion = await ConfigVersion.ReadAsync().ConfigureAwait(false))?.Number >= versionNumber,
                 ExternalTool.DefaultTimeout,
                 cancellation
             )
             .ConfigureAwait(false);
-        if (!isKnown || _store.Find(_version!.Digest) is not { } set)
-            throw new ClusterException($"version {number} has not arrived");
-        await (_store.Installed.IsBehind(_version) ? InstallAsync(_version, set) : ReloadAsync()).ConfigureAwait(false);
+        if (!hasVersionArrived || _store.Find(_clusterVersion!.Digest) is not { } set)
+            throw new ClusterException($"version {versionNumber} has not arrived");
+        await (
+            _store.Installed.IsBehind(_clusterVersion) ? InstallAsync(_clusterVersion, set) : ReloadAsync()
+        ).ConfigureAwait(false);
     }
 
     /// <summary>A step that fails is repeated every second, but its error is logged once.</summary>
-    private async Task LogErrorAsync(Func<Task> step)
+    private async Task RunAndLogErrorAsync(Func<Task> step)
     {
         try
         {
             await step().ConfigureAwait(false);
         }
-        catch (Exception e) when (IsExpected(e))
+        catch (Exception e) when (IsExpectedError(e))
         {
             if (_lastError != e.Message)
                 await HelperProcess.LogAsync(_lastError = e.Message).ConfigureAwait(false);
         }
     }
 
-    private static bool IsExpected(Exception e) =>
+    private static bool IsExpectedError(Exception e) =>
         e is ClusterException or ClusterInputException or IOException or UnauthorizedAccessException;
 }

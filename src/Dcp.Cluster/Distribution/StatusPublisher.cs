@@ -15,18 +15,18 @@ internal sealed class StatusPublisher(TimeProvider clock)
     private string? _cibVersion;
     private long _writtenAt;
 
-    /// <param name="askedAt">A time before Pacemaker was asked for <paramref name="cib"/>.</param>
-    internal async Task PublishAsync(XElement cib, DateTimeOffset askedAt)
+    /// <param name="queriedAt">A time before Pacemaker was asked for <paramref name="cib"/>.</param>
+    internal async Task PublishAsync(XElement cib, DateTimeOffset queriedAt)
     {
         var version = string.Join(' ', cib.Attributes());
         if (version != _cibVersion || clock.GetElapsedTime(_writtenAt) > s_maxAge || !StatusSnapshot.Exists)
         {
-            var status = await ClusterControl.ReadStatusAsync().ConfigureAwait(false);
-            var findings = await ClusterControl.DiagnoseAsync(ClusterView.Parse(status)).ConfigureAwait(false);
-            new StatusSnapshot(status, findings).Write(PoolerAccount.ReadCurrent(), askedAt);
+            var statusXml = await ClusterControl.ReadStatusXmlAsync().ConfigureAwait(false);
+            var findings = await ClusterControl.DiagnoseAsync(ClusterView.Parse(statusXml)).ConfigureAwait(false);
+            new StatusSnapshot(statusXml, findings).Write(PoolerAccount.ReadCurrent(), queriedAt);
             (_cibVersion, _writtenAt) = (version, clock.GetTimestamp());
         }
         else
-            StatusSnapshot.Confirm(askedAt);
+            StatusSnapshot.MarkValidAt(queriedAt);
     }
 }

@@ -10,19 +10,19 @@ namespace Dcp.Cluster.Distribution;
 /// </summary>
 internal sealed class SyncChannel : IDisposable
 {
-    private const string Group = "dcp-sync";
+    private const string GroupName = "dcp-sync";
 
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan s_sendTimeout = TimeSpan.FromSeconds(60);
 
-    private readonly CorosyncHandles _corosync = Guard(() => new CorosyncHandles(Group));
+    private readonly CorosyncHandles _corosync = TranslateErrors(() => new CorosyncHandles(GroupName));
 
     /// <exception cref="ClusterException">Corosync is not available.</exception>
     internal async Task SendAsync(SyncMessage message, CancellationToken cancellation)
     {
         var bytes = JsonSerializer.SerializeToUtf8Bytes(message, SyncJson.Default.SyncMessage);
         var startedAt = TimeProvider.System.GetTimestamp();
-        while (!Guard(() => _corosync.TrySend(bytes)))
+        while (!TranslateErrors(() => _corosync.TrySend(bytes)))
         {
             if (TimeProvider.System.GetElapsedTime(startedAt) > s_sendTimeout)
                 throw new ClusterException("Corosync does not accept messages; see 'dcp cluster status'");
@@ -34,13 +34,13 @@ internal sealed class SyncChannel : IDisposable
     /// <exception cref="ClusterException">Corosync is not available.</exception>
     internal unsafe List<SyncMessage> Receive(TimeSpan timeout)
     {
-        EventDescriptors.EventPollFd entry = new()
+        EventDescriptors.EventPollFd pollEntry = new()
         {
             Descriptor = _corosync.GroupDescriptor,
             Events = EventDescriptors.Readable,
         };
-        _ = EventDescriptors.Wait(&entry, 1, (int)timeout.TotalMilliseconds);
-        return Guard(() =>
+        _ = EventDescriptors.Poll(&pollEntry, 1, (int)timeout.TotalMilliseconds);
+        return TranslateErrors(() =>
         {
             _corosync.Dispatch();
             var messages = _corosync.Events.OfType<GroupEvent.Message>().Select(Decode).OfType<SyncMessage>().ToList();
@@ -50,7 +50,7 @@ internal sealed class SyncChannel : IDisposable
     }
 
     /// <summary>Sends a request, and collects replies until these nodes have answered or the time is over.</summary>
-    internal async Task<IReadOnlyList<SyncMessage>> AskAsync(
+    internal async Task<IReadOnlyList<SyncMessage>> RequestAsync(
         SyncMessage request,
         IReadOnlyCollection<string> nodes,
         TimeSpan timeout,
@@ -88,7 +88,7 @@ internal sealed class SyncChannel : IDisposable
         }
     }
 
-    private static T Guard<T>(Func<T> call)
+    private static T TranslateErrors<T>(Func<T> call)
     {
         try
         {

@@ -49,7 +49,7 @@ internal static class Cib
     /// <summary>Pacemaker ends at once if this option is set and SBD is not running.</summary>
     internal const string WatchdogOption = "stonith-watchdog-timeout";
 
-    private const string HostArgument = "pcmk_host_argument";
+    private const string HostArgumentOption = "pcmk_host_argument";
 
     /// <summary>
     /// A complete CIB for a new cluster. It uses the oldest feature set and schema, because Pacemaker upgrades old ones
@@ -60,10 +60,10 @@ internal static class Cib
             $"""
             <cib crm_feature_set="3.0.0" validate-with="pacemaker-3.0" admin_epoch="0" epoch="1" num_updates="0">
                 <configuration>
-                    {Options(model)}
+                    {CreateOptions(model)}
                     <nodes/>
-                    {Resources(model)}
-                    {Constraints(model)}
+                    {CreateResources(model)}
+                    {CreateConstraints(model)}
                     <rsc_defaults>
                         <meta_attributes id="dcp-defaults">{NvPairs(
                 "dcp-defaults",
@@ -75,7 +75,7 @@ internal static class Cib
             """
         );
 
-    internal static XElement Options(ClusterModel model)
+    internal static XElement CreateOptions(ClusterModel model)
     {
         List<(string Name, string Value)> options =
         [
@@ -87,8 +87,8 @@ internal static class Cib
             ("stonith-timeout", $"{model.FencingTimeoutSeconds}s"),
         ];
         // Twice the watchdog's own time, because it may have been reset at the last moment, and a host may be slow.
-        if (model.WatchdogSeconds is { } watchdog)
-            options.Add((WatchdogOption, $"{2 * watchdog}s"));
+        if (model.WatchdogSeconds is { } watchdogSeconds)
+            options.Add((WatchdogOption, $"{2 * watchdogSeconds}s"));
         return Markup.Element(
             $"""
             <crm_config>
@@ -98,13 +98,13 @@ internal static class Cib
         );
     }
 
-    /// <summary>Reads the watchdog timeout that <see cref="Options"/> wrote; null if there is none.</summary>
+    /// <summary>Reads the watchdog timeout that <see cref="CreateOptions"/> wrote; null if there is none.</summary>
     internal static int? ReadWatchdogSeconds(XElement cib) =>
         cib.Descendants("nvpair").FirstOrDefault(pair => (string?)pair.Attribute("name") == WatchdogOption) is { } pair
             ? int.Parse(pair.Attribute("value")!.Value.TrimEnd('s'), CultureInfo.InvariantCulture) / 2
             : null;
 
-    private static XElement Resources(ClusterModel model) =>
+    private static XElement CreateResources(ClusterModel model) =>
         Markup.Element(
             $"""
             <resources>
@@ -124,7 +124,7 @@ internal static class Cib
         Primitive(
             ResourceNames.Pooler,
             "pooler",
-            [("config", model.PoolerFile)],
+            [("config", model.PoolerConfigPath)],
             [
                 ("monitor", $"{model.MonitorIntervalSeconds}s", "20s"),
                 ("start", "0s", "60s"),
@@ -139,7 +139,7 @@ internal static class Cib
         [
             ("ip", vip.Address.ToString()),
             ("cidr_netmask", vip.PrefixLength.ToString(CultureInfo.InvariantCulture)),
-            ("config", model.PoolerFile),
+            ("config", model.PoolerConfigPath),
             ("drain", $"{model.DrainSeconds}s"),
         ];
         if (vip.Interface is { } nic)
@@ -152,7 +152,7 @@ internal static class Cib
         );
     }
 
-    private static XElement FenceResource(FenceDevice device, int seconds)
+    private static XElement FenceResource(FenceDevice device, int timeoutSeconds)
     {
         var name = ResourceNames.Fence(device.Node);
         List<(string, string)> parameters =
@@ -162,11 +162,11 @@ internal static class Cib
             ("pcmk_host_check", "static-list"),
         ];
         // Pacemaker 2.1 would add the host's name as "port", an older name of "plug", and the agent might use either.
-        if (IsSet("plug") && !IsSet(HostArgument))
-            parameters.Add((HostArgument, "plug"));
+        if (IsSet("plug") && !IsSet(HostArgumentOption))
+            parameters.Add((HostArgumentOption, "plug"));
         // Time for which Pacemaker waits for the agent. By default, the limit for any other command would apply.
         parameters.AddRange(
-            s_fencingTimeoutOptions.Where(limit => !IsSet(limit)).Select(limit => (limit, $"{seconds}s"))
+            s_fencingTimeoutOptions.Where(option => !IsSet(option)).Select(option => (option, $"{timeoutSeconds}s"))
         );
         return Markup.Element(
             $"""
@@ -195,15 +195,15 @@ internal static class Cib
             """
         );
 
-    private static XElement Operation(string owner, (string Name, string Interval, string Timeout) operation) =>
+    private static XElement Operation(string ownerId, (string Name, string Interval, string Timeout) operation) =>
         Markup.Element(
             $"""
-            <op id="{owner}-{operation.Name}" name="{operation.Name}"
+            <op id="{ownerId}-{operation.Name}" name="{operation.Name}"
                 interval="{operation.Interval}" timeout="{operation.Timeout}"/>
             """
         );
 
-    private static XElement Constraints(ClusterModel model) =>
+    private static XElement CreateConstraints(ClusterModel model) =>
         new(
             "constraints",
             model.Vips.SelectMany((_, index) => VipConstraints(index, model.Port)),
@@ -237,12 +237,12 @@ internal static class Cib
             </constraints>
             """
         );
-        var others = Enumerable.Range(0, index).Select(ResourceNames.Vip);
+        var earlierVips = Enumerable.Range(0, index).Select(ResourceNames.Vip);
         return constraints
             .Elements()
             .SkipLast(port > 0 ? 0 : 1)
             .Concat(
-                others.Select(other =>
+                earlierVips.Select(other =>
                     Markup.Element(
                         $"""
                         <rsc_colocation id="{name}-apart-from-{other}" rsc="{name}" with-rsc="{other}" score="{SpreadScore}"/>
@@ -260,8 +260,8 @@ internal static class Cib
             """
         );
 
-    private static IEnumerable<XElement> NvPairs(string owner, IEnumerable<(string Name, string Value)> pairs) =>
+    private static IEnumerable<XElement> NvPairs(string ownerId, IEnumerable<(string Name, string Value)> pairs) =>
         pairs.Select(pair =>
-            Markup.Element($"""<nvpair id="{owner}-{pair.Name}" name="{pair.Name}" value="{pair.Value}"/>""")
+            Markup.Element($"""<nvpair id="{ownerId}-{pair.Name}" name="{pair.Name}" value="{pair.Value}"/>""")
         );
 }

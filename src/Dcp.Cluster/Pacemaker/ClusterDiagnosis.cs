@@ -23,20 +23,20 @@ internal sealed class ClusterDiagnosis
 
     /// <param name="quorum">Corosync's state on this host; null if it does not answer.</param>
     /// <param name="hasWatchdog">Hosts reset themselves when they have lost contact to the others.</param>
-    /// <param name="isNew">This node has never run dcp in this cluster.</param>
+    /// <param name="isNewNode">This node has never run dcp in this cluster.</param>
     /// <param name="isPushPending">A push has committed its files, but not finished with [cluster].</param>
     internal static IReadOnlyList<ClusterFinding> Analyze(
         ClusterView view,
         QuorumView? quorum,
         bool hasWatchdog = false,
-        bool isNew = false,
+        bool isNewNode = false,
         bool isPushPending = false
     )
     {
         ClusterDiagnosis diagnosis = new(view, quorum, hasWatchdog);
         if (view.Coordinator is null && view.HasQuorum)
         {
-            diagnosis.Add(
+            diagnosis.AddFinding(
                 ClusterFinding.Quorum,
                 "Pacemaker is starting, or has not elected a coordinator",
                 "dcp cluster status"
@@ -44,9 +44,9 @@ internal sealed class ClusterDiagnosis
             return diagnosis._findings;
         }
 
-        if (isNew && !view.HasQuorum)
+        if (isNewNode && !view.HasQuorum)
         {
-            diagnosis.Add(
+            diagnosis.AddFinding(
                 ClusterFinding.Quorum,
                 "no quorum yet: this node is new, and waits for the others",
                 "on each other node: dcp cluster join BUNDLE; if they have joined: corosync-cfgtool -s"
@@ -58,18 +58,18 @@ internal sealed class ClusterDiagnosis
         if (view.Coordinator is null)
             return diagnosis._findings;
         diagnosis.CheckLostHosts();
-        diagnosis.CheckAddresses();
+        diagnosis.CheckVips();
         diagnosis.CheckPoolers();
         diagnosis.CheckFencing();
         if (isPushPending)
-            diagnosis._findings.Add(ConfigDiagnosis.PendingPush);
+            diagnosis._findings.Add(ConfigDiagnosis.PendingPushFinding);
         diagnosis._findings.AddRange(ConfigDiagnosis.Analyze(view));
         diagnosis.CheckOtherResources();
-        diagnosis.CheckSettings();
+        diagnosis.CheckMaintenanceMode();
         return diagnosis._findings;
     }
 
-    private void Add(string kind, string text, string command) =>
+    private void AddFinding(string kind, string text, string command) =>
         _findings.Add(new ClusterFinding(text, command, kind));
 
     private void CheckQuorum()
@@ -77,7 +77,7 @@ internal sealed class ClusterDiagnosis
         if (_view.HasQuorum)
         {
             if (_quorum is { LacksDeviceVote: true })
-                Add(
+                AddFinding(
                     ClusterFinding.Quorum,
                     "the quorum device is not responding: one more node failure will stop all service",
                     "find its host with corosync-qdevice-tool -s, then on that host: systemctl start corosync-qnetd"
@@ -86,7 +86,7 @@ internal sealed class ClusterDiagnosis
         }
 
         if (_quorum is { WaitsForAll: true })
-            Add(
+            AddFinding(
                 ClusterFinding.Quorum,
                 "no quorum, so no resources are running: this node has not seen all other nodes since it "
                     + "started (wait_for_all), and they may be serving clients",
@@ -94,7 +94,7 @@ internal sealed class ClusterDiagnosis
                     + "quorum.cancel_wait_for_all u8 1"
             );
         else
-            Add(
+            AddFinding(
                 ClusterFinding.Quorum,
                 _quorum is { } votes
                     ? $"no quorum, so no resources are running: {votes.Votes} of {votes.ExpectedVotes} "
@@ -110,7 +110,7 @@ internal sealed class ClusterDiagnosis
         {
             // Confirming a node as off is dangerous. It achieves nothing without quorum, or while fencing may succeed.
             if (node.IsUnclean && _view is { IsFencingEnabled: true, HasQuorum: true })
-                Add(
+                AddFinding(
                     ClusterFinding.Fencing,
                     $"{node.Name} is unclean (lost but not fenced): its VIPs cannot fail over",
                     _view.LastFencingFailed(node.Name)
@@ -118,7 +118,7 @@ internal sealed class ClusterDiagnosis
                         : "wait for fencing, then: dcp cluster status"
                 );
             else
-                Add(
+                AddFinding(
                     ClusterFinding.Node,
                     $"{node.Name} is offline",
                     $"on {node.Name}: systemctl start corosync pacemaker, or if it is not a member: dcp cluster join BUNDLE"
@@ -126,29 +126,29 @@ internal sealed class ClusterDiagnosis
         }
 
         foreach (var node in _view.Nodes.Where(node => node is { IsOnline: true, IsStarting: true, IsUnclean: false }))
-            Add(ClusterFinding.Node, $"{node.Name} is starting", "dcp cluster status");
+            AddFinding(ClusterFinding.Node, $"{node.Name} is starting", "dcp cluster status");
         foreach (var node in OnlineNodes.Where(node => node.IsStandby))
-            Add(
+            AddFinding(
                 ClusterFinding.Node,
                 $"{node.Name} is in standby and runs no resources",
                 $"crm_standby --node {node.Name} --delete"
             );
     }
 
-    private void CheckAddresses()
+    private void CheckVips()
     {
         if (_view.Resources.Count == 0)
-            Add(ClusterFinding.Vip, "the cluster has no resources", "dcp cluster apply BUNDLE");
+            AddFinding(ClusterFinding.Vip, "the cluster has no resources", "dcp cluster apply BUNDLE");
         foreach (var vip in _view.Resources.Where(resource => resource is { IsVip: true, IsActive: false }))
         {
             if (vip.IsDisabled)
-                Add(
+                AddFinding(
                     ClusterFinding.Vip,
                     $"{vip.Name} is disabled, so no node runs it",
                     $"crm_resource --resource {vip.Name} --meta --set-parameter target-role --parameter-value Started"
                 );
             else if (_view.HasQuorum)
-                Add(
+                AddFinding(
                     ClusterFinding.Vip,
                     $"{vip.Name} is stopped{DescribeFailure(vip.Name, null)}",
                     $"crm_resource --cleanup --resource {vip.Name}"
@@ -162,16 +162,16 @@ internal sealed class ClusterDiagnosis
         {
             var isRunning = _view.RunsPooler(node.Name);
             if (!isRunning && _view.Resources.Any(resource => resource.IsPooler) && _view.HasQuorum)
-                Add(
+                AddFinding(
                     ClusterFinding.Node,
                     $"dcp is not running on {node.Name}{DescribeFailure(ResourceNames.Pooler, node.Name)}",
                     $"on {node.Name}: {ConfigDiagnosis.CheckCommand}; then crm_resource --cleanup --resource {ResourceNames.Pooler} --node {node.Name}"
                 );
             else if (isRunning && node.ReachesDatabase == false)
-                Add(
+                AddFinding(
                     ClusterFinding.Node,
                     $"{node.Name} cannot reach any database",
-                    $"on {node.Name}: dcp admin --config {Provisioning.ClusterBundle.PoolerFile} SHOW TARGETS"
+                    $"on {node.Name}: dcp admin --config {Provisioning.ClusterBundle.PoolerConfigPath} SHOW TARGETS"
                 );
         }
     }
@@ -180,7 +180,7 @@ internal sealed class ClusterDiagnosis
     {
         if (!_view.IsFencingEnabled)
         {
-            Add(
+            AddFinding(
                 ClusterFinding.Fencing,
                 "fencing is disabled: an isolated node can keep its VIPs, so two nodes may hold the same "
                     + "address and clients may write through both",
@@ -191,7 +191,7 @@ internal sealed class ClusterDiagnosis
 
         foreach (var node in _view.Nodes)
         {
-            var device = ResourceNames.Fence(node.Name);
+            var deviceName = ResourceNames.Fence(node.Name);
             var hasOtherFenceDevice = _view.Resources.Any(resource =>
                 resource is { IsFenceDevice: true, IsActive: true } && !resource.IsManagedByDcp
             );
@@ -199,21 +199,21 @@ internal sealed class ClusterDiagnosis
             // If all other hosts are lost, none is left to run the fence device.
             if (
                 !_hasWatchdog
-                && _view.FindHost(device) is null
+                && _view.FindHost(deviceName) is null
                 && !hasOtherFenceDevice
                 && OnlineNodes.Any(other => other.Name != node.Name)
                 && _view.HasQuorum
             )
-                Add(
+                AddFinding(
                     ClusterFinding.Fencing,
-                    $"{node.Name} cannot be fenced, so its VIPs would not fail over{DescribeFailure(device, null)}",
-                    $"repair {device}, then: crm_resource --cleanup --resource {device}"
+                    $"{node.Name} cannot be fenced, so its VIPs would not fail over{DescribeFailure(deviceName, null)}",
+                    $"repair {deviceName}, then: crm_resource --cleanup --resource {deviceName}"
                 );
             else if (_view.LastFencingFailed(node.Name))
-                Add(
+                AddFinding(
                     ClusterFinding.Fencing,
                     $"the last attempt to fence {node.Name} failed",
-                    $"repair {device}, then test it: stonith_admin --reboot {node.Name}; to clear the history: "
+                    $"repair {deviceName}, then test it: stonith_admin --reboot {node.Name}; to clear the history: "
                         + $"stonith_admin --cleanup --history {node.Name}"
                 );
         }
@@ -223,19 +223,21 @@ internal sealed class ClusterDiagnosis
     private void CheckOtherResources()
     {
         foreach (
-            var failed in _view.Resources.Where(resource => resource is { HasFailed: true, IsManagedByDcp: false })
+            var failedResource in _view.Resources.Where(resource =>
+                resource is { HasFailed: true, IsManagedByDcp: false }
+            )
         )
-            Add(
+            AddFinding(
                 ClusterFinding.Other,
-                $"{failed.Name} has failed{DescribeFailure(failed.Name, null)}",
-                $"crm_resource --cleanup --resource {failed.Name}"
+                $"{failedResource.Name} has failed{DescribeFailure(failedResource.Name, null)}",
+                $"crm_resource --cleanup --resource {failedResource.Name}"
             );
     }
 
-    private void CheckSettings()
+    private void CheckMaintenanceMode()
     {
         if (_view.IsInMaintenance)
-            Add(
+            AddFinding(
                 ClusterFinding.Other,
                 "maintenance mode: resources are not monitored, moved or restarted",
                 "dcp cluster maintenance off"
@@ -244,7 +246,7 @@ internal sealed class ClusterDiagnosis
 
     private string DescribeFailure(string resource, string? node) =>
         _view.Failures.LastOrDefault(failure => failure.Resource == resource && (node is null || failure.Node == node))
-            is { } found
-            ? $" ({found.Operation} on {found.Node}: {found.Reason})"
+            is { } lastFailure
+            ? $" ({lastFailure.Operation} on {lastFailure.Node}: {lastFailure.Reason})"
             : "";
 }

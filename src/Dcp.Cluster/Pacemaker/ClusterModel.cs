@@ -14,7 +14,7 @@ internal sealed record ClusterModel
     public int? WatchdogSeconds { get; init; }
 
     /// <summary>The path of dcp's configuration file, which is the same on each host.</summary>
-    public required string PoolerFile { get; init; }
+    public required string PoolerConfigPath { get; init; }
 
     /// <summary>The port for clients of the addresses; 0 if unknown.</summary>
     public int Port { get; init; }

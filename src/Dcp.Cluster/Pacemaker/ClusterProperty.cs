@@ -7,8 +7,8 @@ namespace Dcp.Cluster.Pacemaker;
 internal static class ClusterProperty
 {
     // CRM_EX_NOSUCH and CRM_EX_EXISTS of Pacemaker's tools.
-    private const int NoSuchObject = 105;
-    private const int AlreadyExists = 108;
+    private const int NoSuchObjectExitCode = 105;
+    private const int AlreadyExistsExitCode = 108;
 
     /// <summary>Null if the property is not set.</summary>
     /// <exception cref="ClusterException">Pacemaker does not answer.</exception>
@@ -32,13 +32,13 @@ internal static class ClusterProperty
     {
         var pair = Markup.Element($"""<nvpair id="{name}" name="{name}" value="{value}"/>""");
         var set = Markup.Element($"""<cluster_property_set id="{name}-set">{pair}</cluster_property_set>""");
-        string[] change = expected is null
+        string[] arguments = expected is null
             ? ["--create", "--scope", "crm_config", "--xml-text", set.ToString()]
             : ["--modify", "--xpath", $"//nvpair[@id='{name}'][@value='{expected}']", "--xml-text", pair.ToString()];
         var result = await ExternalTool
-            .RunAsync(["cibadmin", .. change], ExternalTool.DefaultTimeout)
+            .RunAsync(["cibadmin", .. arguments], ExternalTool.DefaultTimeout)
             .ConfigureAwait(false);
-        return result.Ok || result.ExitCode is NoSuchObject or AlreadyExists
+        return result.Ok || result.ExitCode is NoSuchObjectExitCode or AlreadyExistsExitCode
             ? result.Ok
             : throw new ClusterException($"cannot set the cluster property {name}: {result.ErrorMessage}");
     }

@@ -31,26 +31,30 @@ internal sealed record ClusterView
     internal bool LastFencingFailed(string node) => FencingResults.GetValueOrDefault(node) == "failed";
 
     /// <summary>The host that runs a resource; null if there is none or the resource is changing.</summary>
-    internal string? FindHost(string resource) =>
-        Resources.FirstOrDefault(found => found.Name == resource && found is { IsActive: true, IsSettled: true })?.Node;
+    internal string? FindHost(string resourceName) =>
+        Resources
+            .FirstOrDefault(candidate =>
+                candidate.Name == resourceName && candidate is { IsActive: true, IsSettled: true }
+            )
+            ?.Node;
 
     /// <summary>Pacemaker calls a resource active from the moment when its start begins.</summary>
     internal bool RunsPooler(string node) =>
-        Resources.Any(found =>
-            found is { IsPooler: true, IsActive: true, HasFailed: false, PendingAction: not "Starting" }
-            && found.Node == node
+        Resources.Any(resource =>
+            resource is { IsPooler: true, IsActive: true, HasFailed: false, PendingAction: not "Starting" }
+            && resource.Node == node
         );
 
     /// <summary>The node could take a VIP, and its clients could log in.</summary>
     internal bool CanServe(string node) =>
         RunsPooler(node)
-        && Nodes.Any(found => found.Name == node && found is { IsStandby: false, PortAttribute: not "0" });
+        && Nodes.Any(candidate => candidate.Name == node && candidate is { IsStandby: false, PortAttribute: not "0" });
 
     internal IReadOnlyList<string> GetVipNames(string node) =>
         [
-            .. from found in Resources
-            where found is { IsVip: true, IsActive: true } && found.Node == node
-            select found.Name,
+            .. from resource in Resources
+            where resource is { IsVip: true, IsActive: true } && resource.Node == node
+            select resource.Name,
         ];
 
     /// <summary>The state according to this host; null if Pacemaker is missing here, or does not answer.</summary>
@@ -123,17 +127,19 @@ internal sealed record ClusterView
             name,
             GetFlag(node, "online"),
             GetFlag(node, "unclean"),
-            Value(ResourceNames.ReachabilityAttribute)
+            GetNodeAttribute(ResourceNames.ReachabilityAttribute)
         )
         {
-            PortAttribute = Value(ResourceNames.PortAttribute),
-            ConfigDigest = Value(ResourceNames.ConfigDigestAttribute),
-            Report = Value(ResourceNames.ServedAttribute) is { } report ? NodeReport.Parse(report) : null,
+            PortAttribute = GetNodeAttribute(ResourceNames.PortAttribute),
+            ConfigDigest = GetNodeAttribute(ResourceNames.ConfigDigestAttribute),
+            Report = GetNodeAttribute(ResourceNames.NodeReportAttribute) is { } report
+                ? NodeReport.Parse(report)
+                : null,
             IsStarting = GetFlag(node, "pending"),
             IsStandby = GetFlag(node, "standby"),
         };
 
-        string? Value(string attribute) =>
+        string? GetNodeAttribute(string attribute) =>
             (string?)
                 nodeAttributes
                     .FirstOrDefault(entry => (string?)entry.Attribute("name") == attribute)

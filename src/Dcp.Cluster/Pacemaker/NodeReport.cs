@@ -12,10 +12,10 @@ internal sealed record NodeReport
     /// <summary>Pacemaker logs each value and keeps it in its configuration, so long lists are cut.</summary>
     private const int MaxDigests = 60;
     private const int MaxNames = 8;
-    private const string Others = "others";
+    private const string OverflowName = "others";
 
-    private const string ReloadWord = "reload:";
-    private const string RestartWord = "restart:";
+    private const string ReloadPrefix = "reload:";
+    private const string RestartPrefix = "restart:";
     private const string NoUsersWord = "no-users";
     private const string BehindWord = "behind";
     private const string RootWord = "root";
@@ -23,14 +23,14 @@ internal sealed record NodeReport
     /// <summary>The digests of files and settings; empty if dcp is too old to report them.</summary>
     internal IReadOnlyList<(string Name, string Digest)> Digests { get; init; } = [];
 
-    internal IReadOnlyList<string> NeedsReload { get; init; } = [];
+    internal IReadOnlyList<string> NamesNeedingReload { get; init; } = [];
 
-    internal IReadOnlyList<string> NeedsRestart { get; init; } = [];
+    internal IReadOnlyList<string> NamesNeedingRestart { get; init; } = [];
 
     internal bool HasNoUsers { get; init; }
 
     /// <summary>The node could not get the cluster's version of the configuration.</summary>
-    internal bool IsBehind { get; init; }
+    internal bool IsConfigBehind { get; init; }
 
     /// <summary>dcp runs as root, although it has an account of its own.</summary>
     internal bool RunsAsRoot { get; init; }
@@ -47,14 +47,14 @@ internal sealed record NodeReport
                 where parts.Length == 2
                 select (Uri.UnescapeDataString(parts[0]), parts[1]),
             ],
-            NeedsReload = Select(ReloadWord),
-            NeedsRestart = Select(RestartWord),
+            NamesNeedingReload = GetNames(ReloadPrefix),
+            NamesNeedingRestart = GetNames(RestartPrefix),
             HasNoUsers = words.Contains(NoUsersWord),
-            IsBehind = words.Contains(BehindWord),
+            IsConfigBehind = words.Contains(BehindWord),
             RunsAsRoot = words.Contains(RootWord),
         };
 
-        string[] Select(string prefix) =>
+        string[] GetNames(string prefix) =>
             [
                 .. from word in words
                 where word.StartsWith(prefix, StringComparison.Ordinal)
@@ -70,13 +70,18 @@ internal sealed record NodeReport
         ];
         if (words.Count > MaxDigests)
         {
-            var rest = ConfigFingerprint.Digest(Encoding.UTF8.GetBytes(string.Concat(words[MaxDigests..])));
-            words = [.. words[..MaxDigests], $"{Others}={rest}"];
+            var overflowDigest = ConfigFingerprint.Digest(Encoding.UTF8.GetBytes(string.Concat(words[MaxDigests..])));
+            words = [.. words[..MaxDigests], $"{OverflowName}={overflowDigest}"];
         }
 
-        words.AddRange(NeedsReload.Take(MaxNames).Select(name => ReloadWord + Escape(name)));
-        words.AddRange(NeedsRestart.Take(MaxNames).Select(name => RestartWord + Escape(name)));
-        (bool IsSet, string Word)[] flags = [(HasNoUsers, NoUsersWord), (IsBehind, BehindWord), (RunsAsRoot, RootWord)];
+        words.AddRange(NamesNeedingReload.Take(MaxNames).Select(name => ReloadPrefix + Escape(name)));
+        words.AddRange(NamesNeedingRestart.Take(MaxNames).Select(name => RestartPrefix + Escape(name)));
+        (bool IsSet, string Word)[] flags =
+        [
+            (HasNoUsers, NoUsersWord),
+            (IsConfigBehind, BehindWord),
+            (RunsAsRoot, RootWord),
+        ];
         words.AddRange(flags.Where(flag => flag.IsSet).Select(flag => flag.Word));
         return words.Count == 0 ? "-" : string.Join(' ', words);
     }

@@ -2,12 +2,12 @@ namespace Dcp.Cluster.Pacemaker;
 
 /// <summary>A host according to Pacemaker.</summary>
 /// <param name="IsUnclean">The host is lost, and perhaps still running.</param>
-/// <param name="DatabaseAttribute">1 if its dcp reaches a database, 0 if not, null if unknown.</param>
-internal sealed record NodeView(string Name, bool IsOnline, bool IsUnclean, string? DatabaseAttribute)
+/// <param name="ReachabilityAttribute">1 if its dcp reaches a database, 0 if not, null if unknown.</param>
+internal sealed record NodeView(string Name, bool IsOnline, bool IsUnclean, string? ReachabilityAttribute)
 {
     /// <summary>Its dcp reaches a database; null if unknown.</summary>
     internal bool? ReachesDatabase =>
-        DatabaseAttribute switch
+        ReachabilityAttribute switch
         {
             "1" => true,
             "0" => false,

@@ -11,8 +11,8 @@ internal sealed class PacemakerManager(IReadOnlyList<IPAddress> addresses) : ICl
 {
     /// <summary>Null without [cluster].</summary>
     internal static PacemakerManager? From(DcpConfig config) =>
-        config.ClusterNodes.Count > 0 && ClusterConfigReader.Read(config).Config is { } cluster
-            ? new PacemakerManager([.. cluster.Vips.Select(vip => vip.Address)])
+        config.ClusterNodes.Count > 0 && ClusterConfigReader.Read(config).Config is { } clusterConfig
+            ? new PacemakerManager([.. clusterConfig.Vips.Select(vip => vip.Address)])
             : null;
 
     public async Task<ClusterManagerState?> QueryAsync(CancellationToken cancellation) =>
@@ -52,7 +52,7 @@ internal sealed class PacemakerManager(IReadOnlyList<IPAddress> addresses) : ICl
         );
 
     private static ManagedAddress GetAddress(ClusterView view, string name, string address) =>
-        view.Resources.FirstOrDefault(found => found.Name == name) switch
+        view.Resources.FirstOrDefault(resource => resource.Name == name) switch
         {
             null => new ManagedAddress(name, address, null, "not configured in Pacemaker"),
             { HasFailed: true } failed => new ManagedAddress(
@@ -61,11 +61,11 @@ internal sealed class PacemakerManager(IReadOnlyList<IPAddress> addresses) : ICl
                 view.FindHost(name),
                 failed.Node is { } node ? $"failed on {node}" : "failed"
             ),
-            { IsSettled: false, PendingAction: { } pending } => new ManagedAddress(
+            { IsSettled: false, PendingAction: { } pendingAction } => new ManagedAddress(
                 name,
                 address,
                 null,
-                pending.ToLowerInvariant()
+                pendingAction.ToLowerInvariant()
             ),
             { IsActive: false } => new ManagedAddress(name, address, null, "not running on any node"),
             _ => new ManagedAddress(name, address, view.FindHost(name), ""),

@@ -24,27 +24,27 @@ internal sealed partial record QuorumView(int Votes, int ExpectedVotes, int Requ
 
     internal static QuorumView? Parse(string text)
     {
-        var lines = text.Split('\n')
+        var fields = text.Split('\n')
             .Select(line => line.Split(':', 2, StringSplitOptions.TrimEntries))
             .Where(pair => pair.Length == 2)
             .DistinctBy(pair => pair[0])
             .ToDictionary(pair => pair[0], pair => pair[1]);
-        if (Number("Total votes") is not { } votes || Number("Expected votes") is not { } expected)
+        if (GetNumber("Total votes") is not { } votes || GetNumber("Expected votes") is not { } expectedVotes)
             return null;
 
         // The value is "2 Activity blocked" without quorum.
-        var needed = Number("Quorum") ?? (expected / 2) + 1;
-        var isQuorate = lines.GetValueOrDefault("Quorate") == "Yes";
-        var waitsForAll = lines.GetValueOrDefault("Flags")?.Contains("WaitForAll", StringComparison.Ordinal) == true;
-        return new QuorumView(votes, expected, needed, waitsForAll && !isQuorate && votes >= needed)
+        var requiredVotes = GetNumber("Quorum") ?? (expectedVotes / 2) + 1;
+        var isQuorate = fields.GetValueOrDefault("Quorate") == "Yes";
+        var waitsForAll = fields.GetValueOrDefault("Flags")?.Contains("WaitForAll", StringComparison.Ordinal) == true;
+        return new QuorumView(votes, expectedVotes, requiredVotes, waitsForAll && !isQuorate && votes >= requiredVotes)
         {
             HasDevice = DevicePattern().IsMatch(text),
             LacksDeviceVote = DevicePattern().Match(text).Groups["missing"].Success,
         };
 
-        int? Number(string name) =>
+        int? GetNumber(string name) =>
             int.TryParse(
-                lines.GetValueOrDefault(name)?.Split(' ')[0],
+                fields.GetValueOrDefault(name)?.Split(' ')[0],
                 NumberStyles.None,
                 CultureInfo.InvariantCulture,
                 out var number

@@ -22,7 +22,7 @@ internal static partial class ResourceNames
     internal const string ConfigDigestAttribute = "dcp-files";
 
     /// <summary>Node attribute: the node's <see cref="NodeReport"/>.</summary>
-    internal const string ServedAttribute = "dcp-served";
+    internal const string NodeReportAttribute = "dcp-served";
 
     internal static string Vip(int index) => $"vip{index + 1}";
 

@@ -5,8 +5,9 @@ using Dcp.Cluster.Provisioning;
 namespace Dcp.Cluster.Pacemaker;
 
 /// <summary>
-/// Pacemaker's state in a file, for a dcp without privileges. An account that may ask Pacemaker may also reconfigure
-/// it. The file's modification time says when the state was last known to be right.
+/// Pacemaker's state in a file, for a dcp without privileges. dcp cannot query Pacemaker itself, because that right
+/// would also let it reconfigure Pacemaker. The file's modification time says when the state was last known to be
+/// right.
 /// </summary>
 /// <param name="Status">The output of <c>crm_mon</c>.</param>
 internal sealed record StatusSnapshot(string Status, IReadOnlyList<ClusterFinding> Findings)
@@ -35,10 +36,10 @@ internal sealed record StatusSnapshot(string Status, IReadOnlyList<ClusterFindin
     /// <summary>Waits for a snapshot that is newer than this call. Null if no helper is publishing any.</summary>
     internal static async Task<StatusSnapshot?> ReadNextAsync(CancellationToken cancellation)
     {
-        var askedAt = TimeProvider.System.GetUtcNow();
+        var requestedAt = TimeProvider.System.GetUtcNow();
         while (File.GetLastWriteTimeUtc(FilePath) >= TimeProvider.System.GetUtcNow() - s_maxAge)
         {
-            if (Read(askedAt) is { } snapshot)
+            if (Read(requestedAt) is { } snapshot)
                 return snapshot;
             await Task.Delay(s_pollInterval, cancellation).ConfigureAwait(false);
         }
@@ -46,16 +47,16 @@ internal sealed record StatusSnapshot(string Status, IReadOnlyList<ClusterFindin
         return null;
     }
 
-    internal void Write(PoolerAccount? reader, DateTimeOffset validAt) =>
+    internal void Write(PoolerAccount? readerAccount, DateTimeOffset validAt) =>
         ClusterFiles.WriteAtomically(
             FilePath,
             JsonSerializer.SerializeToUtf8Bytes(this, SyncJson.Default.StatusSnapshot),
             ClusterFiles.OwnerOnly | UnixFileMode.GroupRead,
-            reader is null ? null : new FileOwner(0, reader.GroupId),
+            readerAccount is null ? null : new FileOwner(0, readerAccount.GroupId),
             validAt.UtcDateTime
         );
 
-    internal static void Confirm(DateTimeOffset validAt) => File.SetLastWriteTimeUtc(FilePath, validAt.UtcDateTime);
+    internal static void MarkValidAt(DateTimeOffset validAt) => File.SetLastWriteTimeUtc(FilePath, validAt.UtcDateTime);
 
     private static StatusSnapshot? Read(DateTimeOffset notBefore)
     {

@@ -9,7 +9,7 @@ namespace Dcp.Cluster.Processes;
 internal static class ExternalTool
 {
     /// <summary>ENOENT.</summary>
-    private const int NoSuchFile = 2;
+    private const int NoSuchFileErrno = 2;
 
     internal static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
 
@@ -32,14 +32,14 @@ internal static class ExternalTool
         timeoutSource.CancelAfter(timeout);
         try
         {
-            var output = process.StandardOutput.ReadToEndAsync(timeoutSource.Token);
-            var error = process.StandardError.ReadToEndAsync(timeoutSource.Token);
+            var outputTask = process.StandardOutput.ReadToEndAsync(timeoutSource.Token);
+            var errorTask = process.StandardError.ReadToEndAsync(timeoutSource.Token);
             process.StandardInput.Close();
             await process.WaitForExitAsync(timeoutSource.Token).ConfigureAwait(false);
             return new ToolResult(
                 process.ExitCode,
-                await output.ConfigureAwait(false),
-                await error.ConfigureAwait(false)
+                await outputTask.ConfigureAwait(false),
+                await errorTask.ConfigureAwait(false)
             );
         }
         catch (OperationCanceledException)
@@ -85,7 +85,7 @@ internal static class ExternalTool
         {
             return Process.Start(info) ?? throw new ClusterException($"could not start '{info.FileName}'");
         }
-        catch (Win32Exception e) when (e.NativeErrorCode == NoSuchFile)
+        catch (Win32Exception e) when (e.NativeErrorCode == NoSuchFileErrno)
         {
             throw new ClusterException($"'{info.FileName}' is not installed on this host", e);
         }

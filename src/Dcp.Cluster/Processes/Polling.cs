@@ -4,7 +4,7 @@ namespace Dcp.Cluster.Processes;
 internal static class Polling
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_retryTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>
     /// Retries a cleanup step until it succeeds, so that the cluster is not left in a temporary state.
@@ -17,7 +17,7 @@ internal static class Polling
                 await step().ConfigureAwait(false);
                 return true;
             },
-            s_timeout
+            s_retryTimeout
         );
 
     /// <summary>
@@ -33,17 +33,17 @@ internal static class Polling
     {
         for (var startedAt = TimeProvider.System.GetTimestamp(); ; )
         {
-            var isLast = TimeProvider.System.GetElapsedTime(startedAt) > timeout;
+            var isLastAttempt = TimeProvider.System.GetElapsedTime(startedAt) > timeout;
             try
             {
                 if (await check().ConfigureAwait(false))
                     return true;
             }
-            catch (ClusterException) when (!isLast)
+            catch (ClusterException) when (!isLastAttempt)
             {
                 // The daemon is starting or busy.
             }
-            if (isLast)
+            if (isLastAttempt)
                 return false;
             await Task.Delay(s_interval, cancellation).ConfigureAwait(false);
         }

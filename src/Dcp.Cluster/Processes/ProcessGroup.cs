@@ -9,33 +9,38 @@ namespace Dcp.Cluster.Processes;
 internal static class ProcessGroup
 {
     /// <summary>A process of the group is still running. Zombies do not count, because they may stay forever.</summary>
-    internal static bool IsAlive(int group) => FindMemberPaths(group).Any();
+    internal static bool IsAlive(int groupId) => FindMemberPaths(groupId).Any();
 
-    /// <summary>The process itself is still running, even if it has not started its group yet.</summary>
-    internal static bool HasLeader(int group) => ReadStatFields($"/proc/{group}") is [not ("Z" or "X"), ..];
+    /// <summary>The leader is still running, even if it has not created its group yet.</summary>
+    internal static bool IsLeaderAlive(int groupId) => ReadStatFields($"/proc/{groupId}") is [not ("Z" or "X"), ..];
 
     /// <summary>The process's real user is root.</summary>
-    internal static bool IsRoot(int procPath) =>
-        File.ReadLines($"/proc/{procPath}/status").Any(line => line.StartsWith("Uid:\t0\t", StringComparison.Ordinal));
+    internal static bool IsRoot(int pid) =>
+        File.ReadLines($"/proc/{pid}/status").Any(line => line.StartsWith("Uid:\t0\t", StringComparison.Ordinal));
 
     /// <summary>The state of every thread of the group, one letter each (proc_pid_stat(5)).</summary>
-    internal static string GetThreadStates(int group) =>
-        string.Concat(FindMemberPaths(group).SelectMany(ReadThreadStates));
+    internal static string GetThreadStates(int groupId) =>
+        string.Concat(FindMemberPaths(groupId).SelectMany(ReadThreadStates));
 
     private static IEnumerable<string> FindMemberPaths(int group)
     {
-        var groupId = group.ToString(CultureInfo.InvariantCulture);
+        var groupIdText = group.ToString(CultureInfo.InvariantCulture);
         return Directory
             .EnumerateDirectories("/proc")
             .Where(path => char.IsAsciiDigit(Path.GetFileName(path)[0]))
-            .Where(path => IsMember(path, groupId));
+            .Where(path => IsMember(path, groupIdText));
     }
 
     private static IEnumerable<string> ReadThreadStates(string procPath)
     {
         try
         {
-            return [.. Directory.GetDirectories($"{procPath}/task").Select(thread => ReadStatFields(thread)?[0] ?? "")];
+            return
+            [
+                .. Directory
+                    .GetDirectories($"{procPath}/task")
+                    .Select(threadPath => ReadStatFields(threadPath)?[0] ?? ""),
+            ];
         }
         catch (IOException)
         {
@@ -57,8 +62,8 @@ internal static class ProcessGroup
 
     private static bool EqualsNumber(string text, int number) => text == number.ToString(CultureInfo.InvariantCulture);
 
-    private static bool IsMember(string procPath, string group) =>
-        ReadStatFields(procPath) is { } fields && fields[2] == group && fields[0] is not ("Z" or "X");
+    private static bool IsMember(string procPath, string groupIdText) =>
+        ReadStatFields(procPath) is { } fields && fields[2] == groupIdText && fields[0] is not ("Z" or "X");
 
     /// <summary>
     /// The fields after the name in parentheses, which may contain anything: state, parent, group, session. Null if the

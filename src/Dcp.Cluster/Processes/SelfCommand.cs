@@ -10,7 +10,7 @@ namespace Dcp.Cluster.Processes;
 internal static class SelfCommand
 {
     /// <summary>The program's own file, or <c>dotnet</c> with the assembly.</summary>
-    internal static IReadOnlyList<string> Arguments { get; } = Find();
+    internal static IReadOnlyList<string> Arguments { get; } = FindArguments();
 
     /// <summary>
     /// The same arguments, but with the path that this process was called with, so that the new process has the same
@@ -21,37 +21,34 @@ internal static class SelfCommand
 
     /// <summary>Starts this program in a session of its own, which outlives this process.</summary>
     /// <returns>Its process id.</returns>
-    internal static async Task<int> StartDetachedAsync(params string[] words)
+    internal static async Task<int> StartDetachedAsync(params string[] args)
     {
         const string Script = "setsid \"$@\" </dev/null >/dev/null 2>&1 & echo $!";
-        var pid = await ExternalTool
-            .GetOutputAsync(["sh", "-c", Script, "dcp", .. Arguments, .. words])
+        var pidText = await ExternalTool
+            .GetOutputAsync(["sh", "-c", Script, "dcp", .. Arguments, .. args])
             .ConfigureAwait(false);
-        return int.Parse(pid, CultureInfo.InvariantCulture);
+        return int.Parse(pidText, CultureInfo.InvariantCulture);
     }
 
     /// <summary>A shell script that runs this program with these words and the script's own arguments.</summary>
-    internal static string CreateExecScript(params string[] words) => CreateScript("exec ", words);
+    internal static string CreateExecScript(params string[] args) => CreateScript("exec ", args);
 
     /// <summary>
     /// The beginning of a shell script that calls this program with these words, and continues with its exit code.
     /// </summary>
-    internal static string CreateCallScript(params string[] words) => CreateScript("", words);
+    internal static string CreateCallScript(params string[] args) => CreateScript("", args);
 
-    private static string CreateScript(string prefix, string[] words)
+    private static string CreateScript(string prefix, string[] args)
     {
         StringBuilder text = new("#!/bin/sh\n");
 
         // A program that is not native finds its runtime with this variable, and Pacemaker passes no environment on.
         if (Environment.GetEnvironmentVariable("DOTNET_ROOT") is { Length: > 0 } root)
             text.Append("export DOTNET_ROOT=").Append(Quote(root)).Append('\n');
-        return text.Append(prefix)
-            .AppendJoin(' ', Arguments.Concat(words).Select(Quote))
-            .Append(" \"$@\"\n")
-            .ToString();
+        return text.Append(prefix).AppendJoin(' ', Arguments.Concat(args).Select(Quote)).Append(" \"$@\"\n").ToString();
     }
 
-    private static string[] Find()
+    private static string[] FindArguments()
     {
         var program = Environment.ProcessPath ?? throw new ClusterException("cannot find the path of the dcp binary");
         return Path.GetFileNameWithoutExtension(program) == "dotnet"

@@ -19,11 +19,11 @@ internal static class AddressCheck
     internal static async Task<bool> CheckAsync(ClusterBundle bundle, bool isMember)
     {
         var isInUse = false;
-        foreach (var (address, prefix, nic) in ReadAddresses(bundle))
+        foreach (var (address, prefix, nic) in ReadVips(bundle))
         {
             if (
                 !isMember
-                && Networks.FindInterface(found => found.Address.Equals(address), includeLoopback: true)
+                && Networks.FindInterface(unicast => unicast.Address.Equals(address), includeLoopback: true)
                     is { } localInterface
             )
                 throw new ClusterInputException(
@@ -37,20 +37,20 @@ internal static class AddressCheck
         return isInUse;
     }
 
-    private static async Task<bool> CheckOwnersAsync(ClusterBundle bundle, IPAddress address, string device)
+    private static async Task<bool> CheckOwnersAsync(ClusterBundle bundle, IPAddress address, string interfaceName)
     {
-        var ownerMacs = await Neighbours.FindOwnersAsync(device, address).ConfigureAwait(false);
+        var ownerMacs = await Neighbours.FindOwnerMacsAsync(interfaceName, address).ConfigureAwait(false);
         if (ownerMacs.Count == 0)
             return false;
 
-        // A running member has the address rightly. The hardware addresses of members are found with their own IP
+        // A running member may legitimately hold the address. Look up the members' MAC addresses by their own IP
         // addresses.
         HashSet<string> memberMacs = [];
         foreach (var member in bundle.Members.SelectMany(member => member.Addresses).Select(IPAddress.Parse))
-            memberMacs.UnionWith(await Neighbours.FindOwnersAsync(device, member).ConfigureAwait(false));
-        if (ownerMacs.FirstOrDefault(owner => !memberMacs.Contains(owner)) is { } foreignOwner)
+            memberMacs.UnionWith(await Neighbours.FindOwnerMacsAsync(interfaceName, member).ConfigureAwait(false));
+        if (ownerMacs.FirstOrDefault(owner => !memberMacs.Contains(owner)) is { } foreignMac)
             throw new ClusterInputException(
-                $"{address} is in use by {FormatHardwareAddress(foreignOwner)}, which is not a cluster node (interface {device})"
+                $"{address} is in use by {FormatHardwareAddress(foreignMac)}, which is not a cluster node (interface {interfaceName})"
             );
         return true;
     }
@@ -63,7 +63,10 @@ internal static class AddressCheck
                     $"vip {address}/{prefix}: no interface on this node has an address in that subnet; add the "
                         + "interface name after the address"
                 );
-        string[] interfaces = [.. NetworkInterface.GetAllNetworkInterfaces().Select(found => found.Name)];
+        string[] interfaces =
+        [
+            .. NetworkInterface.GetAllNetworkInterfaces().Select(networkInterface => networkInterface.Name),
+        ];
         return interfaces.Contains(nic)
             ? nic
             : throw new ClusterInputException(
@@ -71,9 +74,9 @@ internal static class AddressCheck
             );
     }
 
-    private static IEnumerable<(IPAddress Address, int Prefix, string? Nic)> ReadAddresses(ClusterBundle bundle) =>
+    private static IEnumerable<(IPAddress Address, int Prefix, string? Nic)> ReadVips(ClusterBundle bundle) =>
         from primitive in XElement.Parse(bundle.Cib).Descendants("primitive")
-        where primitive.Attribute("type")?.Value == AgentProgram.Vip
+        where primitive.Attribute("type")?.Value == AgentProgram.VipAgentName
         let values = primitive
             .Element("instance_attributes")!
             .Elements("nvpair")

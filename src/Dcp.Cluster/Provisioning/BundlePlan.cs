@@ -7,11 +7,11 @@ namespace Dcp.Cluster.Provisioning;
 /// Decides which of a bundle's files <c>join</c> writes. A bundle is a copy from an earlier time, and must not undo
 /// what has happened on the node since.
 /// </summary>
-internal sealed class BundlePlan(ConfigStore store, DateTimeOffset createdAt, bool force)
+internal sealed class BundlePlan(ConfigStore store, DateTimeOffset bundleCreatedAt, bool force)
 {
     private readonly InstalledFiles _installed = store.Installed;
-    private readonly Dictionary<string, string> _accepted = [];
-    private readonly List<string> _toSave = [];
+    private readonly Dictionary<string, string> _acceptedHashes = [];
+    private readonly List<string> _pathsToSave = [];
     private readonly List<string> _notes = [];
 
     internal IReadOnlyList<string> Notes => _notes;
@@ -23,38 +23,38 @@ internal sealed class BundlePlan(ConfigStore store, DateTimeOffset createdAt, bo
     /// join.</exception>
     internal bool Accept(string path, byte[] content, bool isOwnedByBundle, bool isExample)
     {
-        var hash = ConfigSet.Hash(content);
-        var present = File.Exists(path) ? ConfigSet.Hash(File.ReadAllBytes(path)) : hash;
-        var recorded = _installed.Files.GetValueOrDefault(path);
-        if (present != hash && !force && !isExample)
+        var bundleHash = ConfigSet.Hash(content);
+        var currentHash = File.Exists(path) ? ConfigSet.Hash(File.ReadAllBytes(path)) : bundleHash;
+        var recordedHash = _installed.Files.GetValueOrDefault(path);
+        if (currentHash != bundleHash && !force && !isExample)
         {
-            var changedAt = present == recorded ? _installed.Time : File.GetLastWriteTimeUtc(path);
-            if (changedAt > createdAt || (recorded is null && !isOwnedByBundle))
+            var changedAt = currentHash == recordedHash ? _installed.Time : File.GetLastWriteTimeUtc(path);
+            if (changedAt > bundleCreatedAt || (recordedHash is null && !isOwnedByBundle))
             {
                 _notes.Add(
-                    $"kept {path}, which {(changedAt > createdAt ? "is newer than" : "differs from")} the bundle"
+                    $"kept {path}, which {(changedAt > bundleCreatedAt ? "is newer than" : "differs from")} the bundle"
                 );
                 return false;
             }
 
-            if (recorded is not null && present != recorded)
+            if (recordedHash is not null && currentHash != recordedHash)
                 throw new ClusterInputException(
                     $"{path} was edited on this node, and the bundle does not have that edit; nothing was changed. "
                         + "Run 'dcp cluster push' here to keep it, or use --force to replace it and keep a copy"
                 );
         }
 
-        if (present != hash && present != recorded)
-            _toSave.Add(path);
-        _accepted[path] = hash;
+        if (currentHash != bundleHash && currentHash != recordedHash)
+            _pathsToSave.Add(path);
+        _acceptedHashes[path] = bundleHash;
         return true;
     }
 
     /// <summary>Keeps a copy of each file that will be replaced, unless <c>join</c> or <c>push</c> wrote it.</summary>
-    internal void SaveCopies() => _notes.AddRange(_toSave.Select(store.SaveCopy));
+    internal void SaveCopies() => _notes.AddRange(_pathsToSave.Select(store.SaveCopy));
 
     /// <summary>Notes what was written, for the next join.</summary>
-    internal void Record()
+    internal void RecordInstalled()
     {
         var installed = store.Installed;
 
@@ -63,8 +63,8 @@ internal sealed class BundlePlan(ConfigStore store, DateTimeOffset createdAt, bo
             return;
         store.Installed = installed with
         {
-            Time = force || createdAt > installed.Time ? createdAt : installed.Time,
-            Files = _accepted.UnionBy(installed.Files, file => file.Key).ToDictionary(),
+            Time = force || bundleCreatedAt > installed.Time ? bundleCreatedAt : installed.Time,
+            Files = _acceptedHashes.UnionBy(installed.Files, file => file.Key).ToDictionary(),
         };
     }
 

@@ -12,7 +12,7 @@ namespace Dcp.Cluster.Provisioning;
 internal static class CibUpdater
 {
     /// <summary>The creation time of the last bundle that changed Pacemaker's configuration.</summary>
-    private const string AppliedProperty = "dcp-applied";
+    private const string AppliedAtProperty = "dcp-applied";
     private const string RemovedFencePrefix = "removed fence-";
 
     private static readonly TimeSpan s_responseTimeout = TimeSpan.FromSeconds(30);
@@ -46,15 +46,15 @@ internal static class CibUpdater
     /// changed.</exception>
     internal static async Task<IReadOnlyList<string>> ApplyAsync(ClusterBundle bundle, bool force)
     {
-        await Watchdog.CheckAsync(bundle, isRunning: true).ConfigureAwait(false);
+        await Watchdog.CheckAsync(bundle, isClusterRunning: true).ConfigureAwait(false);
         var configuration = XElement.Parse(
             await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "configuration"]).ConfigureAwait(false)
         );
         var changes = Reconcile(configuration, XElement.Parse(bundle.Cib).Element("configuration")!);
-        var appliedAt = ClusterProperty.Find(configuration, AppliedProperty);
+        var appliedAt = ClusterProperty.Find(configuration, AppliedAtProperty);
         var createdAt = bundle.CreatedAt.UtcDateTime.ToString("O");
-        var isOlder = string.CompareOrdinal(createdAt, appliedAt) < 0;
-        if (changes.Count > 0 && isOlder && !force)
+        var isBundleOlder = string.CompareOrdinal(createdAt, appliedAt) < 0;
+        if (changes.Count > 0 && isBundleOlder && !force)
             throw new ClusterInputException(
                 $"the cluster has changed since this bundle was made, and it would undo that ({string.Join(", ", changes)}). "
                     + "Run 'dcp cluster init' for a current one, or use --force"
@@ -76,7 +76,7 @@ internal static class CibUpdater
         // The message leaves out the command, which has the fence devices' passwords.
         if (!result.Ok)
             throw new ClusterException($"cibadmin --replace: {result.ErrorMessage}");
-        await ClusterProperty.TryReplaceAsync(AppliedProperty, appliedAt, createdAt).ConfigureAwait(false);
+        await ClusterProperty.TryReplaceAsync(AppliedAtProperty, appliedAt, createdAt).ConfigureAwait(false);
         return changes;
     }
 
@@ -99,7 +99,7 @@ internal static class CibUpdater
         List<string> changes = [];
         foreach (var element in desired.Elements())
         {
-            var existing = current.Elements().FirstOrDefault(found => GetId(found) == GetId(element));
+            var existing = current.Elements().FirstOrDefault(candidate => GetId(candidate) == GetId(element));
             if (existing is null)
             {
                 current.Add(element);
@@ -116,16 +116,17 @@ internal static class CibUpdater
         }
 
         foreach (
-            var old in current
+            var obsolete in current
                 .Elements()
-                .Where(old =>
-                    ResourceNames.IsManaged(old) && desired.Elements().All(element => GetId(element) != GetId(old))
+                .Where(obsolete =>
+                    ResourceNames.IsManaged(obsolete)
+                    && desired.Elements().All(element => GetId(element) != GetId(obsolete))
                 )
                 .ToList()
         )
         {
-            old.Remove();
-            changes.Add($"removed {GetId(old)}");
+            obsolete.Remove();
+            changes.Add($"removed {GetId(obsolete)}");
         }
 
         return changes;

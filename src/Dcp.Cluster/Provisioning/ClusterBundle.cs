@@ -20,7 +20,7 @@ internal sealed record ClusterBundle(
     string NodesText
 )
 {
-    internal const string PoolerFile = "/etc/dcp/dcp.ini";
+    internal const string PoolerConfigPath = "/etc/dcp/dcp.ini";
 
     private const string ConfFileName = "corosync.conf";
     private const string KeyFileName = "authkey";
@@ -32,7 +32,7 @@ internal sealed record ClusterBundle(
     private const string ExtrasDigestName = "files.sha256";
 
     /// <summary>
-    /// The users, rules and certificates. They have a digest of their own, because 0.1.0 ignores them.
+    /// The users, rules and certificates. They have a digest of their own, because dcp 0.1.0 ignores them.
     /// </summary>
     internal ConfigSet Extras { get; init; } = ConfigSet.Empty;
 
@@ -43,20 +43,20 @@ internal sealed record ClusterBundle(
         Create(
             Corosync.CorosyncConf.Write(config.Name, config.Nodes, config.Timing, config.QuorumDevice),
             key ?? Corosync.AuthKey.Create(),
-            Pacemaker.Cib.CreateDocument(config.ToModel(PoolerFile)).ToString(),
+            Pacemaker.Cib.CreateDocument(config.ToModel(PoolerConfigPath)).ToString(),
             poolerConfig,
             config.Nodes
         );
 
     internal static ClusterBundle Create(
-        string conf,
+        string corosyncConf,
         byte[] key,
         string cib,
         string poolerConfig,
         IReadOnlyList<Corosync.ClusterNode> nodes
     ) =>
         new(
-            conf,
+            corosyncConf,
             key,
             cib,
             poolerConfig,
@@ -83,9 +83,9 @@ internal sealed record ClusterBundle(
         using (TarWriter writer = new(file, leaveOpen: true))
         {
             foreach (
-                var (name, content) in Files()
+                var (name, content) in ListMainFiles()
                     .Append((DigestFileName, Encoding.ASCII.GetBytes(ComputeDigest())))
-                    .Concat(ExtraFiles())
+                    .Concat(ListExtraFiles())
             )
             {
                 using MemoryStream data = new(content);
@@ -144,26 +144,26 @@ internal sealed record ClusterBundle(
     internal static ClusterBundle Read(string path)
     {
         var (files, createdAt) = ReadArchive(path);
-        string[] missing =
+        string[] missingNames =
         [
             .. new[] { ConfFileName, KeyFileName, CibFileName, PoolerFileName, NodesFileName, DigestFileName }.Where(
                 name => !files.ContainsKey(name)
             ),
         ];
-        if (missing.Length > 0)
+        if (missingNames.Length > 0)
             throw new ClusterInputException(
-                $"{path} is not a bundle from 'dcp cluster init': missing {string.Join(", ", missing)}"
+                $"{path} is not a bundle from 'dcp cluster init': missing {string.Join(", ", missingNames)}"
             );
         if (files[KeyFileName].Length != Corosync.AuthKey.Length)
             throw new ClusterInputException(
                 $"{path}: its authkey has {files[KeyFileName].Length} bytes instead of {Corosync.AuthKey.Length}"
             );
         ClusterBundle bundle = new(
-            Text(ConfFileName),
+            GetText(ConfFileName),
             files[KeyFileName],
-            Text(CibFileName),
-            Text(PoolerFileName),
-            Text(NodesFileName)
+            GetText(CibFileName),
+            GetText(PoolerFileName),
+            GetText(NodesFileName)
         )
         {
             CreatedAt = createdAt,
@@ -173,30 +173,30 @@ internal sealed record ClusterBundle(
                     .ToDictionary(file => file.Key[ExtrasPrefix.Length..], file => file.Value)
             ),
         };
-        var extrasDigest = files.ContainsKey(ExtrasDigestName) ? Text(ExtrasDigestName) : ConfigSet.Empty.Digest;
-        return bundle.ComputeDigest() == Text(DigestFileName) && bundle.Extras.Digest == extrasDigest
+        var extrasDigest = files.ContainsKey(ExtrasDigestName) ? GetText(ExtrasDigestName) : ConfigSet.Empty.Digest;
+        return bundle.ComputeDigest() == GetText(DigestFileName) && bundle.Extras.Digest == extrasDigest
             ? bundle
             : throw new ClusterInputException(
                 $"{path} is damaged or was edited: its checksum does not match. "
                     + "Copy it again, or rerun 'dcp cluster init'"
             );
 
-        string Text(string name) => Encoding.UTF8.GetString(files[name]);
+        string GetText(string name) => Encoding.UTF8.GetString(files[name]);
     }
 
     /// <summary>The names of the parts that differ from another bundle.</summary>
     internal IReadOnlyList<string> FindDifferences(ClusterBundle other) =>
         [
-            .. Files()
-                .Zip(other.Files())
+            .. ListMainFiles()
+                .Zip(other.ListMainFiles())
                 .Where(pair => !pair.First.Content.AsSpan().SequenceEqual(pair.Second.Content))
                 .Select(pair => pair.First.Name),
             .. Extras
                 .HashFiles()
                 .Concat(other.Extras.HashFiles())
                 .GroupBy(file => file)
-                .Where(same => same.Count() == 1)
-                .Select(same => same.Key.Key)
+                .Where(identicalFiles => identicalFiles.Count() == 1)
+                .Select(identicalFiles => identicalFiles.Key.Key)
                 .Distinct(),
         ];
 
@@ -207,7 +207,7 @@ internal sealed record ClusterBundle(
     private string ComputeDigest()
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        foreach (var (name, content) in Files())
+        foreach (var (name, content) in ListMainFiles())
         {
             hash.AppendData(Encoding.UTF8.GetBytes($"{name} {content.Length}\n"));
             hash.AppendData(content);
@@ -216,14 +216,14 @@ internal sealed record ClusterBundle(
         return Convert.ToHexStringLower(hash.GetHashAndReset());
     }
 
-    private IEnumerable<(string Name, byte[] Content)> ExtraFiles() =>
+    private IEnumerable<(string Name, byte[] Content)> ListExtraFiles() =>
         Extras.Files.Count == 0
             ? []
             : Extras
                 .Files.Select(file => (ExtrasPrefix + file.Key, file.Value))
                 .Prepend((ExtrasDigestName, Encoding.ASCII.GetBytes(Extras.Digest)));
 
-    private IEnumerable<(string Name, byte[] Content)> Files()
+    private IEnumerable<(string Name, byte[] Content)> ListMainFiles()
     {
         yield return (ConfFileName, Encoding.UTF8.GetBytes(CorosyncConf));
         yield return (KeyFileName, AuthKey);

@@ -12,13 +12,13 @@ internal static class ClusterControl
     private const int NotConnectedExitCode = 102;
 
     /// <summary>A temporary constraint expires by itself if the command that would remove it is killed.</summary>
-    internal const string ConstraintLifetime = "--lifetime=PT5M";
+    internal const string ConstraintLifetimeOption = "--lifetime=PT5M";
 
     private static readonly TimeSpan s_moveTimeout = TimeSpan.FromSeconds(60);
 
     /// <exception cref="ClusterException">Pacemaker does not answer here.</exception>
     internal static async Task<ClusterView> GetViewAsync() =>
-        ClusterView.Parse(await ReadStatusAsync().ConfigureAwait(false));
+        ClusterView.Parse(await ReadStatusXmlAsync().ConfigureAwait(false));
 
     internal static async Task<string> GetNodeNameAsync() =>
         (await ExternalTool.GetOutputAsync(["crm_node", "--name"]).ConfigureAwait(false)).Trim();
@@ -35,7 +35,7 @@ internal static class ClusterControl
         );
 
     /// <inheritdoc cref="GetViewAsync"/>
-    internal static async Task<string> ReadStatusAsync()
+    internal static async Task<string> ReadStatusXmlAsync()
     {
         string[] command = ["crm_mon", "--output-as=xml", "-A", "--fence-history=2", "-1"];
         if (!ExternalTool.IsInstalled(command[0]))
@@ -74,7 +74,7 @@ internal static class ClusterControl
             var nodeResources = view
                 .Resources.Where(resource => resource.Node == node.Name && resource.IsActive)
                 .Select(resource => resource.Name.Split(':')[0] + (resource.HasFailed ? " (FAILED)" : ""));
-            var database = node.ReachesDatabase switch
+            var reachability = node.ReachesDatabase switch
             {
                 true => "database reachable",
                 false => "DATABASE UNREACHABLE",
@@ -84,14 +84,14 @@ internal static class ClusterControl
                 node.IsUnclean ? "UNCLEAN"
                 : node.IsOnline ? "online"
                 : "offline";
-            text.Append($"{node.Name}: {state}, {database}, {string.Join(' ', nodeResources)}\n");
+            text.Append($"{node.Name}: {state}, {reachability}, {string.Join(' ', nodeResources)}\n");
         }
 
         return text.ToString();
     }
 
     /// <summary>Moves an address, and returns when it has arrived.</summary>
-    internal static async Task MoveAsync(string vip, string? to)
+    internal static async Task MoveAsync(string vip, string? targetNode)
     {
         var view = await GetViewAsync().ConfigureAwait(false);
         if (view.Resources.All(resource => resource.Name != vip))
@@ -102,20 +102,28 @@ internal static class ClusterControl
             throw new ClusterInputException($"unknown VIP '{vip}'; available: {string.Join(", ", knownVips)}");
         }
 
-        var from = view.FindHost(vip);
-        to ??= FindBestHost(from, view)
+        var sourceNode = view.FindHost(vip);
+        targetNode ??= FindBestHost(sourceNode, view)
             ?? throw new ClusterException("no other node can run this VIP; see 'dcp cluster status'");
-        if (from == to)
+        if (sourceNode == targetNode)
             return;
-        if (GetMoveBlocker(to, view) is { } reason)
+        if (GetMoveBlocker(targetNode, view) is { } reason)
             throw new ClusterInputException(reason);
         await ExternalTool
-            .GetOutputAsync(["crm_resource", "--resource", vip, "--move", "--node", to, ConstraintLifetime])
+            .GetOutputAsync([
+                "crm_resource",
+                "--resource",
+                vip,
+                "--move",
+                "--node",
+                targetNode,
+                ConstraintLifetimeOption,
+            ])
             .ConfigureAwait(false);
         try
         {
             if (!await Polling.UntilAsync(HasArrivedAsync, s_moveTimeout).ConfigureAwait(false))
-                throw new ClusterException($"{vip} did not move to {to} within {s_moveTimeout.TotalSeconds} s");
+                throw new ClusterException($"{vip} did not move to {targetNode} within {s_moveTimeout.TotalSeconds} s");
         }
         finally
         {
@@ -124,16 +132,16 @@ internal static class ClusterControl
                 .ConfigureAwait(false);
         }
 
-        async Task<bool> HasArrivedAsync() => (await GetViewAsync().ConfigureAwait(false)).FindHost(vip) == to;
+        async Task<bool> HasArrivedAsync() => (await GetViewAsync().ConfigureAwait(false)).FindHost(vip) == targetNode;
     }
 
     /// <summary>
     /// The other host that suits an address best; null if none can take it. Hosts with missing files or an unreachable
     /// database come last, because Pacemaker would move the address away again (<see cref="Cib"/>).
     /// </summary>
-    internal static string? FindBestHost(string? from, ClusterView view) =>
+    internal static string? FindBestHost(string? sourceNode, ClusterView view) =>
         view
-            .Nodes.Where(node => node.Name != from && GetMoveBlocker(node.Name, view) is null)
+            .Nodes.Where(node => node.Name != sourceNode && GetMoveBlocker(node.Name, view) is null)
             .OrderBy(node => node.PortAttribute == "0")
             .ThenBy(node => node.ReachesDatabase != true)
             .ThenBy(node => view.GetVipNames(node.Name).Count)
@@ -149,16 +157,16 @@ internal static class ClusterControl
                 "the cluster is in maintenance mode; run 'dcp cluster maintenance off' first",
             { IsOnline: false } => $"{host} is not online",
             { IsStandby: true } => $"{host} is in standby and cannot run resources",
-            _ when !view.Resources.Any(found => found.IsPooler && found.Node == host && found.IsActive) =>
+            _ when !view.Resources.Any(resource => resource.IsPooler && resource.Node == host && resource.IsActive) =>
                 $"dcp is not running on {host}",
             _ => null,
         };
 
-    internal static async Task SetMaintenanceAsync(bool on)
+    internal static async Task SetMaintenanceAsync(bool isEnabled)
     {
         await GetViewAsync().ConfigureAwait(false);
         await ExternalTool
-            .GetOutputAsync(["crm_attribute", "--name", "maintenance-mode", "--update", on ? "true" : "false"])
+            .GetOutputAsync(["crm_attribute", "--name", "maintenance-mode", "--update", isEnabled ? "true" : "false"])
             .ConfigureAwait(false);
     }
 }

@@ -21,11 +21,11 @@ internal static class ClusterDaemons
         done
         """;
 
-    private const string QuorumDeviceName = "corosync-qdevice";
+    private const string QuorumDeviceService = "corosync-qdevice";
     private const string QuorumDeviceProgram = "/usr/sbin/corosync-qdevice";
-    private const string CertificatesPath = "/etc/corosync/qdevice/net/nssdb";
+    private const string QuorumCertificatesPath = "/etc/corosync/qdevice/net/nssdb";
 
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan s_commandTimeout = TimeSpan.FromSeconds(120);
 
     private static readonly TimeSpan s_startTimeout = TimeSpan.FromSeconds(30);
 
@@ -80,34 +80,37 @@ internal static class ClusterDaemons
             return;
         if (!File.Exists(QuorumDeviceProgram))
             throw new ClusterInputException($"qnetd requires {QuorumDeviceProgram} (package corosync-qdevice)");
-        if (bundle.CorosyncConf.Contains("tls: required", StringComparison.Ordinal) && !File.Exists(CertificatesPath))
+        if (
+            bundle.CorosyncConf.Contains("tls: required", StringComparison.Ordinal)
+            && !File.Exists(QuorumCertificatesPath)
+        )
             throw new ClusterInputException(
-                $"qnetd with tls requires certificates ({CertificatesPath}); create them for all nodes with "
+                $"qnetd with tls requires certificates ({QuorumCertificatesPath}); create them for all nodes with "
                     + "'corosync-qdevice-net-certutil -Q'"
             );
     }
 
     /// <summary>Starts or stops the use of the quorum device, while Corosync is running.</summary>
-    internal static async Task SetQuorumDeviceAsync(bool isEnabled)
+    internal static async Task SetQuorumDeviceEnabledAsync(bool isEnabled)
     {
         if (!File.Exists(QuorumDeviceProgram))
             return;
         if (HasSystemd)
         {
-            await RunCheckedAsync(["systemctl", isEnabled ? "enable" : "disable", QuorumDeviceName])
+            await RunCheckedAsync(["systemctl", isEnabled ? "enable" : "disable", QuorumDeviceService])
                 .ConfigureAwait(false);
-            await RunCheckedAsync(["systemctl", isEnabled ? "restart" : "stop", QuorumDeviceName])
+            await RunCheckedAsync(["systemctl", isEnabled ? "restart" : "stop", QuorumDeviceService])
                 .ConfigureAwait(false);
 
             // The service always ends with an error when it is stopped, and systemd would report the host as degraded.
             if (!isEnabled)
                 await ExternalTool
-                    .RunAsync(["systemctl", "reset-failed", QuorumDeviceName], s_timeout)
+                    .RunAsync(["systemctl", "reset-failed", QuorumDeviceService], s_commandTimeout)
                     .ConfigureAwait(false);
             return;
         }
 
-        await RunCheckedAsync(["sh", "-c", StopDaemonsScript, "stop", QuorumDeviceName]).ConfigureAwait(false);
+        await RunCheckedAsync(["sh", "-c", StopDaemonsScript, "stop", QuorumDeviceService]).ConfigureAwait(false);
         if (isEnabled)
             await RunCheckedAsync([QuorumDeviceProgram]).ConfigureAwait(false);
     }
@@ -165,7 +168,7 @@ internal static class ClusterDaemons
 
     private static async Task RunCheckedAsync(IReadOnlyList<string> command)
     {
-        var result = await ExternalTool.RunAsync(command, s_timeout).ConfigureAwait(false);
+        var result = await ExternalTool.RunAsync(command, s_commandTimeout).ConfigureAwait(false);
         if (!result.Ok)
             throw new ClusterException($"{string.Join(' ', command.Take(3))}: {result.ErrorMessage}");
     }

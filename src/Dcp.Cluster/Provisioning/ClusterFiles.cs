@@ -4,7 +4,7 @@ namespace Dcp.Cluster.Provisioning;
 internal sealed class ClusterFiles
 {
     internal const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-    internal const UnixFileMode Public = OwnerOnly | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
+    internal const UnixFileMode WorldReadable = OwnerOnly | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
     private readonly List<(string Path, OldFile? Before)> _undoLog = [];
 
@@ -18,32 +18,32 @@ internal sealed class ClusterFiles
     /// <summary>Writes a file, unless it already has this content.</summary>
     internal void Write(string path, byte[] content, UnixFileMode mode, FileOwner? owner = null)
     {
-        var oldContent = Read(path);
-        if (oldContent is not null && oldContent.Content.AsSpan().SequenceEqual(content))
+        var oldFile = ReadOldFile(path);
+        if (oldFile is not null && oldFile.Content.AsSpan().SequenceEqual(content))
             return;
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         WriteAtomically(path, content, mode, owner);
-        _undoLog.Add((path, oldContent));
+        _undoLog.Add((path, oldFile));
         _changedPaths.Add(path);
     }
 
     /// <summary>Removes a file, if it exists.</summary>
     internal void Remove(string path)
     {
-        if (Read(path) is not { } oldContent)
+        if (ReadOldFile(path) is not { } oldFile)
             return;
-        _undoLog.Add((path, oldContent));
+        _undoLog.Add((path, oldFile));
         File.Delete(path);
     }
 
     internal void Rollback()
     {
-        foreach (var (path, oldContent) in _undoLog.AsEnumerable().Reverse())
+        foreach (var (path, oldFile) in _undoLog.AsEnumerable().Reverse())
         {
-            if (oldContent is null)
+            if (oldFile is null)
                 File.Delete(path);
             else
-                WriteAtomically(path, oldContent.Content, oldContent.Mode, oldContent.Owner, oldContent.WrittenAt);
+                WriteAtomically(path, oldFile.Content, oldFile.Mode, oldFile.Owner, oldFile.WrittenAt);
         }
 
         _undoLog.Clear();
@@ -98,7 +98,7 @@ internal sealed class ClusterFiles
         }
     }
 
-    private static OldFile? Read(string path) =>
+    private static OldFile? ReadOldFile(string path) =>
         File.Exists(path)
             ? new OldFile(File.ReadAllBytes(path), GetMode(path), FileOwner.Of(path), File.GetLastWriteTimeUtc(path))
             : null;

@@ -10,7 +10,7 @@ using Dcp.Cluster.Processes;
 namespace Dcp.Cluster.Provisioning;
 
 /// <summary>Makes this host a member of a cluster, or removes it.</summary>
-internal sealed partial class ClusterMember(string corosyncDirectory, string cibFile, string agentsDirectory)
+internal sealed partial class ClusterMember(string corosyncDirectory, string cibPath, string agentsDirectory)
 {
     private static readonly TimeSpan s_peerTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan s_membershipTimeout = TimeSpan.FromSeconds(5);
@@ -18,12 +18,12 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
     internal ClusterMember()
         : this("/etc/corosync", "/var/lib/pacemaker/cib/cib.xml", "/usr/lib/ocf/resource.d") { }
 
-    private string ConfPath => $"{corosyncDirectory}/corosync.conf";
+    private string CorosyncConfPath => $"{corosyncDirectory}/corosync.conf";
 
     private string KeyPath => $"{corosyncDirectory}/authkey";
 
     // A join writes this file, and a leave removes it last. So a leave can be repeated as long as it exists.
-    private string JoinMarkerPath => $"{agentsDirectory}/dcp/{AgentProgram.Vip}";
+    private string JoinMarkerPath => $"{agentsDirectory}/dcp/{AgentProgram.VipAgentName}";
 
     /// <summary>
     /// Writes changed files, and starts the daemons if they are not running or if their configuration has changed.
@@ -37,19 +37,20 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
         CancellationToken cancellation
     )
     {
-        var node = RequireNode(bundle);
+        var node = RequireLocalNode(bundle);
         BundlePlan plan = new(ConfigStore.Default, bundle.CreatedAt, force);
         var conf = Encoding.UTF8.GetBytes(bundle.CorosyncConf);
-        if (!plan.Accept(ConfPath, conf, isOwnedByBundle: true, isExample: !IsSameCluster(bundle)))
-            bundle = bundle with { CorosyncConf = ReadConf()! };
-        PoolerFiles pooler = new(bundle, plan);
+        if (!plan.Accept(CorosyncConfPath, conf, isOwnedByBundle: true, isExample: !IsSameCluster(bundle)))
+            bundle = bundle with { CorosyncConf = ReadCorosyncConf()! };
+        PoolerFiles poolerFiles = new(bundle, plan);
         var isRunning = await ClusterDaemons.AreRunningAsync().ConfigureAwait(false);
 
         // Packages of some distributions start a cluster of their own, with only this host and no resources.
         var isMember = isRunning && IsSameCluster(bundle);
         await Watchdog.CheckAsync(bundle, isMember).ConfigureAwait(false);
         ClusterDaemons.CheckQuorumDevice(bundle);
-        var removesHosts = isMember && await MemberChange.CheckJoinAsync(ReadConf()!, bundle).ConfigureAwait(false);
+        var removesHosts =
+            isMember && await MemberChange.CheckJoinAsync(ReadCorosyncConf()!, bundle).ConfigureAwait(false);
         var areVipsInUse = await AddressCheck.CheckAsync(bundle, isMember).ConfigureAwait(false);
         // A member waits for peers unless Corosync reports it as the only host. A new host waits if the cluster is in
         // use.
@@ -60,16 +61,16 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
         try
         {
             plan.SaveCopies();
-            notes = await pooler.WriteAsync(files).ConfigureAwait(false);
+            notes = await poolerFiles.WriteAsync(files).ConfigureAwait(false);
             if (!isMember && !HasResources(bundle))
             {
                 // Pacemaker writes its configuration again when it ends, and reads copies of it when it starts.
                 await daemonChange.StopAsync().ConfigureAwait(false);
-                foreach (var copy in CibFiles())
-                    files.Remove(copy);
+                foreach (var cibCopy in ListCibFiles())
+                    files.Remove(cibCopy);
             }
 
-            await WriteAsync(files, bundle, cancellation).ConfigureAwait(false);
+            await WriteFilesAsync(files, bundle, cancellation).ConfigureAwait(false);
             cancellation.ThrowIfCancellationRequested();
             await UpdateDaemonsAsync(daemonChange, files, bundle, isMember).ConfigureAwait(false);
             if (mustWaitForPeers && daemonChange.HasChanged)
@@ -81,7 +82,7 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
             throw;
         }
 
-        plan.Record();
+        plan.RecordInstalled();
         await ServiceUnit.DisableAsync().ConfigureAwait(false);
         if (removesHosts)
             await MemberChange.PurgeRemovedAsync(bundle, node, cancellation).ConfigureAwait(false);
@@ -92,33 +93,38 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
             .. plan.Notes,
             .. notes,
             daemonChange.Description,
-            .. await pooler.ReloadAsync(files).ConfigureAwait(false),
-            .. await CompleteAsync(bundle, isMember ? null : node, cancellation).ConfigureAwait(false),
+            .. await poolerFiles.ReloadAsync(files).ConfigureAwait(false),
+            .. await CompleteJoinAsync(bundle, isMember ? null : node, cancellation).ConfigureAwait(false),
         ];
     }
 
-    private async Task UpdateDaemonsAsync(DaemonChange daemons, ClusterFiles files, ClusterBundle bundle, bool isMember)
+    private async Task UpdateDaemonsAsync(
+        DaemonChange daemonChange,
+        ClusterFiles files,
+        ClusterBundle bundle,
+        bool isMember
+    )
     {
-        if (!bundle.HasQuorumDevice && files.ChangedPaths.Contains(ConfPath))
-            await ClusterDaemons.SetQuorumDeviceAsync(false).ConfigureAwait(false);
+        if (!bundle.HasQuorumDevice && files.ChangedPaths.Contains(CorosyncConfPath))
+            await ClusterDaemons.SetQuorumDeviceEnabledAsync(false).ConfigureAwait(false);
         if (!isMember || files.ChangedPaths.Contains(KeyPath))
-            await daemons.StartAsync().ConfigureAwait(false);
-        else if (files.ChangedPaths.Contains(ConfPath))
-            await daemons.ReloadAsync().ConfigureAwait(false);
-        if (bundle.HasQuorumDevice && daemons.HasChanged)
-            await ClusterDaemons.SetQuorumDeviceAsync(true).ConfigureAwait(false);
+            await daemonChange.StartAsync().ConfigureAwait(false);
+        else if (files.ChangedPaths.Contains(CorosyncConfPath))
+            await daemonChange.ReloadAsync().ConfigureAwait(false);
+        if (bundle.HasQuorumDevice && daemonChange.HasChanged)
+            await ClusterDaemons.SetQuorumDeviceEnabledAsync(true).ConfigureAwait(false);
     }
 
     /// <summary>This host's name in the bundle, which must be that of the host's cluster if it has one.</summary>
-    private string RequireNode(ClusterBundle bundle)
+    private string RequireLocalNode(ClusterBundle bundle)
     {
-        var node = FindLocalNode(bundle, LocalAddresses())
+        var node = FindLocalNode(bundle, GetLocalAddresses())
             ?? throw new ClusterInputException(
                 $"this host has none of the cluster's addresses: {string.Join("; ", bundle.Members.Select(member => $"{member.Name} {string.Join(' ', member.Addresses)}"))}"
             );
-        if (FindForeignCluster(bundle) is { } other)
+        if (FindForeignCluster(bundle) is { } otherCluster)
             throw new ClusterInputException(
-                $"this host is already a member of cluster '{other}' ({ConfPath}); run 'dcp cluster leave' first"
+                $"this host is already a member of cluster '{otherCluster}' ({CorosyncConfPath}); run 'dcp cluster leave' first"
             );
         if (ReadKey(ReadClusterName(bundle.CorosyncConf)) is { } key && !key.AsSpan().SequenceEqual(bundle.AuthKey))
             throw new ClusterInputException(
@@ -129,29 +135,29 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
     }
 
     /// <summary>Corosync's configuration on this host; null if there is none.</summary>
-    internal string? ReadConf() => File.Exists(ConfPath) ? File.ReadAllText(ConfPath) : null;
+    internal string? ReadCorosyncConf() => File.Exists(CorosyncConfPath) ? File.ReadAllText(CorosyncConfPath) : null;
 
     /// <summary>The installed key; null if this host is not a member of this cluster.</summary>
-    internal byte[]? ReadKey(string? cluster) =>
-        CurrentClusterName == cluster && File.Exists(KeyPath) ? File.ReadAllBytes(KeyPath) : null;
+    internal byte[]? ReadKey(string? clusterName) =>
+        CurrentClusterName == clusterName && File.Exists(KeyPath) ? File.ReadAllBytes(KeyPath) : null;
 
     /// <summary>Restores the old files, and the previous state of the daemons.</summary>
-    private async Task RollbackAsync(ClusterFiles files, DaemonChange daemons)
+    private async Task RollbackAsync(ClusterFiles files, DaemonChange daemonChange)
     {
         var hadWatchdog = Watchdog.IsManaged;
         files.Rollback();
         if (hadWatchdog && !Watchdog.IsManaged)
             await ClusterDaemons.DisableWatchdogAsync().ConfigureAwait(false);
         await SetCibOwnerAsync().ConfigureAwait(false);
-        await daemons.RollbackAsync().ConfigureAwait(false);
+        await daemonChange.RollbackAsync().ConfigureAwait(false);
     }
 
-    private async Task WriteAsync(ClusterFiles files, ClusterBundle bundle, CancellationToken cancellation)
+    private async Task WriteFilesAsync(ClusterFiles files, ClusterBundle bundle, CancellationToken cancellation)
     {
-        files.Write(ConfPath, Encoding.UTF8.GetBytes(bundle.CorosyncConf), ClusterFiles.Public);
+        files.Write(CorosyncConfPath, Encoding.UTF8.GetBytes(bundle.CorosyncConf), ClusterFiles.WorldReadable);
         files.Write(KeyPath, bundle.AuthKey, ClusterFiles.OwnerOnly);
-        await Watchdog.WriteAsync(files, bundle, ClusterFiles.Public).ConfigureAwait(false);
-        foreach (var agent in new[] { AgentProgram.Pooler, AgentProgram.Vip })
+        await Watchdog.WriteAsync(files, bundle, ClusterFiles.WorldReadable).ConfigureAwait(false);
+        foreach (var agent in new[] { AgentProgram.PoolerAgentName, AgentProgram.VipAgentName })
             files.Write(
                 $"{agentsDirectory}/dcp/{agent}",
                 Encoding.UTF8.GetBytes(AgentScripts.CreateScript(agent)),
@@ -162,9 +168,9 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
         Directory.CreateDirectory(Corosync.CorosyncConf.LogDirectory);
 
         // Only before Pacemaker's first start. Later, the configuration belongs to the cluster and not to this host.
-        if (File.Exists(cibFile))
+        if (File.Exists(cibPath))
             return;
-        files.Write(cibFile, Encoding.UTF8.GetBytes(bundle.Cib), ClusterFiles.OwnerOnly);
+        files.Write(cibPath, Encoding.UTF8.GetBytes(bundle.Cib), ClusterFiles.OwnerOnly);
         cancellation.ThrowIfCancellationRequested();
         await SetCibOwnerAsync().ConfigureAwait(false);
     }
@@ -173,7 +179,7 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
     /// Completes the steps that need running daemons. A failure here is no reason to undo the others.
     /// </summary>
     /// <param name="newNode">This node's name if its daemons have just started.</param>
-    private static async Task<IReadOnlyList<string>> CompleteAsync(
+    private static async Task<IReadOnlyList<string>> CompleteJoinAsync(
         ClusterBundle bundle,
         string? newNode,
         CancellationToken cancellation
@@ -199,7 +205,9 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
                 view.IsInMaintenance
                 || (
                     view.RunsPooler(newNode)
-                    && view.Resources.All(found => found.IsActive || found.IsDisabled || !found.IsManagedByDcp)
+                    && view.Resources.All(resource =>
+                        resource.IsActive || resource.IsDisabled || !resource.IsManagedByDcp
+                    )
                 )
             );
     }
@@ -209,43 +217,43 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
     /// </summary>
     private bool HasResources(ClusterBundle bundle)
     {
-        if (!File.Exists(cibFile))
+        if (!File.Exists(cibPath))
             return false;
-        var text = File.ReadAllText(cibFile);
+        var text = File.ReadAllText(cibPath);
         if (!text.Contains("<primitive", StringComparison.Ordinal))
             return false;
         if (!IsSameCluster(bundle) && !text.Contains($"\"{ResourceNames.PoolerClone}\"", StringComparison.Ordinal))
             throw new ClusterInputException(
-                $"Pacemaker on this node has resources that dcp did not create ({cibFile}); if you do not need "
+                $"Pacemaker on this node has resources that dcp did not create ({cibPath}); if you do not need "
                     + "them, stop Pacemaker and move that file away"
             );
         return true;
     }
 
-    private string[] CibFiles() =>
-        Path.GetDirectoryName(cibFile) is { } directory && Directory.Exists(directory)
+    private string[] ListCibFiles() =>
+        Path.GetDirectoryName(cibPath) is { } directory && Directory.Exists(directory)
             ? Directory.GetFiles(directory, "cib*")
             : [];
 
     private async Task SetCibOwnerAsync()
     {
-        foreach (var file in CibFiles())
+        foreach (var file in ListCibFiles())
             await ExternalTool.GetOutputAsync(["chown", "hacluster:haclient", file]).ConfigureAwait(false);
     }
 
     /// <summary>
-    /// Reports missing hosts. Two hosts start no resource before both are present, and more than two not before a
-    /// majority is.
+    /// Reports missing hosts. A two-node cluster starts no resource until both nodes are online, and a larger one until
+    /// a majority is.
     /// </summary>
     private static async Task<IReadOnlyList<string>> ReportMissingHostsAsync(
         ClusterBundle bundle,
         CancellationToken cancellation
     )
     {
-        var online = 0;
+        var onlineCount = 0;
         var areAllOnline = await Polling
             .UntilAsync(
-                async () => (online = await CountOnlineAsync().ConfigureAwait(false)) >= bundle.Members.Count,
+                async () => (onlineCount = await CountOnlineAsync().ConfigureAwait(false)) >= bundle.Members.Count,
                 s_membershipTimeout,
                 cancellation
             )
@@ -254,7 +262,7 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
             return [];
         return
         [
-            $"{online} of {bundle.Members.Count} nodes are online so far; run 'dcp cluster join' on the others. "
+            $"{onlineCount} of {bundle.Members.Count} nodes are online so far; run 'dcp cluster join' on the others. "
                 + "A node that has joined but is not counted has a different key or is unreachable (UDP 5405 to 5412)",
         ];
     }
@@ -303,12 +311,15 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
         await LeaveCheck.CheckAndMarkAsync(force).ConfigureAwait(false);
         await ClusterDaemons.StopAsync().ConfigureAwait(false);
         Watchdog.RemoveSettings();
-        await ServiceUnit.ReleaseAsync().ConfigureAwait(false);
+        await ServiceUnit.RemoveDropInAsync().ConfigureAwait(false);
         PoolerAccount.Remove(new ClusterFiles());
         ConfigStore.Default.Clear();
 
         // Pacemaker keeps copies of its configuration, and would use them again.
-        foreach (var path in CibFiles().Concat([ConfPath, KeyPath, $"{agentsDirectory}/dcp/{AgentProgram.Pooler}"]))
+        foreach (
+            var path in ListCibFiles()
+                .Concat([CorosyncConfPath, KeyPath, $"{agentsDirectory}/dcp/{AgentProgram.PoolerAgentName}"])
+        )
             File.Delete(path);
         File.Delete(JoinMarkerPath);
     }
@@ -324,18 +335,18 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
     /// bundle's.</exception>
     internal void RequireSameCluster(ClusterBundle bundle)
     {
-        if (!File.Exists(ConfPath))
+        if (!File.Exists(CorosyncConfPath))
             throw new ClusterInputException(
-                $"this host is not in a cluster ({ConfPath} is missing); run 'dcp cluster join' first"
+                $"this host is not in a cluster ({CorosyncConfPath} is missing); run 'dcp cluster join' first"
             );
-        if (FindForeignCluster(bundle) is { } other)
+        if (FindForeignCluster(bundle) is { } otherCluster)
             throw new ClusterInputException(
-                $"this host is a member of cluster '{other}', but the bundle is for '{ReadClusterName(bundle.CorosyncConf)}'"
+                $"this host is a member of cluster '{otherCluster}', but the bundle is for '{ReadClusterName(bundle.CorosyncConf)}'"
             );
     }
 
     /// <summary>The name of the cluster in this host's configuration of Corosync; null if there is none.</summary>
-    private string? CurrentClusterName => ReadClusterName(ReadConf() ?? "");
+    private string? CurrentClusterName => ReadClusterName(ReadCorosyncConf() ?? "");
 
     private bool IsSameCluster(ClusterBundle bundle) =>
         CurrentClusterName is { } name && name == ReadClusterName(bundle.CorosyncConf);
@@ -349,12 +360,12 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
     internal static string? ReadClusterName(string conf) =>
         ClusterNamePattern().Match(conf) is { Success: true } match ? match.Groups[1].Value : null;
 
-    internal static HashSet<string> LocalAddresses() =>
+    internal static HashSet<string> GetLocalAddresses() =>
         [
             .. NetworkInterface
                 .GetAllNetworkInterfaces()
                 .SelectMany(nic => nic.GetIPProperties().UnicastAddresses)
-                .Select(found => found.Address)
+                .Select(unicast => unicast.Address)
                 .Where(address => !IPAddress.IsLoopback(address))
                 .Select(address => address.ToString()),
         ];

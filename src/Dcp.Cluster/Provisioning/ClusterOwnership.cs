@@ -12,7 +12,7 @@ internal static class ClusterOwnership
     /// <exception cref="ClusterInputException">Corosync's configuration is for a cluster that is not dcp's.</exception>
     internal static void RequireDcpCluster(
         string confPath = "/etc/corosync/corosync.conf",
-        string poolerConfigPath = ClusterBundle.PoolerFile,
+        string poolerConfigPath = ClusterBundle.PoolerConfigPath,
         string cibPath = "/var/lib/pacemaker/cib/cib.xml"
     )
     {

@@ -6,18 +6,18 @@ namespace Dcp.Cluster.Provisioning;
 internal readonly partial record struct FileOwner(uint UserId, uint GroupId)
 {
     // AT_FDCWD, AT_SYMLINK_NOFOLLOW and STATX_UID | STATX_GID. Unlike stat, statx has one layout on all processors.
-    private const int WorkingDirectory = -100;
-    private const int NoFollow = 0x100;
-    private const uint OwnerFields = 0x18;
-    private const int StatusWords = 64;
-    private const int UserWord = 5;
+    private const int AtFdCwd = -100;
+    private const int AtSymlinkNoFollow = 0x100;
+    private const uint StatxOwnerMask = 0x18;
+    private const int StatxWordCount = 64;
+    private const int UserIdWordIndex = 5;
 
     /// <exception cref="IOException">The file is missing.</exception>
     internal static FileOwner Of(string path)
     {
-        Span<uint> status = stackalloc uint[StatusWords];
-        return GetStatus(WorkingDirectory, path, NoFollow, OwnerFields, status) == 0
-            ? new FileOwner(status[UserWord], status[UserWord + 1])
+        Span<uint> status = stackalloc uint[StatxWordCount];
+        return Statx(AtFdCwd, path, AtSymlinkNoFollow, StatxOwnerMask, status) == 0
+            ? new FileOwner(status[UserIdWordIndex], status[UserIdWordIndex + 1])
             : throw new IOException($"{path}: {Marshal.GetLastPInvokeErrorMessage()}");
     }
 
@@ -30,7 +30,7 @@ internal readonly partial record struct FileOwner(uint UserId, uint GroupId)
 
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int GetStatus(int directory, string path, int flags, uint fields, Span<uint> status);
+    private static partial int Statx(int directory, string path, int flags, uint fields, Span<uint> status);
 
     [LibraryImport("libc", EntryPoint = "lchown", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

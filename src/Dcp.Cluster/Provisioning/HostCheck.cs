@@ -7,16 +7,16 @@ namespace Dcp.Cluster.Provisioning;
 internal static class HostCheck
 {
     // A packet may be lost, and a busy host answers late.
-    private const int Attempts = 3;
+    private const int MaxAttempts = 3;
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// The addresses that do not answer, with their hosts. Empty if this host is not in the cluster, because it may not
-    /// be able to reach them.
+    /// The addresses that do not answer, with their hosts. Empty if this host is not one of the nodes, because an
+    /// outside host need not reach them.
     /// </summary>
     internal static async Task<IReadOnlyList<string>> FindUnreachableAsync(ClusterBundle bundle)
     {
-        if (ClusterMember.FindLocalNode(bundle, ClusterMember.LocalAddresses()) is null)
+        if (ClusterMember.FindLocalNode(bundle, ClusterMember.GetLocalAddresses()) is null)
             return [];
         var pings =
             from member in bundle.Members
@@ -37,7 +37,7 @@ internal static class HostCheck
         using Ping ping = new();
         try
         {
-            for (var i = 0; i < Attempts; i++)
+            for (var i = 0; i < MaxAttempts; i++)
             {
                 if ((await ping.SendPingAsync(address, s_timeout).ConfigureAwait(false)).Status == IPStatus.Success)
                     return true;

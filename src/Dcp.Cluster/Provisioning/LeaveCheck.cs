@@ -10,7 +10,7 @@ namespace Dcp.Cluster.Provisioning;
 /// </summary>
 internal static class LeaveCheck
 {
-    private const string Mark = "dcp-left";
+    private const string LeftAttribute = "dcp-left";
 
     /// <exception cref="ClusterInputException">The VIPs would stop.</exception>
     internal static async Task CheckAndMarkAsync(bool force)
@@ -19,54 +19,57 @@ internal static class LeaveCheck
             return;
         var node = await ClusterControl.GetNodeNameAsync().ConfigureAwait(false);
         var quorum = await QuorumView.ReadAsync().ConfigureAwait(false);
-        if (!force && FindProblem(node, view, quorum, await ReadMarkedAsync().ConfigureAwait(false)) is { } problem)
+        if (
+            !force
+            && FindProblem(node, view, quorum, await ReadDepartedNodesAsync().ConfigureAwait(false)) is { } problem
+        )
             throw new ClusterInputException($"leaving would stop all service: {problem}. Use --force to leave anyway");
         await SetMarkAsync(node, "--update", "true").ConfigureAwait(false);
     }
 
     internal static async Task ClearMarkAsync(string node)
     {
-        if ((await ReadMarkedAsync().ConfigureAwait(false)).Contains(node))
+        if ((await ReadDepartedNodesAsync().ConfigureAwait(false)).Contains(node))
             await SetMarkAsync(node, "--delete").ConfigureAwait(false);
     }
 
-    /// <param name="left">The nodes that have left on purpose.</param>
+    /// <param name="departedNodes">The nodes that have left on purpose.</param>
     internal static string? FindProblem(
         string node,
         ClusterView view,
         QuorumView? quorum,
-        IReadOnlyCollection<string> left
+        IReadOnlyCollection<string> departedNodes
     )
     {
-        var others = view
-            .Nodes.Where(other => other.Name != node && (other.IsOnline || !left.Contains(other.Name)))
+        var otherNodes = view
+            .Nodes.Where(other => other.Name != node && (other.IsOnline || !departedNodes.Contains(other.Name)))
             .ToList();
-        if (others.Count == 0 || !view.Resources.Any(found => found is { IsVip: true, IsActive: true }))
+        if (otherNodes.Count == 0 || !view.Resources.Any(resource => resource is { IsVip: true, IsActive: true }))
             return null;
-        if (!others.Any(other => view.CanServe(other.Name)))
+        if (!otherNodes.Any(other => view.CanServe(other.Name)))
             return "no other node can serve clients";
         return
             quorum is not null
             && quorum.Votes <= quorum.RequiredVotes
-            && others.Find(other => !other.IsOnline) is { } down
-            ? $"{down.Name} is offline, so the others would lose quorum"
+            && otherNodes.Find(other => !other.IsOnline) is { } offlineNode
+            ? $"{offlineNode.Name} is offline, so the others would lose quorum"
             : null;
     }
 
-    private static async Task<List<string>> ReadMarkedAsync() =>
+    private static async Task<List<string>> ReadDepartedNodesAsync() =>
         [
             .. from node in XElement
                 .Parse(
                     await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "nodes"]).ConfigureAwait(false)
                 )
                 .Elements("node")
-            where node.Descendants("nvpair").Any(pair => (string?)pair.Attribute("name") == Mark)
+            where node.Descendants("nvpair").Any(pair => (string?)pair.Attribute("name") == LeftAttribute)
             select (string?)node.Attribute("uname") ?? "",
         ];
 
-    private static Task<ToolResult> SetMarkAsync(string node, params string[] change) =>
+    private static Task<ToolResult> SetMarkAsync(string node, params string[] arguments) =>
         ExternalTool.RunAsync(
-            ["crm_attribute", "--node", node, "--name", Mark, .. change],
+            ["crm_attribute", "--node", node, "--name", LeftAttribute, .. arguments],
             ExternalTool.DefaultTimeout
         );
 }

@@ -18,11 +18,11 @@ internal static class MemberChange
     /// <summary>Checks that a running member can switch to the bundle's configuration.</summary>
     /// <returns>True if hosts are removed.</returns>
     /// <exception cref="ClusterInputException">Another step has to come first. The message names it.</exception>
-    internal static async Task<bool> CheckJoinAsync(string conf, ClusterBundle bundle)
+    internal static async Task<bool> CheckJoinAsync(string corosyncConf, ClusterBundle bundle)
     {
-        if (NodeIds.ValidateChange(conf, bundle.CorosyncConf) is { } problem)
+        if (NodeIds.ValidateChange(corosyncConf, bundle.CorosyncConf) is { } problem)
             throw new ClusterInputException(problem);
-        var currentNodes = NodeIds.Parse(conf).Keys.ToList();
+        var currentNodes = NodeIds.Parse(corosyncConf).Keys.ToList();
         var desiredNodes = NodeIds.Parse(bundle.CorosyncConf).Keys.ToList();
         var removedNodes = currentNodes.Except(desiredNodes).ToList();
         await RequireOfflineAsync(removedNodes).ConfigureAwait(false);
@@ -81,15 +81,17 @@ internal static class MemberChange
         {
             await ClusterDaemons.RestartPacemakerAsync().ConfigureAwait(false);
             var view = await WaitForRejoinAsync(node, cancellation).ConfigureAwait(false);
-            foreach (var removed in view.Nodes.Where(found => bundle.Members.All(member => member.Name != found.Name)))
+            foreach (
+                var removedNode in view.Nodes.Where(known => bundle.Members.All(member => member.Name != known.Name))
+            )
                 await ExternalTool
-                    .GetOutputAsync(["crm_node", "--force", "--remove", removed.Name], cancellation)
+                    .GetOutputAsync(["crm_node", "--force", "--remove", removedNode.Name], cancellation)
                     .ConfigureAwait(false);
 
             // Without a report about its database, this host would lose its addresses to others.
             await HostReporter
                 .ForThisHost()
-                .ReportAsync(PoolerFile.Read(ClusterBundle.PoolerFile, false), force: true)
+                .ReportAsync(PoolerFile.Read(ClusterBundle.PoolerConfigPath, false), force: true)
                 .ConfigureAwait(false);
             await Task.Delay(HostReporter.SettleTime, cancellation).ConfigureAwait(false);
         }
@@ -123,7 +125,7 @@ internal static class MemberChange
     private static HashSet<string> GetFenceDevices(XElement cib) =>
         [
             .. cib.Descendants("primitive")
-                .Where(found => found.Attribute("class")?.Value == "stonith")
-                .Select(found => found.Attribute("id")?.Value ?? ""),
+                .Where(primitive => primitive.Attribute("class")?.Value == "stonith")
+                .Select(primitive => primitive.Attribute("id")?.Value ?? ""),
         ];
 }

@@ -13,20 +13,22 @@ internal static class OperatorOverrides
     internal static XElement Merge(XElement current, XElement desired)
     {
         XElement merged = new(desired);
-        foreach (var part in current.Elements())
+        foreach (var child in current.Elements())
         {
-            var existing = merged.Elements().FirstOrDefault(found => found.Name == part.Name && Id(found) == Id(part));
-            switch (part.Name.LocalName)
+            var existing = merged
+                .Elements()
+                .FirstOrDefault(candidate => candidate.Name == child.Name && GetId(candidate) == GetId(child));
+            switch (child.Name.LocalName)
             {
                 case "nvpair" when IsOptionSet(current):
-                    MergeOption(merged, part);
+                    MergeOption(merged, child);
                     break;
                 case "meta_attributes" when existing is null:
                     // meta_attributes must come before the clone's resource.
-                    merged.AddFirst(new XElement(part));
+                    merged.AddFirst(new XElement(child));
                     break;
                 case "meta_attributes" or "primitive" when existing is not null:
-                    existing.ReplaceWith(Merge(part, existing));
+                    existing.ReplaceWith(Merge(child, existing));
                     break;
             }
         }
@@ -36,19 +38,19 @@ internal static class OperatorOverrides
 
     private static void MergeOption(XElement merged, XElement option)
     {
-        var existing = merged.Elements("nvpair").FirstOrDefault(found => Name(found) == Name(option));
-        if (existing is null && Name(option) == Cib.WatchdogOption)
+        var existing = merged.Elements("nvpair").FirstOrDefault(candidate => GetName(candidate) == GetName(option));
+        if (existing is null && GetName(option) == Cib.WatchdogOption)
             return;
         if (existing is null)
             merged.Add(new XElement(option));
-        else if (!Cib.IsManagedValue(Name(option), option.Attribute("value")?.Value ?? ""))
+        else if (!Cib.IsManagedValue(GetName(option), option.Attribute("value")?.Value ?? ""))
             existing.SetAttributeValue("value", option.Attribute("value")?.Value);
     }
 
     private static bool IsOptionSet(XElement element) =>
         element.Name.LocalName is "cluster_property_set" or "meta_attributes";
 
-    private static string Id(XElement element) => element.Attribute("id")?.Value ?? "";
+    private static string GetId(XElement element) => element.Attribute("id")?.Value ?? "";
 
-    private static string Name(XElement element) => element.Attribute("name")?.Value ?? "";
+    private static string GetName(XElement element) => element.Attribute("name")?.Value ?? "";
 }

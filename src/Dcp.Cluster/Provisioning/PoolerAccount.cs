@@ -12,23 +12,23 @@ namespace Dcp.Cluster.Provisioning;
 /// </summary>
 internal sealed record PoolerAccount(string Name, uint UserId, uint GroupId)
 {
-    internal const string Root = "root";
+    internal const string RootName = "root";
 
     private const string PackageAccount = "dcp";
-    private const string NameFile = "/etc/corosync/dcp-account";
-    private const string AccessFile = "/etc/corosync/uidgid.d/dcp";
+    private const string AccountNamePath = "/etc/corosync/dcp-account";
+    private const string CorosyncAccessPath = "/etc/corosync/uidgid.d/dcp";
 
     /// <summary>Null if dcp runs as root.</summary>
     internal static PoolerAccount? ReadCurrent() =>
-        File.Exists(NameFile) ? Find(File.ReadAllText(NameFile).Trim()) : null;
+        File.Exists(AccountNamePath) ? Find(File.ReadAllText(AccountNamePath).Trim()) : null;
 
     /// <summary>Null for root, and if there is no such account.</summary>
     internal static PoolerAccount? Find(string name)
     {
         try
         {
-            var (user, group) = SystemAccount.Find(name);
-            return user == 0 ? null : new PoolerAccount(name, user, group);
+            var (userId, groupId) = SystemAccount.Find(name);
+            return userId == 0 ? null : new PoolerAccount(name, userId, groupId);
         }
         catch (IOException)
         {
@@ -43,8 +43,8 @@ internal sealed record PoolerAccount(string Name, uint UserId, uint GroupId)
         : null;
 
     /// <summary>The files that dcp reads, at a reload or at a login.</summary>
-    internal static IEnumerable<string> ListInputs(DcpConfig config) =>
-        ConfigFiles.ExpandUsers(
+    internal static IEnumerable<string> ListInputFiles(DcpConfig config) =>
+        ConfigFiles.ExpandPerUserFiles(
             ConfigFiles
                 .All(config)
                 .Concat(config.Entries.Select(entry => entry.PasswordSource.File).OfType<string>())
@@ -53,7 +53,7 @@ internal sealed record PoolerAccount(string Name, uint UserId, uint GroupId)
 
     /// <summary>Chooses the account for dcp's next start. Returns a line for the operator, or null.</summary>
     /// <param name="isRunning">dcp already runs here, so a change of account could break logins that work.</param>
-    internal static async Task<string?> AdoptAsync(ClusterFiles files, DcpConfig config, bool isRunning)
+    internal static async Task<string?> SetUpAsync(ClusterFiles files, DcpConfig config, bool isRunning)
     {
         var current = ReadCurrent();
         if (Choose(config) is not { } account)
@@ -62,43 +62,43 @@ internal sealed record PoolerAccount(string Name, uint UserId, uint GroupId)
             return null;
         }
 
-        ConfigDirectory.Default.Grant(config, account);
+        ConfigDirectory.Default.GrantReadAccess(config, account);
         if (account == current)
             return null;
-        var isChosen = config.Pooler.User is { Length: > 0 };
-        var obstacle = (isChosen ? null : ServiceUnit.FindObstacle(config))
-            ?? (isRunning && !isChosen ? FindIdentityUse(config) : null)
+        var isUserConfigured = config.Pooler.User is { Length: > 0 };
+        var obstacle = (isUserConfigured ? null : ServiceUnit.FindObstacle(config))
+            ?? (isRunning && !isUserConfigured ? FindAccountDependency(config) : null)
             ?? await ConfigTrial.TryInstalledAsync(account).ConfigureAwait(false);
         if (obstacle is not null)
-            return $"dcp cannot use the account {account.Name}: {obstacle}. To stay with root, set user = {Root}";
+            return $"dcp cannot use the account {account.Name}: {obstacle}. To stay with root, set user = {RootName}";
 
         // Corosync does not start if a name in this file is unknown, but accepts any number.
         files.Write(
-            AccessFile,
+            CorosyncAccessPath,
             Encoding.ASCII.GetBytes($"uidgid {{\n    uid: {account.UserId}\n}}\n"),
-            ClusterFiles.Public
+            ClusterFiles.WorldReadable
         );
-        files.Write(NameFile, Encoding.UTF8.GetBytes($"{account.Name}\n"), ClusterFiles.Public);
+        files.Write(AccountNamePath, Encoding.UTF8.GetBytes($"{account.Name}\n"), ClusterFiles.WorldReadable);
         return $"from its next start, dcp runs under the account {account.Name}";
     }
 
     internal static void Remove(ClusterFiles files)
     {
-        files.Remove(NameFile);
-        files.Remove(AccessFile);
+        files.Remove(AccountNamePath);
+        files.Remove(CorosyncAccessPath);
     }
 
     /// <summary>Gives the account its files and access to Corosync, before each start.</summary>
     internal async Task PrepareStartAsync(DcpConfig config)
     {
-        ConfigDirectory.Default.Grant(config, this);
-        if (config.Pooler.LogFile is { Length: > 0 } log && Directory.Exists(Path.GetDirectoryName(log)))
+        ConfigDirectory.Default.GrantReadAccess(config, this);
+        if (config.Pooler.LogFile is { Length: > 0 } logFile && Directory.Exists(Path.GetDirectoryName(logFile)))
         {
             // CreateNew and lchown follow no link that the account may have left in a directory of its own.
-            if (!Path.Exists(log))
-                await new FileStream(log, FileMode.CreateNew).DisposeAsync().ConfigureAwait(false);
-            if (!log.StartsWith("/dev/", StringComparison.Ordinal))
-                new FileOwner(UserId, GroupId).Apply(log);
+            if (!Path.Exists(logFile))
+                await new FileStream(logFile, FileMode.CreateNew).DisposeAsync().ConfigureAwait(false);
+            if (!logFile.StartsWith("/dev/", StringComparison.Ordinal))
+                new FileOwner(UserId, GroupId).Apply(logFile);
         }
 
         // A running Corosync does not read its new file.
@@ -108,7 +108,7 @@ internal sealed record PoolerAccount(string Name, uint UserId, uint GroupId)
     }
 
     /// <summary>Finds a feature whose logins depend on dcp's account, which no check of files would reveal.</summary>
-    private static string? FindIdentityUse(DcpConfig config)
+    private static string? FindAccountDependency(DcpConfig config)
     {
         var feature =
             config.Pooler.AuthType == AuthType.Pam || config.Hba.HasExternalMethods ? "external authentication"

@@ -11,16 +11,16 @@ internal sealed class PoolerFiles
     private static readonly TimeSpan s_reloadTimeout = TimeSpan.FromSeconds(20);
 
     private readonly ConfigDirectory _directory = ConfigDirectory.Default;
-    private readonly List<KeyValuePair<string, byte[]>> _accepted;
+    private readonly List<KeyValuePair<string, byte[]>> _acceptedFiles;
 
     /// <exception cref="ClusterInputException">The bundle would replace an edit.</exception>
     internal PoolerFiles(ClusterBundle bundle, BundlePlan plan)
     {
-        var hasCluster = Encoding
+        var hasClusterSection = Encoding
             .UTF8.GetString(_directory.ReadFile(ConfigSet.MainFile) ?? [])
             .Contains($"[{Sections.Cluster}]", StringComparison.Ordinal);
-        var isExample = !hasCluster && ConfigStore.Default.ServedDigest is null && ManagedPooler.Find() is null;
-        _accepted =
+        var isExample = !hasClusterSection && ConfigStore.Default.ServedDigest is null && ManagedPooler.Find() is null;
+        _acceptedFiles =
         [
             .. bundle.Extras.Files.Where(file =>
                 plan.Accept(
@@ -31,25 +31,29 @@ internal sealed class PoolerFiles
                 )
             ),
         ];
-        var main = Encoding.UTF8.GetBytes(bundle.PoolerConfig);
-        if (plan.Accept(_directory.MainFile, main, isOwnedByBundle: true, isExample))
-            _accepted.Add(KeyValuePair.Create(ConfigSet.MainFile, main));
+        var mainContent = Encoding.UTF8.GetBytes(bundle.PoolerConfig);
+        if (plan.Accept(_directory.MainFile, mainContent, isOwnedByBundle: true, isExample))
+            _acceptedFiles.Add(KeyValuePair.Create(ConfigSet.MainFile, mainContent));
     }
 
     /// <summary>Writes the files, and checks them on this host. Returns lines for the operator.</summary>
     /// <exception cref="ClusterInputException">dcp could not serve them. The caller rolls them back.</exception>
     internal async Task<IReadOnlyList<string>> WriteAsync(ClusterFiles files)
     {
-        foreach (var (name, content) in _accepted)
+        foreach (var (name, content) in _acceptedFiles)
             _directory.Write(files, name, content, PoolerAccount.ReadCurrent());
         var file = PoolerFile.Read(_directory.MainFile, isForStart: true);
-        if ((file.Problem ?? file.Fault) is { } problem)
+        if ((file.LoadError ?? file.Fault) is { } problem)
             throw new ClusterInputException(
                 $"dcp's configuration has problems on this node: {problem}"
-                    + (_accepted.Any(accepted => accepted.Key == ConfigSet.MainFile) ? "" : "; --force replaces it")
+                    + (
+                        _acceptedFiles.Any(accepted => accepted.Key == ConfigSet.MainFile)
+                            ? ""
+                            : "; --force replaces it"
+                    )
             );
         var isRunning = ManagedPooler.Find() is not null;
-        return await PoolerAccount.AdoptAsync(files, file.Config!, isRunning).ConfigureAwait(false) is { } note
+        return await PoolerAccount.SetUpAsync(files, file.Config!, isRunning).ConfigureAwait(false) is { } note
             ? [note]
             : [];
     }
@@ -57,11 +61,11 @@ internal sealed class PoolerFiles
     /// <summary>Makes a running dcp reload the files that have changed.</summary>
     internal async Task<IReadOnlyList<string>> ReloadAsync(ClusterFiles files)
     {
-        var hasChanged = _accepted.Any(file => files.ChangedPaths.Contains(_directory.GetPath(file.Key)));
-        if (!hasChanged || ManagedPooler.Find() is not { SocketPath: { } socket } record)
+        var hasChanged = _acceptedFiles.Any(file => files.ChangedPaths.Contains(_directory.GetPath(file.Key)));
+        if (!hasChanged || ManagedPooler.Find() is not { SocketPath: { } socketPath } record)
             return [];
         if (
-            await new PoolerEndPoint(socket).RunCommandAsync("RELOAD", s_reloadTimeout).ConfigureAwait(false) is
+            await new PoolerEndPoint(socketPath).RunCommandAsync("RELOAD", s_reloadTimeout).ConfigureAwait(false) is
             { } problem
         )
             return [$"could not reload dcp: {problem}"];

@@ -23,25 +23,25 @@ internal static class PoolerRestart
             throw new ClusterInputException(
                 "the cluster is in maintenance mode; run 'dcp cluster maintenance off' first"
             );
-        var others = view.Nodes.Select(other => other.Name).Except([node]).ToList();
-        if (!others.Any(view.RunsPooler))
+        var otherNodes = view.Nodes.Select(other => other.Name).Except([node]).ToList();
+        if (!otherNodes.Any(view.RunsPooler))
             throw new ClusterInputException("dcp is not running on any other node, so a restart would cause an outage");
-        if (view.CanServe(node) && !others.Any(view.CanServe))
+        if (view.CanServe(node) && !otherNodes.Any(view.CanServe))
             throw new ClusterInputException(
                 "no other node is ready to serve clients, so a restart would cause an outage; see 'dcp cluster status'"
             );
-        var file = PoolerFile.Read(ClusterBundle.PoolerFile, isForStart: true);
+        var file = PoolerFile.Read(ClusterBundle.PoolerConfigPath, isForStart: true);
         if (file.Config is not { } config)
-            throw new ClusterInputException($"dcp would not start again: {file.Problem}");
+            throw new ClusterInputException($"dcp would not start again: {file.LoadError}");
         if (
-            await PoolerAccount.AdoptAsync(new ClusterFiles(), config, isRunning: true).ConfigureAwait(false) is
+            await PoolerAccount.SetUpAsync(new ClusterFiles(), config, isRunning: true).ConfigureAwait(false) is
             { } note
         )
             print(note);
 
         List<string> command = ["crm_resource", "--resource", ResourceNames.PoolerClone, "--node", node];
         await ExternalTool
-            .GetOutputAsync([.. command, "--ban", ClusterControl.ConstraintLifetime], cancellation)
+            .GetOutputAsync([.. command, "--ban", ClusterControl.ConstraintLifetimeOption], cancellation)
             .ConfigureAwait(false);
         try
         {
@@ -67,9 +67,9 @@ internal static class PoolerRestart
         async Task<bool> HasStateAsync()
         {
             var view = await ClusterControl.GetViewAsync().ConfigureAwait(false);
-            var localInstances = view.Resources.Where(found => found.Node == node && found.IsPooler).ToList();
+            var localInstances = view.Resources.Where(resource => resource.Node == node && resource.IsPooler).ToList();
             return shouldRun
-                ? localInstances.Any(found => found is { IsActive: true, IsSettled: true })
+                ? localInstances.Any(resource => resource is { IsActive: true, IsSettled: true })
                 : localInstances.Count == 0;
         }
     }

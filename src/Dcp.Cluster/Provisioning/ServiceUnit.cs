@@ -11,14 +11,14 @@ namespace Dcp.Cluster.Provisioning;
 internal static class ServiceUnit
 {
     private const string Name = "dcp.service";
-    private const string DropIn = $"/run/systemd/system/{Name}.d/50-pacemaker.conf";
+    private const string DropInPath = $"/run/systemd/system/{Name}.d/50-pacemaker.conf";
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(20);
     private static readonly string[] s_unitRoots = ["/etc", "/usr/local/lib", "/usr/lib", "/lib"];
     private static readonly string[] s_runtimeDirectories = ["/run/dcp", "/var/run/dcp"];
 
     /// <summary>ProtectHome and PrivateTmp hide these.</summary>
-    private static readonly string[] s_hidden = ["/home/", "/root/", "/run/user/", "/tmp/", "/var/tmp/"];
+    private static readonly string[] s_hiddenDirectories = ["/home/", "/root/", "/run/user/", "/tmp/", "/var/tmp/"];
 
     internal static bool IsInstalled =>
         ClusterDaemons.HasSystemd && s_unitRoots.Any(root => File.Exists($"{root}/systemd/system/{Name}"));
@@ -31,54 +31,59 @@ internal static class ServiceUnit
             return $"unix_socket_dir must be {s_runtimeDirectories[0]}";
         if (settings.PidFile.Length > 0 && !IsRuntimeDirectory(Path.GetDirectoryName(settings.PidFile) ?? ""))
             return $"pidfile must be in {s_runtimeDirectories[0]}";
-        var hidden = PoolerAccount
-            .ListInputs(config)
+        var hiddenPath = PoolerAccount
+            .ListInputFiles(config)
             .Concat(
-                config.Entries.SelectMany(entry => entry.Targets).Where(at => at.IsUnix).Select(at => at.SocketPath)
+                config
+                    .Entries.SelectMany(entry => entry.Targets)
+                    .Where(target => target.IsUnix)
+                    .Select(target => target.SocketPath)
             )
             .Concat([settings.LogFile, .. SelfCommand.Arguments])
-            .FirstOrDefault(path => s_hidden.Any(directory => path.StartsWith(directory, StringComparison.Ordinal)));
-        return hidden is null ? null : $"{Name} cannot access {hidden}";
+            .FirstOrDefault(path =>
+                s_hiddenDirectories.Any(directory => path.StartsWith(directory, StringComparison.Ordinal))
+            );
+        return hiddenPath is null ? null : $"{Name} cannot access {hiddenPath}";
     }
 
     /// <summary>Starts the supervisor, in place of a dcp that systemd started by itself.</summary>
     /// <returns>The supervisor's process id; 0 if it has already ended.</returns>
-    internal static async Task<int> StartAsync(DcpConfig config, string path, PoolerAccount account)
+    internal static async Task<int> StartAsync(DcpConfig config, string configPath, PoolerAccount account)
     {
-        var text = CreateDropIn(SelfCommand.Arguments, path, account.Name, config.Pooler.LogFile);
+        var text = CreateDropIn(SelfCommand.Arguments, configPath, account.Name, config.Pooler.LogFile);
         ClusterFiles files = new();
-        files.Write(DropIn, System.Text.Encoding.UTF8.GetBytes(text), ClusterFiles.Public);
-        if (files.ChangedPaths.Count > 0 || await ShowAsync("NeedDaemonReload").ConfigureAwait(false) == "yes")
-            await RunAsync("daemon-reload").ConfigureAwait(false);
-        await RunAsync("restart", Name).ConfigureAwait(false);
-        return int.Parse(await ShowAsync("MainPID").ConfigureAwait(false), CultureInfo.InvariantCulture);
+        files.Write(DropInPath, System.Text.Encoding.UTF8.GetBytes(text), ClusterFiles.WorldReadable);
+        if (files.ChangedPaths.Count > 0 || await GetPropertyAsync("NeedDaemonReload").ConfigureAwait(false) == "yes")
+            await RunSystemctlAsync("daemon-reload").ConfigureAwait(false);
+        await RunSystemctlAsync("restart", Name).ConfigureAwait(false);
+        return int.Parse(await GetPropertyAsync("MainPID").ConfigureAwait(false), CultureInfo.InvariantCulture);
     }
 
     /// <summary>Stops a dcp that systemd started by itself, and that would hold the port.</summary>
-    internal static Task StopAsync() => IsInstalled ? RunAsync("stop", Name) : Task.CompletedTask;
+    internal static Task StopAsync() => IsInstalled ? RunSystemctlAsync("stop", Name) : Task.CompletedTask;
 
     /// <summary>Leaves the start at boot to Pacemaker. A running dcp continues until Pacemaker replaces it.</summary>
     internal static async Task DisableAsync()
     {
         if (!IsInstalled)
             return;
-        await RunAsync("disable", Name).ConfigureAwait(false);
+        await RunSystemctlAsync("disable", Name).ConfigureAwait(false);
         await ExternalTool.RunAsync(["systemctl", "disable", "--now", "dcp.socket"], s_timeout).ConfigureAwait(false);
     }
 
-    /// <summary>Makes the unit that of a host outside a cluster again.</summary>
-    internal static async Task ReleaseAsync()
+    /// <summary>Removes the cluster's drop-in, so that the unit works as on a standalone host.</summary>
+    internal static async Task RemoveDropInAsync()
     {
-        if (!File.Exists(DropIn))
+        if (!File.Exists(DropInPath))
             return;
-        File.Delete(DropIn);
-        await RunAsync("daemon-reload").ConfigureAwait(false);
+        File.Delete(DropInPath);
+        await RunSystemctlAsync("daemon-reload").ConfigureAwait(false);
     }
 
     /// <summary>At shutdown, Before= lets Pacemaker drain the VIPs while dcp is still running.</summary>
-    internal static string CreateDropIn(IEnumerable<string> program, string path, string account, string logFile)
+    internal static string CreateDropIn(IEnumerable<string> program, string configPath, string account, string logFile)
     {
-        var dcp = string.Join(' ', program.Select(Quote));
+        var dcpCommand = string.Join(' ', program.Select(Quote));
         var logDirectory = Path.GetDirectoryName(logFile) is ['/', ..] directory ? $"-{directory}" : "-/var/log/dcp";
         return $"""
             # Written by ocf:dcp:pooler. Pacemaker starts and stops this service.
@@ -93,9 +98,9 @@ internal static class ServiceUnit
             User={account}
             ReadWritePaths={Quote(logDirectory)}
             ExecStart=
-            ExecStart={dcp} supervise {Quote(path)}
+            ExecStart={dcpCommand} supervise {Quote(configPath)}
             ExecReload=
-            ExecReload={dcp} check --reload {Quote(path)}
+            ExecReload={dcpCommand} check --reload {Quote(configPath)}
             ExecReload=/bin/sh -c "kill -HUP $MAINPID"
 
             """;
@@ -106,10 +111,10 @@ internal static class ServiceUnit
 
     private static bool IsRuntimeDirectory(string path) => s_runtimeDirectories.Contains(path.TrimEnd('/'));
 
-    private static async Task<string> ShowAsync(string property) =>
-        (await RunAsync("show", "--value", "--property", property, Name).ConfigureAwait(false)).Trim();
+    private static async Task<string> GetPropertyAsync(string property) =>
+        (await RunSystemctlAsync("show", "--value", "--property", property, Name).ConfigureAwait(false)).Trim();
 
-    private static async Task<string> RunAsync(params string[] arguments)
+    private static async Task<string> RunSystemctlAsync(params string[] arguments)
     {
         var result = await ExternalTool.RunAsync(["systemctl", .. arguments], s_timeout).ConfigureAwait(false);
         return result.Ok

@@ -14,7 +14,7 @@ namespace Dcp.Cluster.Provisioning;
 /// </summary>
 internal static class Watchdog
 {
-    private const string Device = "/dev/watchdog";
+    private const string DevicePath = "/dev/watchdog";
     private const string SbdPath = "/usr/sbin/sbd";
     private const string BeginMarker = "# Begin of what 'dcp cluster join' has added.\n";
     private const string EndMarker = "# End of what 'dcp cluster join' has added.\n";
@@ -29,20 +29,20 @@ internal static class Watchdog
 
     internal static Task<bool> IsRunningAsync() => ExternalTool.SucceedsAsync(["pidof", "sbd"]);
 
-    /// <param name="isRunning">The cluster is running on this host.</param>
+    /// <param name="isClusterRunning">The cluster is running on this host.</param>
     /// <exception cref="ClusterInputException">The bundle needs a watchdog, which this host does not have.</exception>
-    internal static async Task CheckAsync(ClusterBundle bundle, bool isRunning)
+    internal static async Task CheckAsync(ClusterBundle bundle, bool isClusterRunning)
     {
         if (bundle.WatchdogSeconds is null)
             return;
         if (!File.Exists(SbdPath))
             throw new ClusterInputException($"fence = watchdog requires {SbdPath} (package sbd)");
-        if (!File.Exists(Device))
+        if (!File.Exists(DevicePath))
             throw new ClusterInputException(
-                $"fence = watchdog requires {Device}; load the driver for the hardware watchdog, or run "
+                $"fence = watchdog requires {DevicePath}; load the driver for the hardware watchdog, or run "
                     + "'modprobe softdog' if there is none"
             );
-        if (isRunning && !await IsRunningAsync().ConfigureAwait(false))
+        if (isClusterRunning && !await IsRunningAsync().ConfigureAwait(false))
             throw new ClusterInputException(
                 "fence = watchdog cannot be enabled in a running cluster; run 'dcp cluster leave' on all "
                     + "nodes, then 'dcp cluster join'"
@@ -51,10 +51,10 @@ internal static class Watchdog
 
     internal static async Task WriteAsync(ClusterFiles files, ClusterBundle bundle, UnixFileMode mode)
     {
-        if (bundle.WatchdogSeconds is { } seconds)
+        if (bundle.WatchdogSeconds is { } timeoutSeconds)
         {
             var oldText = File.Exists(SettingsPath) ? File.ReadAllText(SettingsPath) : "";
-            files.Write(SettingsPath, Encoding.UTF8.GetBytes(WithSettings(oldText, seconds)), mode);
+            files.Write(SettingsPath, Encoding.UTF8.GetBytes(WithSettings(oldText, timeoutSeconds)), mode);
         }
         else if (IsManaged)
         {
@@ -86,7 +86,7 @@ internal static class Watchdog
     /// SBD_SYNC_RESOURCE_STARTUP. If only SBD assumes it, a normal stop of Pacemaker looks like a crash, and the host
     /// is reset.
     /// </summary>
-    internal static string WithSettings(string oldText, int seconds)
+    internal static string WithSettings(string oldText, int timeoutSeconds)
     {
         var otherLines = WithoutSettings(oldText);
         StringBuilder text = new(otherLines);
@@ -97,7 +97,10 @@ internal static class Watchdog
         // Clear a configured shared disk, so that SBD uses only the watchdog.
         if (otherLines.Split('\n').Any(line => line.StartsWith("SBD_DEVICE=", StringComparison.Ordinal)))
             text.Append("SBD_DEVICE=\n");
-        return text.Append(CultureInfo.InvariantCulture, $"SBD_WATCHDOG_DEV={Device}\nSBD_WATCHDOG_TIMEOUT={seconds}\n")
+        return text.Append(
+                CultureInfo.InvariantCulture,
+                $"SBD_WATCHDOG_DEV={DevicePath}\nSBD_WATCHDOG_TIMEOUT={timeoutSeconds}\n"
+            )
             .Append(EndMarker)
             .ToString();
     }

@@ -18,8 +18,8 @@ internal sealed unsafe class EpollConnectAttempt : IReadyHandler
     private readonly Socket _socket;
     private readonly int _fd;
     private readonly SocketAddress _address;
-    private readonly TaskCompletionSource<ConnectResult> _result = new();
-    private readonly ulong _token;
+    private readonly TaskCompletionSource<ConnectResult> _completion = new();
+    private readonly ulong _slotToken;
 
     /// <summary>The error from adding the socket to epoll, if any.</summary>
     private readonly SocketError _watchError;
@@ -32,7 +32,7 @@ internal sealed unsafe class EpollConnectAttempt : IReadyHandler
         _socket = socket;
         _fd = (int)socket.SafeHandle.DangerousGetHandle();
         _address = address;
-        _watchError = reactor.Watch(_fd, Poller.Writable | Poller.EdgeTriggered, this, out _token);
+        _watchError = reactor.Watch(_fd, Poller.Writable | Poller.EdgeTriggered, this, out _slotToken);
     }
 
     internal static ValueTask<ConnectResult> Start(
@@ -62,7 +62,7 @@ internal sealed unsafe class EpollConnectAttempt : IReadyHandler
             attempt.TryConnect();
         else
             attempt.Complete(attempt._watchError);
-        return new(attempt._result.Task);
+        return new(attempt._completion.Task);
     }
 
     void IReadyHandler.OnReady(uint events)
@@ -87,7 +87,7 @@ internal sealed unsafe class EpollConnectAttempt : IReadyHandler
         var errno = result == 0 ? 0 : Marshal.GetLastSystemError();
         if (errno == Errno.InProgress)
             return;
-        if (errno == Errno.Again)
+        if (errno == Errno.TryAgain)
             _retryTimer = _reactor.Schedule(BacklogRetryDelay, TryConnect);
         else
             Complete(Errno.ToSocketError(errno));
@@ -97,17 +97,17 @@ internal sealed unsafe class EpollConnectAttempt : IReadyHandler
     {
         _timeoutTimer?.Cancel();
         _retryTimer?.Cancel();
-        _reactor.Unwatch(_fd, _token);
+        _reactor.Unwatch(_fd, _slotToken);
         if (error != SocketError.Success)
         {
             _socket.Dispose();
-            _result.SetResult(ConnectResult.Failed(error));
+            _completion.SetResult(ConnectResult.Failed(error));
             return;
         }
 
         var family = _socket.AddressFamily;
         EpollConnection connection = new(_reactor, SocketFactory.DetachHandle(_socket), family);
         connection.EnsureReceiving();
-        _result.SetResult(ConnectResult.Connected(connection));
+        _completion.SetResult(ConnectResult.Connected(connection));
     }
 }

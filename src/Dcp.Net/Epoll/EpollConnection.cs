@@ -20,7 +20,7 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
     private const int MaxReceivesPerTurn = 4;
 
     private EpollReactor _reactor;
-    private ulong _token;
+    private ulong _slotToken;
 
     private bool _isReceiving;
     private bool _isStoppingReceive;
@@ -28,7 +28,7 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
     private bool _hasPeerClosed;
 
     private Block? _sendBlock;
-    private int _sendStart;
+    private int _sendOffset;
     private int _sendEnd;
     private SocketError _sendError;
     private bool _isWritable;
@@ -53,7 +53,7 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
     private bool CanReceive => _isReceiving && _isReadable && !_isStoppingReceive && !_isReleased;
 
     private bool IsSendComplete =>
-        _sendBlock is not null && (_sendStart == _sendEnd || _sendError != SocketError.Success);
+        _sendBlock is not null && (_sendOffset == _sendEnd || _sendError != SocketError.Success);
 
     void IReadyHandler.OnReady(uint events)
     {
@@ -64,7 +64,7 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
         if ((events & (Poller.Writable | CloseEvents)) != 0)
             _isWritable = true;
         if (CanReceive || (_sendBlock is not null && _isWritable))
-            Defer();
+            DeferProcessing();
     }
 
     void IReadyHandler.Abandon()
@@ -89,7 +89,7 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
         if (IsSendComplete || (_isReleased && _sendBlock is not null))
         {
             if (_isStoppingReceive || CanReceive)
-                Defer();
+                DeferProcessing();
             ReportSent();
         }
         else if (_isReleased)
@@ -116,8 +116,8 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
     internal bool TryGetUnsent(out byte* data, out int length)
     {
         var hasUnsent = _sendBlock is not null && !IsSendComplete && _isWritable && !_isReleased;
-        data = hasUnsent ? _sendBlock!.Address + _sendStart : null;
-        length = _sendEnd - _sendStart;
+        data = hasUnsent ? _sendBlock!.Address + _sendOffset : null;
+        length = _sendEnd - _sendOffset;
         return hasUnsent;
     }
 
@@ -125,8 +125,8 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
     internal void RecordSendResult(int result)
     {
         if (result >= 0)
-            _sendStart += result;
-        else if (result == -Errno.Again)
+            _sendOffset += result;
+        else if (result == -Errno.TryAgain)
             _isWritable = false;
         else
             _sendError = Errno.ToSocketError(-result);
@@ -136,37 +136,37 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
     {
         _isReceiving = true;
         if (_isReadable)
-            Defer();
+            DeferProcessing();
     }
 
     private protected override void StopReceive()
     {
         _isStoppingReceive = true;
-        Defer();
+        DeferProcessing();
     }
 
     private protected override void StartSend(Block block)
     {
         _sendBlock = block;
-        _sendStart = block.Start;
+        _sendOffset = block.Start;
         _sendEnd = block.End;
         _sendError = SocketError.Success;
         if (_isWritable)
-            Defer();
+            DeferProcessing();
     }
 
     private protected override void ShutdownSend() => _ = Libc.Shutdown(Handle, Libc.ShutdownWrite);
 
-    private protected override void Release()
+    private protected override void ReleaseHandle()
     {
         if (Error == SocketError.OperationAborted && Family != AddressFamily.Unix)
             SocketDescriptor.ResetOnClose(Handle);
-        _reactor.Unwatch(Handle, _token);
+        _reactor.Unwatch(Handle, _slotToken);
         _ = Libc.Close(Handle);
         Handle = -1;
         _isReleased = true;
         if (_sendBlock is not null)
-            Defer();
+            DeferProcessing();
         else
             _reactor.AddConnectionCount(-1);
     }
@@ -174,7 +174,7 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
     private protected override void Detach()
     {
         Debug.Assert(_sendBlock is null && !_isReceiving && !_isDeferred, "operations are under way");
-        _reactor.Unwatch(Handle, _token);
+        _reactor.Unwatch(Handle, _slotToken);
         _reactor.AddConnectionCount(-1);
     }
 
@@ -193,13 +193,13 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
         _reactor = (EpollReactor)Reactor;
         _isReadable = false;
         _isWritable = true;
-        _watchError = _reactor.Watch(Handle, WatchedEvents, this, out _token);
+        _watchError = _reactor.Watch(Handle, WatchedEvents, this, out _slotToken);
         _reactor.AddConnectionCount(1);
         if (_watchError != SocketError.Success)
-            Defer();
+            DeferProcessing();
     }
 
-    private void Defer()
+    private void DeferProcessing()
     {
         if (_isDeferred)
             return;
@@ -212,7 +212,7 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
         for (var i = 0; i < MaxReceivesPerTurn && CanReceive; i++)
         {
             var count = (int)
-                Libc.Receive(Handle, _reactor.ReceiveBuffer, EpollReactor.BufferSize, Libc.MessageDontWait);
+                Libc.Receive(Handle, _reactor.ReceiveBuffer, EpollReactor.ReceiveBufferSize, Libc.MessageDontWait);
             var error = count < 0 ? Errno.ToSocketError(Marshal.GetLastPInvokeError()) : SocketError.Success;
             if (error == SocketError.WouldBlock)
             {
@@ -230,23 +230,23 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
                 return;
             }
 
-            // If the buffer was not filled, there is no more data, and new data is a new event. The exception is an end
-            // that was already reported.
-            if (count < EpollReactor.BufferSize && !_hasPeerClosed)
+            // If the buffer was not filled, there is no more data, and new data is a new event. But if epoll has
+            // already reported the peer's close, read on to reach the end of the input.
+            if (count < EpollReactor.ReceiveBufferSize && !_hasPeerClosed)
                 _isReadable = false;
             OnReceived(_reactor.ReceiveBuffer, count);
         }
 
         if (CanReceive)
-            Defer();
+            DeferProcessing();
     }
 
     private void ReportSent()
     {
         var wasReleased = _isReleased;
         var block = _sendBlock!;
-        var (count, error) = (_sendStart - block.Start, _sendError);
-        if (wasReleased && _sendStart < _sendEnd)
+        var (count, error) = (_sendOffset - block.Start, _sendError);
+        if (wasReleased && _sendOffset < _sendEnd)
             error = SocketError.OperationAborted;
         _sendBlock = null;
         if (wasReleased)

@@ -12,7 +12,7 @@ internal sealed unsafe class EpollListener : KernelListener<int>, IReadyHandler
     private readonly EpollReactor _reactor;
     private readonly int _fd;
     private readonly AddressFamily _family;
-    private ulong _token;
+    private ulong _slotToken;
     private bool _isAccepting;
 
     internal EpollListener(
@@ -43,7 +43,7 @@ internal sealed unsafe class EpollListener : KernelListener<int>, IReadyHandler
             {
                 Dispatch(descriptor, descriptor);
             }
-            else if (errno is not (Errno.Again or Errno.ConnectionAborted or Errno.Interrupted))
+            else if (errno is not (Errno.TryAgain or Errno.ConnectionAborted or Errno.Interrupted))
             {
                 Unwatch();
                 Pause(Errno.ToSocketError(errno));
@@ -55,7 +55,7 @@ internal sealed unsafe class EpollListener : KernelListener<int>, IReadyHandler
     {
         Socket.Blocking = false;
         _isAccepting = true;
-        if (_reactor.Watch(_fd, Poller.Readable, this, out _token) is SocketError.Success)
+        if (_reactor.Watch(_fd, Poller.Readable, this, out _slotToken) is SocketError.Success)
             return;
         Unwatch();
         Pause(SocketError.NoBufferSpaceAvailable);
@@ -80,6 +80,6 @@ internal sealed unsafe class EpollListener : KernelListener<int>, IReadyHandler
     private void Unwatch()
     {
         _isAccepting = false;
-        _reactor.Unwatch(_fd, _token);
+        _reactor.Unwatch(_fd, _slotToken);
     }
 }

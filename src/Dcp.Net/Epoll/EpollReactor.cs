@@ -12,22 +12,22 @@ internal sealed unsafe class EpollReactor : KernelReactor
     /// Limit of bytes for one receive. All connections share this memory, because a delivery ends before the next
     /// begins.
     /// </summary>
-    internal const int BufferSize = 32 * 1024;
+    internal const int ReceiveBufferSize = 32 * 1024;
 
     private readonly Poller _epoll = new();
-    private readonly SendBatch _batch = new();
-    private readonly SlotTable<IReadyHandler> _slots = new();
-    private List<EpollConnection> _deferred = new(64);
+    private readonly SendBatch _sendBatch = new();
+    private readonly SlotTable<IReadyHandler> _handlers = new();
+    private List<EpollConnection> _deferredConnections = new(64);
     private List<EpollConnection> _deferredInProgress = new(64);
 
     internal EpollReactor(int index, TimeProvider clock)
         : base(index, clock) { }
 
-    internal byte* ReceiveBuffer { get; } = (byte*)NativeMemory.Alloc(BufferSize);
+    internal byte* ReceiveBuffer { get; } = (byte*)NativeMemory.Alloc(ReceiveBufferSize);
 
-    private protected override int OpenHandleCount => _slots.Count;
+    private protected override int OpenHandleCount => _handlers.Count;
 
-    private protected override bool HasWork => _deferred.Count > 0;
+    private protected override bool HasWork => _deferredConnections.Count > 0;
 
     internal override ValueTask<ConnectResult> OpenAsync(
         EndPoint endPoint,
@@ -47,25 +47,25 @@ internal sealed unsafe class EpollReactor : KernelReactor
     /// </summary>
     internal SocketError Watch(int fd, uint events, IReadyHandler handler, out ulong token)
     {
-        token = _slots.Add(handler);
+        token = _handlers.Add(handler);
         return _epoll.Add(fd, events, token);
     }
 
     internal void Unwatch(int fd, ulong token)
     {
         _epoll.Remove(fd);
-        _slots.Remove(token);
+        _handlers.Remove(token);
     }
 
     /// <summary>
     /// Calls <see cref="EpollConnection.Process"/> later, when no other code of the connection is running.
     /// </summary>
-    internal void Defer(EpollConnection connection) => _deferred.Add(connection);
+    internal void Defer(EpollConnection connection) => _deferredConnections.Add(connection);
 
     public override void Dispose()
     {
         _epoll.Dispose();
-        _batch.Dispose();
+        _sendBatch.Dispose();
         NativeMemory.Free(ReceiveBuffer);
         base.Dispose();
     }
@@ -81,16 +81,18 @@ internal sealed unsafe class EpollReactor : KernelReactor
     private protected override void Wait(long timeoutNs)
     {
         // Rounded up, because a timer may be late, but a loop that wakes too early would spin until the timer is due.
-        var count = _epoll.Wait(timeoutNs < 0 ? -1 : (int)Math.Min((timeoutNs + 999_999) / 1_000_000, int.MaxValue));
+        var eventCount = _epoll.Wait(
+            timeoutNs < 0 ? -1 : (int)Math.Min((timeoutNs + 999_999) / 1_000_000, int.MaxValue)
+        );
         SyscallCount = _epoll.WaitCount;
         OnWoken();
-        for (var i = 0; i < count; i++)
+        for (var i = 0; i < eventCount; i++)
         {
             var (events, userData) = _epoll.GetEvent(i);
             if (userData == 0)
                 ClearWake();
             else
-                _slots.Find(userData)?.OnReady(events);
+                _handlers.Find(userData)?.OnReady(events);
         }
 
         RunDeferred();
@@ -98,7 +100,7 @@ internal sealed unsafe class EpollReactor : KernelReactor
 
     private protected override void AbandonAll()
     {
-        foreach (var handler in _slots.Snapshot())
+        foreach (var handler in _handlers.Snapshot())
             handler.Abandon();
     }
 
@@ -108,8 +110,8 @@ internal sealed unsafe class EpollReactor : KernelReactor
     /// </summary>
     private void RunDeferred()
     {
-        (_deferredInProgress, _deferred) = (_deferred, _deferredInProgress);
-        _batch.Send(_deferredInProgress);
+        (_deferredInProgress, _deferredConnections) = (_deferredConnections, _deferredInProgress);
+        _sendBatch.Send(_deferredInProgress);
         foreach (var connection in _deferredInProgress)
             connection.Process();
         _deferredInProgress.Clear();

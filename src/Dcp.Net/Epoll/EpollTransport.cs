@@ -12,10 +12,10 @@ internal sealed class EpollTransport(EpollReactor[] reactors, Action<string>? lo
 
     internal static EpollTransport Start(int reactorCount, TimeProvider clock, Action<string>? log)
     {
-        var started = Enumerable.Range(0, reactorCount).Select(index => new EpollReactor(index, clock)).ToArray();
-        foreach (var reactor in started)
+        var newReactors = Enumerable.Range(0, reactorCount).Select(index => new EpollReactor(index, clock)).ToArray();
+        foreach (var reactor in newReactors)
             reactor.Start();
-        return new EpollTransport(started, log);
+        return new EpollTransport(newReactors, log);
     }
 
     public override Listener Listen(EndPoint endPoint, ListenSettings settings, Action<Connection> onAccepted) =>

@@ -21,15 +21,15 @@ internal sealed unsafe class SendBatch : IDisposable
     private readonly Request* _requests = (Request*)NativeMemory.AllocZeroed(Capacity, (nuint)sizeof(Request));
 
     /// <summary>The kernel's context; 0 if it has refused one, and each connection sends for itself.</summary>
-    private long _context;
-    private int _count;
+    private long _aioContext;
+    private int _requestCount;
 
     internal SendBatch()
     {
         long context = 0;
         var isSupported = RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.Arm64;
         if (isSupported && Libc.Syscall(s_syscalls.Setup, Capacity, (long)&context, 0, 0, 0) == 0)
-            _context = context;
+            _aioContext = context;
     }
 
     /// <summary>
@@ -37,22 +37,22 @@ internal sealed unsafe class SendBatch : IDisposable
     /// </summary>
     internal void Send(List<EpollConnection> connections)
     {
-        if (_context == 0 || connections.Count < 2)
+        if (_aioContext == 0 || connections.Count < 2)
             return;
         foreach (var connection in connections)
         {
             if (!connection.TryGetUnsent(out var data, out var length))
                 continue;
-            _requests[_count] = new Request
+            _requests[_requestCount] = new Request
             {
-                Index = _count,
+                Index = _requestCount,
                 Operation = WriteCommand,
                 Descriptor = connection.Descriptor,
                 Data = data,
                 Length = length,
             };
-            _connections[_count++] = connection;
-            if (_count == Capacity)
+            _connections[_requestCount++] = connection;
+            if (_requestCount == Capacity)
                 Submit();
         }
 
@@ -61,9 +61,9 @@ internal sealed unsafe class SendBatch : IDisposable
 
     public void Dispose()
     {
-        if (_context != 0)
-            _ = Libc.Syscall(s_syscalls.Destroy, _context, 0, 0, 0, 0);
-        _context = 0;
+        if (_aioContext != 0)
+            _ = Libc.Syscall(s_syscalls.Destroy, _aioContext, 0, 0, 0, 0);
+        _aioContext = 0;
         NativeMemory.Free(_requests);
     }
 
@@ -71,20 +71,30 @@ internal sealed unsafe class SendBatch : IDisposable
     {
         var requestPointers = stackalloc Request*[Capacity];
         var results = stackalloc Result[Capacity];
-        for (var i = 0; i < _count; i++)
+        for (var i = 0; i < _requestCount; i++)
             requestPointers[i] = _requests + i;
-        var remaining = _count < 2 ? 0 : Libc.Syscall(s_syscalls.Submit, _context, _count, (long)requestPointers, 0, 0);
+        var remaining =
+            _requestCount < 2
+                ? 0
+                : Libc.Syscall(s_syscalls.Submit, _aioContext, _requestCount, (long)requestPointers, 0, 0);
         while (remaining > 0)
         {
-            var completed = Libc.Syscall(s_syscalls.GetEvents, _context, remaining, remaining, (long)results, 0);
-            if (completed < 0 && Marshal.GetLastPInvokeError() is var errno and not Errno.Interrupted)
+            var completedCount = Libc.Syscall(
+                s_syscalls.GetEvents,
+                _aioContext,
+                remaining,
+                remaining,
+                (long)results,
+                0
+            );
+            if (completedCount < 0 && Marshal.GetLastPInvokeError() is var errno and not Errno.Interrupted)
                 throw new IOException($"io_getevents: {Marshal.GetPInvokeErrorMessage(errno)}");
-            for (var i = 0; i < completed; i++, remaining--)
-                _connections[results[i].Index].RecordSendResult((int)results[i].Count);
+            for (var i = 0; i < completedCount; i++, remaining--)
+                _connections[results[i].Index].RecordSendResult((int)results[i].BytesOrError);
         }
 
-        Array.Clear(_connections, 0, _count);
-        _count = 0;
+        Array.Clear(_connections, 0, _requestCount);
+        _requestCount = 0;
     }
 
     /// <summary><c>struct iocb</c>.</summary>
@@ -116,6 +126,6 @@ internal sealed unsafe class SendBatch : IDisposable
 
         /// <summary>The number of bytes, or a negative errno.</summary>
         [FieldOffset(16)]
-        internal long Count;
+        internal long BytesOrError;
     }
 }

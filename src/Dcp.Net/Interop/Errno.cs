@@ -10,11 +10,11 @@ internal static class Errno
     internal const int Interrupted = 4;
     internal const int NoDevice = 6;
     internal const int BadDescriptor = 9;
-    internal const int Again = 11;
+    internal const int TryAgain = 11;
     internal const int NoMemory = 12;
     internal const int AccessDenied = 13;
     internal const int Busy = 16;
-    internal const int Invalid = 22;
+    internal const int InvalidArgument = 22;
     internal const int TooManyFilesInSystem = 23;
     internal const int TooManyFiles = 24;
     internal const int NoSpace = 28;
@@ -45,9 +45,9 @@ internal static class Errno
             NotPermitted or AccessDenied => SocketError.AccessDenied,
             NoEntry or AddressNotAvailable => SocketError.AddressNotAvailable,
             Interrupted => SocketError.Interrupted,
-            Again => SocketError.WouldBlock,
+            TryAgain => SocketError.WouldBlock,
             NoMemory or NoBuffers or NoSpace => SocketError.NoBufferSpaceAvailable,
-            Invalid => SocketError.InvalidArgument,
+            InvalidArgument => SocketError.InvalidArgument,
             TooManyFilesInSystem or TooManyFiles => SocketError.TooManyOpenSockets,
             NotSupported => SocketError.OperationNotSupported,
             AddressInUse => SocketError.AddressAlreadyInUse,

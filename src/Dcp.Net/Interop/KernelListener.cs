@@ -33,7 +33,7 @@ internal abstract class KernelListener<T> : Listener
     private long? _lastLoggedAt;
     private RoundRobinIndex _roundRobin;
     private bool _isStarted;
-    private bool _keepsFile;
+    private bool _keepsSocketFile;
 
     private protected KernelListener(
         KernelTransport transport,
@@ -80,7 +80,7 @@ internal abstract class KernelListener<T> : Listener
 
     public override ValueTask HandOffAsync()
     {
-        _transport.KernelReactors[0].Post(() => _keepsFile = true);
+        _transport.KernelReactors[0].Post(() => _keepsSocketFile = true);
         return UnbindAsync();
     }
 
@@ -104,11 +104,11 @@ internal abstract class KernelListener<T> : Listener
     private protected void Dispatch(T acceptedSocket, int descriptor)
     {
         var reactors = _transport.KernelReactors;
-        var target = reactors[_roundRobin.Next(reactors.Length)];
-        if (target.IsCurrent)
-            StartConnection(target, acceptedSocket);
+        var targetReactor = reactors[_roundRobin.Next(reactors.Length)];
+        if (targetReactor.IsCurrent)
+            StartConnection(targetReactor, acceptedSocket);
         else
-            target.Post(() => StartConnection(target, acceptedSocket));
+            targetReactor.Post(() => StartConnection(targetReactor, acceptedSocket));
         if (descriptor < ClientDescriptorCeiling || IsLowOnDescriptors || IsUnbinding)
             return;
         IsLowOnDescriptors = true;
@@ -147,21 +147,21 @@ internal abstract class KernelListener<T> : Listener
     /// <summary>Disposing the socket also removes a Unix socket's file.</summary>
     private protected void CompleteUnbind()
     {
-        if (_keepsFile)
+        if (_keepsSocketFile)
         {
             _ = Libc.Close(SocketFactory.DetachHandle(Socket));
         }
         else
         {
             Socket.Dispose();
-            DeleteFile();
+            DeleteSocketFile();
         }
 
         _unbindCompletion.SetResult();
     }
 
     /// <summary>Removes the file, if possible: its directory may be gone, or write permission may be missing.</summary>
-    private void DeleteFile()
+    private void DeleteSocketFile()
     {
         if (_socketFilePath is null)
             return;

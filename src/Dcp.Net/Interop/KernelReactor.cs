@@ -15,7 +15,7 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
     private readonly TaskCompletionSource _threadExited = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly double _nanosecondsPerTick;
     private QueuedSend[] _queuedSends = new QueuedSend[64];
-    private int _sendCount;
+    private int _queuedSendCount;
     private int _sleepFlag;
     private TaskCompletionSource? _drainCompletion;
     private long _drainDeadline;
@@ -43,13 +43,13 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
     /// </summary>
     internal Task DrainAsync()
     {
-        TaskCompletionSource drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
         Post(() =>
         {
-            _drainCompletion = drained;
+            _drainCompletion = completion;
             _drainDeadline = Clock.GetTimestamp() + ToTicks(DrainTimeout);
         });
-        return drained.Task;
+        return completion.Task;
     }
 
     /// <summary>Ends the thread. Any thread, after <see cref="DrainAsync"/>.</summary>
@@ -63,9 +63,9 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
 
     internal override void QueueSend(Connection connection)
     {
-        if (_sendCount == _queuedSends.Length)
-            Array.Resize(ref _queuedSends, _sendCount * 2);
-        _queuedSends[_sendCount++] = new QueuedSend(connection);
+        if (_queuedSendCount == _queuedSends.Length)
+            Array.Resize(ref _queuedSends, _queuedSendCount * 2);
+        _queuedSends[_queuedSendCount++] = new QueuedSend(connection);
     }
 
     public virtual void Dispose() => _ = Libc.Close(WakeFd);
@@ -98,7 +98,7 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
 
     private protected override void Wake()
     {
-        // Paired with the fence in Turn: either the loop sees the posted work, or this thread sees that it sleeps.
+        // Paired with the fence in RunTurn: either the loop sees the posted work, or this thread sees that it sleeps.
         Interlocked.MemoryBarrier();
         if (IsCurrent || _sleepFlag == 0 || Interlocked.Exchange(ref _sleepFlag, 0) == 0)
             return;
@@ -113,7 +113,7 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
             using (Enter())
             {
                 Initialize();
-                while (!_stopRequested || HasPosted || (OpenHandleCount > 0 && Now < _drainDeadline))
+                while (!_stopRequested || HasPostedWork || (OpenHandleCount > 0 && Now < _drainDeadline))
                     RunTurn();
             }
         }
@@ -137,20 +137,20 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
 
         _sleepFlag = 1;
         Interlocked.MemoryBarrier();
-        Wait(HasPosted || HasReady || HasWork || _sendCount > 0 ? 0 : GetTimeUntilNextTimer());
-        RunReady();
+        Wait(HasPostedWork || HasReadyWaiters || HasWork || _queuedSendCount > 0 ? 0 : GetTimeUntilNextTimer());
+        RunReadyWaiters();
     }
 
     private void FlushSends()
     {
         // The list may grow meanwhile: a layered connection, such as TLS, queues its inner connection.
-        for (var i = 0; i < _sendCount; i++)
+        for (var i = 0; i < _queuedSendCount; i++)
         {
             _queuedSends[i].Connection.SendQueuedOutput();
             _queuedSends[i] = default;
         }
 
-        _sendCount = 0;
+        _queuedSendCount = 0;
     }
 
     /// <summary>
@@ -161,10 +161,10 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
     {
         if (IsStopping)
             return StopPollNanoseconds;
-        var due = NextTimerAt;
-        if (due == long.MaxValue)
+        var dueAt = NextTimerAt;
+        if (dueAt == long.MaxValue)
             return -1;
-        return (long)Math.Min(Math.Max(0, due - Now) * _nanosecondsPerTick, long.MaxValue / 2);
+        return (long)Math.Min(Math.Max(0, dueAt - Now) * _nanosecondsPerTick, long.MaxValue / 2);
     }
 
     private void Drain()

@@ -31,19 +31,19 @@ internal static unsafe partial class Libc
 
     [LibraryImport("libc", EntryPoint = "syscall")]
     [SuppressGCTransition]
-    internal static partial long UringSetup(long number, long entries, void* parameters);
+    internal static partial long UringSetup(long syscallNumber, long entries, void* parameters);
 
     [LibraryImport("libc", EntryPoint = "syscall")]
     [SuppressGCTransition]
-    internal static partial long UringRegister(long number, long fd, long operation, void* argument, long count);
+    internal static partial long UringRegister(long syscallNumber, long fd, long operation, void* argument, long count);
 
     /// <summary>Blocks if asked to wait, so the GC must be able to run meanwhile.</summary>
     [LibraryImport("libc", EntryPoint = "syscall", SetLastError = true)]
     internal static partial long UringEnter(
-        long number,
+        long syscallNumber,
         long fd,
-        long submit,
-        long wait,
+        long toSubmit,
+        long minComplete,
         long flags,
         void* argument,
         long size
@@ -51,7 +51,14 @@ internal static unsafe partial class Libc
 
     /// <summary>A system call that the C library has no function for, and that may take time.</summary>
     [LibraryImport("libc", EntryPoint = "syscall", SetLastError = true)]
-    internal static partial long Syscall(long number, long first, long second, long third, long fourth, long fifth);
+    internal static partial long Syscall(
+        long syscallNumber,
+        long first,
+        long second,
+        long third,
+        long fourth,
+        long fifth
+    );
 
     /// <summary>For a socket that does not block.</summary>
     [LibraryImport("libc", EntryPoint = "accept4", SetLastError = true)]
@@ -82,7 +89,7 @@ internal static unsafe partial class Libc
 
     [LibraryImport("libc", EntryPoint = "epoll_ctl")]
     [SuppressGCTransition]
-    internal static partial int EpollControl(int epoll, int operation, int fd, void* change);
+    internal static partial int EpollControl(int epoll, int operation, int fd, void* epollEvent);
 
     /// <summary>Blocks.</summary>
     [LibraryImport("libc", EntryPoint = "epoll_wait", SetLastError = true)]

@@ -4,8 +4,8 @@ namespace Dcp.Net.Interop;
 /// Maps the user data of kernel events to their handlers: generation (32 bits), slot (24), and 8 bits for the user.
 /// Because of the generation, a late event finds no handler, instead of the slot's next one.
 /// </summary>
-/// <param name="generation">The initial generation of each slot. Tests set it close to the wraparound.</param>
-internal sealed class SlotTable<T>(uint generation = 0)
+/// <param name="initialGeneration">The initial generation of each slot. Tests set it close to the wraparound.</param>
+internal sealed class SlotTable<T>(uint initialGeneration = 0)
     where T : class
 {
     private const int IndexShift = 8;
@@ -28,7 +28,7 @@ internal sealed class SlotTable<T>(uint generation = 0)
             if (_allocatedCount == _slots.Length)
                 Array.Resize(ref _slots, _allocatedCount * 2);
             index = _allocatedCount++;
-            _slots[index].Generation = generation;
+            _slots[index].Generation = initialGeneration;
         }
 
         ref var slot = ref _slots[index];

@@ -9,19 +9,19 @@ namespace Dcp.Net.Interop;
 /// </summary>
 internal static unsafe class SocketAddresses
 {
-    private const int MaxLength = 128;
+    private const int MaxAddressLength = 128;
 
     internal static EndPoint? GetRemote(int fd, AddressFamily family)
     {
-        var bytes = stackalloc byte[MaxLength];
-        uint length = MaxLength;
+        var bytes = stackalloc byte[MaxAddressLength];
+        uint length = MaxAddressLength;
         return fd >= 0 && Libc.GetPeerName(fd, bytes, &length) == 0 ? Parse(bytes, length, family) : null;
     }
 
     internal static EndPoint? GetLocal(int fd, AddressFamily family)
     {
-        var bytes = stackalloc byte[MaxLength];
-        uint length = MaxLength;
+        var bytes = stackalloc byte[MaxAddressLength];
+        uint length = MaxAddressLength;
         return fd >= 0 && Libc.GetSocketName(fd, bytes, &length) == 0 ? Parse(bytes, length, family) : null;
     }
 

@@ -5,9 +5,9 @@ namespace Dcp.Net.Interop;
 /// <summary>Reads and changes settings of a socket by its descriptor.</summary>
 internal static unsafe class SocketDescriptor
 {
-    private const int GetFlags = 3;
-    private const int SetFlags = 4;
-    private const int NonBlocking = 0x800;
+    private const int GetFlagsCommand = 3;
+    private const int SetFlagsCommand = 4;
+    private const int NonBlockingFlag = 0x800;
     private const int SoReceiveTimeout = 20;
     private const int SoSendTimeout = 21;
     private const int SoDomain = 39;
@@ -21,10 +21,10 @@ internal static unsafe class SocketDescriptor
     /// </summary>
     internal static void SetBlocking(int descriptor, bool blocking)
     {
-        var flags = Libc.Fcntl(descriptor, GetFlags, 0);
-        var newFlags = blocking ? flags & ~NonBlocking : flags | NonBlocking;
+        var flags = Libc.Fcntl(descriptor, GetFlagsCommand, 0);
+        var newFlags = blocking ? flags & ~NonBlockingFlag : flags | NonBlockingFlag;
         if (newFlags != flags)
-            _ = Libc.Fcntl(descriptor, SetFlags, newFlags);
+            _ = Libc.Fcntl(descriptor, SetFlagsCommand, newFlags);
     }
 
     /// <summary>
@@ -54,17 +54,17 @@ internal static unsafe class SocketDescriptor
     {
         // The beginning of struct tcp_info, and the offsets of its fields.
         const int size = 60,
-            retransmits = 2,
-            lastDataReceived = 52,
-            lastAckReceived = 56;
+            retransmitsOffset = 2,
+            lastDataOffset = 52,
+            lastAckOffset = 56;
         var info = stackalloc byte[size];
         uint length = size;
         if (descriptor < 0 || Libc.GetSocketOption(descriptor, SolTcp, TcpInfo, info, &length) != 0)
             return null;
         return new TcpStatus(
-            info[retransmits],
-            TimeSpan.FromMilliseconds(*(uint*)(info + lastDataReceived)),
-            TimeSpan.FromMilliseconds(*(uint*)(info + lastAckReceived))
+            info[retransmitsOffset],
+            TimeSpan.FromMilliseconds(*(uint*)(info + lastDataOffset)),
+            TimeSpan.FromMilliseconds(*(uint*)(info + lastAckOffset))
         );
     }
 

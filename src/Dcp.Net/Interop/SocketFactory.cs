@@ -21,7 +21,7 @@ internal static class SocketFactory
     {
         if (settings.Descriptor is { } descriptor)
             return Adopt(descriptor, settings);
-        var socket = Create(endPoint, settings.Sockets);
+        var socket = Create(endPoint, settings.SocketSettings);
         try
         {
             if (settings.ReusePort && IsTcp(socket))
@@ -30,9 +30,9 @@ internal static class SocketFactory
                 SetOption(socket, SolTcp, TcpDeferAccept, 1);
             Bind(socket, endPoint);
             if (
-                settings.UnixGroup is { } group
+                settings.UnixGroupId is { } groupId
                 && GetUnixPath(endPoint) is { } file
-                && Libc.ChangeOwner(file, uint.MaxValue, group) != 0
+                && Libc.ChangeOwner(file, uint.MaxValue, groupId) != 0
             )
                 throw new SocketException((int)SocketError.AccessDenied);
             if (settings.UnixMode is { } mode && GetUnixPath(endPoint) is { } path && !OperatingSystem.IsWindows())
@@ -71,14 +71,14 @@ internal static class SocketFactory
     private static Socket Adopt(int descriptor, ListenSettings settings)
     {
         Socket socket = new(new SafeSocketHandle(descriptor, ownsHandle: true));
-        ApplySettings(socket, settings.Sockets);
+        ApplySettings(socket, settings.SocketSettings);
         socket.Listen(settings.Backlog);
         return socket;
     }
 
     /// <summary>The file of an adopted Unix socket, if the listener has to remove it; otherwise null.</summary>
     internal static string? GetOwnedFile(EndPoint endPoint, ListenSettings settings) =>
-        settings is { Descriptor: not null, OwnsFile: true } ? GetUnixPath(endPoint) : null;
+        settings is { Descriptor: not null, OwnsSocketFile: true } ? GetUnixPath(endPoint) : null;
 
     /// <summary>Takes the descriptor out of the socket, which cannot be used afterwards.</summary>
     internal static int DetachHandle(Socket socket)
@@ -132,17 +132,17 @@ internal static class SocketFactory
         catch (SocketException e)
             when (e.SocketErrorCode == SocketError.AddressAlreadyInUse
                 && GetUnixPath(endPoint) is { } path
-                && IsStale(endPoint)
-                && IsSocket(path)
+                && IsStaleSocketFile(endPoint)
+                && IsSocketFile(path)
             )
         {
-            DeleteStale(path);
+            DeleteStaleFile(path);
             socket.Bind(endPoint);
         }
     }
 
     /// <exception cref="SocketException">The file belongs to another user.</exception>
-    private static void DeleteStale(string path)
+    private static void DeleteStaleFile(string path)
     {
         try
         {
@@ -154,10 +154,10 @@ internal static class SocketFactory
         }
     }
 
-    private static bool IsStale(EndPoint endPoint)
+    private static bool IsStaleSocketFile(EndPoint endPoint)
     {
         using var probe = Create(endPoint, SocketSettings.Default);
-        // If the listener accepts no one, because its process is frozen, connecting would wait for it.
+        // A blocking connect would hang if the listener's process is frozen.
         probe.Blocking = false;
         try
         {
@@ -174,7 +174,7 @@ internal static class SocketFactory
     /// Checks whether a file is a socket. Opening a socket file fails with ENXIO. A refused connect proves nothing, as
     /// it happens with any other file too.
     /// </summary>
-    private static bool IsSocket(string path)
+    private static bool IsSocketFile(string path)
     {
         try
         {

@@ -5,11 +5,13 @@ namespace Dcp.Net.Tls;
 /// </summary>
 public static class FipsMode
 {
-    private static readonly Lazy<bool> s_isOn = new(() => IsSet("/proc/sys/crypto/fips_enabled") || OpenSsl.IsFips());
+    private static readonly Lazy<bool> s_isOn = new(() =>
+        IsFlagFileSet("/proc/sys/crypto/fips_enabled") || OpenSsl.IsFips()
+    );
 
     public static bool IsOn => s_isOn.Value;
 
-    internal static bool IsSet(string file)
+    internal static bool IsFlagFileSet(string file)
     {
         try
         {

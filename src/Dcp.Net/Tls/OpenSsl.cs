@@ -9,8 +9,8 @@ namespace Dcp.Net.Tls;
 /// </summary>
 internal static unsafe partial class OpenSsl
 {
-    internal const int WantRead = 2;
-    internal const int ZeroReturn = 6;
+    internal const int ErrorWantRead = 2;
+    internal const int ErrorZeroReturn = 6;
 
     internal const int VerifyNone = 0;
     internal const int VerifyPeer = 1;
@@ -27,7 +27,7 @@ internal static unsafe partial class OpenSsl
     internal const int GetMinVersionCommand = 130;
 
     /// <summary>An idle connection holds no buffer in OpenSSL.</summary>
-    internal const int ReleaseBuffers = 0x10;
+    internal const int ModeReleaseBuffers = 0x10;
 
     internal const ulong NoTicket = 1UL << 14;
     internal const ulong NoCompression = 1UL << 17;
@@ -41,8 +41,8 @@ internal static unsafe partial class OpenSsl
     internal const int GetTagCommand = 0x10;
     internal const int SetTagCommand = 0x11;
 
-    private const string Ssl = "libssl";
-    private const string Crypto = "libcrypto";
+    private const string SslLibrary = "libssl";
+    private const string CryptoLibrary = "libcrypto";
 
     private static readonly string[] s_librarySuffixes = [".so.3", ".so.1.1", ".so"];
 
@@ -51,50 +51,53 @@ internal static unsafe partial class OpenSsl
     /// <summary>The reason why OpenSSL cannot be used; null if it can. Any thread.</summary>
     internal static string? LoadError => s_loadError.Value;
 
-    [LibraryImport(Ssl, EntryPoint = "TLS_method")]
+    [LibraryImport(SslLibrary, EntryPoint = "TLS_method")]
     internal static partial nint TlsMethod();
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_CTX_new")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_CTX_new")]
     internal static partial nint NewContext(nint method);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_CTX_free")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_CTX_free")]
     internal static partial void FreeContext(nint context);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_CTX_ctrl")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_CTX_ctrl")]
     internal static partial nint ControlContext(nint context, int command, nint number, nint pointer);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_CTX_set_options")]
-    internal static partial ulong SetOptions(nint context, ulong options);
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_CTX_set_options")]
+    internal static partial ulong SetContextOptions(nint context, ulong options);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_CTX_set_cipher_list")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_CTX_set_cipher_list")]
     internal static partial int SetCiphers(nint context, byte* list);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_CTX_set_ciphersuites")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_CTX_set_ciphersuites")]
     internal static partial int SetCiphers13(nint context, byte* list);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_CTX_get_ciphers")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_CTX_get_ciphers")]
     internal static partial nint GetCiphers(nint context);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_CTX_use_certificate_ASN1")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_CTX_use_certificate_ASN1")]
     internal static partial int UseCertificate(nint context, int length, byte* certificate);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_CTX_use_PrivateKey")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_CTX_use_PrivateKey")]
     internal static partial int UseKey(nint context, nint key);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_CTX_set_verify")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_CTX_set_verify")]
     internal static partial void SetVerify(nint context, int mode, nint callback);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_CTX_set_cert_verify_callback")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_CTX_set_cert_verify_callback")]
     internal static partial void SetVerifyCallback(
         nint context,
         delegate* unmanaged[Cdecl]<nint, nint, int> callback,
         nint argument
     );
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_CTX_set_keylog_callback")]
-    internal static partial void SetKeyLog(nint context, delegate* unmanaged[Cdecl]<nint, byte*, void> callback);
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_CTX_set_keylog_callback")]
+    internal static partial void SetKeyLogCallback(
+        nint context,
+        delegate* unmanaged[Cdecl]<nint, byte*, void> callback
+    );
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_CTX_set_alpn_select_cb")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_CTX_set_alpn_select_cb")]
     internal static partial void SetAlpnCallback(
         nint context,
         delegate* unmanaged[Cdecl]<nint, byte**, byte*, byte*, uint, nint, int> callback,
@@ -102,196 +105,210 @@ internal static unsafe partial class OpenSsl
     );
 
     /// <summary>The callback runs after the client's first message was read, before the server's response.</summary>
-    [LibraryImport(Ssl, EntryPoint = "SSL_CTX_set_cert_cb")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_CTX_set_cert_cb")]
     internal static partial void SetCertificateCallback(
         nint context,
         delegate* unmanaged[Cdecl]<nint, nint, int> callback,
         nint argument
     );
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_CTX_set_security_level")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_CTX_set_security_level")]
     internal static partial void SetSecurityLevel(nint context, int level);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_get_security_level")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_get_security_level")]
     internal static partial int GetSecurityLevel(nint ssl);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_set_options")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_set_options")]
     internal static partial ulong SetSslOptions(nint ssl, ulong options);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_get_session")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_get_session")]
     internal static partial nint GetSession(nint ssl);
 
     /// <summary>0 if nothing was negotiated.</summary>
-    [LibraryImport(Ssl, EntryPoint = "SSL_SESSION_get_max_fragment_length")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_SESSION_get_max_fragment_length")]
     internal static partial byte GetMaxFragmentLength(nint session);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_CTX_set_num_tickets")]
-    internal static partial int SetTickets(nint context, nuint count);
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_CTX_set_num_tickets")]
+    internal static partial int SetTicketCount(nint context, nuint count);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_new")]
-    internal static partial nint New(nint context);
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_new")]
+    internal static partial nint NewSsl(nint context);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_free")]
-    internal static partial void Free(nint ssl);
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_free")]
+    internal static partial void FreeSsl(nint ssl);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_set_bio")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_set_bio")]
     internal static partial void SetBio(nint ssl, nint read, nint write);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_set_accept_state")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_set_accept_state")]
     internal static partial void SetAccepting(nint ssl);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_set_connect_state")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_set_connect_state")]
     internal static partial void SetConnecting(nint ssl);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_ctrl")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_ctrl")]
     internal static partial nint Control(nint ssl, int command, nint number, byte* pointer);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_set_alpn_protos")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_set_alpn_protos")]
     internal static partial int SetAlpnProtocols(nint ssl, byte* protocols, uint length);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_get0_alpn_selected")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_get0_alpn_selected")]
     internal static partial void GetSelectedAlpn(nint ssl, byte** protocol, uint* length);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_do_handshake")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_do_handshake")]
     internal static partial int DoHandshake(nint ssl);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_read")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_read")]
     internal static partial int Read(nint ssl, byte* target, int size);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_write")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_write")]
     internal static partial int Write(nint ssl, byte* bytes, int count);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_shutdown")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_shutdown")]
     internal static partial int Shutdown(nint ssl);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_get_error")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_get_error")]
     internal static partial int GetError(nint ssl, int result);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_version")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_version")]
     internal static partial int GetVersion(nint ssl);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_get_current_cipher")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_get_current_cipher")]
     internal static partial nint GetCurrentCipher(nint ssl);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_CIPHER_get_protocol_id")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_CIPHER_get_protocol_id")]
     internal static partial ushort GetSuiteId(nint cipher);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_CIPHER_find")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_CIPHER_find")]
     internal static partial nint FindCipher(nint ssl, byte* suite);
 
-    [LibraryImport(Ssl, EntryPoint = "SSL_CIPHER_get_name")]
+    [LibraryImport(SslLibrary, EntryPoint = "SSL_CIPHER_get_name")]
     internal static partial byte* GetCipherName(nint cipher);
 
-    [LibraryImport(Crypto, EntryPoint = "d2i_AutoPrivateKey")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "d2i_AutoPrivateKey")]
     internal static partial nint ReadKey(nint reuse, byte** bytes, nint length);
 
-    [LibraryImport(Crypto, EntryPoint = "EVP_PKEY_free")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "EVP_PKEY_free")]
     internal static partial void FreeKey(nint key);
 
-    [LibraryImport(Crypto, EntryPoint = "d2i_X509")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "d2i_X509")]
     internal static partial nint ReadCertificate(nint reuse, byte** bytes, nint length);
 
-    [LibraryImport(Crypto, EntryPoint = "X509_free")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "X509_free")]
     internal static partial void FreeCertificate(nint certificate);
 
     /// <summary>
     /// Returns the length of the encoded certificate in bytes. It is written to *target unless that is null.
     /// </summary>
-    [LibraryImport(Crypto, EntryPoint = "i2d_X509")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "i2d_X509")]
     internal static partial int EncodeCertificate(nint certificate, byte** target);
 
-    [LibraryImport(Crypto, EntryPoint = "X509_STORE_CTX_get0_cert")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "X509_STORE_CTX_get0_cert")]
     internal static partial nint GetPeerCertificate(nint store);
 
-    [LibraryImport(Crypto, EntryPoint = "X509_STORE_CTX_get0_untrusted")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "X509_STORE_CTX_get0_untrusted")]
     internal static partial nint GetUntrustedChain(nint store);
 
-    [LibraryImport(Crypto, EntryPoint = "X509_STORE_CTX_set_error")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "X509_STORE_CTX_set_error")]
     internal static partial void SetVerifyError(nint store, int error);
 
-    [LibraryImport(Crypto, EntryPoint = "OPENSSL_sk_num")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "OPENSSL_sk_num")]
     internal static partial int GetStackCount(nint stack);
 
-    [LibraryImport(Crypto, EntryPoint = "OPENSSL_sk_value")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "OPENSSL_sk_value")]
     internal static partial nint GetStackItem(nint stack, int index);
 
-    [LibraryImport(Crypto, EntryPoint = "ERR_clear_error")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "ERR_clear_error")]
     internal static partial void ClearErrors();
 
-    [LibraryImport(Crypto, EntryPoint = "ERR_get_error")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "ERR_get_error")]
     internal static partial nuint NextError();
 
-    [LibraryImport(Crypto, EntryPoint = "ERR_error_string_n")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "ERR_error_string_n")]
     internal static partial void FormatError(nuint error, byte* text, nuint size);
 
-    [LibraryImport(Crypto, EntryPoint = "BIO_get_new_index")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "BIO_get_new_index")]
     internal static partial int NewBioType();
 
-    [LibraryImport(Crypto, EntryPoint = "BIO_meth_new")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "BIO_meth_new")]
     internal static partial nint NewBioMethod(int type, byte* name);
 
-    [LibraryImport(Crypto, EntryPoint = "BIO_meth_set_read")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "BIO_meth_set_read")]
     internal static partial int SetBioRead(nint method, delegate* unmanaged[Cdecl]<nint, byte*, int, int> callback);
 
-    [LibraryImport(Crypto, EntryPoint = "BIO_meth_set_write")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "BIO_meth_set_write")]
     internal static partial int SetBioWrite(nint method, delegate* unmanaged[Cdecl]<nint, byte*, int, int> callback);
 
-    [LibraryImport(Crypto, EntryPoint = "BIO_meth_set_ctrl")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "BIO_meth_set_ctrl")]
     internal static partial int SetBioControl(
         nint method,
         delegate* unmanaged[Cdecl]<nint, int, nint, nint, nint> callback
     );
 
-    [LibraryImport(Crypto, EntryPoint = "BIO_new")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "BIO_new")]
     internal static partial nint NewBio(nint method);
 
-    [LibraryImport(Crypto, EntryPoint = "BIO_set_init")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "BIO_set_init")]
     internal static partial void SetBioInitialized(nint bio, int ready);
 
-    [LibraryImport(Crypto, EntryPoint = "BIO_set_flags")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "BIO_set_flags")]
     internal static partial void SetBioFlags(nint bio, int flags);
 
-    [LibraryImport(Crypto, EntryPoint = "BIO_clear_flags")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "BIO_clear_flags")]
     internal static partial void ClearBioFlags(nint bio, int flags);
 
-    [LibraryImport(Crypto, EntryPoint = "EVP_aes_128_gcm")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "EVP_aes_128_gcm")]
     internal static partial nint Aes128Gcm();
 
-    [LibraryImport(Crypto, EntryPoint = "EVP_aes_256_gcm")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "EVP_aes_256_gcm")]
     internal static partial nint Aes256Gcm();
 
-    [LibraryImport(Crypto, EntryPoint = "EVP_chacha20_poly1305")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "EVP_chacha20_poly1305")]
     internal static partial nint ChaCha20Poly1305();
 
-    [LibraryImport(Crypto, EntryPoint = "EVP_CIPHER_CTX_new")]
-    internal static partial nint NewCipher();
+    [LibraryImport(CryptoLibrary, EntryPoint = "EVP_CIPHER_CTX_new")]
+    internal static partial nint NewCipherContext();
 
-    [LibraryImport(Crypto, EntryPoint = "EVP_CIPHER_CTX_free")]
-    internal static partial void FreeCipher(nint cipher);
+    [LibraryImport(CryptoLibrary, EntryPoint = "EVP_CIPHER_CTX_free")]
+    internal static partial void FreeCipherContext(nint cipher);
 
     /// <summary>Sets the algorithm and the key. May be slow, because OpenSSL looks the algorithm up.</summary>
-    [LibraryImport(Crypto, EntryPoint = "EVP_CipherInit_ex")]
-    internal static partial int SetCipher(nint cipher, nint kind, nint engine, byte* key, byte* nonce, int encrypt);
+    [LibraryImport(CryptoLibrary, EntryPoint = "EVP_CipherInit_ex")]
+    internal static partial int SetCipher(
+        nint cipher,
+        nint algorithm,
+        nint engine,
+        byte* key,
+        byte* nonce,
+        int encrypt
+    );
 
     /// <summary>Sets only the next nonce.</summary>
-    [LibraryImport(Crypto, EntryPoint = "EVP_CipherInit_ex")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "EVP_CipherInit_ex")]
     [SuppressGCTransition]
-    internal static partial int StartCipher(nint cipher, nint kind, nint engine, byte* key, byte* nonce, int encrypt);
+    internal static partial int SetCipherNonce(
+        nint cipher,
+        nint algorithm,
+        nint engine,
+        byte* key,
+        byte* nonce,
+        int encrypt
+    );
 
     /// <summary>A whole record takes microseconds, so the GC may run meanwhile.</summary>
-    [LibraryImport(Crypto, EntryPoint = "EVP_CipherUpdate")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "EVP_CipherUpdate")]
     internal static partial int UpdateCipher(nint cipher, byte* target, int* written, byte* bytes, int count);
 
     /// <summary>For the few bytes that are authenticated but not encrypted.</summary>
-    [LibraryImport(Crypto, EntryPoint = "EVP_CipherUpdate")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "EVP_CipherUpdate")]
     [SuppressGCTransition]
-    internal static partial int Authenticate(nint cipher, byte* none, int* written, byte* bytes, int count);
+    internal static partial int AddAssociatedData(nint cipher, byte* output, int* written, byte* bytes, int count);
 
-    [LibraryImport(Crypto, EntryPoint = "EVP_CipherFinal_ex")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "EVP_CipherFinal_ex")]
     [SuppressGCTransition]
     internal static partial int FinalizeCipher(nint cipher, byte* target, int* written);
 
-    [LibraryImport(Crypto, EntryPoint = "EVP_CIPHER_CTX_ctrl")]
+    [LibraryImport(CryptoLibrary, EntryPoint = "EVP_CIPHER_CTX_ctrl")]
     [SuppressGCTransition]
     internal static partial int ControlCipher(nint cipher, int command, int number, byte* pointer);
 
@@ -318,7 +335,7 @@ internal static unsafe partial class OpenSsl
     internal static bool IsFips() =>
         LoadError is null
         && NativeLibrary.TryGetExport(
-            ResolveLibrary(Crypto),
+            ResolveLibrary(CryptoLibrary),
             "EVP_default_properties_is_fips_enabled",
             out var function
         )
@@ -327,18 +344,18 @@ internal static unsafe partial class OpenSsl
     private static string? Load()
     {
         NativeLibrary.SetDllImportResolver(typeof(OpenSsl).Assembly, static (name, _, _) => ResolveLibrary(name));
-        return ResolveLibrary(Ssl) != 0 && ResolveLibrary(Crypto) != 0
+        return ResolveLibrary(SslLibrary) != 0 && ResolveLibrary(CryptoLibrary) != 0
             ? null
-            : $"TLS requires the system's OpenSSL: could not load {Ssl}{s_librarySuffixes[0]}";
+            : $"TLS requires the system's OpenSSL: could not load {SslLibrary}{s_librarySuffixes[0]}";
     }
 
     private static nint ResolveLibrary(string name)
     {
-        if (name is not (Ssl or Crypto))
+        if (name is not (SslLibrary or CryptoLibrary))
             return 0;
-        foreach (var version in s_librarySuffixes)
+        foreach (var suffix in s_librarySuffixes)
         {
-            if (NativeLibrary.TryLoad(name + version, out var library))
+            if (NativeLibrary.TryLoad(name + suffix, out var library))
                 return library;
         }
 

@@ -4,7 +4,7 @@ namespace Dcp.Net.Tls;
 /// Records that OpenSSL encrypts: for TLS 1.2 and before, for rare cipher suites, for clients that need small ones, and
 /// for all connections if configured (<c>tls_records</c>).
 /// </summary>
-internal sealed class OpenSslRecords(SslEngine engine) : TlsRecords
+internal sealed class OpenSslRecords(SslEngine engine) : TlsRecordLayer
 {
     internal override RecordContent Decrypt(
         ReadOnlySpan<byte> record,
@@ -13,10 +13,10 @@ internal sealed class OpenSslRecords(SslEngine engine) : TlsRecords
         out int count
     )
     {
-        var read = engine.Read(record, target, output);
-        count = Math.Max(read ?? 0, 0);
+        var readResult = engine.Read(record, target, output);
+        count = Math.Max(readResult ?? 0, 0);
         Problem ??= engine.Problem;
-        return read switch
+        return readResult switch
         {
             > 0 => RecordContent.Data,
             0 => RecordContent.Control,

@@ -15,9 +15,9 @@ internal static class PemFile
         {
             certificates.ImportFromPem(text);
         }
-        catch (CryptographicException failure)
+        catch (CryptographicException exception)
         {
-            problems.Add($"{file}: contains an invalid certificate: {failure.Message}");
+            problems.Add($"{file}: contains an invalid certificate: {exception.Message}");
             return null;
         }
 
@@ -28,7 +28,7 @@ internal static class PemFile
     }
 
     /// <summary>The certificate with its key, or null.</summary>
-    internal static X509Certificate2? AddKey(
+    internal static X509Certificate2? CombineWithKey(
         X509Certificate2 certificate,
         string certificateFile,
         string keyFile,
@@ -56,7 +56,7 @@ internal static class PemFile
         {
             return X509Certificate2.CreateFromPem(certificate.ExportCertificatePem(), text);
         }
-        catch (Exception failure) when (failure is CryptographicException or ArgumentException)
+        catch (Exception exception) when (exception is CryptographicException or ArgumentException)
         {
             problems.Add(
                 HasKeyOfSameAlgorithm(certificate, text)
@@ -79,7 +79,7 @@ internal static class PemFile
             key?.ImportFromPem(text);
             return key is not null;
         }
-        catch (Exception failure) when (failure is CryptographicException or ArgumentException)
+        catch (Exception exception) when (exception is CryptographicException or ArgumentException)
         {
             return false;
         }
@@ -91,7 +91,7 @@ internal static class PemFile
         {
             return File.ReadAllText(file);
         }
-        catch (Exception failure) when (failure is FileNotFoundException or DirectoryNotFoundException)
+        catch (Exception exception) when (exception is FileNotFoundException or DirectoryNotFoundException)
         {
             problems.Add($"{file}: No such file or directory");
         }
@@ -101,9 +101,9 @@ internal static class PemFile
                 $"{file}: cannot be read: {(Directory.Exists(file) ? "Is a directory" : "Permission denied")}"
             );
         }
-        catch (IOException failure)
+        catch (IOException exception)
         {
-            problems.Add($"{file}: cannot be read: {failure.Message}");
+            problems.Add($"{file}: cannot be read: {exception.Message}");
         }
 
         return null;

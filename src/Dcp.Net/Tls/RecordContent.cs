@@ -10,6 +10,6 @@ internal enum RecordContent
     /// <summary>The other end will send no more data.</summary>
     End,
 
-    /// <summary>The record is invalid or an alert; <see cref="TlsRecords.Problem"/> has the reason.</summary>
+    /// <summary>The record is invalid or an alert; <see cref="TlsRecordLayer.Problem"/> has the reason.</summary>
     Invalid,
 }

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 namespace Dcp.Net.Tls;
 
 /// <summary>
-/// The key for one direction of TLS 1.3, with the number of its records (RFC 9846, 5.2 and 5.3). OpenSSL does the
+/// The key for one direction of TLS 1.3, with its record sequence number (RFC 9846, 5.2 and 5.3). OpenSSL does the
 /// encryption.
 /// </summary>
 internal sealed unsafe class RecordKey : IDisposable
@@ -13,9 +13,9 @@ internal sealed unsafe class RecordKey : IDisposable
 
     private readonly bool _encrypts;
     private readonly KeyBytes _secret;
-    private nint _cipher = OpenSsl.NewCipher();
-    private uint _nonceHead;
-    private ulong _nonceTail;
+    private nint _cipherContext = OpenSsl.NewCipherContext();
+    private uint _ivHead;
+    private ulong _ivTail;
 
     /// <param name="secret">The direction's traffic secret; it is copied.</param>
     /// <param name="sequence">The number of records that were already encrypted with it.</param>
@@ -34,13 +34,13 @@ internal sealed unsafe class RecordKey : IDisposable
 
     internal ulong Sequence { get; private set; }
 
-    /// <summary>Changes to the next key, as both ends do after a KeyUpdate.</summary>
+    /// <summary>Changes to the next key, as both ends do after a KeyUpdateType.</summary>
     internal void Rotate()
     {
-        Span<byte> next = stackalloc byte[Secret.Length];
-        Suite.ExpandLabel(Secret, "traffic upd"u8, next);
-        next.CopyTo(_secret.Bytes);
-        CryptographicOperations.ZeroMemory(next);
+        Span<byte> nextSecret = stackalloc byte[Secret.Length];
+        Suite.ExpandLabel(Secret, "traffic upd"u8, nextSecret);
+        nextSecret.CopyTo(_secret.Bytes);
+        CryptographicOperations.ZeroMemory(nextSecret);
         InstallKey();
         Sequence = 0;
     }
@@ -50,58 +50,60 @@ internal sealed unsafe class RecordKey : IDisposable
     /// </summary>
     internal bool Encrypt(Span<byte> record)
     {
-        var count = record.Length - TlsRecord.HeaderSize - TlsRecord.TagSize;
+        var contentLength = record.Length - TlsRecord.HeaderSize - TlsRecord.TagSize;
         var nonce = stackalloc byte[NonceSize];
         WriteNextNonce(nonce);
         int written;
         fixed (byte* start = record)
         {
             var body = start + TlsRecord.HeaderSize;
-            return OpenSsl.StartCipher(_cipher, 0, 0, null, nonce, -1) == 1
-                && OpenSsl.Authenticate(_cipher, null, &written, start, TlsRecord.HeaderSize) == 1
-                && OpenSsl.UpdateCipher(_cipher, body, &written, body, count) == 1
-                && OpenSsl.FinalizeCipher(_cipher, body + count, &written) == 1
-                && OpenSsl.ControlCipher(_cipher, OpenSsl.GetTagCommand, TlsRecord.TagSize, body + count) == 1;
+            return OpenSsl.SetCipherNonce(_cipherContext, 0, 0, null, nonce, -1) == 1
+                && OpenSsl.AddAssociatedData(_cipherContext, null, &written, start, TlsRecord.HeaderSize) == 1
+                && OpenSsl.UpdateCipher(_cipherContext, body, &written, body, contentLength) == 1
+                && OpenSsl.FinalizeCipher(_cipherContext, body + contentLength, &written) == 1
+                && OpenSsl.ControlCipher(_cipherContext, OpenSsl.GetTagCommand, TlsRecord.TagSize, body + contentLength)
+                    == 1;
         }
     }
 
     /// <summary>Decrypts a whole record. False if it was encrypted with another key, or is out of order.</summary>
     internal bool Decrypt(ReadOnlySpan<byte> record, Span<byte> target)
     {
-        var count = record.Length - TlsRecord.HeaderSize - TlsRecord.TagSize;
+        var contentLength = record.Length - TlsRecord.HeaderSize - TlsRecord.TagSize;
         var nonce = stackalloc byte[NonceSize];
         WriteNextNonce(nonce);
         int written;
         fixed (byte* start = record)
-        fixed (byte* plain = target)
+        fixed (byte* plaintext = target)
         {
             var body = start + TlsRecord.HeaderSize;
-            return OpenSsl.StartCipher(_cipher, 0, 0, null, nonce, -1) == 1
-                && OpenSsl.Authenticate(_cipher, null, &written, start, TlsRecord.HeaderSize) == 1
-                && OpenSsl.UpdateCipher(_cipher, plain, &written, body, count) == 1
-                && OpenSsl.ControlCipher(_cipher, OpenSsl.SetTagCommand, TlsRecord.TagSize, body + count) == 1
-                && OpenSsl.FinalizeCipher(_cipher, plain + count, &written) == 1;
+            return OpenSsl.SetCipherNonce(_cipherContext, 0, 0, null, nonce, -1) == 1
+                && OpenSsl.AddAssociatedData(_cipherContext, null, &written, start, TlsRecord.HeaderSize) == 1
+                && OpenSsl.UpdateCipher(_cipherContext, plaintext, &written, body, contentLength) == 1
+                && OpenSsl.ControlCipher(_cipherContext, OpenSsl.SetTagCommand, TlsRecord.TagSize, body + contentLength)
+                    == 1
+                && OpenSsl.FinalizeCipher(_cipherContext, plaintext + contentLength, &written) == 1;
         }
     }
 
     public void Dispose()
     {
-        OpenSsl.FreeCipher(_cipher);
-        _cipher = 0;
+        OpenSsl.FreeCipherContext(_cipherContext);
+        _cipherContext = 0;
         _secret.Dispose();
     }
 
     private void InstallKey()
     {
         Span<byte> key = stackalloc byte[Suite.KeySize];
-        Span<byte> nonce = stackalloc byte[NonceSize];
+        Span<byte> iv = stackalloc byte[NonceSize];
         Suite.ExpandLabel(Secret, "key"u8, key);
-        Suite.ExpandLabel(Secret, "iv"u8, nonce);
-        _nonceHead = BinaryPrimitives.ReadUInt32BigEndian(nonce);
-        _nonceTail = BinaryPrimitives.ReadUInt64BigEndian(nonce[sizeof(uint)..]);
-        fixed (byte* start = key)
+        Suite.ExpandLabel(Secret, "iv"u8, iv);
+        _ivHead = BinaryPrimitives.ReadUInt32BigEndian(iv);
+        _ivTail = BinaryPrimitives.ReadUInt64BigEndian(iv[sizeof(uint)..]);
+        fixed (byte* keyPointer = key)
         {
-            if (OpenSsl.SetCipher(_cipher, Suite.Cipher, 0, start, null, _encrypts ? 1 : 0) != 1)
+            if (OpenSsl.SetCipher(_cipherContext, Suite.Cipher, 0, keyPointer, null, _encrypts ? 1 : 0) != 1)
                 throw new CryptographicException($"OpenSSL has no cipher for {Suite.Id}");
         }
 
@@ -110,10 +112,10 @@ internal sealed unsafe class RecordKey : IDisposable
 
     private void WriteNextNonce(byte* nonce)
     {
-        BinaryPrimitives.WriteUInt32BigEndian(new Span<byte>(nonce, sizeof(uint)), _nonceHead);
+        BinaryPrimitives.WriteUInt32BigEndian(new Span<byte>(nonce, sizeof(uint)), _ivHead);
         BinaryPrimitives.WriteUInt64BigEndian(
             new Span<byte>(nonce + sizeof(uint), sizeof(ulong)),
-            _nonceTail ^ Sequence++
+            _ivTail ^ Sequence++
         );
     }
 }

@@ -13,7 +13,7 @@ internal static class SecurityLevel
     private const int WeakSignatureCode = 68;
 
     /// <summary>The bits of security for each level.</summary>
-    private static readonly int[] s_minBits = [0, 80, 112, 128, 192, 256];
+    private static readonly int[] s_minBitsByLevel = [0, 80, 112, 128, 192, 256];
 
     /// <summary>For RSA and DSA: the security of a key with this length.</summary>
     private static readonly (int Key, int Security)[] s_strengthByKeyBits =
@@ -29,7 +29,7 @@ internal static class SecurityLevel
     /// <param name="chain">The certificates, beginning with the other end's.</param>
     internal static VerifyResult? Check(IReadOnlyList<X509Certificate2> chain, int level)
     {
-        var minBits = s_minBits[Math.Clamp(level, 0, s_minBits.Length - 1)];
+        var minBits = s_minBitsByLevel[Math.Clamp(level, 0, s_minBitsByLevel.Length - 1)];
         for (var i = 0; i < chain.Count && minBits > 0; i++)
         {
             if (GetKeyStrength(chain[i]) < minBits)
@@ -42,10 +42,10 @@ internal static class SecurityLevel
         return null;
     }
 
-    private static VerifyResult Reject(X509Certificate2 certificate, string what, int code, int level) =>
+    private static VerifyResult Reject(X509Certificate2 certificate, string weakPart, int code, int level) =>
         new(
             TlsFailure.Certificate,
-            $"the certificate ({certificate.Subject}) is not trusted: {what} too weak "
+            $"the certificate ({certificate.Subject}) is not trusted: {weakPart} too weak "
                 + $"for the security level of the system's OpenSSL ({level})",
             code
         );
@@ -56,10 +56,10 @@ internal static class SecurityLevel
         using var dsa = rsa is null ? certificate.GetDSAPublicKey() : null;
         if ((rsa?.KeySize ?? dsa?.KeySize) is { } bits)
             return Array.Find(s_strengthByKeyBits, step => bits >= step.Key).Security;
-        using var curve = certificate.GetECDsaPublicKey();
+        using var ecdsa = certificate.GetECDsaPublicKey();
 
         // .NET does not know Ed25519 and Ed448; the weaker one has 128 bits of security.
-        return curve is null ? 128 : curve.KeySize / 2;
+        return ecdsa is null ? 128 : ecdsa.KeySize / 2;
     }
 
     private static int GetSignatureStrength(X509Certificate2 certificate) =>

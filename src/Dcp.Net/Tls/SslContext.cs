@@ -44,7 +44,7 @@ internal sealed unsafe class SslContext : SafeHandle
             !context.IsInvalid
             && context.TryAllow(files.Protocols)
             && context.TrySetSecurityLevel(files.SecurityLevel)
-            && (files.Suites is not { } suites || context.TryAllow(suites))
+            && (files.CipherSuites is not { } suites || context.TryAllow(suites))
             && (files.Curves is not { } curves || OpenSsl.TrySetCurves(context.handle, curves))
             && (certificate is null || context.TryUseCertificate(certificate))
         )
@@ -72,17 +72,17 @@ internal sealed unsafe class SslContext : SafeHandle
         var options = OpenSsl.NoCompression | OpenSsl.NoRenegotiation | OpenSsl.ServerPreference;
         if (!allowsResumption)
             options |= OpenSsl.NoTicket;
-        _ = OpenSsl.ControlContext(handle, OpenSsl.ModeCommand, OpenSsl.ReleaseBuffers, 0);
+        _ = OpenSsl.ControlContext(handle, OpenSsl.ModeCommand, OpenSsl.ModeReleaseBuffers, 0);
         _ = OpenSsl.ControlContext(handle, OpenSsl.SetSessionCacheModeCommand, 0, 0);
-        _ = OpenSsl.ControlContext(handle, OpenSsl.SetAutomaticDhCommand, (int)files.Dh, 0);
-        _ = OpenSsl.SetTickets(handle, allowsResumption ? 1u : 0);
-        _ = OpenSsl.SetOptions(handle, options);
+        _ = OpenSsl.ControlContext(handle, OpenSsl.SetAutomaticDhCommand, (int)files.DhMode, 0);
+        _ = OpenSsl.SetTicketCount(handle, allowsResumption ? 1u : 0);
+        _ = OpenSsl.SetContextOptions(handle, options);
         OpenSsl.SetVerify(handle, verifyMode ?? OpenSsl.VerifyPeer, 0);
         SslEngine.RegisterCallbacks(handle, exportsSecrets: files.UsesBuiltinRecords);
     }
 
     /// <summary>
-    /// Sets the versions. None leaves the choice to the system, but versions before TLS 1.2 have to be named.
+    /// Sets the allowed TLS versions. With None, the system chooses, but never a version before TLS 1.2.
     /// </summary>
     private bool TryAllow(SslProtocols protocols)
     {
@@ -92,18 +92,18 @@ internal sealed unsafe class SslContext : SafeHandle
                 || OpenSsl.ControlContext(handle, OpenSsl.SetMinVersionCommand, Tls12, 0) == 1;
         }
 
-        var excluded = 0UL;
+        var excludedVersions = 0UL;
 #pragma warning disable CS0618, SYSLIB0039, CA5397 // Old versions are only used if the administrator names them.
         if (!protocols.HasFlag(SslProtocols.Tls))
-            excluded |= OpenSsl.NoTls10;
+            excludedVersions |= OpenSsl.NoTls10;
         if (!protocols.HasFlag(SslProtocols.Tls11))
-            excluded |= OpenSsl.NoTls11;
+            excludedVersions |= OpenSsl.NoTls11;
 #pragma warning restore CS0618, SYSLIB0039, CA5397
         if (!protocols.HasFlag(SslProtocols.Tls12))
-            excluded |= OpenSsl.NoTls12;
+            excludedVersions |= OpenSsl.NoTls12;
         if (!protocols.HasFlag(SslProtocols.Tls13))
-            excluded |= OpenSsl.NoTls13;
-        _ = OpenSsl.SetOptions(handle, excluded);
+            excludedVersions |= OpenSsl.NoTls13;
+        _ = OpenSsl.SetContextOptions(handle, excludedVersions);
         return OpenSsl.ControlContext(handle, OpenSsl.SetMinVersionCommand, Tls10, 0) == 1
             && OpenSsl.ControlContext(handle, OpenSsl.SetMaxVersionCommand, 0, 0) == 1;
     }
@@ -121,9 +121,9 @@ internal sealed unsafe class SslContext : SafeHandle
     /// </summary>
     private bool TryAllow(IReadOnlyList<TlsCipherSuite> suites)
     {
-        List<string> names = [];
-        List<string> names13 = [];
-        var ssl = OpenSsl.New(handle);
+        List<string> legacyNames = [];
+        List<string> tls13Names = [];
+        var ssl = OpenSsl.NewSsl(handle);
         var id = stackalloc byte[sizeof(ushort)];
         foreach (var suite in suites)
         {
@@ -134,15 +134,15 @@ internal sealed unsafe class SslContext : SafeHandle
             var name = Encoding.UTF8.GetString(
                 MemoryMarshal.CreateReadOnlySpanFromNullTerminated(OpenSsl.GetCipherName(cipher))
             );
-            (id[0] == 0x13 ? names13 : names).Add(name);
+            (id[0] == 0x13 ? tls13Names : legacyNames).Add(name);
         }
 
-        OpenSsl.Free(ssl);
-        fixed (byte* legacyList = Encoding.UTF8.GetBytes(string.Join(':', names) + '\0'))
-        fixed (byte* tls13List = Encoding.UTF8.GetBytes(string.Join(':', names13) + '\0'))
+        OpenSsl.FreeSsl(ssl);
+        fixed (byte* legacyList = Encoding.UTF8.GetBytes(string.Join(':', legacyNames) + '\0'))
+        fixed (byte* tls13List = Encoding.UTF8.GetBytes(string.Join(':', tls13Names) + '\0'))
         {
-            return (names13.Count == 0 || OpenSsl.SetCiphers13(handle, tls13List) == 1)
-                && (names.Count == 0 || OpenSsl.SetCiphers(handle, legacyList) == 1);
+            return (tls13Names.Count == 0 || OpenSsl.SetCiphers13(handle, tls13List) == 1)
+                && (legacyNames.Count == 0 || OpenSsl.SetCiphers(handle, legacyList) == 1);
         }
     }
 
@@ -178,13 +178,13 @@ internal sealed unsafe class SslContext : SafeHandle
         var bytes = key.ExportPkcs8PrivateKey();
         try
         {
-            fixed (byte* first = bytes)
+            fixed (byte* start = bytes)
             {
-                var cursor = first;
+                var cursor = start;
                 var nativeKey = OpenSsl.ReadKey(0, &cursor, bytes.Length);
-                var isUsed = nativeKey != 0 && OpenSsl.UseKey(handle, nativeKey) == 1;
+                var isInstalled = nativeKey != 0 && OpenSsl.UseKey(handle, nativeKey) == 1;
                 OpenSsl.FreeKey(nativeKey);
-                return isUsed;
+                return isInstalled;
             }
         }
         finally

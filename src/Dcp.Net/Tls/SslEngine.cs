@@ -14,10 +14,10 @@ namespace Dcp.Net.Tls;
 /// </summary>
 internal sealed unsafe class SslEngine : IDisposable
 {
-    private const int RetryRead = 0x1 | 0x8;
-    private const int AllRetries = 0xF;
-    private const int FlushCommand = 11;
-    private const int SourceOrSink = 0x400;
+    private const int BioRetryReadFlags = 0x1 | 0x8;
+    private const int BioAllRetryFlags = 0xF;
+    private const int BioFlushCommand = 11;
+    private const int BioSourceSinkType = 0x400;
     private const int AlpnAccepted = 0;
     private const int AlpnRejected = 2;
     private const int Tls13 = 0x304;
@@ -43,7 +43,7 @@ internal sealed unsafe class SslEngine : IDisposable
         _verifier = verifier;
         _configuredAlpn = protocol;
         _host = host;
-        _ssl = OpenSsl.New(context.DangerousGetHandle());
+        _ssl = OpenSsl.NewSsl(context.DangerousGetHandle());
         GC.KeepAlive(context);
         if (_ssl == 0)
             throw new InvalidOperationException("OpenSSL could not allocate a connection");
@@ -55,7 +55,7 @@ internal sealed unsafe class SslEngine : IDisposable
     /// <summary>Cleans up after a handshake that never continues, because its connection was closed.</summary>
     ~SslEngine()
     {
-        OpenSsl.Free(_ssl);
+        OpenSsl.FreeSsl(_ssl);
         EraseSecrets();
     }
 
@@ -106,14 +106,14 @@ internal sealed unsafe class SslEngine : IDisposable
         }
     }
 
-    internal static SslEngine Accept(TlsServer server)
+    internal static SslEngine CreateForServer(TlsServer server)
     {
         SslEngine engine = new(server.Context, server.Verifier, server.AlpnProtocol, host: null);
         OpenSsl.SetAccepting(engine._ssl);
         return engine;
     }
 
-    internal static SslEngine Connect(TlsTarget target)
+    internal static SslEngine CreateForClient(TlsTarget target)
     {
         SslEngine engine = new(target.Client.Context, target.Client.Verifier, target.AlpnProtocol, target.Host);
         OpenSsl.SetConnecting(engine._ssl);
@@ -125,9 +125,9 @@ internal sealed unsafe class SslEngine : IDisposable
 
         if (target.AlpnProtocol is not { } protocol)
             return engine;
-        byte[] list = [(byte)protocol.Protocol.Length, .. protocol.Protocol.Span];
-        fixed (byte* first = list)
-            _ = OpenSsl.SetAlpnProtocols(engine._ssl, first, (uint)list.Length);
+        byte[] alpnList = [(byte)protocol.Protocol.Length, .. protocol.Protocol.Span];
+        fixed (byte* start = alpnList)
+            _ = OpenSsl.SetAlpnProtocols(engine._ssl, start, (uint)alpnList.Length);
         return engine;
     }
 
@@ -139,13 +139,13 @@ internal sealed unsafe class SslEngine : IDisposable
         OpenSsl.SetVerifyCallback(context, &OnVerifyCertificate, 0);
         OpenSsl.SetCertificateCallback(context, &OnClientHello, 0);
         if (exportsSecrets)
-            OpenSsl.SetKeyLog(context, &OnSecret);
+            OpenSsl.SetKeyLogCallback(context, &OnKeyLogLine);
         OpenSsl.SetAlpnCallback(context, &OnAlpnSelect, 0);
     }
 
     public void Dispose()
     {
-        OpenSsl.Free(_ssl);
+        OpenSsl.FreeSsl(_ssl);
         _ssl = 0;
         EraseSecrets();
         GC.SuppressFinalize(this);
@@ -170,8 +170,8 @@ internal sealed unsafe class SslEngine : IDisposable
             var result = OpenSsl.DoHandshake(_ssl);
             EndCall();
             return result == 1 ? true
-                : OpenSsl.GetError(_ssl, result) == OpenSsl.WantRead ? false
-                : Fail();
+                : OpenSsl.GetError(_ssl, result) == OpenSsl.ErrorWantRead ? false
+                : RecordFailure();
         }
     }
 
@@ -188,26 +188,26 @@ internal sealed unsafe class SslEngine : IDisposable
                 return count;
             switch (OpenSsl.GetError(_ssl, count))
             {
-                case OpenSsl.WantRead:
+                case OpenSsl.ErrorWantRead:
                     return 0;
-                case OpenSsl.ZeroReturn:
+                case OpenSsl.ErrorZeroReturn:
                     return -1;
                 default:
-                    _ = Fail();
+                    _ = RecordFailure();
                     return null;
             }
         }
     }
 
     /// <summary>Encrypts data. False if the connection is broken.</summary>
-    internal bool Write(ReadOnlySpan<byte> plain, IBufferWriter<byte> output)
+    internal bool Write(ReadOnlySpan<byte> plaintext, IBufferWriter<byte> output)
     {
-        fixed (byte* bytes = plain)
+        fixed (byte* bytes = plaintext)
         {
             BeginCall(null, 0, output);
-            var count = OpenSsl.Write(_ssl, bytes, plain.Length);
+            var count = OpenSsl.Write(_ssl, bytes, plaintext.Length);
             EndCall();
-            return count == plain.Length || Fail() is not null;
+            return count == plaintext.Length || RecordFailure() is not null;
         }
     }
 
@@ -237,7 +237,7 @@ internal sealed unsafe class SslEngine : IDisposable
         _output = null;
     }
 
-    private bool? Fail()
+    private bool? RecordFailure()
     {
         Problem = VerifyResult.Message ?? OpenSsl.GetFirstError() ?? "unknown TLS error";
         return null;
@@ -248,22 +248,22 @@ internal sealed unsafe class SslEngine : IDisposable
         fixed (byte* name = "dcp\0"u8)
         {
             // OpenSSL keeps the address of the name, and a literal does not move.
-            var method = OpenSsl.NewBioMethod(OpenSsl.NewBioType() | SourceOrSink, name);
-            _ = OpenSsl.SetBioRead(method, &OnRead);
-            _ = OpenSsl.SetBioWrite(method, &OnWrite);
-            _ = OpenSsl.SetBioControl(method, &OnControl);
+            var method = OpenSsl.NewBioMethod(OpenSsl.NewBioType() | BioSourceSinkType, name);
+            _ = OpenSsl.SetBioRead(method, &OnBioRead);
+            _ = OpenSsl.SetBioWrite(method, &OnBioWrite);
+            _ = OpenSsl.SetBioControl(method, &OnBioControl);
             return method;
         }
     }
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static int OnRead(nint bio, byte* target, int size)
+    private static int OnBioRead(nint bio, byte* target, int size)
     {
         var engine = t_current!;
-        OpenSsl.ClearBioFlags(bio, AllRetries);
+        OpenSsl.ClearBioFlags(bio, BioAllRetryFlags);
         if (engine._inputLength == 0)
         {
-            OpenSsl.SetBioFlags(bio, RetryRead);
+            OpenSsl.SetBioFlags(bio, BioRetryReadFlags);
             return -1;
         }
 
@@ -275,7 +275,7 @@ internal sealed unsafe class SslEngine : IDisposable
     }
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static int OnWrite(nint bio, byte* bytes, int count)
+    private static int OnBioWrite(nint bio, byte* bytes, int count)
     {
         ReadOnlySpan<byte> written = new(bytes, count);
         if (t_current!._output is Connection connection)
@@ -286,10 +286,11 @@ internal sealed unsafe class SslEngine : IDisposable
     }
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static nint OnControl(nint bio, int command, nint number, nint pointer) => command == FlushCommand ? 1 : 0;
+    private static nint OnBioControl(nint bio, int command, nint number, nint pointer) =>
+        command == BioFlushCommand ? 1 : 0;
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static void OnSecret(nint ssl, byte* line)
+    private static void OnKeyLogLine(nint ssl, byte* line)
     {
         var text = MemoryMarshal.CreateReadOnlySpanFromNullTerminated(line);
         if (text.StartsWith("SERVER_TRAFFIC_SECRET_0 "u8))
@@ -321,16 +322,23 @@ internal sealed unsafe class SslEngine : IDisposable
 
     /// <summary>Chooses dcp's protocol if the client offers it. The result points to the client's own list.</summary>
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static int OnAlpnSelect(nint ssl, byte** chosen, byte* length, byte* offered, uint size, nint argument)
+    private static int OnAlpnSelect(
+        nint ssl,
+        byte** chosen,
+        byte* chosenLength,
+        byte* offered,
+        uint offeredLength,
+        nint argument
+    )
     {
         if (t_current!._configuredAlpn is not { } configured)
             return AlpnRejected + 1; // No ALPN response.
-        for (uint offset = 0; offset + 1 + offered[offset] <= size; offset += 1u + offered[offset])
+        for (uint offset = 0; offset + 1 + offered[offset] <= offeredLength; offset += 1u + offered[offset])
         {
             if (!new ReadOnlySpan<byte>(offered + offset + 1, offered[offset]).SequenceEqual(configured.Protocol.Span))
                 continue;
             *chosen = offered + offset + 1;
-            *length = offered[offset];
+            *chosenLength = offered[offset];
             return AlpnAccepted;
         }
 
@@ -363,9 +371,9 @@ internal sealed unsafe class SslEngine : IDisposable
         if (_verifier is null)
             return true;
         X509Certificate2Collection intermediates = [];
-        var untrusted = OpenSsl.GetUntrustedChain(store);
-        for (var i = 0; i < OpenSsl.GetStackCount(untrusted); i++)
-            intermediates.Add(Read(OpenSsl.GetStackItem(untrusted, i)));
+        var untrustedChain = OpenSsl.GetUntrustedChain(store);
+        for (var i = 0; i < OpenSsl.GetStackCount(untrustedChain); i++)
+            intermediates.Add(Read(OpenSsl.GetStackItem(untrustedChain, i)));
         VerifyResult = _verifier.Verify(PeerCertificate, intermediates, _host, OpenSsl.GetSecurityLevel(_ssl));
         OpenSsl.SetVerifyError(store, VerifyResult.Code);
         return VerifyResult.Failure == TlsFailure.None;
@@ -374,9 +382,9 @@ internal sealed unsafe class SslEngine : IDisposable
     private static X509Certificate2 Read(nint certificate)
     {
         var bytes = new byte[OpenSsl.EncodeCertificate(certificate, null)];
-        fixed (byte* first = bytes)
+        fixed (byte* start = bytes)
         {
-            var next = first;
+            var next = start;
             _ = OpenSsl.EncodeCertificate(certificate, &next);
         }
 

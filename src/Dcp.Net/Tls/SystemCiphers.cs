@@ -22,7 +22,7 @@ public static unsafe class SystemCiphers
     }
 
     /// <summary>The suites in OpenSSL's order. Null without OpenSSL, or if the text matches none.</summary>
-    public static IReadOnlyList<TlsCipherSuite>? Expand(string list)
+    public static IReadOnlyList<TlsCipherSuite>? Expand(string cipherList)
     {
         if (OpenSsl.LoadError is not null)
             return null;
@@ -31,9 +31,9 @@ public static unsafe class SystemCiphers
             return null;
         try
         {
-            byte none = 0;
-            _ = OpenSsl.SetCiphers13(context, &none);
-            fixed (byte* text = Encoding.UTF8.GetBytes(list + '\0'))
+            byte emptyString = 0;
+            _ = OpenSsl.SetCiphers13(context, &emptyString);
+            fixed (byte* text = Encoding.UTF8.GetBytes(cipherList + '\0'))
             {
                 if (OpenSsl.SetCiphers(context, text) != 1)
                     return null;

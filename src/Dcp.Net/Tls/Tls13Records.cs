@@ -7,7 +7,7 @@ namespace Dcp.Net.Tls;
 /// 4.6). OpenSSL's state of the connection is not needed any more, which saves most of an idle connection's memory and
 /// a third of the time for a record. As only two keys are left, another process can take the connection over.
 /// </summary>
-internal sealed class Tls13Records : TlsRecords
+internal sealed class Tls13Records : TlsRecordLayer
 {
     /// <summary>
     /// The number of records after which dcp's key is renewed. AES-GCM allows 2^24.5 records of full size (RFC 9846,
@@ -23,13 +23,16 @@ internal sealed class Tls13Records : TlsRecords
     private const byte AlertType = 21;
     private const byte HandshakeType = 22;
     private const byte DataType = 23;
-    private const byte NewSessionTicket = 4;
-    private const byte KeyUpdate = 24;
+    private const byte NewSessionTicketType = 4;
+    private const byte KeyUpdateType = 24;
     private const int MessageHeaderSize = 4;
     private const int MaxMessageSize = 128 * 1024;
     private const int MaxEmptyRecords = 32;
 
-    /// <summary>Long connections renew their keys from time to time, even while they are idle.</summary>
+    /// <summary>
+    /// Records without data are a flood only within this time, because long idle connections also renew their keys now
+    /// and then.
+    /// </summary>
     private static readonly TimeSpan s_emptyRecordWindow = TimeSpan.FromSeconds(MaxEmptyRecords);
 
     private readonly bool _isServer;
@@ -124,7 +127,7 @@ internal sealed class Tls13Records : TlsRecords
         {
             DataType => RecordContent.Control,
             AlertType => ReadAlert(target[..typeIndex], output),
-            HandshakeType => ReadMessages(target[..typeIndex], output),
+            HandshakeType => ReadHandshakeMessages(target[..typeIndex], output),
             _ => FailWithAlert(TlsAlert.UnexpectedMessage, $"unexpected record type {target[typeIndex]}", output),
         };
     }
@@ -154,7 +157,7 @@ internal sealed class Tls13Records : TlsRecords
     internal override void SendCloseNotify(Connection output)
     {
         _hasSentCloseNotify = true;
-        _ = WriteRecord(AlertType, [TlsAlert.Warning, TlsAlert.CloseNotify], output);
+        _ = WriteRecord(AlertType, [TlsAlert.WarningLevel, TlsAlert.CloseNotify], output);
     }
 
     public override void Dispose()
@@ -209,32 +212,32 @@ internal sealed class Tls13Records : TlsRecords
     /// Handles messages after the handshake: a server's tickets, which are not used, and new keys. A message may span
     /// several records.
     /// </summary>
-    private RecordContent ReadMessages(ReadOnlySpan<byte> part, Connection output)
+    private RecordContent ReadHandshakeMessages(ReadOnlySpan<byte> remaining, Connection output)
     {
         if (_partialMessage.Length > 0)
-            part = _partialMessage = [.. _partialMessage, .. part];
-        while (part.Length > 0)
+            remaining = _partialMessage = [.. _partialMessage, .. remaining];
+        while (remaining.Length > 0)
         {
-            if (part[0] != KeyUpdate && (_isServer || part[0] != NewSessionTicket))
-                return FailWithAlert(TlsAlert.UnexpectedMessage, $"unexpected message type {part[0]}", output);
-            if (part.Length < MessageHeaderSize)
+            if (remaining[0] != KeyUpdateType && (_isServer || remaining[0] != NewSessionTicketType))
+                return FailWithAlert(TlsAlert.UnexpectedMessage, $"unexpected message type {remaining[0]}", output);
+            if (remaining.Length < MessageHeaderSize)
                 break;
-            var length = MessageHeaderSize + (part[1] << 16 | part[2] << 8 | part[3]);
-            if (part[0] == KeyUpdate ? length != MessageHeaderSize + 1 : length > MaxMessageSize)
+            var length = MessageHeaderSize + (remaining[1] << 16 | remaining[2] << 8 | remaining[3]);
+            if (remaining[0] == KeyUpdateType ? length != MessageHeaderSize + 1 : length > MaxMessageSize)
                 return FailWithAlert(TlsAlert.DecodeError, "invalid message length", output);
-            if (part.Length < length)
+            if (remaining.Length < length)
                 break;
-            if (part[0] == KeyUpdate && HandleKeyUpdate(part, output) is { } failure)
+            if (remaining[0] == KeyUpdateType && HandleKeyUpdate(remaining, output) is { } failure)
                 return failure;
-            part = part[length..];
+            remaining = remaining[length..];
         }
 
-        _partialMessage = part.ToArray();
+        _partialMessage = remaining.ToArray();
         return RecordContent.Control;
     }
 
     /// <summary>
-    /// Handles the peer's KeyUpdate, which may ask dcp to update its key too. Null if there is no problem.
+    /// Handles the peer's KeyUpdateType, which may ask dcp to update its key too. Null if there is no problem.
     /// </summary>
     private RecordContent? HandleKeyUpdate(ReadOnlySpan<byte> update, Connection output)
     {
@@ -257,7 +260,7 @@ internal sealed class Tls13Records : TlsRecords
 
     private bool SendKeyUpdate(Connection output)
     {
-        if (!WriteRecord(HandshakeType, [KeyUpdate, 0, 0, 1, 0], output))
+        if (!WriteRecord(HandshakeType, [KeyUpdateType, 0, 0, 1, 0], output))
             return false;
         _writeKey.Rotate();
         _needsKeyUpdate = false;
@@ -268,7 +271,7 @@ internal sealed class Tls13Records : TlsRecords
     {
         Problem ??= problem;
         if (!_hasSentCloseNotify)
-            _ = WriteRecord(AlertType, [TlsAlert.Fatal, alert], output);
+            _ = WriteRecord(AlertType, [TlsAlert.FatalLevel, alert], output);
         return RecordContent.Invalid;
     }
 }

@@ -5,8 +5,8 @@ namespace Dcp.Net.Tls;
 /// <summary>The alerts with which either end closes TLS (RFC 9846, 6), in OpenSSL's words.</summary>
 public static class TlsAlert
 {
-    internal const byte Warning = 1;
-    internal const byte Fatal = 2;
+    internal const byte WarningLevel = 1;
+    internal const byte FatalLevel = 2;
 
     internal const byte CloseNotify = 0;
     internal const byte UnexpectedMessage = 10;
@@ -53,12 +53,14 @@ public static class TlsAlert
     /// <param name="problem">The problem of a connection or a handshake.</param>
     public static string? FindCertificateAlert(string? problem)
     {
-        const string alert = "alert ";
-        var index = problem?.IndexOf(alert, StringComparison.Ordinal) ?? -1;
+        const string alertPrefix = "alert ";
+        var index = problem?.IndexOf(alertPrefix, StringComparison.Ordinal) ?? -1;
         if (index < 0)
             return null;
-        var words = problem![(index + alert.Length)..];
-        return s_certificateAlerts.Values.FirstOrDefault(known => words.StartsWith(known, StringComparison.Ordinal));
+        var alertText = problem![(index + alertPrefix.Length)..];
+        return s_certificateAlerts.Values.FirstOrDefault(known =>
+            alertText.StartsWith(known, StringComparison.Ordinal)
+        );
     }
 
     internal static string GetName(byte alert) =>

@@ -39,8 +39,8 @@ public sealed class TlsClient
     public TlsLoadResult<TlsClient> WithCertificate(string certificateFile, string? keyFile)
     {
         List<string> problems = [];
-        var loaded = TlsFiles.LoadCertificate(certificateFile, keyFile, problems);
-        return Create(Verifier, loaded, _files, problems);
+        var certificate = TlsFiles.LoadCertificate(certificateFile, keyFile, problems);
+        return Create(Verifier, certificate, _files, problems);
     }
 
     /// <param name="files">The files with the settings for versions and suites.</param>

@@ -16,22 +16,27 @@ namespace Dcp.Net.Tls;
 /// </summary>
 public sealed class TlsConnection : WrappedConnection
 {
-    private readonly TlsRecords _records;
-    private readonly byte[]? _localBinding;
+    private readonly TlsRecordLayer _records;
+    private readonly byte[]? _localChannelBinding;
     private SocketError _failure;
     private bool _isShutDown;
 
     /// <param name="engine">An engine after its handshake, which belongs to this connection from now on.</param>
     /// <param name="lastHandshakeOutput">The bytes that the last step of the handshake has sent.</param>
-    /// <param name="binding">The binding of dcp's own certificate, for the accepting side.</param>
-    internal TlsConnection(Connection inner, SslEngine engine, ReadOnlySpan<byte> lastHandshakeOutput, byte[]? binding)
+    /// <param name="channelBinding">The binding of dcp's own certificate, for the accepting side.</param>
+    internal TlsConnection(
+        Connection inner,
+        SslEngine engine,
+        ReadOnlySpan<byte> lastHandshakeOutput,
+        byte[]? channelBinding
+    )
         : base(inner)
     {
         Protocol = engine.Protocol;
         CipherSuite = engine.CipherSuite;
         ApplicationProtocol = engine.ApplicationProtocol;
         PeerCertificate = engine.PeerCertificate;
-        _localBinding = binding;
+        _localChannelBinding = channelBinding;
         _records = CreateRecords(engine, lastHandshakeOutput);
     }
 
@@ -61,7 +66,7 @@ public sealed class TlsConnection : WrappedConnection
     /// certificate does not define one.
     /// </summary>
     public byte[]? ServerEndPointBinding =>
-        _localBinding ?? (PeerCertificate is { } certificate ? EndPointBinding.Hash(certificate) : null);
+        _localChannelBinding ?? (PeerCertificate is { } certificate ? EndPointBinding.Hash(certificate) : null);
 
     /// <summary>Only with TLS 1.3, because the state of older versions is within OpenSSL.</summary>
     public override bool SupportsTakeover => _records.CanExportState && Inner.SupportsTakeover;
@@ -79,11 +84,11 @@ public sealed class TlsConnection : WrappedConnection
     /// </summary>
     /// <param name="timeout">Time limit for the whole handshake; zero for none.</param>
     public static async ValueTask<TlsResult> AcceptAsync(Connection inner, TlsServer server, TimeSpan timeout) =>
-        await new TlsHandshake(inner, SslEngine.Accept(server), server.ChannelBinding).RunAsync(timeout);
+        await new TlsHandshake(inner, SslEngine.CreateForServer(server), server.ChannelBinding).RunAsync(timeout);
 
     /// <summary>Begins TLS with the other end; otherwise like <see cref="AcceptAsync"/>.</summary>
     public static async ValueTask<TlsResult> ConnectAsync(Connection inner, TlsTarget target, TimeSpan timeout) =>
-        await new TlsHandshake(inner, SslEngine.Connect(target), binding: null).RunAsync(timeout);
+        await new TlsHandshake(inner, SslEngine.CreateForClient(target), channelBinding: null).RunAsync(timeout);
 
     /// <summary><see cref="Import"/> can be used on this host.</summary>
     public static bool CanImport => OpenSsl.LoadError is null;
@@ -160,19 +165,19 @@ public sealed class TlsConnection : WrappedConnection
         Inner.Flush();
     }
 
-    private protected override void ReleaseInner(bool aborted)
+    private protected override void ReleaseInner(bool isAborted)
     {
-        if (!aborted)
+        if (!isAborted)
             ShutdownSend();
-        base.ReleaseInner(aborted);
+        base.ReleaseInner(isAborted);
         _records.Dispose();
     }
 
     /// <summary>Decrypts one record, and delivers its data. False if no more can arrive.</summary>
     private bool PullRecord(int length)
     {
-        var blocks = Reactor.BlockPool;
-        var block = blocks.Rent(length);
+        var blockPool = Reactor.BlockPool;
+        var block = blockPool.Rent(length);
         var content = _records.Decrypt(Inner.Input[..length], block.FreeSpan, Inner, out var count);
         Inner.Consume(length);
         Inner.Flush();
@@ -182,7 +187,7 @@ public sealed class TlsConnection : WrappedConnection
             Deliver(block.WrittenSpan);
         }
 
-        blocks.Return(block);
+        blockPool.Return(block);
         if (content == RecordContent.End)
             DeliverEnd();
         else if (content == RecordContent.Invalid)
@@ -195,7 +200,7 @@ public sealed class TlsConnection : WrappedConnection
     /// connection is not needed any more. For a client that has asked for small records, OpenSSL does it, because it
     /// knows their size.
     /// </summary>
-    private static TlsRecords CreateRecords(SslEngine engine, ReadOnlySpan<byte> lastHandshakeOutput)
+    private static TlsRecordLayer CreateRecords(SslEngine engine, ReadOnlySpan<byte> lastHandshakeOutput)
     {
         var serverSecret = engine.ServerSecret;
         var clientSecret = engine.ClientSecret;
@@ -213,7 +218,7 @@ public sealed class TlsConnection : WrappedConnection
 
         // After its handshake, a server has already sent tickets, encrypted with the same key.
         var isServer = engine.IsServer;
-        var sentRecordCount = isServer ? (ulong)TlsRecord.Count(lastHandshakeOutput) : 0;
+        var sentRecordCount = isServer ? (ulong)TlsRecord.CountComplete(lastHandshakeOutput) : 0;
         Tls13Records records = new(
             isServer,
             new RecordKey(suite, isServer ? clientSecret : serverSecret, encrypts: false, sequence: 0),

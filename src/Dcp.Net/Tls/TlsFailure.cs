@@ -20,7 +20,7 @@ public enum TlsFailure
     /// <summary>The other end's certificate is valid, but for another name.</summary>
     Name,
 
-    /// <summary>The other end has rejected the connection, with a reason.</summary>
+    /// <summary>The other end has rejected the connection with a TLS alert.</summary>
     Alert,
 
     /// <summary>There is no common version or cipher, or a message was invalid.</summary>

@@ -4,7 +4,10 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Dcp.Net.Tls;
 
-/// <summary>The PEM files of one side. Relative names start at the working directory; null for none.</summary>
+/// <summary>
+/// The PEM files and protocol settings of one side of TLS. Relative names start at the working directory; null for
+/// none.
+/// </summary>
 public sealed record TlsFiles
 {
     /// <summary>dcp's certificate, followed by intermediate ones.</summary>
@@ -23,7 +26,7 @@ public sealed record TlsFiles
     /// Allowed suites in order of preference; null leaves them to the system. If the list has none for TLS 1.3, or none
     /// for older versions, the system's choice applies to those.
     /// </summary>
-    public IReadOnlyList<TlsCipherSuite>? Suites { get; init; }
+    public IReadOnlyList<TlsCipherSuite>? CipherSuites { get; init; }
 
     /// <summary>
     /// The minimum strength of keys, signatures and suites (OpenSSL's SECLEVEL); null leaves it to the system.
@@ -41,7 +44,7 @@ public sealed record TlsFiles
     /// </summary>
     public string? Curves { get; init; }
 
-    public TlsDh Dh { get; init; } = TlsDh.Automatic;
+    public TlsDhMode DhMode { get; init; } = TlsDhMode.Automatic;
 
     /// <summary>The accepting side's response to a client that names its protocol (ALPN); null ignores it.</summary>
     public SslApplicationProtocol? AlpnProtocol { get; init; }
@@ -115,12 +118,18 @@ public sealed record TlsFiles
         return policy;
     }
 
-    internal static SslStreamCertificateContext? LoadCertificate(string? file, string? key, List<string> problems)
+    internal static SslStreamCertificateContext? LoadCertificate(
+        string? certificateFile,
+        string? keyFile,
+        List<string> problems
+    )
     {
-        if (file is null)
+        if (certificateFile is null)
             return null;
-        var certificates = PemFile.ReadCertificates(file, problems);
-        var certificate = certificates is null ? null : PemFile.AddKey(certificates[0], file, key ?? file, problems);
+        var certificates = PemFile.ReadCertificates(certificateFile, problems);
+        var certificate = certificates is null
+            ? null
+            : PemFile.CombineWithKey(certificates[0], certificateFile, keyFile ?? certificateFile, problems);
         if (certificate is null)
             return null;
         certificates!.RemoveAt(0);

@@ -22,17 +22,17 @@ internal sealed class TlsHandshake
     private readonly Connection _inner;
     private readonly Signal _activitySignal;
     private readonly SslEngine _engine;
-    private readonly byte[]? _binding;
+    private readonly byte[]? _channelBinding;
     private readonly ArrayBufferWriter<byte> _output = new();
     private bool _timedOut;
     private bool _isNotTls;
 
-    /// <param name="binding">The binding of dcp's own certificate, for the accepting side.</param>
-    internal TlsHandshake(Connection inner, SslEngine engine, byte[]? binding)
+    /// <param name="channelBinding">The binding of dcp's own certificate, for the accepting side.</param>
+    internal TlsHandshake(Connection inner, SslEngine engine, byte[]? channelBinding)
     {
         _inner = inner;
         _engine = engine;
-        _binding = binding;
+        _channelBinding = channelBinding;
         _activitySignal = new Signal(inner.Reactor);
         inner.Owner = _activitySignal;
     }
@@ -77,7 +77,7 @@ internal sealed class TlsHandshake
                 return NoRecordFailure();
         }
 
-        TlsConnection connection = new(_inner, _engine, _output.WrittenSpan, _binding);
+        TlsConnection connection = new(_inner, _engine, _output.WrittenSpan, _channelBinding);
         connection.EnsureReceiving();
         return new TlsResult(connection, TlsFailure.None, null);
     }

@@ -17,14 +17,14 @@ internal static class TlsRecord
     internal const int MaxCiphertextSize = MaxPlaintextSize + 256;
 
     private const int MaxBodySize = MaxPlaintextSize + 2048;
-    private const byte FirstType = 20;
-    private const byte LastType = 23;
-    private const byte Handshake = 22;
+    private const byte MinType = 20;
+    private const byte MaxType = 23;
+    private const byte HandshakeType = 22;
 
     /// <summary>The length of the first record with its header; 0 if it is incomplete; -1 if this is not TLS.</summary>
     internal static int GetLength(ReadOnlySpan<byte> bytes)
     {
-        if (bytes.Length > 0 && bytes[0] is < FirstType or > LastType)
+        if (bytes.Length > 0 && bytes[0] is < MinType or > MaxType)
             return -1;
         if (bytes.Length > 1 && bytes[1] != 3)
             return -1;
@@ -37,7 +37,7 @@ internal static class TlsRecord
     }
 
     /// <summary>The number of complete records.</summary>
-    internal static int Count(ReadOnlySpan<byte> bytes)
+    internal static int CountComplete(ReadOnlySpan<byte> bytes)
     {
         var count = 0;
         for (var length = GetLength(bytes); length > 0; length = GetLength(bytes))
@@ -50,5 +50,5 @@ internal static class TlsRecord
     }
 
     /// <summary>The bytes may be the beginning of a connection: the first record belongs to a handshake.</summary>
-    internal static bool IsHandshakeStart(ReadOnlySpan<byte> bytes) => bytes.Length == 0 || bytes[0] == Handshake;
+    internal static bool IsHandshakeStart(ReadOnlySpan<byte> bytes) => bytes.Length == 0 || bytes[0] == HandshakeType;
 }

@@ -10,7 +10,7 @@ namespace Dcp.Net.Tls;
 /// <param name="IsServer">The other end is a client.</param>
 /// <param name="ReadSequence">The number of records that were decrypted with the secret.</param>
 /// <param name="WriteSequence">The number of records that were encrypted with the secret.</param>
-/// <param name="Input">The received bytes that were not decrypted yet.</param>
+/// <param name="EncryptedInput">The received bytes that were not decrypted yet.</param>
 public sealed record TlsState(
     TlsCipherSuite Suite,
     bool IsServer,
@@ -18,7 +18,7 @@ public sealed record TlsState(
     ulong ReadSequence,
     byte[] WriteSecret,
     ulong WriteSequence,
-    byte[] Input
+    byte[] EncryptedInput
 )
 {
     /// <summary>Erases the secrets, because another process has them now.</summary>

@@ -11,7 +11,7 @@ internal sealed unsafe class BufferRing : IDisposable
 {
     internal const ushort GroupId = 0;
 
-    private readonly nint _map;
+    private readonly nint _mapAddress;
     private readonly nuint _mapLength;
     private readonly ProvidedBuffer* _entries;
     private readonly byte* _buffers;
@@ -19,25 +19,25 @@ internal sealed unsafe class BufferRing : IDisposable
     private readonly int _mask;
     private ushort _tail;
 
-    /// <param name="count">The number of buffers, a power of two up to 32,768.</param>
-    /// <param name="size">The size of each buffer in bytes.</param>
+    /// <param name="bufferCount">The number of buffers, a power of two up to 32,768.</param>
+    /// <param name="bufferSize">The size of each buffer in bytes.</param>
     /// <exception cref="UringException">There is not enough memory, or too much would have to be locked.</exception>
-    internal BufferRing(Ring ring, int count, int size)
+    internal BufferRing(Ring ring, int bufferCount, int bufferSize)
     {
-        var entriesLength = (count * sizeof(ProvidedBuffer) + 4095) & ~4095;
-        _bufferSize = size;
-        _mask = count - 1;
-        _mapLength = (nuint)entriesLength + ((nuint)count * (nuint)size);
-        _map = Libc.Map(0, _mapLength, Libc.ProtectReadWrite, Libc.MapPrivate | Libc.MapAnonymous, -1, 0);
-        if (_map == Libc.MapFailed)
+        var entriesLength = (bufferCount * sizeof(ProvidedBuffer) + 4095) & ~4095;
+        _bufferSize = bufferSize;
+        _mask = bufferCount - 1;
+        _mapLength = (nuint)entriesLength + ((nuint)bufferCount * (nuint)bufferSize);
+        _mapAddress = Libc.Map(0, _mapLength, Libc.ProtectReadWrite, Libc.MapPrivate | Libc.MapAnonymous, -1, 0);
+        if (_mapAddress == Libc.MapFailed)
             throw new UringException("mmap of the receive buffers", Marshal.GetLastSystemError());
 
-        _entries = (ProvidedBuffer*)_map;
-        _buffers = (byte*)_map + entriesLength;
+        _entries = (ProvidedBuffer*)_mapAddress;
+        _buffers = (byte*)_mapAddress + entriesLength;
         BufferRegistration registration = new()
         {
             RingAddress = (ulong)_entries,
-            RingEntries = (uint)count,
+            RingEntries = (uint)bufferCount,
             Group = GroupId,
         };
         try
@@ -50,7 +50,7 @@ internal sealed unsafe class BufferRing : IDisposable
             throw;
         }
 
-        for (var id = 0; id < count; id++)
+        for (var id = 0; id < bufferCount; id++)
             Return((ushort)id);
         Publish();
     }
@@ -68,5 +68,5 @@ internal sealed unsafe class BufferRing : IDisposable
     /// <summary>Publishes the returned buffers. The ring's tail overlays the first entry's last two bytes.</summary>
     internal void Publish() => Volatile.Write(ref _entries->Reserved, _tail);
 
-    public void Dispose() => _ = Libc.Unmap(_map, _mapLength);
+    public void Dispose() => _ = Libc.Unmap(_mapAddress, _mapLength);
 }

@@ -91,7 +91,7 @@ internal sealed unsafe class Ring : IDisposable
     /// The kernel has handled every entry, and the completions of those that ended at once are in the queue: none is
     /// waiting for space there.
     /// </summary>
-    internal bool IsSettled =>
+    internal bool HasSubmittedAll =>
         Volatile.Read(ref *_sqHead) == _localSqTail
         && (Volatile.Read(ref *_sqFlags) & UringAbi.SqCompletionsOverflow) == 0;
 

@@ -12,7 +12,7 @@ internal sealed class SilentSends(Ring ring, SlotTable<ICompletionHandler> slots
     private int _count;
 
     /// <summary>True if other work depends on one of these sends, so that the reactor must not sleep yet.</summary>
-    internal bool HasWaiter
+    internal bool HasDependentWork
     {
         get
         {
@@ -26,7 +26,7 @@ internal sealed class SilentSends(Ring ring, SlotTable<ICompletionHandler> slots
         }
     }
 
-    /// <summary>Notes a connection's prepared send with this number.</summary>
+    /// <summary>Records a silent send that a connection has prepared.</summary>
     internal void Add(UringConnection connection, uint sendId)
     {
         if (_count == _entries.Length)
@@ -40,7 +40,7 @@ internal sealed class SilentSends(Ring ring, SlotTable<ICompletionHandler> slots
     /// </summary>
     internal void CompleteAll()
     {
-        if (_count == 0 || !ring.IsSettled)
+        if (_count == 0 || !ring.HasSubmittedAll)
             return;
         var (head, tail) = ring.GetCompletionRange();
         for (; head != tail; head++)

@@ -10,9 +10,9 @@ internal sealed unsafe class UringConnectAttempt : ICompletionHandler
     private readonly UringReactor _reactor;
     private readonly AddressFamily _family;
     private readonly int _fd;
-    private readonly ulong _token;
+    private readonly ulong _slotToken;
     private readonly byte[] _address;
-    private readonly TaskCompletionSource<ConnectResult> _result = new();
+    private readonly TaskCompletionSource<ConnectResult> _completion = new();
     private ReactorTimer? _timeoutTimer;
     private SocketError? _cancelReason;
 
@@ -23,7 +23,7 @@ internal sealed unsafe class UringConnectAttempt : ICompletionHandler
         _family = address.Family;
         _address = GC.AllocateArray<byte>(address.Size, pinned: true);
         address.Buffer.Span[..address.Size].CopyTo(_address);
-        _token = reactor.AddSlot(this);
+        _slotToken = reactor.AddSlot(this);
     }
 
     internal static ValueTask<ConnectResult> Start(
@@ -47,32 +47,32 @@ internal sealed unsafe class UringConnectAttempt : ICompletionHandler
         }
 
         attempt.Submit(timeout);
-        return new(attempt._result.Task);
+        return new(attempt._completion.Task);
     }
 
     void ICompletionHandler.OnCompleted(UringOperation operation, int result, uint flags)
     {
         _timeoutTimer?.Cancel();
-        _reactor.RemoveSlot(_token);
+        _reactor.RemoveSlot(_slotToken);
         if (result < 0)
         {
             _ = Libc.Close(_fd);
-            _result.SetResult(ConnectResult.Failed(_cancelReason ?? Errno.ToSocketError(-result)));
+            _completion.SetResult(ConnectResult.Failed(_cancelReason ?? Errno.ToSocketError(-result)));
             return;
         }
 
         UringConnection connection = new(_reactor, _fd, _family);
         connection.EnsureReceiving();
-        _result.SetResult(ConnectResult.Connected(connection));
+        _completion.SetResult(ConnectResult.Connected(connection));
     }
 
-    void ICompletionHandler.OnCancelFailed(UringOperation operation) => _reactor.Cancel(_token, operation);
+    void ICompletionHandler.OnCancelFailed(UringOperation operation) => _reactor.Cancel(_slotToken, operation);
 
     void ICompletionHandler.Abandon() => Cancel(SocketError.OperationAborted);
 
     private void Submit(TimeSpan timeout)
     {
-        ref var sqe = ref _reactor.Prepare(UringAbi.OpConnect, _fd, _token, UringOperation.Connect);
+        ref var sqe = ref _reactor.PrepareSqe(UringAbi.OpConnect, _fd, _slotToken, UringOperation.Connect);
         fixed (byte* address = _address)
             sqe.Address = (ulong)address;
         sqe.Offset = (ulong)_address.Length;
@@ -85,6 +85,6 @@ internal sealed unsafe class UringConnectAttempt : ICompletionHandler
         if (_cancelReason is not null)
             return;
         _cancelReason = reason;
-        _reactor.Cancel(_token, UringOperation.Connect);
+        _reactor.Cancel(_slotToken, UringOperation.Connect);
     }
 }

@@ -5,13 +5,13 @@ using Dcp.Net.Interop;
 namespace Dcp.Net.Uring;
 
 /// <summary>
-/// A socket on a ring: one multishot receive (renewed after <see cref="UringReactor.ReceiveLimit"/> bytes), one send at
-/// a time.
+/// A socket on a ring: one multishot receive (renewed after <see cref="UringReactor.ReceiveByteLimit"/> bytes), one
+/// send at a time.
 /// </summary>
 internal sealed unsafe class UringConnection : KernelConnection, ICompletionHandler
 {
     private UringReactor _reactor;
-    private ulong _token;
+    private ulong _slotToken;
     private bool _isReceiving;
     private bool _isStoppingReceive;
     private bool _isSendPending;
@@ -35,7 +35,7 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
 
     private bool IsReleased => Handle < 0;
 
-    /// <summary>There is something to do as soon as the silent send with this number is complete.</summary>
+    /// <summary>Other work waits for the completion of this silent send.</summary>
     internal bool NeedsSilentCompletion(uint sendId) =>
         IsSilentSend(sendId) && (IsReleased || NeedsSendCompletion(_silentSendLength));
 
@@ -83,7 +83,7 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
                 ? _isReceiving && (_isStoppingReceive || IsReleased)
                 : _isSendPending && IsReleased;
         if (shouldCancel)
-            _reactor.Cancel(_token, operation);
+            _reactor.Cancel(_slotToken, operation);
     }
 
     void ICompletionHandler.Abandon()
@@ -104,12 +104,12 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
         // flag.
         _isStoppingReceive = true;
         if (_isReceiving)
-            _reactor.Cancel(_token, UringOperation.Receive);
+            _reactor.Cancel(_slotToken, UringOperation.Receive);
     }
 
     private protected override void StartSend(Block block)
     {
-        ref var sqe = ref _reactor.Prepare(UringAbi.OpSend, Handle, _token, UringOperation.Send);
+        ref var sqe = ref _reactor.PrepareSqe(UringAbi.OpSend, Handle, _slotToken, UringOperation.Send);
         sqe.Address = (ulong)(block.Address + block.Start);
         sqe.Length = (uint)block.Length;
         sqe.OpFlags = UringAbi.MsgNoSignal | UringAbi.MsgWaitAll;
@@ -131,16 +131,16 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
     /// <summary>A direct system call, because io_uring would use a worker thread for it.</summary>
     private protected override void ShutdownSend() => _ = Libc.Shutdown(Handle, Libc.ShutdownWrite);
 
-    private protected override void Release()
+    private protected override void ReleaseHandle()
     {
         if (Error == SocketError.OperationAborted && Family != AddressFamily.Unix)
             SocketDescriptor.ResetOnClose(Handle);
 
         if (_isReceiving)
-            _reactor.Cancel(_token, UringOperation.Receive);
+            _reactor.Cancel(_slotToken, UringOperation.Receive);
         if (_isSendPending)
-            _reactor.Cancel(_token, UringOperation.Send);
-        _reactor.Prepare(UringAbi.OpClose, Handle, _token, UringOperation.Close);
+            _reactor.Cancel(_slotToken, UringOperation.Send);
+        _reactor.PrepareSqe(UringAbi.OpClose, Handle, _slotToken, UringOperation.Close);
         _isClosePending = true;
         Handle = -1;
     }
@@ -150,7 +150,7 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
         Debug.Assert(!_isReceiving && !_isSendPending && !_isClosePending, "operations are under way");
         // The reactor may still list the last silent send, and must not confuse the next send with it.
         _sendId++;
-        _reactor.RemoveSlot(_token);
+        _reactor.RemoveSlot(_slotToken);
         _reactor.AddConnectionCount(-1);
     }
 
@@ -167,17 +167,17 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
     private protected override void Attach()
     {
         _reactor = (UringReactor)Reactor;
-        _token = _reactor.AddSlot(this);
+        _slotToken = _reactor.AddSlot(this);
         _reactor.AddConnectionCount(1);
     }
 
     private void SubmitReceive()
     {
-        ref var sqe = ref _reactor.Prepare(UringAbi.OpReceive, Handle, _token, UringOperation.Receive);
+        ref var sqe = ref _reactor.PrepareSqe(UringAbi.OpReceive, Handle, _slotToken, UringOperation.Receive);
         sqe.Flags = UringAbi.SqeBufferSelect;
         sqe.IoPriority = UringAbi.ReceiveMultishot;
         sqe.BufferGroup = BufferRing.GroupId;
-        sqe.OptionLength = _reactor.ReceiveLimit;
+        sqe.OptionLength = _reactor.ReceiveByteLimit;
         _isReceiving = true;
     }
 
@@ -189,8 +189,8 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
         {
             var bufferId = (ushort)(flags >> UringAbi.CqeBufferShift);
             if (!IsReleased)
-                OnReceived(_reactor.Buffers.GetAddress(bufferId), result);
-            _reactor.Buffers.Return(bufferId);
+                OnReceived(_reactor.ReceiveBuffers.GetAddress(bufferId), result);
+            _reactor.ReceiveBuffers.Return(bufferId);
         }
 
         if (_isReceiving)
@@ -212,7 +212,8 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
     /// has cancelled it.
     /// </summary>
     private bool IsTransient(int errno) =>
-        errno is Errno.NoBuffers or Errno.Interrupted or Errno.Again || (errno == Errno.Canceled && _isStoppingReceive);
+        errno is Errno.NoBuffers or Errno.Interrupted or Errno.TryAgain
+        || (errno == Errno.Canceled && _isStoppingReceive);
 
     private void OnSendCompleted(int result)
     {
@@ -220,7 +221,7 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
         var wasReleased = IsReleased;
         _isSendPending = false;
         _silentSendLength = 0;
-        if (result == -Errno.Again)
+        if (result == -Errno.TryAgain)
             result = 0;
         if (result >= 0)
             OnSent(result);
@@ -234,7 +235,7 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
     {
         if (_isReceiving || _isSendPending || _isClosePending)
             return;
-        _reactor.RemoveSlot(_token);
+        _reactor.RemoveSlot(_slotToken);
         _reactor.AddConnectionCount(-1);
     }
 }

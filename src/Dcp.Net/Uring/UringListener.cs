@@ -10,8 +10,8 @@ internal sealed class UringListener : KernelListener<int>, ICompletionHandler
 {
     private readonly UringReactor _reactor;
     private readonly AddressFamily _family;
-    private readonly int _multishotCeiling;
-    private ulong _token;
+    private readonly int _multishotFdCeiling;
+    private ulong _slotToken;
     private bool _isAccepting;
     private bool _isSingleShot;
 
@@ -25,9 +25,9 @@ internal sealed class UringListener : KernelListener<int>, ICompletionHandler
     {
         _reactor = (UringReactor)transport.KernelReactors[0];
         _family = socket.AddressFamily;
-        _multishotCeiling = ClientDescriptorCeiling - settings.Backlog;
-        _isSingleShot = !FileLimit.HasFreeBelow(_multishotCeiling);
-        _reactor.Post(() => _token = _reactor.AddSlot(this));
+        _multishotFdCeiling = ClientDescriptorCeiling - settings.Backlog;
+        _isSingleShot = !FileLimit.HasFreeBelow(_multishotFdCeiling);
+        _reactor.Post(() => _slotToken = _reactor.AddSlot(this));
         if (!settings.StartsPaused)
             Start();
     }
@@ -54,17 +54,17 @@ internal sealed class UringListener : KernelListener<int>, ICompletionHandler
     void ICompletionHandler.OnCancelFailed(UringOperation operation)
     {
         if (_isAccepting)
-            _reactor.Cancel(_token, operation);
+            _reactor.Cancel(_slotToken, operation);
     }
 
     private protected override void StartAccepting()
     {
         // An adopted socket may be non-blocking, but io_uring needs a blocking one.
         SocketDescriptor.SetBlocking((int)Socket.SafeHandle.DangerousGetHandle(), true);
-        ref var sqe = ref _reactor.Prepare(
+        ref var sqe = ref _reactor.PrepareSqe(
             UringAbi.OpAccept,
             (int)Socket.SafeHandle.DangerousGetHandle(),
-            _token,
+            _slotToken,
             UringOperation.Accept
         );
         sqe.IoPriority = _isSingleShot ? (ushort)0 : UringAbi.AcceptMultishot;
@@ -75,13 +75,13 @@ internal sealed class UringListener : KernelListener<int>, ICompletionHandler
     private protected override void SuspendAccepting()
     {
         if (_isAccepting)
-            _reactor.Cancel(_token, UringOperation.Accept);
+            _reactor.Cancel(_slotToken, UringOperation.Accept);
     }
 
     private protected override void StopAccepting()
     {
         if (_isAccepting)
-            _reactor.Cancel(_token, UringOperation.Accept);
+            _reactor.Cancel(_slotToken, UringOperation.Accept);
         else
             Close();
     }
@@ -93,20 +93,20 @@ internal sealed class UringListener : KernelListener<int>, ICompletionHandler
     /// Only this connection was lost, and the next may succeed; or the submission was cancelled to accept one by one.
     /// </summary>
     private static bool IsTransient(int errno) =>
-        errno is Errno.ConnectionAborted or Errno.Interrupted or Errno.Again or Errno.Canceled;
+        errno is Errno.ConnectionAborted or Errno.Interrupted or Errno.TryAgain or Errno.Canceled;
 
     private void HandleAccepted(int descriptor)
     {
         Dispatch(descriptor, descriptor);
         var wasSingleShot = _isSingleShot;
-        _isSingleShot = descriptor >= _multishotCeiling;
+        _isSingleShot = descriptor >= _multishotFdCeiling;
         if (_isSingleShot && !wasSingleShot && !IsLowOnDescriptors)
             SuspendAccepting();
     }
 
     private void Close()
     {
-        _reactor.RemoveSlot(_token);
+        _reactor.RemoveSlot(_slotToken);
         CompleteUnbind();
     }
 }

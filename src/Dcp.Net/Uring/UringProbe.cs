@@ -36,8 +36,8 @@ internal static unsafe class UringProbe
             using Ring ring = new(8, 16);
             using BufferRing buffers = new(ring, 8, 4096);
             ring.Enable();
-            return FindMissingOperation(ring) is { } missing
-                ? $"the kernel ({Environment.OSVersion.Version}) lacks io_uring operation {missing}; 6.1 or later is needed"
+            return FindMissingOperation(ring) is { } missingOpCode
+                ? $"the kernel ({Environment.OSVersion.Version}) lacks io_uring operation {missingOpCode}; 6.1 or later is needed"
                 : null;
         }
         catch (UringException e)
@@ -52,7 +52,7 @@ internal static unsafe class UringProbe
             Errno.NotPermitted or Errno.AccessDenied =>
                 "io_uring is not permitted (seccomp filter or kernel.io_uring_disabled)",
             Errno.NoSystemCall => "the kernel has no io_uring, or a container's seccomp filter blocks it",
-            Errno.Invalid or Errno.NotSupported =>
+            Errno.InvalidArgument or Errno.NotSupported =>
                 $"the kernel ({Environment.OSVersion.Version}) is too old: 6.1 or later is required ({e.Message})",
             Errno.NoMemory => $"could not lock enough memory: raise the memlock limit ({e.Message})",
             _ => e.Message,
@@ -87,10 +87,10 @@ internal static unsafe class UringProbe
         new Span<byte>(probe, ProbeHeaderSize + (ProbedOperationCount * sizeof(ProbedOperation))).Clear();
         ring.Register(UringAbi.RegisterProbe, probe, ProbedOperationCount, "IORING_REGISTER_PROBE");
         var operations = (ProbedOperation*)(probe + ProbeHeaderSize);
-        foreach (var required in RequiredOperations)
+        foreach (var opCode in RequiredOperations)
         {
-            if ((operations[required].Flags & UringAbi.ProbeSupported) == 0)
-                return required;
+            if ((operations[opCode].Flags & UringAbi.ProbeSupported) == 0)
+                return opCode;
         }
 
         return null;

@@ -24,19 +24,19 @@ internal sealed unsafe class UringReactor : KernelReactor
     private const uint ReleaseBatchSize = 64;
 
     private readonly Ring _ring;
-    private readonly SlotTable<ICompletionHandler> _slots = new();
+    private readonly SlotTable<ICompletionHandler> _handlers = new();
     private readonly SilentSends _silentSends;
-    private readonly ulong* _wakeCount = (ulong*)NativeMemory.AllocZeroed(sizeof(ulong));
+    private readonly ulong* _wakeReadBuffer = (ulong*)NativeMemory.AllocZeroed(sizeof(ulong));
 
     /// <exception cref="UringException">The kernel has refused.</exception>
     internal UringReactor(int index, TimeProvider clock)
         : base(index, clock)
     {
         _ring = new Ring(SubmissionEntries, CompletionEntries);
-        _silentSends = new SilentSends(_ring, _slots);
+        _silentSends = new SilentSends(_ring, _handlers);
         try
         {
-            Buffers = new BufferRing(_ring, BufferCount, BufferSize);
+            ReceiveBuffers = new BufferRing(_ring, BufferCount, BufferSize);
         }
         catch (UringException)
         {
@@ -45,20 +45,20 @@ internal sealed unsafe class UringReactor : KernelReactor
         }
     }
 
-    internal BufferRing Buffers { get; }
+    internal BufferRing ReceiveBuffers { get; }
 
     /// <summary>
     /// The number of bytes after which a multishot receive ends, 0 for none. Without a limit, one turn of the loop
     /// receives everything that the peer sends meanwhile, up to all buffers. That is more than the connection needs,
     /// and more than the processor's cache holds.
     /// </summary>
-    internal uint ReceiveLimit { get; } = UringProbe.SupportsReceiveLimit ? (uint)Connection.MaxUnreadBytes : 0;
+    internal uint ReceiveByteLimit { get; } = UringProbe.SupportsReceiveLimit ? (uint)Connection.MaxUnreadBytes : 0;
 
     /// <summary>Limit of bytes that a connection can receive in one turn.</summary>
     internal static int MaxReceivedPerTurn =>
         UringProbe.SupportsReceiveLimit ? Connection.MaxUnreadBytes : BufferCount * BufferSize;
 
-    private protected override int OpenHandleCount => _slots.Count;
+    private protected override int OpenHandleCount => _handlers.Count;
 
     internal override ValueTask<ConnectResult> OpenAsync(
         EndPoint endPoint,
@@ -73,14 +73,14 @@ internal sealed unsafe class UringReactor : KernelReactor
         return new UringConnection(this, descriptor, SocketDescriptor.GetFamily(descriptor));
     }
 
-    internal ulong AddSlot(ICompletionHandler handler) => _slots.Add(handler);
+    internal ulong AddSlot(ICompletionHandler handler) => _handlers.Add(handler);
 
-    internal void RemoveSlot(ulong token) => _slots.Remove(token);
+    internal void RemoveSlot(ulong token) => _handlers.Remove(token);
 
     internal void AddSilentSend(UringConnection connection, uint sendId) => _silentSends.Add(connection, sendId);
 
     /// <summary>Prepares a submission, whose completion has this <paramref name="operation"/> and slot.</summary>
-    internal ref Sqe Prepare(byte opCode, int fd, ulong token, UringOperation operation)
+    internal ref Sqe PrepareSqe(byte opCode, int fd, ulong token, UringOperation operation)
     {
         ref var sqe = ref _ring.GetSqe();
         sqe.OpCode = opCode;
@@ -95,7 +95,7 @@ internal sealed unsafe class UringReactor : KernelReactor
     /// </summary>
     internal void Cancel(ulong token, UringOperation operation)
     {
-        ref var sqe = ref Prepare(UringAbi.OpAsyncCancel, -1, token, operation | UringOperation.Cancel);
+        ref var sqe = ref PrepareSqe(UringAbi.OpAsyncCancel, -1, token, operation | UringOperation.Cancel);
         sqe.Flags = UringAbi.SqeSkipSuccess;
         sqe.Address = token | (ulong)operation;
     }
@@ -103,8 +103,8 @@ internal sealed unsafe class UringReactor : KernelReactor
     public override void Dispose()
     {
         _ring.Dispose();
-        Buffers.Dispose();
-        NativeMemory.Free(_wakeCount);
+        ReceiveBuffers.Dispose();
+        NativeMemory.Free(_wakeReadBuffer);
         base.Dispose();
     }
 
@@ -116,18 +116,18 @@ internal sealed unsafe class UringReactor : KernelReactor
 
     private protected override void Wait(long timeoutNs)
     {
-        var result = _ring.Enter(timeoutNs == 0 || _silentSends.HasWaiter ? 0u : 1u, timeoutNs);
+        var result = _ring.Enter(timeoutNs == 0 || _silentSends.HasDependentWork ? 0u : 1u, timeoutNs);
         SyscallCount = _ring.EnterCount;
         OnWoken();
         if (result < 0)
             CheckEnterError(-result);
         _silentSends.CompleteAll();
-        Reap();
+        ReapCompletions();
     }
 
     private protected override void AbandonAll()
     {
-        foreach (var handler in _slots.Snapshot())
+        foreach (var handler in _handlers.Snapshot())
             handler.Abandon();
     }
 
@@ -137,7 +137,7 @@ internal sealed unsafe class UringReactor : KernelReactor
         {
             case Errno.TimerExpired or Errno.Interrupted:
                 break;
-            case Errno.Again or Errno.Busy:
+            case Errno.TryAgain or Errno.Busy:
                 // The kernel lacks memory for requests, or its completions have to be read first. Nothing was lost.
                 Thread.Yield();
                 break;
@@ -146,19 +146,19 @@ internal sealed unsafe class UringReactor : KernelReactor
         }
     }
 
-    private void Reap()
+    private void ReapCompletions()
     {
         var (head, tail) = _ring.GetCompletionRange();
-        for (uint n = 1; head != tail; n++)
+        for (uint reapedCount = 1; head != tail; reapedCount++)
         {
             Dispatch(_ring.GetCqe(head++));
-            if (n % ReleaseBatchSize != 0)
+            if (reapedCount % ReleaseBatchSize != 0)
                 continue;
-            Buffers.Publish();
+            ReceiveBuffers.Publish();
             _ring.AdvanceCq(head);
         }
 
-        Buffers.Publish();
+        ReceiveBuffers.Publish();
         _ring.AdvanceCq(head);
     }
 
@@ -168,9 +168,9 @@ internal sealed unsafe class UringReactor : KernelReactor
         if (operation == UringOperation.Wake)
             SubmitWakeRead();
         else if ((operation & UringOperation.Cancel) == 0)
-            Complete(_slots.Find(completion.UserData), operation, completion);
+            Complete(_handlers.Find(completion.UserData), operation, completion);
         else if (completion.Result == -Errno.NoEntry)
-            _slots.Find(completion.UserData)?.OnCancelFailed(operation & ~UringOperation.Cancel);
+            _handlers.Find(completion.UserData)?.OnCancelFailed(operation & ~UringOperation.Cancel);
     }
 
     private static void Complete(ICompletionHandler? handler, UringOperation operation, Cqe completion)
@@ -184,8 +184,8 @@ internal sealed unsafe class UringReactor : KernelReactor
 
     private void SubmitWakeRead()
     {
-        ref var sqe = ref Prepare(UringAbi.OpRead, WakeFd, 0, UringOperation.Wake);
-        sqe.Address = (ulong)_wakeCount;
+        ref var sqe = ref PrepareSqe(UringAbi.OpRead, WakeFd, 0, UringOperation.Wake);
+        sqe.Address = (ulong)_wakeReadBuffer;
         sqe.Length = sizeof(ulong);
     }
 }

@@ -12,20 +12,20 @@ internal sealed class UringTransport(UringReactor[] reactors, Action<string>? lo
     /// would.</exception>
     internal static UringTransport Start(int reactorCount, TimeProvider clock, Action<string>? log)
     {
-        List<UringReactor> started = [];
+        List<UringReactor> newReactors = [];
         try
         {
             for (var i = 0; i < reactorCount; i++)
-                started.Add(new UringReactor(i, clock));
+                newReactors.Add(new UringReactor(i, clock));
         }
         catch (UringException)
         {
-            started.ForEach(reactor => reactor.Dispose());
+            newReactors.ForEach(reactor => reactor.Dispose());
             throw;
         }
 
-        started.ForEach(reactor => reactor.Start());
-        return new UringTransport([.. started], log);
+        newReactors.ForEach(reactor => reactor.Start());
+        return new UringTransport([.. newReactors], log);
     }
 
     public override Listener Listen(EndPoint endPoint, ListenSettings settings, Action<Connection> onAccepted) =>

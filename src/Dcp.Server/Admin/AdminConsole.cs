@@ -86,14 +86,14 @@ internal sealed class AdminConsole(IPoolerControl control) : IConsole
         var result = assembler.Next(connection.Input, out var consumed, out var type, out var body);
         string? query = null;
         if (result == AssembleResult.Message)
-            query = Read(session, (FrontendCode)type, body);
+            query = ParseMessage(session, (FrontendCode)type, body);
         else if (result != AssembleResult.NeedMore)
             Reject(session, "incomplete pkt");
         connection.Consume(consumed);
         return query;
     }
 
-    private static string? Read(ClientSession session, FrontendCode type, ReadOnlySpan<byte> body)
+    private static string? ParseMessage(ClientSession session, FrontendCode type, ReadOnlySpan<byte> body)
     {
         switch (type)
         {
@@ -103,7 +103,7 @@ internal sealed class AdminConsole(IPoolerControl control) : IConsole
                 Reject(session, "incomplete query");
                 return null;
             case FrontendCode.Terminate:
-                session.Finish(CloseReason.ClientRequest);
+                session.Finish(CloseReason.ClientCloseRequest);
                 return null;
             case FrontendCode.Parse
             or FrontendCode.Bind

@@ -34,13 +34,13 @@ internal abstract class CommandContext(IPoolerControl control, ParsedCommand par
     internal virtual void Notice(string message, string? detail = null) { }
 
     /// <summary>The command's <see cref="DurationText"/>, or the default. Null after an error was sent.</summary>
-    internal TimeSpan? ParseTime(string command, TimeSpan defaultTime)
+    internal TimeSpan? ParseDuration(string commandName, TimeSpan defaultDuration)
     {
         if (DurationText is null)
-            return defaultTime;
-        if (ValueKinds.Seconds.TryParse(DurationText, out var time))
-            return time;
-        Error($"{command} expects a duration such as 90 or 5min, not '{DurationText}'");
+            return defaultDuration;
+        if (ValueKinds.Seconds.TryParse(DurationText, out var duration))
+            return duration;
+        Error($"{commandName} expects a duration such as 90 or 5min, not '{DurationText}'");
         return null;
     }
 
@@ -55,8 +55,10 @@ internal abstract class CommandContext(IPoolerControl control, ParsedCommand par
     internal abstract ValueTask<bool> WaitUntilAsync(Func<bool> isDone, Action? onCanceled = null);
 
     /// <summary>Logs that an administrator has issued the command.</summary>
-    internal void Log(string command) =>
-        Host.Log.Note(Argument.Length == 0 ? $"{command} command issued" : $"{command} '{Argument}' command issued");
+    internal void LogCommand(string commandName) =>
+        Host.Log.Note(
+            Argument.Length == 0 ? $"{commandName} command issued" : $"{commandName} '{Argument}' command issued"
+        );
 
     /// <summary>
     /// The pools of the database in the argument, or all pools without one. Null after an error was sent.
@@ -79,7 +81,7 @@ internal abstract class CommandContext(IPoolerControl control, ParsedCommand par
         }
 
         var database = mustExist
-            ? Host.Registry.Databases.FirstOrDefault(found => found.Name == Argument)
+            ? Host.Registry.Databases.FirstOrDefault(candidate => candidate.Name == Argument)
             : Host.Registry.FindOrCreate(Argument);
         if (database is null)
             Error($"no such database: {Argument}");

@@ -13,7 +13,7 @@ internal static class CommandParser
     private const string AllNodesKeyword = "CLUSTER";
 
     /// <summary>The commands with a time after their argument.</summary>
-    private static readonly string[] s_timedCommands = ["PAUSE", "RECONNECT_CLIENTS", "WAIT_CLOSE"];
+    private static readonly string[] s_commandsWithDuration = ["PAUSE", "RECONNECT_CLIENTS", "WAIT_CLOSE"];
 
     /// <summary>The command, or null if the text is not one. Never throws.</summary>
     /// <param name="hasCluster">CLUSTER as an additional last word stands for all nodes. Otherwise it is an ordinary
@@ -22,40 +22,40 @@ internal static class CommandParser
     {
         Cursor cursor = new(query);
         cursor.SkipBlanks();
-        if (!cursor.TryWord(out var word))
+        if (!cursor.TryReadWord(out var verb))
             return null;
         var hasSeparator = cursor.SkipBlanks();
         if (cursor.AtEnd)
-            return new ParsedCommand(word, "", null);
+            return new ParsedCommand(verb, "", null);
         if (!hasSeparator)
             return null;
         if (hasCluster && cursor.IsRestOnly(AllNodesKeyword))
-            return new ParsedCommand(word, "", null, IsForAllNodes: true);
-        if (!cursor.TryWord(out var argument))
+            return new ParsedCommand(verb, "", null, IsForAllNodes: true);
+        if (!cursor.TryReadWord(out var argument))
             return null;
         hasSeparator = cursor.SkipBlanks();
         if (cursor.AtEnd)
-            return new ParsedCommand(word, argument, null);
+            return new ParsedCommand(verb, argument, null);
         if (hasSeparator && cursor.IsRestOnly(AllNodesKeyword))
-            return new ParsedCommand(word, argument, null, IsForAllNodes: true);
-        if (hasSeparator && s_timedCommands.Contains(word, StringComparer.OrdinalIgnoreCase))
-            return WithTime(new ParsedCommand(word, argument, null), ref cursor);
-        if (!EqualsIgnoreCase(word, "set") || argument.Length == 0)
+            return new ParsedCommand(verb, argument, null, IsForAllNodes: true);
+        if (hasSeparator && s_commandsWithDuration.Contains(verb, StringComparer.OrdinalIgnoreCase))
+            return WithDuration(new ParsedCommand(verb, argument, null), ref cursor);
+        if (!EqualsIgnoreCase(verb, "set") || argument.Length == 0)
             return null;
-        if (!cursor.TrySkip('=') && !(cursor.TryWord(out var to) && EqualsIgnoreCase(to, "to")))
-            return null;
-        cursor.SkipBlanks();
-        if (!cursor.TryWord(out var value, extraChars: ".-") && !cursor.TryQuoted('\'', out value))
+        if (!cursor.TrySkip('=') && !(cursor.TryReadWord(out var keyword) && EqualsIgnoreCase(keyword, "to")))
             return null;
         cursor.SkipBlanks();
-        return cursor.AtEnd ? new ParsedCommand(word, argument, value) : null;
+        if (!cursor.TryReadWord(out var value, extraChars: ".-") && !cursor.TryReadQuoted('\'', out value))
+            return null;
+        cursor.SkipBlanks();
+        return cursor.AtEnd ? new ParsedCommand(verb, argument, value) : null;
     }
 
-    private static ParsedCommand? WithTime(ParsedCommand command, ref Cursor cursor)
+    private static ParsedCommand? WithDuration(ParsedCommand command, ref Cursor cursor)
     {
-        if (!cursor.TryWord(out var time))
+        if (!cursor.TryReadWord(out var durationText))
             return null;
-        command = command with { DurationText = time };
+        command = command with { DurationText = durationText };
         var hasSeparator = cursor.SkipBlanks();
         if (cursor.AtEnd)
             return command;
@@ -100,18 +100,18 @@ internal static class CommandParser
             return _position > start;
         }
 
-        internal bool TrySkip(char mark)
+        internal bool TrySkip(char expected)
         {
-            if (_position == text.Length || text[_position] != mark)
+            if (_position == text.Length || text[_position] != expected)
                 return false;
             _position++;
             return true;
         }
 
         /// <param name="extraChars">Further characters that a word may have.</param>
-        internal bool TryWord(out string word, string extraChars = "")
+        internal bool TryReadWord(out string word, string extraChars = "")
         {
-            if (TryQuoted('"', out word))
+            if (TryReadQuoted('"', out word))
                 return true;
             var start = _position;
             while (
@@ -127,7 +127,7 @@ internal static class CommandParser
             return word.Length > 0;
         }
 
-        internal bool TryQuoted(char quote, out string content)
+        internal bool TryReadQuoted(char quote, out string content)
         {
             content = "";
             var rest = text.AsSpan(_position);

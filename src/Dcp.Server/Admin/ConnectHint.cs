@@ -11,10 +11,10 @@ internal static class ConnectHint
     /// <param name="endPoints">The addresses that dcp listens on now, in the order of the file.</param>
     internal static string? FormatCommand(DcpConfig config, IReadOnlyList<EndPoint> endPoints)
     {
-        var database = config.Databases.Values.OrderBy(entry => entry.At.Line).FirstOrDefault()?.Name;
-        if ((database is null && config.Fallback is null) || ChooseHost(config, endPoints) is not { } host)
+        var databaseName = config.Databases.Values.OrderBy(entry => entry.At.Line).FirstOrDefault()?.Name;
+        if ((databaseName is null && config.FallbackEntry is null) || ChooseHost(config, endPoints) is not { } host)
             return null;
-        return $"psql -h {host} -p {config.Pooler.ListenPort} -U USER {ShellQuote(database ?? "DATABASE")}";
+        return $"psql -h {host} -p {config.Pooler.ListenPort} -U USER {ShellQuote(databaseName ?? "DATABASE")}";
     }
 
     private static string? ChooseHost(DcpConfig config, IReadOnlyList<EndPoint> endPoints)

@@ -66,8 +66,8 @@ internal sealed class ConsoleContext(
     }
 
     /// <summary>
-    /// False also if the client has disconnected, or has cancelled the command. It has then received an error, after
-    /// the call of <paramref name="onCanceled"/>.
+    /// Returns false if the client disconnects or cancels the command. On a cancel, calls <paramref name="onCanceled"/>
+    /// and then sends an error.
     /// </summary>
     internal override async ValueTask<bool> WaitUntilAsync(Func<bool> isDone, Action? onCanceled = null)
     {

@@ -9,7 +9,7 @@ namespace Dcp.Server.Admin;
 /// </summary>
 internal sealed class ConsoleStats(IPoolerControl control)
 {
-    private readonly Lazy<StatsHistory> _history = new(() => new StatsHistory(Clock(control)));
+    private readonly Lazy<StatsHistory> _history = new(() => new StatsHistory(GetClock(control)));
 
     // Created when first used, because the reactors are not known when the console is created.
     private readonly Lazy<Counters[]> _consoleCounters = new(() =>
@@ -26,7 +26,7 @@ internal sealed class ConsoleStats(IPoolerControl control)
     {
         if (!History.IsDue(control.Host.Settings.StatsPeriod))
             return;
-        var stats = ByDatabase();
+        var stats = GetStatsByDatabase();
         History.Add(stats);
         if (!control.Host.Settings.LogStats)
             return;
@@ -35,7 +35,7 @@ internal sealed class ConsoleStats(IPoolerControl control)
     }
 
     /// <summary>The stats of every database that has a pool, and of the console, by name.</summary>
-    internal SortedDictionary<string, long[]> ByDatabase()
+    internal SortedDictionary<string, long[]> GetStatsByDatabase()
     {
         Dictionary<string, Counters> sums = new()
         {
@@ -51,9 +51,9 @@ internal sealed class ConsoleStats(IPoolerControl control)
 
         SortedDictionary<string, long[]> stats = new(StringComparer.Ordinal);
         foreach (var (name, sum) in sums)
-            stats[name] = StatsValues.From(sum, Clock(control));
+            stats[name] = StatsValues.From(sum, GetClock(control));
         return stats;
     }
 
-    private static TimeProvider Clock(IPoolerControl control) => control.Host.Reactors[0].Clock;
+    private static TimeProvider GetClock(IPoolerControl control) => control.Host.Reactors[0].Clock;
 }

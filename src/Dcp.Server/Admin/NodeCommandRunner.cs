@@ -11,16 +11,19 @@ internal static class NodeCommandRunner
     /// <summary>Runs the command. Any thread; the answer comes within <see cref="Timeout"/>.</summary>
     internal static async Task<(bool Ok, string Text)> RunAsync(IPoolerControl control, string command)
     {
-        if (CommandParser.Parse(command) is not { } parsed || CommandTable.FindForNodes(parsed) is not { } nodeCommand)
+        if (
+            CommandParser.Parse(command) is not { } parsed
+            || CommandTable.FindNodeCommand(parsed) is not { } nodeCommand
+        )
             return (false, $"this dcp does not support '{command}'");
         NodeContext context = new(control, parsed, Timeout);
-        TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        context.Reactor.Post(() => _ = RunAsync(context, nodeCommand, done));
-        await done.Task.ConfigureAwait(false);
+        TaskCompletionSource completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        context.Reactor.Post(() => _ = RunAsync(context, nodeCommand, completion));
+        await completion.Task.ConfigureAwait(false);
         return (context.Succeeded, context.ResultText);
     }
 
-    private static async Task RunAsync(NodeContext context, NodeCommand command, TaskCompletionSource done)
+    private static async Task RunAsync(NodeContext context, NodeCommand command, TaskCompletionSource completion)
     {
         try
         {
@@ -28,7 +31,7 @@ internal static class NodeCommandRunner
         }
         finally
         {
-            done.SetResult();
+            completion.SetResult();
         }
     }
 }

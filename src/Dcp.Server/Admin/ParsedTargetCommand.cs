@@ -2,9 +2,9 @@ namespace Dcp.Server.Admin;
 
 /// <summary>A parsed <c>SET TARGET owner/name STATE|WEIGHT value</c>, which is HAProxy's <c>set server</c>.</summary>
 /// <param name="Owner">The frontend or database.</param>
-/// <param name="Name">The target within it.</param>
+/// <param name="TargetName">The target within it.</param>
 /// <param name="Property">STATE or WEIGHT, in capitals.</param>
-internal sealed record ParsedTargetCommand(string Owner, string Name, string Property, string Value)
+internal sealed record ParsedTargetCommand(string Owner, string TargetName, string Property, string Value)
 {
     /// <summary>The first words of the command. No setting has this name.</summary>
     private const string Prefix = "SET TARGET";
@@ -22,11 +22,16 @@ internal sealed record ParsedTargetCommand(string Owner, string Name, string Pro
             && words.Length != 4;
         if (!isSetTarget || words.Length != 5)
             return null;
-        var path = words[2].Trim('"');
-        var slashIndex = path.IndexOf('/', StringComparison.Ordinal);
+        var qualifiedName = words[2].Trim('"');
+        var slashIndex = qualifiedName.IndexOf('/', StringComparison.Ordinal);
         var property = words[3].ToUpperInvariant();
         return slashIndex > 0 && property is "STATE" or "WEIGHT"
-            ? new ParsedTargetCommand(path[..slashIndex], path[(slashIndex + 1)..], property, words[4].Trim('\'', '"'))
+            ? new ParsedTargetCommand(
+                qualifiedName[..slashIndex],
+                qualifiedName[(slashIndex + 1)..],
+                property,
+                words[4].Trim('\'', '"')
+            )
             : null;
     }
 }

@@ -6,22 +6,22 @@ namespace Dcp.Server.Admin;
 internal static class ReactorCall
 {
     /// <summary>
-    /// Runs <paramref name="read"/> on <paramref name="reactor"/>. Any thread; the caller continues on its own one.
+    /// Runs <paramref name="read"/> on <paramref name="reactor"/>. Any thread; the caller resumes in its own context.
     /// </summary>
     internal static Task<T> RunAsync<T>(Reactor reactor, Func<T> read)
     {
-        TaskCompletionSource<T> done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource<T> completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
         reactor.Post(() =>
         {
             try
             {
-                done.SetResult(read());
+                completion.SetResult(read());
             }
             catch (Exception exception)
             {
-                done.SetException(exception);
+                completion.SetException(exception);
             }
         });
-        return done.Task;
+        return completion.Task;
     }
 }

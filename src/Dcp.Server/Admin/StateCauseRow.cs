@@ -26,8 +26,8 @@ internal sealed record StateCauseRow(
         new(
             database.Name,
             cost.User,
-            cost.Probes,
-            cost.Resets,
+            cost.ProbeCount,
+            cost.ResetCount,
             cost.Cause.Statement.Text,
             Printable.Sanitize(cost.Cause.Reason)
         );

@@ -19,10 +19,11 @@ internal sealed class StateCostMonitor(IPoolerControl control)
     /// <summary>A busy pool has at least this many transactions in a period.</summary>
     private const int MinTransactions = 100;
 
-    private const double CostThreshold = 0.25;
+    private const double CostlyShareThreshold = 0.25;
 
-    private const string LocalAdvice = "Use SET LOCAL or set_config(..., true) for per-transaction settings.";
-    private const string HarmlessAdvice = "If a function leaves no session state, add it to harmless_functions.";
+    private const string SetLocalAdvice = "Use SET LOCAL or set_config(..., true) for per-transaction settings.";
+    private const string HarmlessFunctionsAdvice =
+        "If a function leaves no session state, add it to harmless_functions.";
 
     private readonly Dictionary<Pool, Tracker> _trackers = [];
     private long? _checkedAt;
@@ -51,18 +52,21 @@ internal sealed class StateCostMonitor(IPoolerControl control)
         var totals = CostTotals.From(pool);
         if (!_trackers.TryGetValue(pool, out var tracker))
             _trackers[pool] = tracker = new Tracker();
-        var transactions = totals.Transactions - tracker.Previous.Transactions;
+        var transactions = totals.Transactions - tracker.PreviousTotals.Transactions;
 
         // One transaction often causes both a probe and a reset, so the sum would count it twice.
         var costlyTransactions = Math.Max(
-            totals.Probes - tracker.Previous.Probes,
-            totals.Resets - tracker.Previous.Resets
+            totals.Probes - tracker.PreviousTotals.Probes,
+            totals.Resets - tracker.PreviousTotals.Resets
         );
-        tracker.Previous = totals;
+        tracker.PreviousTotals = totals;
 
         // A problem ends at half the limits, so that a pool near them does not fill the log.
-        var scale = tracker.IsReported ? 0.5 : 1;
-        if (transactions < MinTransactions * scale || costlyTransactions < transactions * CostThreshold * scale)
+        var thresholdScale = tracker.IsReported ? 0.5 : 1;
+        if (
+            transactions < MinTransactions * thresholdScale
+            || costlyTransactions < transactions * CostlyShareThreshold * thresholdScale
+        )
         {
             ResolveProblem(pool, tracker);
             return;
@@ -71,7 +75,7 @@ internal sealed class StateCostMonitor(IPoolerControl control)
         var previousCosts = tracker.Costs;
         tracker.Costs = pool
             .Database.StateCosts.All.Where(cost => cost.User == pool.User.Name)
-            .ToDictionary(cost => cost, cost => cost.Probes + cost.Resets);
+            .ToDictionary(cost => cost, cost => cost.ProbeCount + cost.ResetCount);
         if (previousCosts is null)
             return;
 
@@ -89,7 +93,7 @@ internal sealed class StateCostMonitor(IPoolerControl control)
         var log = control.Host.Log;
         var text = Printable.Sanitize(
             $"{pool.GetName()}: session state is expensive: {percent} % of transactions cause a state query or a reset."
-                + (topCause is null ? "" : Explain(topCause))
+                + (topCause is null ? "" : DescribeTopCause(topCause))
         );
         var advice = GetAdvice(topCause);
         if (log.Problems.Add(ProblemKind.State, pool.GetName(), text, tracker.IsReported ? 0 : 1, advice))
@@ -105,14 +109,14 @@ internal sealed class StateCostMonitor(IPoolerControl control)
         tracker.Costs = null;
     }
 
-    private static string Explain(StateCause topCause) =>
+    private static string DescribeTopCause(StateCause topCause) =>
         $" The top statement, {Finding.Quote(topCause.Statement.Text)}, {topCause.Reason}.";
 
     /// <summary>A function that sets something is not harmless: the next client would get the setting.</summary>
     private static string GetAdvice(StateCause? topCause) =>
-        $" {topCause?.Reason}".Contains(" sets ", StringComparison.Ordinal) ? LocalAdvice
-        : $"{topCause?.Reason}".Contains("calls ", StringComparison.Ordinal) ? HarmlessAdvice
-        : $"{LocalAdvice} {HarmlessAdvice}";
+        $" {topCause?.Reason}".Contains(" sets ", StringComparison.Ordinal) ? SetLocalAdvice
+        : $"{topCause?.Reason}".Contains("calls ", StringComparison.Ordinal) ? HarmlessFunctionsAdvice
+        : $"{SetLocalAdvice} {HarmlessFunctionsAdvice}";
 
     private readonly record struct CostTotals(long Transactions, long Probes, long Resets)
     {
@@ -124,7 +128,7 @@ internal sealed class StateCostMonitor(IPoolerControl control)
                 sum = new CostTotals(
                     sum.Transactions + Volatile.Read(ref counters.Transactions),
                     sum.Probes + Volatile.Read(ref counters.StateProbes),
-                    sum.Resets + Volatile.Read(ref counters.Resets)
+                    sum.Resets + Volatile.Read(ref counters.ServerResets)
                 );
             return sum;
         }
@@ -132,7 +136,7 @@ internal sealed class StateCostMonitor(IPoolerControl control)
 
     private sealed class Tracker
     {
-        internal CostTotals Previous { get; set; }
+        internal CostTotals PreviousTotals { get; set; }
 
         /// <summary>Each statement's total after the last period; null if that period was not expensive.</summary>
         internal Dictionary<StateCost, long>? Costs { get; set; }

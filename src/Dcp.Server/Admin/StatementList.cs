@@ -12,15 +12,16 @@ internal static class StatementList
     /// </summary>
     internal static async Task<IReadOnlyList<StatementRow>> ReadAsync(SessionHost host)
     {
-        List<(StatementOwner? Owner, Sql.StoredFingerprint Shape, CallStats Figures)> all = [];
+        List<(StatementOwner? Owner, Sql.StoredFingerprint Fingerprint, CallStats Stats)> snapshots = [];
         foreach (var reactor in host.Reactors)
-            all.AddRange(await ReactorCall.RunAsync(reactor, () => host.GetQueryStats(reactor).GetSnapshot()));
+            snapshots.AddRange(await ReactorCall.RunAsync(reactor, () => host.GetQueryStats(reactor).GetSnapshot()));
         return
         [
-            .. all.GroupBy(item => (item.Owner?.Database, item.Owner?.User, item.Shape.Text))
+            .. snapshots
+                .GroupBy(item => (item.Owner?.Database, item.Owner?.User, item.Fingerprint.Text))
                 .Select(group => new StatementRow(host.Reactors[0], group.Key.Database, group.Key.User, group.Key.Text)
                 {
-                    Stats = Sum(group.Select(item => item.Figures)),
+                    Stats = Sum(group.Select(item => item.Stats)),
                 })
                 .OrderBy(row => row.Database is null)
                 .ThenByDescending(row => row.DatabaseTime)
@@ -28,10 +29,10 @@ internal static class StatementList
         ];
     }
 
-    private static CallStats Sum(IEnumerable<CallStats> all)
+    private static CallStats Sum(IEnumerable<CallStats> callStats)
     {
         CallStats sum = default;
-        foreach (var stats in all)
+        foreach (var stats in callStats)
             sum.Add(stats);
         return sum;
     }

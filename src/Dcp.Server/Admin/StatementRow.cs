@@ -16,17 +16,17 @@ internal sealed class StatementRow(Reactor reactor, string? database, string? us
 
     internal required CallStats Stats { get; init; }
 
-    internal TimeSpan TotalTime => ToDuration(Stats.TotalTime);
+    internal TimeSpan TotalTime => ToDuration(Stats.TotalTicks);
 
     internal TimeSpan MeanTime => Stats.Calls == 0 ? TimeSpan.Zero : TotalTime / Stats.Calls;
 
-    internal TimeSpan MaxTime => ToDuration(Stats.MaxTime);
+    internal TimeSpan MaxTime => ToDuration(Stats.MaxTicks);
 
-    internal TimeSpan WaitTime => ToDuration(Stats.WaitTime);
+    internal TimeSpan WaitTime => ToDuration(Stats.WaitTicks);
 
-    internal TimeSpan DatabaseTime => ToDuration(Stats.DatabaseTime);
+    internal TimeSpan DatabaseTime => ToDuration(Stats.DatabaseTicks);
 
-    internal TimeSpan SendTime => ToDuration(Stats.SendTime);
+    internal TimeSpan SendTime => ToDuration(Stats.SendTicks);
 
     private TimeSpan ToDuration(long ticks) => reactor.Elapsed(0, ticks);
 }

@@ -6,7 +6,7 @@ namespace Dcp.Server.Admin;
 /// <summary>All sets of targets of the process, those of frontends first.</summary>
 internal static class TargetSets
 {
-    internal static IEnumerable<(string Kind, TargetSet Set)> All(IPoolerControl control) =>
+    internal static IEnumerable<(string Kind, TargetSet Set)> GetAll(IPoolerControl control) =>
         control
             .Frontends.All.Select(frontend => ("frontend", frontend.Targets))
             .Concat(
@@ -18,7 +18,7 @@ internal static class TargetSets
 
     /// <summary>The sets with this name, because a frontend and a database may have the same one.</summary>
     internal static IEnumerable<TargetSet> Find(IPoolerControl control, string owner) =>
-        All(control).Where(item => item.Set.Name == owner).Select(item => item.Set);
+        GetAll(control).Where(item => item.Set.Name == owner).Select(item => item.Set);
 
     /// <summary>Changes a target's state or weight, where one is given. False if there is no such target.</summary>
     internal static bool TryUpdateTarget(
@@ -26,6 +26,6 @@ internal static class TargetSets
         string owner,
         string name,
         AdminState? state,
-        Func<TargetEntry, double>? weight
-    ) => Find(control, owner).Select(set => set.TrySetAdmin(name, state, weight)).ToArray().Contains(true);
+        Func<TargetEntry, double>? getWeight
+    ) => Find(control, owner).Select(set => set.TrySetStateOrWeight(name, state, getWeight)).ToArray().Contains(true);
 }

@@ -12,24 +12,25 @@ namespace Dcp.Server.Cluster;
 internal sealed class CancelRelay(SessionHost host, IGroupLink link, Action<GroupMessage> send)
 {
     /// <summary>Limit of pending requests from this node, so that random keys cannot flood the other nodes.</summary>
-    private const int MaxPending = 32;
+    private const int MaxPendingCancels = 32;
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
 
-    private readonly ConcurrentDictionary<long, PendingCancel> _pending = new();
+    private readonly ConcurrentDictionary<long, PendingCancel> _pendingCancels = new();
     private HashSet<GroupMember> _otherMembers = [];
 
-    private sealed class PendingCancel(HashSet<GroupMember> unanswered)
+    private sealed class PendingCancel(HashSet<GroupMember> unansweredMembers)
     {
-        internal HashSet<GroupMember> Unanswered => unanswered;
+        internal HashSet<GroupMember> UnansweredMembers => unansweredMembers;
 
-        internal TaskCompletionSource<bool> Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        internal TaskCompletionSource<bool> Completion { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
     /// <summary>Asks the other nodes. True if one has cancelled the query. Any thread; limited in time.</summary>
     internal async Task<bool> BroadcastAsync(int processId, byte[] secret)
     {
-        if (_pending.Count >= MaxPending)
+        if (_pendingCancels.Count >= MaxPendingCancels)
             return false;
         var id = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
         var pendingCancel = await link.InvokeAsync(() =>
@@ -37,17 +38,21 @@ internal sealed class CancelRelay(SessionHost host, IGroupLink link, Action<Grou
             PendingCancel request = new([.. _otherMembers]);
             if (_otherMembers.Count == 0)
                 return null;
-            _pending[id] = request;
+            _pendingCancels[id] = request;
             send(new NodeCancelRequest(id, processId, secret));
             return request;
         });
         if (pendingCancel is null)
             return false;
         var timeout =
-            host.Settings.CancelWaitTimeout is var wait && wait > TimeSpan.Zero && wait < s_timeout ? wait : s_timeout;
+            host.Settings.CancelWaitTimeout is var cancelWaitTimeout
+            && cancelWaitTimeout > TimeSpan.Zero
+            && cancelWaitTimeout < s_timeout
+                ? cancelWaitTimeout
+                : s_timeout;
         try
         {
-            return await pendingCancel.Done.Task.WaitAsync(timeout, host.Reactors[0].Clock);
+            return await pendingCancel.Completion.Task.WaitAsync(timeout, host.Reactors[0].Clock);
         }
         catch (TimeoutException)
         {
@@ -55,7 +60,7 @@ internal sealed class CancelRelay(SessionHost host, IGroupLink link, Action<Grou
         }
         finally
         {
-            _pending.TryRemove(id, out _);
+            _pendingCancels.TryRemove(id, out _);
         }
     }
 
@@ -63,23 +68,23 @@ internal sealed class CancelRelay(SessionHost host, IGroupLink link, Action<Grou
     internal void OnMembershipChanged(IEnumerable<GroupMember> others)
     {
         _otherMembers = [.. others];
-        foreach (var request in _pending.Values)
+        foreach (var request in _pendingCancels.Values)
         {
-            request.Unanswered.IntersectWith(_otherMembers);
-            if (request.Unanswered.Count == 0)
-                request.Done.TrySetResult(false);
+            request.UnansweredMembers.IntersectWith(_otherMembers);
+            if (request.UnansweredMembers.Count == 0)
+                request.Completion.TrySetResult(false);
         }
     }
 
     /// <summary>Handles a response. On the group's thread.</summary>
-    internal void Receive(GroupMember from, NodeCancelResponse response)
+    internal void Receive(GroupMember sender, NodeCancelResponse response)
     {
-        if (!_pending.TryGetValue(response.Id, out var request) || !request.Unanswered.Remove(from))
+        if (!_pendingCancels.TryGetValue(response.Id, out var request) || !request.UnansweredMembers.Remove(sender))
             return;
         if (response.Result != NodeCancelResult.NotFound)
-            request.Done.TrySetResult(response.Result == NodeCancelResult.Done);
-        else if (request.Unanswered.Count == 0)
-            request.Done.TrySetResult(false);
+            request.Completion.TrySetResult(response.Result == NodeCancelResult.Done);
+        else if (request.UnansweredMembers.Count == 0)
+            request.Completion.TrySetResult(false);
     }
 
     /// <summary>Handles another node's request. On the group's thread.</summary>
@@ -88,10 +93,10 @@ internal sealed class CancelRelay(SessionHost host, IGroupLink link, Action<Grou
 
     private async Task HandleRequestAsync(NodeCancelRequest request)
     {
-        var confirmed = await CancelRequest
+        var isConfirmed = await CancelRequest
             .RunLocalAsync(host, request.ProcessId, request.Secret)
             .ConfigureAwait(false);
-        var outcome = confirmed switch
+        var outcome = isConfirmed switch
         {
             null => NodeCancelResult.NotFound,
             true => NodeCancelResult.Done,

@@ -12,7 +12,7 @@ namespace Dcp.Server.Cluster;
 /// </summary>
 internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDisposable
 {
-    private const int NoContact = -1;
+    private const int QuorumUnknown = -1;
 
     private static readonly TimeSpan s_shutdownTimeout = TimeSpan.FromSeconds(1);
 
@@ -32,12 +32,12 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
     private readonly FenceMonitor _fenceMonitor;
     private readonly CorosyncLink _link;
     private readonly HashSet<(GroupMember, string)> _reportedProblems = [];
-    private (IReadOnlyList<string> Names, long Since)? _pendingNodes;
+    private (IReadOnlyList<string> Names, long Since)? _pendingNodeList;
     private bool _isStarted;
     private string? _connectionProblem = "not connected to corosync yet";
-    private volatile IReadOnlyList<NodeStatus> _nodeRows = [];
-    private volatile IReadOnlyList<BudgetStatus> _budgetRows = [];
-    private volatile int _quorumState = NoContact;
+    private volatile IReadOnlyList<NodeStatus> _nodeStatuses = [];
+    private volatile IReadOnlyList<BudgetStatus> _budgetStatuses = [];
+    private volatile int _quorumState = QuorumUnknown;
 
     /// <param name="findFencedNodes">Asks for the names of nodes that are certainly powered off; null if that is not
     /// possible.</param>
@@ -62,11 +62,11 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
         host.CancelOnOtherNodes = _cancelRelay.BroadcastAsync;
     }
 
-    public IReadOnlyList<NodeStatus> Nodes => _nodeRows;
+    public IReadOnlyList<NodeStatus> Nodes => _nodeStatuses;
 
-    public bool? HasQuorum => _quorumState == NoContact ? null : _quorumState != 0;
+    public bool? HasQuorum => _quorumState == QuorumUnknown ? null : _quorumState != 0;
 
-    public IReadOnlyList<BudgetStatus> Budgets => _budgetRows;
+    public IReadOnlyList<BudgetStatus> Budgets => _budgetStatuses;
 
     public Task<IReadOnlyList<NodeResult>> RunAsync(string command) => _commandRelay.RunAsync(command);
 
@@ -78,8 +78,8 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
     }
 
     /// <summary>Applies the list of nodes from the file, if it has changed. Any thread.</summary>
-    internal void Configure(IReadOnlyList<string> names) =>
-        _link.Post(() => _pendingNodes = (names, _clock.GetTimestamp()));
+    internal void ConfigureNodes(IReadOnlyList<string> nodeNames) =>
+        _link.Post(() => _pendingNodeList = (nodeNames, _clock.GetTimestamp()));
 
     /// <summary>Ends the service after all servers were closed. Returns soon, even without Corosync.</summary>
     public async ValueTask DisposeAsync()
@@ -117,8 +117,8 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
                     $"cluster: members are {string.Join(", ", members.Select(member => _nodes.GetName(member.NodeId)).Order(StringComparer.Ordinal))}"
                 );
                 _nodes.OnMembershipChanged(members);
-                _ledger.IsMismatched = _nodes.IsMismatched;
-                _cancelRelay.OnMembershipChanged(members.Where(member => member.NodeId != _ledger.LocalNode));
+                _ledger.HasNodeListMismatch = _nodes.HasNodeListMismatch;
+                _cancelRelay.OnMembershipChanged(members.Where(member => member.NodeId != _ledger.LocalNodeId));
                 _commandRelay.OnMembershipChanged(members);
                 Send(new Hello(_version, _nodes.NodeListHash));
                 _ledger.OnMembershipChanged(members);
@@ -157,7 +157,7 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
 
     void IGroupHandler.OnTick()
     {
-        if (_pendingNodes is { } change && _clock.GetElapsedTime(change.Since) >= s_nodeChangeDelay)
+        if (_pendingNodeList is { } change && _clock.GetElapsedTime(change.Since) >= s_nodeChangeDelay)
             ApplyNodes(change.Names);
         _demand.Report(_ledger);
         _ledger.Rebalance();
@@ -166,11 +166,11 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
         PublishStatus();
     }
 
-    private void ApplyNodes(IReadOnlyList<string> names)
+    private void ApplyNodes(IReadOnlyList<string> nodeNames)
     {
-        _pendingNodes = null;
+        _pendingNodeList = null;
         _log.Note("cluster: the node list in [cluster] changed, rejoining");
-        _nodes.SetNodes(names);
+        _nodes.SetNodes(nodeNames);
         _ledger.SetNodes(_nodes.NodeIds);
         _link.Rejoin();
     }
@@ -179,50 +179,50 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
 
     private void Receive(GroupEvent.Message message)
     {
-        var from = message.From;
+        var sender = message.From;
         if (GroupCodec.Decode(message.Bytes, out var problem) is not { } decoded)
         {
-            if (_reportedProblems.Count < 100 && _reportedProblems.Add((from, problem)))
-                _log.Warn($"cluster: {_nodes.GetName(from.NodeId)} sent {problem}; ignoring it");
+            if (_reportedProblems.Count < 100 && _reportedProblems.Add((sender, problem)))
+                _log.Warn($"cluster: {_nodes.GetName(sender.NodeId)} sent {problem}; ignoring it");
             return;
         }
 
         switch (decoded)
         {
             case Hello hello:
-                _nodes.Receive(from, hello);
-                if (_nodes.IsMismatched && !_ledger.IsMismatched)
+                _nodes.Receive(sender, hello);
+                if (_nodes.HasNodeListMismatch && !_ledger.HasNodeListMismatch)
                     _log.Error(
-                        $"cluster: {_nodes.GetName(from.NodeId)} has a different node list in [cluster]; limits "
+                        $"cluster: {_nodes.GetName(sender.NodeId)} has a different node list in [cluster]; limits "
                             + "are not shared until the lists match"
                     );
-                _ledger.IsMismatched = _nodes.IsMismatched;
+                _ledger.HasNodeListMismatch = _nodes.HasNodeListMismatch;
                 break;
-            case NodeCancelRequest cancelRequest when from.NodeId != _ledger.LocalNode:
+            case NodeCancelRequest cancelRequest when sender.NodeId != _ledger.LocalNodeId:
                 _cancelRelay.Receive(cancelRequest);
                 break;
             case NodeCancelResponse cancelResponse:
-                _cancelRelay.Receive(from, cancelResponse);
+                _cancelRelay.Receive(sender, cancelResponse);
                 break;
             case NodeCommandRequest commandRequest:
-                _commandRelay.Receive(_nodes.GetName(from.NodeId), commandRequest);
+                _commandRelay.Receive(_nodes.GetName(sender.NodeId), commandRequest);
                 break;
             case NodeCommandResponse commandResponse:
-                _commandRelay.Receive(from, commandResponse);
+                _commandRelay.Receive(sender, commandResponse);
                 break;
             default:
-                _ledger.Receive(from.NodeId, decoded);
+                _ledger.Receive(sender.NodeId, decoded);
                 break;
         }
     }
 
     private void PublishStatus()
     {
-        _nodeRows = _nodes.GetStatus(_ledger, _connectionProblem);
+        _nodeStatuses = _nodes.GetStatus(_ledger, _connectionProblem);
         _quorumState =
-            _connectionProblem is not null ? NoContact
+            _connectionProblem is not null ? QuorumUnknown
             : _ledger.IsQuorate ? 1
             : 0;
-        _budgetRows = BudgetRows.Create(_ledger, _nodes);
+        _budgetStatuses = BudgetRows.Create(_ledger, _nodes);
     }
 }

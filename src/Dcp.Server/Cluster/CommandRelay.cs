@@ -12,7 +12,7 @@ internal sealed class CommandRelay(IPoolerControl control, IGroupLink link, Node
     /// <summary>Additional time on top of the limit for a command on one node.</summary>
     private static readonly TimeSpan s_gracePeriod = TimeSpan.FromSeconds(5);
 
-    private readonly Dictionary<long, PendingCommand> _pending = [];
+    private readonly Dictionary<long, PendingCommand> _pendingCommands = [];
     private IReadOnlyList<GroupMember> _members = [];
 
     private sealed class PendingCommand(IReadOnlyList<GroupMember> members)
@@ -20,12 +20,12 @@ internal sealed class CommandRelay(IPoolerControl control, IGroupLink link, Node
         internal Dictionary<GroupMember, (bool Ok, string Text)?> Results { get; } =
             members.ToDictionary(member => member, _ => ((bool, string)?)null);
 
-        internal TaskCompletionSource Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        internal TaskCompletionSource Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         internal void CompleteIfDone()
         {
             if (Results.Values.All(result => result is not null))
-                Done.TrySetResult();
+                Completion.TrySetResult();
         }
     }
 
@@ -36,7 +36,7 @@ internal sealed class CommandRelay(IPoolerControl control, IGroupLink link, Node
         var pendingCommand = await link.InvokeAsync(() =>
             {
                 PendingCommand request = new(_members);
-                _pending[id] = request;
+                _pendingCommands[id] = request;
                 send(new NodeCommandRequest(id, command));
                 request.CompleteIfDone();
                 return request;
@@ -45,7 +45,7 @@ internal sealed class CommandRelay(IPoolerControl control, IGroupLink link, Node
         try
         {
             await pendingCommand
-                .Done.Task.WaitAsync(NodeCommandRunner.Timeout + s_gracePeriod, control.Host.Reactors[0].Clock)
+                .Completion.Task.WaitAsync(NodeCommandRunner.Timeout + s_gracePeriod, control.Host.Reactors[0].Clock)
                 .ConfigureAwait(false);
         }
         catch (TimeoutException)
@@ -55,7 +55,7 @@ internal sealed class CommandRelay(IPoolerControl control, IGroupLink link, Node
 
         return await link.InvokeAsync(() =>
             {
-                _pending.Remove(id);
+                _pendingCommands.Remove(id);
                 return nodes.NodeIds.Select(node => GetResult(pendingCommand, node)).ToList();
             })
             .ConfigureAwait(false);
@@ -65,32 +65,32 @@ internal sealed class CommandRelay(IPoolerControl control, IGroupLink link, Node
     internal void OnMembershipChanged(IReadOnlyList<GroupMember> members)
     {
         _members = members;
-        foreach (var request in _pending.Values)
+        foreach (var request in _pendingCommands.Values)
         {
             foreach (
-                var departed in request
+                var departedMember in request
                     .Results.Where(result => result.Value is null && !members.Contains(result.Key))
                     .Select(result => result.Key)
                     .ToList()
             )
-                request.Results[departed] = (false, "left the cluster before responding");
+                request.Results[departedMember] = (false, "left the cluster before responding");
             request.CompleteIfDone();
         }
     }
 
     /// <summary>Handles a response. On the group's thread.</summary>
-    internal void Receive(GroupMember from, NodeCommandResponse response)
+    internal void Receive(GroupMember sender, NodeCommandResponse response)
     {
-        if (!_pending.TryGetValue(response.Id, out var request) || !request.Results.ContainsKey(from))
+        if (!_pendingCommands.TryGetValue(response.Id, out var request) || !request.Results.ContainsKey(sender))
             return;
-        request.Results[from] = (response.Ok, response.Text);
+        request.Results[sender] = (response.Ok, response.Text);
         request.CompleteIfDone();
     }
 
     /// <summary>Handles a command from any node, including this one. On the group's thread.</summary>
-    internal void Receive(string from, NodeCommandRequest request)
+    internal void Receive(string sender, NodeCommandRequest request)
     {
-        control.Host.Log.Note($"{request.Text} issued on {from} for all nodes");
+        control.Host.Log.Note($"{request.Text} issued on {sender} for all nodes");
         _ = control.Host.Log.WatchAsync(RunLocalAsync(request), request.Text);
     }
 
@@ -105,10 +105,10 @@ internal sealed class CommandRelay(IPoolerControl control, IGroupLink link, Node
     private NodeResult GetResult(PendingCommand request, int nodeId)
     {
         var name = nodes.GetName(nodeId);
-        var found = request.Results.FirstOrDefault(result => result.Key.NodeId == nodeId);
-        if (found.Key.NodeId != nodeId)
+        var entry = request.Results.FirstOrDefault(result => result.Key.NodeId == nodeId);
+        if (entry.Key.NodeId != nodeId)
             return new NodeResult(name, false, "not reachable");
-        return found.Value is { } reply
+        return entry.Value is { } reply
             ? new NodeResult(name, reply.Ok, reply.Text)
             : new NodeResult(name, false, "timed out");
     }

@@ -60,12 +60,12 @@ internal sealed class FenceMonitor(
     {
         _isQuerying = false;
         _nextQueryAt = clock.GetTimestamp() + (long)(s_interval.TotalSeconds * clock.TimestampFrequency);
-        foreach (var node in ledger.NodesInDoubt.ToList())
+        foreach (var nodeId in ledger.NodesInDoubt.ToList())
         {
-            if (!fencedNodes.Contains(nodes.GetName(node)))
+            if (!fencedNodes.Contains(nodes.GetName(nodeId)))
                 continue;
-            log.Note($"cluster: {nodes.GetName(node)} is powered off; its share of the limits is released");
-            ledger.OnNodeOff(node, viewId);
+            log.Note($"cluster: {nodes.GetName(nodeId)} is powered off; its share of the limits is released");
+            ledger.OnNodeOff(nodeId, viewId);
         }
     }
 }

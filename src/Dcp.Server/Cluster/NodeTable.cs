@@ -18,8 +18,8 @@ internal sealed class NodeTable(IReadOnlyList<string> names)
                 .SelectMany(name => name + '\n')
                 .Aggregate(14695981039346656037UL, (hash, letter) => (hash ^ letter) * 1099511628211UL);
 
-    /// <summary>A member has another list of nodes, or is not in this one's list.</summary>
-    internal bool IsMismatched =>
+    /// <summary>A member has a different node list, or is not in this node's list.</summary>
+    internal bool HasNodeListMismatch =>
         _members.Any(member =>
             !IsConfiguredNode(member.NodeId)
             || (_hellos.TryGetValue(member, out var hello) && hello.NodeListHash != NodeListHash)
@@ -43,16 +43,16 @@ internal sealed class NodeTable(IReadOnlyList<string> names)
     internal void OnMembershipChanged(IReadOnlyList<GroupMember> members)
     {
         _members = members;
-        foreach (var departed in _hellos.Keys.Except(members).ToList())
-            _hellos.Remove(departed);
+        foreach (var departedMember in _hellos.Keys.Except(members).ToList())
+            _hellos.Remove(departedMember);
     }
 
-    internal void Receive(GroupMember from, Hello hello) => _hellos[from] = hello;
+    internal void Receive(GroupMember sender, Hello hello) => _hellos[sender] = hello;
 
-    /// <param name="problem">The reason why there is no contact; null if there is.</param>
-    internal IReadOnlyList<NodeStatus> GetStatus(BudgetLedger ledger, string? problem)
+    /// <param name="connectionProblem">The reason why there is no contact; null if there is.</param>
+    internal IReadOnlyList<NodeStatus> GetStatus(BudgetLedger ledger, string? connectionProblem)
     {
-        List<NodeStatus> rows = [.. NodeIds.Select(nodeId => Row(nodeId, ledger, problem))];
+        List<NodeStatus> rows = [.. NodeIds.Select(nodeId => GetNodeStatus(nodeId, ledger, connectionProblem))];
         rows.AddRange(
             _members
                 .Where(member => !IsConfiguredNode(member.NodeId))
@@ -68,11 +68,11 @@ internal sealed class NodeTable(IReadOnlyList<string> names)
         return rows;
     }
 
-    private NodeStatus Row(int nodeId, BudgetLedger ledger, string? problem)
+    private NodeStatus GetNodeStatus(int nodeId, BudgetLedger ledger, string? connectionProblem)
     {
         var name = _names[nodeId - 1];
-        if (problem is not null)
-            return new NodeStatus(name, nodeId, "unknown", 0, "", problem);
+        if (connectionProblem is not null)
+            return new NodeStatus(name, nodeId, "unknown", 0, "", connectionProblem);
         var nodeMembers = _members.Where(member => member.NodeId == nodeId).ToList();
         if (nodeMembers.Count == 0)
             return new NodeStatus(name, nodeId, ledger.GetKnowledge(nodeId).IsOff ? "off" : "absent", 0, "", "");
@@ -80,12 +80,12 @@ internal sealed class NodeTable(IReadOnlyList<string> names)
         var detail =
             nodeMembers.Count > 1 ? "more than one dcp process is running"
             : hello is not null && hello.NodeListHash != NodeListHash ? "its node list in [cluster] differs"
-            : nodeId == ledger.LocalNode && !ledger.IsQuorate ? "no quorum"
+            : nodeId == ledger.LocalNodeId && !ledger.IsQuorate ? "no quorum"
             : "";
         return new NodeStatus(
             name,
             nodeId,
-            nodeId == ledger.LocalNode ? "self" : "member",
+            nodeId == ledger.LocalNodeId ? "self" : "member",
             nodeMembers[0].ProcessId,
             hello?.Version ?? "",
             detail

@@ -40,7 +40,7 @@ public static class ConfigLoader
             return Load(source.Name, previous);
         ProblemList problems = new();
         var variableEntries = VariableConfig.Read(source.File, source.Variables, problems);
-        // Without the entry of a faulty variable, the other checks would report the wrong things.
+        // An invalid variable leaves its entry missing, so further checks would report misleading problems.
         if (problems.HasErrors)
             return (null, problems.ToList());
         IniReader reader = new(problems, Sections.Validate);
@@ -87,8 +87,8 @@ public static class ConfigLoader
         foreach (var setting in SettingsTable.FindPendingRestart(running.Pooler, loaded.Pooler))
         {
             positions.Remove(setting.Name);
-            if (running.SettingPositions.TryGetValue(setting.Name, out var at))
-                positions[setting.Name] = at;
+            if (running.SettingPositions.TryGetValue(setting.Name, out var position))
+                positions[setting.Name] = position;
         }
 
         return loaded with
@@ -99,28 +99,28 @@ public static class ConfigLoader
     }
 
     /// <summary>
-    /// The configuration with other settings. Reads the files of users and rules if their names have changed. If a file
-    /// cannot be read, this is reported and the old content is kept.
+    /// Returns the configuration with changed settings. Reads the files of users and rules if their names have changed.
+    /// If a file cannot be read, this is reported and the old content is kept.
     /// </summary>
     internal static DcpConfig WithSettings(DcpConfig config, PoolerSettings settings, ProblemList problems)
     {
-        var old = config.Pooler;
-        Position at = new(settings.ConfFile ?? "", 0);
+        var oldSettings = config.Pooler;
+        Position position = new(settings.ConfFile ?? "", 0);
         Dictionary<string, Position> positions = new(config.SettingPositions, StringComparer.Ordinal);
-        foreach (var setting in SettingsTable.FindDifferences(old, settings))
+        foreach (var setting in SettingsTable.FindDifferences(oldSettings, settings))
             positions[setting.Name] = new Position("SET", 0);
-        var changed = config with { Pooler = settings, SettingPositions = positions };
-        if (settings.AuthFile != old.AuthFile && !string.IsNullOrEmpty(settings.AuthFile))
-            changed = changed with
+        var newConfig = config with { Pooler = settings, SettingPositions = positions };
+        if (settings.AuthFile != oldSettings.AuthFile && !string.IsNullOrEmpty(settings.AuthFile))
+            newConfig = newConfig with
             {
                 Secrets = UserList
-                    .Read(settings.AuthFile, problems, at, ProblemSeverity.Error)
-                    ?.Union(config.VariableUsers)
+                    .Read(settings.AuthFile, problems, position, ProblemSeverity.Error)
+                    ?.Union(config.EnvironmentUsers)
                     ?? config.Secrets,
             };
-        if (settings.AuthHbaFile != old.AuthHbaFile || settings.AuthIdentFile != old.AuthIdentFile)
-            changed = changed with { Hba = HbaFiles.Read(settings, problems, _ => at) ?? config.Hba };
-        return changed with { HasNoUsers = GlobalChecks.HasNoUsers(changed) };
+        if (settings.AuthHbaFile != oldSettings.AuthHbaFile || settings.AuthIdentFile != oldSettings.AuthIdentFile)
+            newConfig = newConfig with { Hba = HbaFiles.Read(settings, problems, _ => position) ?? config.Hba };
+        return newConfig with { HasNoUsers = GlobalChecks.HasNoUsers(newConfig) };
     }
 
     private static (DcpConfig?, IReadOnlyList<ConfigProblem>) BuildAndValidate(
@@ -132,8 +132,8 @@ public static class ConfigLoader
     )
     {
         ConfigDraft draft = new(path, problems);
-        foreach (var (section, at) in reader.Sections)
-            draft.BeginSection(section, at);
+        foreach (var (section, position) in reader.Sections)
+            draft.BeginSection(section, position);
         foreach (var entry in reader.Entries)
             draft.Add(entry);
         foreach (var entry in variableEntries?.All ?? [])
@@ -144,18 +144,21 @@ public static class ConfigLoader
 
         if (reader.Entries.Count == 0 && variableEntries?.All.Any() != true && !problems.HasErrors)
         {
-            problems.Error(draft.WholeFile, "the file contains no settings; add [databases] and [pgbouncer] sections");
+            problems.Error(
+                draft.FilePosition,
+                "the file contains no settings; add [databases] and [pgbouncer] sections"
+            );
             return (null, problems.ToList(reader.Files));
         }
 
         if (draft.Pooler.Strict)
             problems.MakeStrict();
-        var users = variableEntries?.Users ?? UserList.Empty;
-        var fileUsers = LoadSecrets(draft, users);
-        var secrets = (fileUsers ?? previous?.Secrets ?? UserList.Empty).Union(users);
+        var variableUsers = variableEntries?.Users ?? UserList.Empty;
+        var fileUsers = LoadSecrets(draft, variableUsers);
+        var secrets = (fileUsers ?? previous?.Secrets ?? UserList.Empty).Union(variableUsers);
         var config = draft.Build(secrets, [.. reader.Files, .. variableEntries?.Files ?? []]) with
         {
-            VariableUsers = users,
+            EnvironmentUsers = variableUsers,
             IsInContainer = variableEntries?.Variables.IsInContainer == true,
             ReplacesPgBouncerImage = variableEntries?.ReplacesPgBouncerImage == true,
             Hba = HbaFiles.Read(draft.Pooler, problems, draft.GetPosition) ?? previous?.Hba ?? HbaRules.Empty,

@@ -7,7 +7,7 @@ using Dcp.Server.Targets;
 namespace Dcp.Server.Diagnostics;
 
 /// <summary>
-/// Asks a host what its sessions do, on a <see cref="SideConnection"/>. On the first reactor.
+/// Queries pg_stat_activity on a host, on a <see cref="SideConnection"/>. On the first reactor.
 /// </summary>
 internal static class ActivityProbe
 {
@@ -33,13 +33,13 @@ internal static class ActivityProbe
         ORDER BY state IS NOT DISTINCT FROM 'idle', state IS NULL
         """;
 
-    /// <summary>Asks the host that has most of the pool's servers.</summary>
+    /// <summary>Probes the host that has most of the pool's servers.</summary>
     internal static async Task<ActivitySnapshot> RunAsync(Pool pool)
     {
         var (host, poolServers) = SideConnection.ChooseHost(pool);
         ActivitySnapshot snapshot = new(host, pool.Reactors[0].Clock.GetTimestamp());
-        if (poolServers.FirstOrDefault(server => !server.Dialect.HasActivityViews) is { } unsupported)
-            return snapshot with { Failure = $"this is not supported on {unsupported.Dialect.Name}" };
+        if (poolServers.FirstOrDefault(server => !server.Dialect.HasActivityViews) is { } unsupportedServer)
+            return snapshot with { FailureReason = $"this is not supported on {unsupportedServer.Dialect.Name}" };
         var (session, failure) = await SideConnection.OpenAsync(pool, host);
         if (session is null)
             return WithFailure(snapshot, failure!);
@@ -47,7 +47,7 @@ internal static class ActivityProbe
             return await ReadAsync(session, snapshot, [.. poolServers.Select(server => server.ProcessId)]);
     }
 
-    /// <param name="poolPids">The processes of the pool's servers.</param>
+    /// <param name="poolPids">The backend PIDs of the pool's servers.</param>
     private static async Task<ActivitySnapshot> ReadAsync(
         CheckSession session,
         ActivitySnapshot snapshot,
@@ -55,7 +55,7 @@ internal static class ActivityProbe
     )
     {
         var (rows, failure) = await session.QueryAsync(SetupSql);
-        List<(bool IsOwn, string? Wait, string? Text)> samples = [];
+        List<(bool IsFromPool, string? WaitEventType, string? Text)> samples = [];
         for (var i = 0; i < SampleCount && failure is null; i++)
         {
             (rows, failure) = await session.QueryAsync(ActiveSql);
@@ -68,14 +68,15 @@ internal static class ActivityProbe
             (rows, failure) = await session.QueryAsync(SessionsSql);
         if (failure is not null)
             return WithFailure(snapshot, failure);
-        var blocked = samples.FindAll(sample => sample is { IsOwn: true, Wait: "Lock" });
+        var blockedSamples = samples.FindAll(sample => sample is { IsFromPool: true, WaitEventType: "Lock" });
         return snapshot with
         {
-            MeanActive =
-                (double)samples.Count(sample => sample.Wait is null or "IO" or "LWLock" or "IPC") / SampleCount,
-            MeanBlocked = (double)blocked.Count / SampleCount,
-            TopStatement = FindMostCommon(samples.Where(sample => sample.IsOwn).Select(sample => sample.Text)),
-            TopBlockedStatement = FindMostCommon(blocked.Select(sample => sample.Text)),
+            MeanActiveCount =
+                (double)samples.Count(sample => sample.WaitEventType is null or "IO" or "LWLock" or "IPC")
+                / SampleCount,
+            MeanBlockedCount = (double)blockedSamples.Count / SampleCount,
+            TopStatement = FindMostCommon(samples.Where(sample => sample.IsFromPool).Select(sample => sample.Text)),
+            TopBlockedStatement = FindMostCommon(blockedSamples.Select(sample => sample.Text)),
             Backends = rows.Where(row => row.Length == 6)
                 .Select(ParseBackend)
                 .DistinctBy(backend => backend.ProcessId)
@@ -86,7 +87,7 @@ internal static class ActivityProbe
     private static ActivitySnapshot WithFailure(ActivitySnapshot snapshot, CheckResult failure) =>
         snapshot with
         {
-            Failure = SideConnection.Describe(failure),
+            FailureReason = SideConnection.DescribeFailure(failure),
             IsTimeout = failure.IsTimeout,
         };
 

@@ -6,17 +6,17 @@ namespace Dcp.Server.Diagnostics;
 /// <param name="Timestamp">The time before the probe, as a timestamp.</param>
 internal sealed record ActivitySnapshot(TargetState? Host, long Timestamp)
 {
-    /// <summary>The reason why the database could not be asked; null if it has answered.</summary>
-    internal string? Failure { get; init; }
+    /// <summary>The reason why the database could not be queried; null after a success.</summary>
+    internal string? FailureReason { get; init; }
 
     /// <summary>The failure is that the database did not answer in time.</summary>
     internal bool IsTimeout { get; init; }
 
     /// <summary>The mean number of statements that use CPU or disk, of all sessions that the user may see.</summary>
-    internal double MeanActive { get; init; }
+    internal double MeanActiveCount { get; init; }
 
     /// <summary>The mean number of the pool's statements that wait for a lock.</summary>
-    internal double MeanBlocked { get; init; }
+    internal double MeanBlockedCount { get; init; }
 
     /// <summary>The pool's statement that was seen running most often; null if none was.</summary>
     internal string? TopStatement { get; init; }
@@ -24,7 +24,7 @@ internal sealed record ActivitySnapshot(TargetState? Host, long Timestamp)
     /// <summary>The pool's statement that was seen waiting for a lock most often; null if none was.</summary>
     internal string? TopBlockedStatement { get; init; }
 
-    /// <summary>The sessions at the end of the probe, by process.</summary>
+    /// <summary>The sessions at the end of the probe, by backend PID.</summary>
     internal IReadOnlyDictionary<int, Backend> Backends { get; init; } = new Dictionary<int, Backend>();
 
     /// <summary>The session of a client's server; null if the client has done something else since.</summary>
@@ -41,27 +41,27 @@ internal sealed record ActivitySnapshot(TargetState? Host, long Timestamp)
         return holder.Use == ServerUse.Pinned ? backend with { Statement = null } : backend;
     }
 
-    /// <summary>The process at the head of the chain of locks that this one waits in; null if it is in none.</summary>
+    /// <summary>The PID at the head of the lock chain that blocks this backend; null if it is not blocked.</summary>
     internal int? FindRootBlocker(Backend backend)
     {
-        int? blocker = null;
-        HashSet<int> seen = [backend.ProcessId];
-        for (var next = backend; next?.Blockers is [var first, ..] && seen.Add(first); )
-            (blocker, next) = (first, Backends.GetValueOrDefault(first));
-        return blocker;
+        int? blockerPid = null;
+        HashSet<int> visitedPids = [backend.ProcessId];
+        for (var next = backend; next?.BlockerPids is [var firstBlocker, ..] && visitedPids.Add(firstBlocker); )
+            (blockerPid, next) = (firstBlocker, Backends.GetValueOrDefault(firstBlocker));
+        return blockerPid;
     }
 }
 
 /// <summary>A session of the database.</summary>
-/// <param name="State">PostgreSQL's word; null for another user's session, which it hides.</param>
-/// <param name="Duration">The time in this state.</param>
+/// <param name="State">The state in pg_stat_activity; null for another user's session, which PostgreSQL hides.</param>
+/// <param name="StateDuration">The time in this state.</param>
 /// <param name="Statement">The present or last statement without its values; null if it is hidden.</param>
-/// <param name="Blockers">The processes whose locks it waits for.</param>
+/// <param name="BlockerPids">The processes whose locks it waits for.</param>
 internal sealed record Backend(
     int ProcessId,
     string Application,
     string? State,
-    TimeSpan Duration,
+    TimeSpan StateDuration,
     string? Statement,
-    int[] Blockers
+    int[] BlockerPids
 );

@@ -14,52 +14,55 @@ namespace Dcp.Server.Diagnostics;
 internal sealed class HostProber(PoolSet pools)
 {
     internal static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_probeInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>Entries may share a host by the hundred, and one probe serves them all.</summary>
+    /// <summary>The probes by address. Hundreds of entries may share a host, and one probe serves them all.</summary>
     private readonly Dictionary<EndPoint, Probe> _probes = [];
 
     /// <summary>The databases that have had a probe since they stalled.</summary>
-    private readonly HashSet<Database> _probed = [];
+    private readonly HashSet<Database> _probedDatabases = [];
 
     private readonly Reactor _reactor = pools.Reactors[0];
 
     /// <summary>dcp does not know yet whether a host of this database responds.</summary>
     internal bool IsProbing(Database database) =>
-        !_probed.Contains(database)
+        !_probedDatabases.Contains(database)
         && _probes.Values.Any(probe => !probe.IsDone && probe.Targets.Any(entry => entry.Database == database));
 
     /// <summary>Called once a second.</summary>
-    /// <param name="stalled">The databases whose clients wait while no statement finishes.</param>
-    internal void Sample(IReadOnlySet<Database> stalled)
+    /// <param name="stalledDatabases">The databases whose clients wait while no statement finishes.</param>
+    internal void Sample(IReadOnlySet<Database> stalledDatabases)
     {
-        _probed.IntersectWith(stalled);
+        _probedDatabases.IntersectWith(stalledDatabases);
         foreach (var (endPoint, probe) in _probes)
         {
-            if (probe.IsDone && _reactor.Elapsed(probe.StartedAt, _reactor.Now) >= s_interval)
+            if (probe.IsDone && _reactor.Elapsed(probe.StartedAt, _reactor.Now) >= s_probeInterval)
                 _probes.Remove(endPoint);
         }
 
         foreach (var database in pools.Registry.Databases)
         {
-            var members = database.Targets?.Members ?? [];
-            for (var i = 0; i < members.Count; i++)
+            var targets = database.Targets?.Members ?? [];
+            for (var i = 0; i < targets.Count; i++)
             {
-                if (members[i] is { EndPoint: { } endPoint } target && IsSuspect(target, stalled.Contains(database)))
-                    Join(endPoint, database, target);
+                if (
+                    targets[i] is { EndPoint: { } endPoint } target
+                    && IsSuspect(target, stalledDatabases.Contains(database))
+                )
+                    StartOrJoinProbe(endPoint, database, target);
             }
         }
     }
 
     private static bool IsSuspect(TargetState target, bool isStalled) =>
-        target.Admin != AdminState.Maint
+        target.AdminState != AdminState.Maint
         && (
-            // The checks of a host that they find down will show when it is back.
+            // A host that its health checks mark down needs no probe: they will detect its recovery.
             (target.UnreachableReason is not null && target.IsHealthy)
-            || (target.ActiveCount > 0 && (isStalled || target.Health?.Report.LastResult is { IsTimeout: true }))
+            || (target.ConnectionCount > 0 && (isStalled || target.Health?.Report.LastResult is { IsTimeout: true }))
         );
 
-    private void Join(EndPoint endPoint, Database database, TargetState target)
+    private void StartOrJoinProbe(EndPoint endPoint, Database database, TargetState target)
     {
         var isNew = !_probes.TryGetValue(endPoint, out var probe);
         probe ??= _probes[endPoint] = new Probe(_reactor.Now);
@@ -70,25 +73,28 @@ internal sealed class HostProber(PoolSet pools)
 
     private async Task RunAsync(EndPoint endPoint, Probe probe)
     {
-        var (check, failure) = await CheckConnection.OpenAsync(_reactor, endPoint, Timeout);
-        using (check)
+        var (checkConnection, failure) = await CheckConnection.OpenAsync(_reactor, endPoint, Timeout);
+        using (checkConnection)
         {
-            if (check is not null)
+            if (checkConnection is not null)
             {
                 // After a request for TLS, PostgreSQL would log the missing handshake.
-                FrontendMessages.WriteGssEncRequest(check.Connection);
-                check.Connection.Flush();
-                while (check.Connection.Input.IsEmpty && await check.WaitAsync()) { }
-                failure = check.Connection.Input.IsEmpty && check.IsExpired ? check.NoResponseFailure("L7") : null;
+                FrontendMessages.WriteGssEncRequest(checkConnection.Connection);
+                checkConnection.Connection.Flush();
+                while (checkConnection.Connection.Input.IsEmpty && await checkConnection.WaitAsync()) { }
+                failure =
+                    checkConnection.Connection.Input.IsEmpty && checkConnection.IsExpired
+                        ? checkConnection.NoResponseFailure("L7")
+                        : null;
             }
         }
 
         probe.IsDone = true;
         foreach (var (database, target) in probe.Targets)
         {
-            target.SetUnreachable(failure is { IsTimeout: true } ? TargetState.Silent : failure?.Info);
-            _probed.Add(database);
-            if (target is { IsSilent: true, IsHealthy: false })
+            target.SetUnreachable(failure is { IsTimeout: true } ? TargetState.NotRespondingReason : failure?.Info);
+            _probedDatabases.Add(database);
+            if (target is { IsNotResponding: true, IsHealthy: false })
                 HostDrainer.Run(database);
         }
     }

@@ -6,9 +6,9 @@ using Dcp.Server.Session;
 namespace Dcp.Server.Diagnostics;
 
 /// <summary>
-/// Explains why clients are slow, as problems of their pools. dcp's own stats are always used. The database is asked
-/// only while an operator watches, because the probe takes a connection beyond the pool's size. On the first
-/// reactor, unless a member says otherwise.
+/// Explains why clients are slow, as problems of their pools. dcp's own stats are always used. The database is queried
+/// only while an operator watches, because the probe takes a connection beyond the pool's size. On the first reactor,
+/// unless a member says otherwise.
 /// </summary>
 internal sealed class PoolDiagnostics(SessionHost host)
 {
@@ -17,7 +17,7 @@ internal sealed class PoolDiagnostics(SessionHost host)
 
     private const long Never = long.MinValue;
 
-    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_sampleInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>The time after an operator's last request for which dcp keeps probing.</summary>
     private static readonly TimeSpan s_watchDuration = TimeSpan.FromSeconds(10);
@@ -25,7 +25,7 @@ internal sealed class PoolDiagnostics(SessionHost host)
     private readonly Reactor _reactor = host.Reactors[0];
     private readonly ConcurrentDictionary<Pool, PoolMonitor> _monitors = new(concurrencyLevel: 1, capacity: 1);
     private readonly List<PoolMonitor> _suspectMonitors = [];
-    private readonly HashSet<Database> _stalled = [];
+    private readonly HashSet<Database> _stalledDatabases = [];
     private readonly HostProber _hostProber = new(host.Pools);
     private readonly ServerWaitReporter _waitReporter = new(host);
     private long _sampledAt = Never;
@@ -42,37 +42,38 @@ internal sealed class PoolDiagnostics(SessionHost host)
     /// <summary>As <see cref="MarkWatched"/>. The first call also waits for the probes' results. Any thread.</summary>
     internal async Task WatchAsync()
     {
-        var isFirst = !IsWatched;
+        var isFirstCall = !IsWatched;
         MarkWatched();
-        if (!isFirst)
+        if (!isFirstCall)
             return;
-        TaskCompletionSource<Task> started = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        _reactor.Post(() => started.SetResult(CatchUpAsync()));
-        await await started.Task;
+        TaskCompletionSource<Task> catchUpSource = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _reactor.Post(() => catchUpSource.SetResult(ProbeAndAnalyzeAsync()));
+        await await catchUpSource.Task;
     }
 
     /// <summary>Samples all pools once a second. Called a few times a second.</summary>
     internal void OnHeartbeat()
     {
-        if (IsWithin(_sampledAt, s_interval))
+        if (IsWithin(_sampledAt, s_sampleInterval))
             return;
         _sampledAt = _reactor.Clock.GetTimestamp();
         host.Pools.LoginFailureReporter.OnHeartbeat();
         if (host.IsSuspended)
             return;
         SamplePools();
-        _hostProber.Sample(_stalled);
+        _hostProber.Sample(_stalledDatabases);
         _waitReporter.Sample();
         if (_suspectMonitors.Count == 0)
             return;
         if (IsWatched)
             StartProbes();
-        PoolMonitor[] due = [.. _suspectMonitors.Where(monitor => IsWatched || monitor.IsAnalysisDue)];
-        if (due.Length > 0)
-            _ = host.Log.WatchAsync(AnalyzeAsync(due), "diagnosis");
+        PoolMonitor[] dueMonitors = [.. _suspectMonitors.Where(monitor => IsWatched || monitor.IsAnalysisDue)];
+        if (dueMonitors.Length > 0)
+            _ = host.Log.WatchAsync(AnalyzeAsync(dueMonitors), "diagnosis");
     }
 
-    private bool IsWithin(long at, TimeSpan time) => at != Never && _reactor.Clock.GetElapsedTime(at) < time;
+    private bool IsWithin(long timestamp, TimeSpan maxAge) =>
+        timestamp != Never && _reactor.Clock.GetElapsedTime(timestamp) < maxAge;
 
     private void SamplePools()
     {
@@ -83,7 +84,7 @@ internal sealed class PoolDiagnostics(SessionHost host)
         }
 
         _suspectMonitors.Clear();
-        _stalled.Clear();
+        _stalledDatabases.Clear();
         var pools = host.Pools.All;
         for (var i = 0; i < pools.Count; i++)
         {
@@ -94,7 +95,7 @@ internal sealed class PoolDiagnostics(SessionHost host)
             if (monitor.IsTroubled || monitor.MayBeBlocked)
                 _suspectMonitors.Add(monitor);
             if (monitor.IsStalled)
-                _stalled.Add(pools[i].Database);
+                _stalledDatabases.Add(pools[i].Database);
         }
     }
 
@@ -111,7 +112,7 @@ internal sealed class PoolDiagnostics(SessionHost host)
             monitor.StartProbe();
     }
 
-    private async Task CatchUpAsync()
+    private async Task ProbeAndAnalyzeAsync()
     {
         if (_suspectMonitors.Count == 0 || host.IsSuspended)
             return;

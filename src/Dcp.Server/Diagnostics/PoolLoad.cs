@@ -16,7 +16,7 @@ internal readonly record struct PoolLoad(
     AbandonedRequests Abandoned
 )
 {
-    internal long Transactions { get; private init; }
+    internal long TransactionCount { get; private init; }
 
     internal long WaitTime { get; private init; }
 
@@ -30,11 +30,11 @@ internal readonly record struct PoolLoad(
     internal static PoolLoad From(Pool pool)
     {
         var now = pool.Reactors[0].Clock.GetTimestamp();
-        var load = pool.WithLock(state => From(state, now));
+        var load = pool.WithLock(scheduler => From(scheduler, now));
         foreach (var counters in pool.CountersByReactor)
             load = load with
             {
-                Transactions = load.Transactions + Volatile.Read(ref counters.Transactions),
+                TransactionCount = load.TransactionCount + Volatile.Read(ref counters.Transactions),
                 WaitTime = load.WaitTime + Volatile.Read(ref counters.WaitTime),
                 TransactionTime = load.TransactionTime + Volatile.Read(ref counters.TransactionTime),
                 QueryTime = load.QueryTime + Volatile.Read(ref counters.QueryTime),
@@ -42,13 +42,13 @@ internal readonly record struct PoolLoad(
         return load;
     }
 
-    private static PoolLoad From(PoolScheduler state, long now)
+    private static PoolLoad From(PoolScheduler scheduler, long now)
     {
         var (requestAge, idleAge) = (0L, 0L);
-        foreach (var pooled in state.CountInState(ServerState.Active) == 0 ? [] : state.Servers)
+        foreach (var pooledServer in scheduler.CountInState(ServerState.Active) == 0 ? [] : scheduler.Servers)
         {
             if (
-                pooled
+                pooledServer
                 is not ServerConnection
                 {
                     State: ServerState.Active,
@@ -66,11 +66,11 @@ internal readonly record struct PoolLoad(
 
         return new PoolLoad(
             now,
-            state.WaitingCount,
-            now - (state.OldestWaitSince ?? now),
+            scheduler.WaitingCount,
+            now - (scheduler.OldestWaitSince ?? now),
             requestAge,
             idleAge,
-            state.Overload.Abandoned
+            scheduler.Overload.AbandonedRequests
         );
     }
 }

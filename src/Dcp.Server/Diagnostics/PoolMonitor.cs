@@ -14,7 +14,7 @@ internal sealed class PoolMonitor(Pool pool)
     private const int DebounceSamples = 3;
 
     /// <summary>The time that the stats of a finding cover, and the minimum time between two probes.</summary>
-    private static readonly TimeSpan s_period = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_analysisPeriod = TimeSpan.FromSeconds(5);
 
     /// <summary>Age at which an activity snapshot is discarded as stale.</summary>
     private static readonly TimeSpan s_maxActivityAge = TimeSpan.FromSeconds(20);
@@ -26,14 +26,14 @@ internal sealed class PoolMonitor(Pool pool)
     /// The samples of the last period, from the one before the symptoms began; null without symptoms.
     /// </summary>
     private Queue<PoolLoad>? _recentSamples;
-    private int _troubledSamples;
-    private int _healthySamples;
+    private int _troubledSampleCount;
+    private int _healthySampleCount;
     private long? _analyzedAt;
-    private ProblemKind? _cause;
-    private ProblemKind? _effect;
+    private ProblemKind? _causeKind;
+    private ProblemKind? _overloadKind;
 
     /// <summary>The kinds that the log has mentioned since the trouble began, as bits.</summary>
-    private int _loggedKinds;
+    private int _loggedKindMask;
 
     /// <summary>The last activity snapshot; null if there is no recent one. Any thread may read.</summary>
     internal ActivitySnapshot? Activity { get; private set; }
@@ -42,7 +42,7 @@ internal sealed class PoolMonitor(Pool pool)
     internal Task ProbeTask { get; private set; } = Task.CompletedTask;
 
     /// <summary>The pool has had symptoms for a while, and had them in the last sample.</summary>
-    internal bool IsTroubled => _troubledSamples >= DebounceSamples && _healthySamples == 0;
+    internal bool IsTroubled => _troubledSampleCount >= DebounceSamples && _healthySampleCount == 0;
 
     /// <summary>The pool has a long statement. Only the database knows whether it waits for a lock.</summary>
     internal bool MayBeBlocked { get; private set; }
@@ -51,15 +51,15 @@ internal sealed class PoolMonitor(Pool pool)
     internal bool IsStalled { get; private set; }
 
     internal bool NeedsProbe =>
-        ProbeTask.IsCompleted && (Activity is null || IsOlderThan(Activity.Timestamp, s_period));
+        ProbeTask.IsCompleted && (Activity is null || IsOlderThan(Activity.Timestamp, s_analysisPeriod));
 
     /// <summary>The findings need renewing, although no operator watches them.</summary>
     internal bool IsAnalysisDue =>
-        (IsTroubled || _cause is not null) && (_analyzedAt is not { } at || IsOlderThan(at, s_period));
+        (IsTroubled || _causeKind is not null) && (_analyzedAt is not { } at || IsOlderThan(at, s_analysisPeriod));
 
     /// <summary>The pool cannot open servers, which is reported as a separate problem.</summary>
     private bool CannotOpenServers =>
-        pool.Set.Log.Problems is var problems
+        pool.PoolSet.Log.Problems is var problems
         && (
             problems.IsActive(ProblemKind.Login, pool.GetName())
             || problems.IsActive(ProblemKind.Password, pool.GetName())
@@ -70,35 +70,35 @@ internal sealed class PoolMonitor(Pool pool)
     /// <summary>Reads the pool's stats. Called once a second.</summary>
     internal void Sample()
     {
-        var before = _load;
+        var previousLoad = _load;
         _load = PoolLoad.From(pool);
         if (Activity is { } activity && IsOlderThan(activity.Timestamp, s_maxActivityAge))
             Activity = null;
-        Symptoms lastSecond = new(before, _load, _time);
-        var isPaused = pool.Database.IsPaused || pool.Set.IsAllPaused;
-        IsStalled = lastSecond.IsStalled && _load.QueryTime == before.QueryTime && !isPaused;
-        MayBeBlocked = lastSecond.HasLongRequest && !isPaused;
+        Symptoms symptoms = new(previousLoad, _load, _time);
+        var isPaused = pool.Database.IsPaused || pool.PoolSet.IsAllPaused;
+        IsStalled = symptoms.IsStalled && _load.QueryTime == previousLoad.QueryTime && !isPaused;
+        MayBeBlocked = symptoms.HasLongRequest && !isPaused;
         if (
-            lastSecond.HasLongIdleTransaction
-            || ((lastSecond.HasWaitingClients || lastSecond.AbandonedCount > 0) && !isPaused && !CannotOpenServers)
+            symptoms.HasLongIdleTransaction
+            || ((symptoms.HasWaitingClients || symptoms.AbandonedCount > 0) && !isPaused && !CannotOpenServers)
         )
         {
-            (_troubledSamples, _healthySamples) = (_troubledSamples + 1, 0);
-            _recentSamples ??= new([before]);
+            (_troubledSampleCount, _healthySampleCount) = (_troubledSampleCount + 1, 0);
+            _recentSamples ??= new([previousLoad]);
         }
-        else if (_troubledSamples < DebounceSamples || ++_healthySamples >= DebounceSamples)
+        else if (_troubledSampleCount < DebounceSamples || ++_healthySampleCount >= DebounceSamples)
         {
-            (_troubledSamples, _healthySamples, _recentSamples) = (0, 0, null);
-            if (!MayBeBlocked || _cause != ProblemKind.Lock)
+            (_troubledSampleCount, _healthySampleCount, _recentSamples) = (0, 0, null);
+            if (!MayBeBlocked || _causeKind != ProblemKind.Lock)
                 ResolveProblems();
         }
 
         _recentSamples?.Enqueue(_load);
-        while (_recentSamples is { Count: > 2 } && IsOlderThan(_recentSamples.Peek().Timestamp, s_period))
+        while (_recentSamples is { Count: > 2 } && IsOlderThan(_recentSamples.Peek().Timestamp, s_analysisPeriod))
             _recentSamples.Dequeue();
     }
 
-    internal void StartProbe() => ProbeTask = pool.Set.Log.WatchAsync(ProbeAsync(), $"{pool.GetName()} diagnosis");
+    internal void StartProbe() => ProbeTask = pool.PoolSet.Log.WatchAsync(ProbeAsync(), $"{pool.GetName()} diagnosis");
 
     /// <summary>Reports the present findings, and ends the others.</summary>
     internal void Analyze(ILookup<Pool, ServerHolder> holders, HostProber prober)
@@ -111,53 +111,53 @@ internal sealed class PoolMonitor(Pool pool)
             holders,
             Activity
         );
-        var (cause, isSteady) = (analyzer.FindCause(), _troubledSamples >= DebounceSamples);
+        var (cause, isPersistent) = (analyzer.FindCause(), _troubledSampleCount >= DebounceSamples);
         // A frozen database looks like a full pool until its probe has timed out.
         if (cause?.Kind is ProblemKind.Pool && prober.IsProbing(pool.Database))
             return;
 
         // The waits of a stall are counted when it ends, and would then look like a pool that is too small.
         if (_load.WaitingCount > 0 || cause?.Kind is not (ProblemKind.Pool or ProblemKind.Busy))
-            Report(ref _cause, isSteady || cause?.Kind == ProblemKind.Lock ? cause : null);
-        Report(ref _effect, isSteady ? analyzer.FindOverload() : null);
+            Report(ref _causeKind, isPersistent || cause?.Kind == ProblemKind.Lock ? cause : null);
+        Report(ref _overloadKind, isPersistent ? analyzer.FindOverload() : null);
         _analyzedAt = _load.Timestamp;
     }
 
     /// <summary>Ends the pool's problems.</summary>
     internal void ResolveProblems()
     {
-        Report(ref _cause, null);
-        Report(ref _effect, null);
-        if (_loggedKinds != 0)
-            pool.Set.Log.Note(Printable.Sanitize($"{pool.GetName()}: back to normal"));
-        (_loggedKinds, _analyzedAt) = (0, null);
+        Report(ref _causeKind, null);
+        Report(ref _overloadKind, null);
+        if (_loggedKindMask != 0)
+            pool.PoolSet.Log.Note(Printable.Sanitize($"{pool.GetName()}: back to normal"));
+        (_loggedKindMask, _analyzedAt) = (0, null);
     }
 
     private async Task ProbeAsync() => Activity = await ActivityProbe.RunAsync(pool);
 
-    private bool IsOlderThan(long at, TimeSpan age) => _time.ToTimeSpan(_load.Timestamp - at) >= age;
+    private bool IsOlderThan(long timestamp, TimeSpan age) => _time.ToTimeSpan(_load.Timestamp - timestamp) >= age;
 
-    private void Report(ref ProblemKind? reported, Finding? finding)
+    private void Report(ref ProblemKind? reportedKind, Finding? finding)
     {
-        var log = pool.Set.Log;
-        var old = reported;
-        reported = finding?.Kind;
+        var log = pool.PoolSet.Log;
+        var previousKind = reportedKind;
+        reportedKind = finding?.Kind;
         if (finding is not null)
         {
             var (text, advice) = (
                 Printable.Sanitize($"{pool.GetName()}: {finding.Text}"),
                 Printable.Sanitize(finding.Advice)
             );
-            log.Problems.Add(finding.Kind, pool.GetName(), text, old == reported ? 0 : 1, advice);
+            log.Problems.Add(finding.Kind, pool.GetName(), text, previousKind == reportedKind ? 0 : 1, advice);
 
             // A pool on the edge between two causes must not fill the log.
             var bit = 1 << (int)finding.Kind;
-            if ((_loggedKinds & bit) == 0)
+            if ((_loggedKindMask & bit) == 0)
                 log.Warn($"{text} {advice}");
-            _loggedKinds |= bit;
+            _loggedKindMask |= bit;
         }
 
-        if (old is { } kind && kind != reported)
+        if (previousKind is { } kind && kind != reportedKind)
             log.Problems.Resolve(kind, pool.GetName());
     }
 }

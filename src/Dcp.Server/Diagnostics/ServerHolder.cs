@@ -20,18 +20,18 @@ internal sealed record ServerHolder(Pool Pool, long ClientId, ServerUse Use, lon
     /// <summary>The host of the server; null if it is not known.</summary>
     internal required TargetState? Host { get; init; }
 
-    /// <summary>The server's process in the database.</summary>
+    /// <summary>The server's backend PID.</summary>
     internal required int ProcessId { get; init; }
 
     /// <summary>The reason why the client keeps its server between transactions; empty if it does not.</summary>
     internal required string PinReason { get; init; }
 
-    /// <summary>The client in a sentence, with the number that KILL_CLIENT needs.</summary>
+    /// <summary>The client's name for messages, with the ID that KILL_CLIENT needs.</summary>
     internal string Name =>
         Application.Length > 0 ? $"{Application} (client {ClientId})" : $"client {ClientId} from {Address}";
 
     /// <summary><see cref="Use"/> in the words of the console and the page.</summary>
-    internal string State =>
+    internal string UseText =>
         Use switch
         {
             ServerUse.Running => "running",
@@ -39,8 +39,8 @@ internal sealed record ServerHolder(Pool Pool, long ClientId, ServerUse Use, lon
             _ => "keeps its server",
         };
 
-    /// <summary>The same after "has been".</summary>
-    internal string ActivityText => Use == ServerUse.Pinned ? "idle" : State;
+    /// <summary>The use in a form that can follow "has been".</summary>
+    internal string ActivityText => Use == ServerUse.Pinned ? "idle" : UseText;
 
     /// <summary>Reads all clients that have a server. Any thread.</summary>
     internal static async Task<IReadOnlyList<ServerHolder>> ReadAllAsync(SessionHost host) =>
@@ -81,7 +81,7 @@ internal sealed record ServerHolder(Pool Pool, long ClientId, ServerUse Use, lon
     }
 }
 
-/// <summary>The things that a client does with its server.</summary>
+/// <summary>The ways in which a client uses its server.</summary>
 internal enum ServerUse
 {
     Running,

@@ -18,7 +18,7 @@ internal sealed class SlowPoolAnalyzer(
     ActivitySnapshot? activity
 )
 {
-    private readonly PoolSnapshot _snapshot = pool.Snapshot();
+    private readonly PoolSnapshot _poolSnapshot = pool.Snapshot();
     private readonly ServerHolder[] _holders = [.. allHolders[pool].OrderBy(holder => holder.Since)];
 
     /// <summary>The queue in a sentence that begins with a space; empty if no client waits.</summary>
@@ -31,16 +31,17 @@ internal sealed class SlowPoolAnalyzer(
                 + $"the oldest for {FormatDuration(symptoms.Time.ToTimeSpan(symptoms.Now.MaxWait))}."
         : "";
 
-    private string ServersText => Plural.Format(_snapshot.Servers.Count, "server connection");
+    private string ServersText => Plural.Format(_poolSnapshot.Servers.Count, "server connection");
 
     /// <summary>The pool is not full, and is opening servers.</summary>
-    private bool IsOpeningServers => _snapshot.Login > 0 && _snapshot.Login >= _snapshot.InUse;
+    private bool IsOpeningServers =>
+        _poolSnapshot.LoginCount > 0 && _poolSnapshot.LoginCount >= _poolSnapshot.InUseCount;
 
     /// <summary>
     /// Expensive session state already says why clients wait, unless their transactions take far longer.
     /// </summary>
     private bool IsExplainedByStateCost =>
-        pool.Set.Log.Problems.IsActive(ProblemKind.State, pool.GetName()) && symptoms.HasShortTransactions;
+        pool.PoolSet.Log.Problems.IsActive(ProblemKind.State, pool.GetName()) && symptoms.HasShortTransactions;
 
     /// <summary>The cause; null if there is no problem, or if another one already explains it.</summary>
     internal Finding? FindCause() =>
@@ -62,8 +63,8 @@ internal sealed class SlowPoolAnalyzer(
             ? $" The last one came from {name}."
             : "";
         var (abandonedRate, completedRate) = (
-            symptoms.AbandonedCount / symptoms.Seconds,
-            symptoms.Transactions / symptoms.Seconds
+            symptoms.AbandonedCount / symptoms.ElapsedSeconds,
+            symptoms.TransactionCount / symptoms.ElapsedSeconds
         );
         return new Finding(
             ProblemKind.Overload,
@@ -75,21 +76,21 @@ internal sealed class SlowPoolAnalyzer(
     }
 
     private IEnumerable<ServerHolder> GetLongHolders(ServerUse use) =>
-        _holders.Where(holder => holder.Use == use && holder.Duration >= Symptoms.LongThreshold);
+        _holders.Where(holder => holder.Use == use && holder.Duration >= Symptoms.LongDuration);
 
-    private bool IsHalfOfServers(double count) => count > 0 && count * 2 >= _snapshot.InUse;
+    private bool IsAtLeastHalfOfInUse(double count) => count > 0 && count * 2 >= _poolSnapshot.InUseCount;
 
     /// <summary>A host ignores new connections, or accepts them and then answers nothing.</summary>
     private Finding? FindSilentHost()
     {
         var hosts = pool.Database.Targets?.Members ?? [];
-        var silent = hosts.FirstOrDefault(host => host is { IsSilent: true, ActiveCount: > 0 })
-            ?? (activity is { IsTimeout: true } && symptoms.Transactions == 0 ? activity.Host : null);
-        return silent is null || !symptoms.HasWaitingClients
+        var silentHost = hosts.FirstOrDefault(host => host is { IsNotResponding: true, ConnectionCount: > 0 })
+            ?? (activity is { IsTimeout: true } && symptoms.TransactionCount == 0 ? activity.Host : null);
+        return silentHost is null || !symptoms.HasWaitingClients
             ? null
             : new Finding(
                 ProblemKind.Database,
-                $"the database at {silent.Entry.Target} is not responding.{QueueText}",
+                $"the database at {silentHost.Entry.Target} is not responding.{QueueText}",
                 "Check its host and the network. A larger pool will not help."
             );
     }
@@ -107,11 +108,11 @@ internal sealed class SlowPoolAnalyzer(
         if (waiters is null)
             return null;
         var (ownerText, state, remedy) = DescribeBlocker(waiters.Key, activity!);
-        var example = waiters.First()!.Statement is { } text ? $", such as {Quote(text)}" : "";
-        var count = FormatCount(waiters.Count(), "statement is waiting", "statements are waiting");
+        var exampleText = waiters.First()!.Statement is { } text ? $", such as {Quote(text)}" : "";
+        var countText = FormatCount(waiters.Count(), "statement is waiting", "statements are waiting");
         return new Finding(
             ProblemKind.Lock,
-            $"{ownerText} holds a lock{state}. {count} for it{example}.{QueueText}",
+            $"{ownerText} holds a lock{state}. {countText} for it{exampleText}.{QueueText}",
             $"{remedy} With lock_timeout, waiting statements fail instead of filling the pool."
         );
     }
@@ -121,9 +122,9 @@ internal sealed class SlowPoolAnalyzer(
     {
         if (processId == 0)
             return ("a prepared transaction", "", "Find it in pg_prepared_xacts.");
-        var session = snapshot.Backends.GetValueOrDefault(processId);
-        var lastStatementText = session?.Statement is { } text
-            ? $", {(session.State == "active" ? "executing" : "after")} {Quote(text)}"
+        var backend = snapshot.Backends.GetValueOrDefault(processId);
+        var lastStatementText = backend?.Statement is { } text
+            ? $", {(backend.State == "active" ? "executing" : "after")} {Quote(text)}"
             : "";
         var client = allHolders
             .SelectMany(poolHolders => poolHolders)
@@ -136,11 +137,11 @@ internal sealed class SlowPoolAnalyzer(
                 $"KILL_CLIENT {client.ClientId} disconnects it."
             );
         return (
-            session is { Application.Length: > 0 }
-                ? $"{session.Application} (backend PID {processId})"
+            backend is { Application.Length: > 0 }
+                ? $"{backend.Application} (backend PID {processId})"
                 : $"backend PID {processId}",
-            session?.State is { } word
-                ? $" and has been {word} for {FormatDuration(session.Duration)}{lastStatementText}"
+            backend?.State is { } state
+                ? $" and has been {state} for {FormatDuration(backend.StateDuration)}{lastStatementText}"
                 : "",
             $"pg_terminate_backend({processId}) terminates it."
         );
@@ -152,16 +153,16 @@ internal sealed class SlowPoolAnalyzer(
     /// </summary>
     private Finding? FindIdleTransaction()
     {
-        ServerHolder[] idle = [.. GetLongHolders(ServerUse.IdleInTransaction)];
-        if (idle is not [var oldest, ..])
+        ServerHolder[] idleHolders = [.. GetLongHolders(ServerUse.IdleInTransaction)];
+        if (idleHolders is not [var oldest, ..])
             return null;
         var stuckCount = GetLongHolders(ServerUse.Running)
             .Count(holder =>
-                holder.Duration <= oldest.Duration + Symptoms.LongThreshold && activity?.FindBackend(holder) is null
+                holder.Duration <= oldest.Duration + Symptoms.LongDuration && activity?.FindBackend(holder) is null
             );
         if (
             oldest.Duration < Symptoms.LongIdleTransactionThreshold
-            && !(symptoms.HasWaitingClients && IsHalfOfServers(idle.Length + stuckCount))
+            && !(symptoms.HasWaitingClients && IsAtLeastHalfOfInUse(idleHolders.Length + stuckCount))
         )
             return null;
         var lastStatementText = activity?.FindBackend(oldest)?.Statement is { } text ? $", after {Quote(text)}" : "";
@@ -169,7 +170,11 @@ internal sealed class SlowPoolAnalyzer(
         return new Finding(
             ProblemKind.Transaction,
             $"{oldest.Name} has been idle in transaction for {FormatDuration(oldest.Duration)}{lastStatementText}."
-                + (idle.Length > 1 ? $" Idle transactions hold {idle.Length} of {_snapshot.InUse} connections." : "")
+                + (
+                    idleHolders.Length > 1
+                        ? $" Idle transactions hold {idleHolders.Length} of {_poolSnapshot.InUseCount} connections."
+                        : ""
+                )
                 + (stuckCount > 0 ? $" {stuckText} been stuck since then, possibly on its locks." : "")
                 + QueueText,
             $"KILL_CLIENT {oldest.ClientId} disconnects it. End transactions sooner, or set idle_transaction_timeout."
@@ -178,10 +183,10 @@ internal sealed class SlowPoolAnalyzer(
 
     private Finding? FindPinnedServers()
     {
-        var pinned = Array.FindAll(_holders, holder => holder.PinReason.Length > 0);
-        if (!IsHalfOfServers(pinned.Length) || IsOpeningServers)
+        var pinnedHolders = Array.FindAll(_holders, holder => holder.PinReason.Length > 0);
+        if (!IsAtLeastHalfOfInUse(pinnedHolders.Length) || IsOpeningServers)
             return null;
-        var largestGroup = pinned
+        var largestGroup = pinnedHolders
             .GroupBy(holder => (holder.Application, holder.PinReason))
             .MaxBy(group => group.Count())!;
         var clientsText =
@@ -190,7 +195,7 @@ internal sealed class SlowPoolAnalyzer(
                 : $"{largestGroup.First().Name} holds one";
         return new Finding(
             ProblemKind.Pinned,
-            $"clients are pinned to {pinned.Length} of {ServersText}. {clientsText} ({largestGroup.Key.PinReason}).{QueueText}",
+            $"clients are pinned to {pinnedHolders.Length} of {ServersText}. {clientsText} ({largestGroup.Key.PinReason}).{QueueText}",
             pool.Settings.PoolMode == PoolMode.Session
                 ? "Set pool_mode = transaction, or raise pool_size to the number of clients."
                 : "Release that state sooner, or set pinned_idle_timeout. SHOW HOLDERS lists the clients."
@@ -203,11 +208,11 @@ internal sealed class SlowPoolAnalyzer(
     /// </summary>
     private Finding? FindContention() =>
         activity is { TopBlockedStatement: { } statement }
-        && IsHalfOfServers(2 * activity.MeanBlocked)
-        && activity.MeanBlocked >= activity.MeanActive
+        && IsAtLeastHalfOfInUse(2 * activity.MeanBlockedCount)
+        && activity.MeanBlockedCount >= activity.MeanActiveCount
             ? new Finding(
                 ProblemKind.Lock,
-                $"transactions are waiting for each other's locks: on average {FormatNumber(activity.MeanBlocked)} of {ServersText}, "
+                $"transactions are waiting for each other's locks: on average {FormatNumber(activity.MeanBlockedCount)} of {ServersText}, "
                     + $"most often in {Quote(statement)}.{QueueText}",
                 "A larger pool will not help. Update contended rows last in a transaction, or spread the updates."
             )
@@ -222,7 +227,7 @@ internal sealed class SlowPoolAnalyzer(
                 "Check the entry's host and port with 'dcp check --ask'. min_pool_size keeps connections open."
             );
         if (
-            (pool.Size == 0 || _snapshot.Servers.Count < pool.Size)
+            (pool.Size == 0 || _poolSnapshot.Servers.Count < pool.Size)
             && SideConnection.FindReachedLimit(pool) is { } limit
         )
             return new Finding(
@@ -230,16 +235,16 @@ internal sealed class SlowPoolAnalyzer(
                 $"{limit.SettingName} = {limit.Max} has been reached, and this pool has {ServersText}.{QueueText}",
                 "Raise the limit if the database can handle more connections."
             );
-        return activity is { Failure: null }
+        return activity is { FailureReason: null }
             ? DiagnoseDatabaseLoad(activity)
             : new Finding(
                 ProblemKind.Pool,
-                $"the pool is full with {ServersText}.{QueueText}{DescribeTopUsers(null)}",
+                $"the pool is full with {ServersText}.{QueueText}{DescribeTopConsumers(null)}",
                 "Raise pool_size if the database has spare cores. "
                     + (
                         activity is null
                             ? "Run SHOW PROBLEMS to check its load."
-                            : $"dcp cannot query it: {activity.Failure}."
+                            : $"dcp cannot query it: {activity.FailureReason}."
                     )
             );
     }
@@ -249,9 +254,9 @@ internal sealed class SlowPoolAnalyzer(
     {
         var cores = pool.Database.Config.AutoPoolCores;
         var evidence =
-            $"on average {FormatNumber(snapshot.MeanActive)} statements are using CPU or disk"
-            + $"{(cores > 0 ? $", on {Plural.Format(cores, "core")}" : "")}.{QueueText}{DescribeTopUsers(snapshot.TopStatement)}";
-        if (cores > 0 ? snapshot.MeanActive >= cores : snapshot.MeanActive * 2 >= _snapshot.Servers.Count)
+            $"on average {FormatNumber(snapshot.MeanActiveCount)} statements are using CPU or disk"
+            + $"{(cores > 0 ? $", on {Plural.Format(cores, "core")}" : "")}.{QueueText}{DescribeTopConsumers(snapshot.TopStatement)}";
+        if (cores > 0 ? snapshot.MeanActiveCount >= cores : snapshot.MeanActiveCount * 2 >= _poolSnapshot.Servers.Count)
             return new Finding(
                 ProblemKind.Busy,
                 $"the database is busy: {evidence}",
@@ -270,7 +275,7 @@ internal sealed class SlowPoolAnalyzer(
     }
 
     /// <summary>The application with most servers and the top statement, as far as they are known.</summary>
-    private string DescribeTopUsers(string? statement)
+    private string DescribeTopConsumers(string? statement)
     {
         var largestGroup = _holders.GroupBy(holder => holder.Application).MaxBy(group => group.Count());
         return (

@@ -6,10 +6,10 @@ namespace Dcp.Server.Diagnostics;
 internal readonly record struct Symptoms(PoolLoad Before, PoolLoad Now, PoolTime Time)
 {
     /// <summary>Number of clients that have to give up. A single Ctrl-C is no overload.</summary>
-    private const int MinAbandoned = 3;
+    private const int MinAbandonedCount = 3;
 
     /// <summary>A statement or a pause that lasts this long may hold others up.</summary>
-    internal static readonly TimeSpan LongThreshold = TimeSpan.FromSeconds(2);
+    internal static readonly TimeSpan LongDuration = TimeSpan.FromSeconds(2);
 
     /// <summary>An idle transaction of this age is a problem even if no client waits. It holds back VACUUM.</summary>
     internal static readonly TimeSpan LongIdleTransactionThreshold = TimeSpan.FromSeconds(30);
@@ -30,25 +30,25 @@ internal readonly record struct Symptoms(PoolLoad Before, PoolLoad Now, PoolTime
 
     internal bool HasWaitingClients => IsStalled || IsQueueing || HasAbandonedWaits;
 
-    internal bool HasAbandonedWaits => AbandonedCount >= MinAbandoned;
+    internal bool HasAbandonedWaits => AbandonedCount >= MinAbandonedCount;
 
-    internal bool HasLongRequest => Time.ToTimeSpan(Now.MaxRequestAge) >= LongThreshold;
+    internal bool HasLongRequest => Time.ToTimeSpan(Now.MaxRequestAge) >= LongDuration;
 
     internal bool HasLongIdleTransaction => Time.ToTimeSpan(Now.MaxIdleInTransaction) >= LongIdleTransactionThreshold;
 
     /// <summary>On average, a transaction takes no longer than a few of dcp's own probes.</summary>
     internal bool HasShortTransactions =>
-        Time.ToTimeSpan(TransactionTime / Math.Max(1, Transactions)) <= s_shortTransaction;
+        Time.ToTimeSpan(TransactionTime / Math.Max(1, TransactionCount)) <= s_shortTransaction;
 
     internal double WaitShare => WaitTime <= 0 ? 0 : (double)WaitTime / (WaitTime + TransactionTime);
 
-    internal TimeSpan MeanWait => Time.ToTimeSpan(WaitTime / Math.Max(1, Transactions));
+    internal TimeSpan MeanWait => Time.ToTimeSpan(WaitTime / Math.Max(1, TransactionCount));
 
     /// <summary>The share of the transactions' time in which their servers ran nothing.</summary>
     internal double IdleShare =>
         TransactionTime <= 0 ? 0 : Math.Max(0, 1 - ((double)(Now.QueryTime - Before.QueryTime) / TransactionTime));
 
-    internal long Transactions => Now.Transactions - Before.Transactions;
+    internal long TransactionCount => Now.TransactionCount - Before.TransactionCount;
 
     internal long AbandonedCount => Now.Abandoned.Count - Before.Abandoned.Count;
 
@@ -56,7 +56,7 @@ internal readonly record struct Symptoms(PoolLoad Before, PoolLoad Now, PoolTime
     internal TimeSpan MeanAbandonedWait =>
         Time.ToTimeSpan((Now.Abandoned.TotalWait - Before.Abandoned.TotalWait) / Math.Max(1, AbandonedCount));
 
-    internal double Seconds => Math.Max(0.001, Time.ToTimeSpan(Now.Timestamp - Before.Timestamp).TotalSeconds);
+    internal double ElapsedSeconds => Math.Max(0.001, Time.ToTimeSpan(Now.Timestamp - Before.Timestamp).TotalSeconds);
 
     private long WaitTime => Now.WaitTime - Before.WaitTime;
 

@@ -13,7 +13,7 @@ namespace Dcp.Server.Frontends;
 internal sealed class Frontend : IListenerOwner
 {
     private readonly PoolerLog _log;
-    private readonly TcpProxySessionList[] _sessions;
+    private readonly TcpProxySessionList[] _sessionsByReactor;
     private readonly Lock _lock = new();
     private readonly LinkedList<TcpProxySession> _queue = new();
     private readonly FrontendCounters _counters;
@@ -21,7 +21,7 @@ internal sealed class Frontend : IListenerOwner
     private int _activeCount;
     private int _clientCount;
     private long _peakClients;
-    private int _queuePeak;
+    private int _peakQueueLength;
 
     internal Frontend(
         FrontendConfig config,
@@ -32,7 +32,7 @@ internal sealed class Frontend : IListenerOwner
     {
         _log = log;
         _counters = new FrontendCounters(reactors[0].Clock);
-        _sessions = [.. reactors.Select(reactor => new TcpProxySessionList(reactor, RecordStats))];
+        _sessionsByReactor = [.. reactors.Select(reactor => new TcpProxySessionList(reactor, RecordStats))];
         Config = config;
         Targets = createTargets(this);
         Configure(config);
@@ -62,7 +62,7 @@ internal sealed class Frontend : IListenerOwner
     internal static string FormatTitle(FrontendConfig config) => $"frontend \"{config.Name}\"";
 
     internal static ListenSettings GetListenOptions(FrontendConfig config) =>
-        new() { Backlog = config.Backlog, Sockets = GetSocketSettings(config) };
+        new() { Backlog = config.Backlog, SocketSettings = GetSocketSettings(config) };
 
     internal void Configure(FrontendConfig config)
     {
@@ -81,7 +81,7 @@ internal sealed class Frontend : IListenerOwner
         var clientCount = Interlocked.Increment(ref _clientCount);
         AtomicMax.Update(ref _peakClients, clientCount);
         TcpProxySession session = new(this, connection);
-        _sessions[connection.Reactor.Index].Add(session);
+        _sessionsByReactor[connection.Reactor.Index].Add(session);
         _ = session.RunAsync();
     }
 
@@ -95,11 +95,13 @@ internal sealed class Frontend : IListenerOwner
         AtomicMax.Update(ref _counters.PeakSessions, Interlocked.Increment(ref _counters.OpenSessions));
     }
 
-    /// <summary>Counts a session that continues with another target, because this one could not be reached.</summary>
-    internal void OnRedispatched(TargetState from)
+    /// <summary>
+    /// Counts a session that continues with another target, because its first choice could not be reached.
+    /// </summary>
+    internal void OnRedispatched(TargetState failedTarget)
     {
         Interlocked.Increment(ref _counters.Outcomes.Redispatches);
-        Interlocked.Increment(ref from.Outcomes.Redispatches);
+        Interlocked.Increment(ref failedTarget.ProxyOutcomes.Redispatches);
     }
 
     /// <summary>
@@ -111,7 +113,7 @@ internal sealed class Frontend : IListenerOwner
         AcquireResult result;
         lock (_lock)
             result = AcquireLocked(session, request, out target);
-        // There may be a slot for the next session too, or the one that this session cannot use.
+        // The next session may get another free slot, or the slot that this session could not use.
         if (result is AcquireResult.Acquired or AcquireResult.NoTarget)
             WakeNext();
         return result;
@@ -138,7 +140,7 @@ internal sealed class Frontend : IListenerOwner
         if (!isWoken && _queue.Count >= Math.Max(Config.Backlog, Config.MaxConn))
             return AcquireResult.QueueFull;
         session.QueueNode = isWoken ? _queue.AddFirst(session) : _queue.AddLast(session);
-        _queuePeak = Math.Max(_queuePeak, _queue.Count);
+        _peakQueueLength = Math.Max(_peakQueueLength, _queue.Count);
         return AcquireResult.Queued;
     }
 
@@ -178,22 +180,22 @@ internal sealed class Frontend : IListenerOwner
 
     internal void Terminate(Func<TcpProxySession, bool> predicate, TerminationState termination)
     {
-        foreach (var sessions in _sessions)
+        foreach (var sessions in _sessionsByReactor)
             sessions.Reactor.Post(() => sessions.Terminate(predicate, termination));
     }
 
     /// <summary>Removes a session that has ended. On its reactor.</summary>
     internal void OnSessionEnded(TcpProxySession session)
     {
-        _sessions[session.Reactor.Index].Remove(session);
+        _sessionsByReactor[session.Reactor.Index].Remove(session);
         RecordStats(session);
-        if (session.Termination == TerminationState.BadHeader)
-            Interlocked.Increment(ref _counters.Denied);
+        if (session.Termination == TerminationState.BadProxyHeader)
+            Interlocked.Increment(ref _counters.DeniedConnections);
         if (session.HasStarted)
             Interlocked.Decrement(ref _counters.OpenSessions);
         RecordStats(_counters.Outcomes, session);
         if (session.LastTarget is { } lastTarget)
-            RecordStats(lastTarget.Outcomes, session);
+            RecordStats(lastTarget.ProxyOutcomes, session);
         if (session.Target is { } target)
             Release(target);
         _log.CloseCounts.Increment(CloseSide.Frontend, session.Termination.Reason);
@@ -237,7 +239,7 @@ internal sealed class Frontend : IListenerOwner
             ClientCount,
             _peakClients,
             WaitingCount,
-            _queuePeak,
+            _peakQueueLength,
             _counters,
             Targets.Members
         );
@@ -246,12 +248,12 @@ internal sealed class Frontend : IListenerOwner
     private void RecordStats(TcpProxySession session)
     {
         var (received, sent) = (
-            session.BytesReceived - session.CountedBytes.BytesReceived,
-            session.BytesSent - session.CountedBytes.BytesSent
+            session.BytesReceived - session.RecordedTraffic.BytesReceived,
+            session.BytesSent - session.RecordedTraffic.BytesSent
         );
         if (received == 0 && sent == 0)
             return;
-        session.CountedBytes = (session.BytesReceived, session.BytesSent);
+        session.RecordedTraffic = (session.BytesReceived, session.BytesSent);
         Interlocked.Add(ref _counters.BytesReceived, received);
         Interlocked.Add(ref _counters.BytesSent, sent);
         session.Target?.RecordTraffic(received, sent);
@@ -261,7 +263,7 @@ internal sealed class Frontend : IListenerOwner
     private static void RecordStats(ProxyCounters counters, TcpProxySession session)
     {
         var termination = session.Termination;
-        if (termination.IsFailure)
+        if (termination.IsUnserved)
             Interlocked.Increment(ref counters.Rejected);
         if (termination.IsClientAbort)
             Interlocked.Increment(ref counters.ClientAborts);

@@ -17,7 +17,7 @@ internal sealed class FrontendCounters(TimeProvider clock)
 
     internal long BytesReceived;
     internal long BytesSent;
-    internal long Denied;
+    internal long DeniedConnections;
 
     internal RateCounter ConnectionRate { get; } = new(clock);
 

@@ -16,17 +16,17 @@ internal sealed class FrontendSet(IReadOnlyList<Reactor> reactors, Resolver reso
     /// <summary>The user name of a check, if none is configured.</summary>
     private const string DefaultCheckUser = "dcp";
 
-    private volatile Frontend[] _all = [];
+    private volatile Frontend[] _frontends = [];
 
     /// <summary>Frontends that are no longer configured but still have clients.</summary>
-    private volatile Frontend[] _draining = [];
+    private volatile Frontend[] _drainingFrontends = [];
 
     /// <summary>The frontends in the order of the file.</summary>
-    internal IReadOnlyList<Frontend> All => _all;
+    internal IReadOnlyList<Frontend> All => _frontends;
 
     /// <summary>The number of clients of all frontends.</summary>
     internal int ClientCount =>
-        _all.Sum(frontend => frontend.ClientCount) + _draining.Sum(frontend => frontend.ClientCount);
+        _frontends.Sum(frontend => frontend.ClientCount) + _drainingFrontends.Sum(frontend => frontend.ClientCount);
 
     /// <summary>
     /// Applies a changed configuration. Returns the new and the removed frontends; the caller opens and closes their
@@ -36,28 +36,28 @@ internal sealed class FrontendSet(IReadOnlyList<Reactor> reactors, Resolver reso
         IReadOnlyList<FrontendConfig> configs
     )
     {
-        var existingByName = _all.ToDictionary(frontend => frontend.Name, StringComparer.Ordinal);
-        List<Frontend> all = [];
+        var existingByName = _frontends.ToDictionary(frontend => frontend.Name, StringComparer.Ordinal);
+        List<Frontend> frontends = [];
         List<Frontend> added = [];
         foreach (var config in configs)
         {
             if (existingByName.GetValueOrDefault(config.Name) is { } existing)
             {
                 existing.Configure(config);
-                all.Add(existing);
+                frontends.Add(existing);
                 continue;
             }
 
             Frontend frontend = new(config, reactors, log, CreateTargets);
             added.Add(frontend);
-            all.Add(frontend);
+            frontends.Add(frontend);
         }
 
-        Frontend[] removed = [.. _all.Except(all)];
-        foreach (var old in removed)
-            old.Targets.Stop();
-        _draining = [.. _draining.Where(frontend => frontend.ClientCount > 0), .. removed];
-        _all = [.. all];
+        Frontend[] removed = [.. _frontends.Except(frontends)];
+        foreach (var removedFrontend in removed)
+            removedFrontend.Targets.Stop();
+        _drainingFrontends = [.. _drainingFrontends.Where(frontend => frontend.ClientCount > 0), .. removed];
+        _frontends = [.. frontends];
         foreach (var frontend in added)
             frontend.Targets.Start();
         return (added, removed);
@@ -66,14 +66,14 @@ internal sealed class FrontendSet(IReadOnlyList<Reactor> reactors, Resolver reso
     /// <summary>Runs periodic maintenance for all frontends. Called a few times a second.</summary>
     internal void OnHeartbeat()
     {
-        foreach (var frontend in _all)
+        foreach (var frontend in _frontends)
             frontend.Targets.OnHeartbeat();
     }
 
     /// <summary>Closes every connection.</summary>
     internal void TerminateAll()
     {
-        foreach (var frontend in _all.Concat(_draining))
+        foreach (var frontend in _frontends.Concat(_drainingFrontends))
             frontend.Terminate(_ => true, TerminationState.Killed);
     }
 
@@ -83,13 +83,16 @@ internal sealed class FrontendSet(IReadOnlyList<Reactor> reactors, Resolver reso
     /// </summary>
     internal void TerminateAt(Func<EndPoint?, bool> isAddressRemoved)
     {
-        foreach (var frontend in _all.Concat(_draining))
+        foreach (var frontend in _frontends.Concat(_drainingFrontends))
             frontend.Terminate(session => isAddressRemoved(session.Destination), TerminationState.Killed);
     }
 
     private TargetSet CreateTargets(Frontend frontend)
     {
-        TargetServices services = new(reactors, resolver, log, GetCheckAccess) { OnChanged = frontend.OnTargetChanged };
+        TargetServices services = new(reactors, resolver, log, GetCheckAccess)
+        {
+            OnTargetChanged = frontend.OnTargetChanged,
+        };
         return new TargetSet(frontend.Name, services, frontend.Config.Balance, frontend.Config.Servers);
     }
 

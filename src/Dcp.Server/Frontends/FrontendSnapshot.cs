@@ -12,10 +12,10 @@ internal sealed record FrontendSnapshot(
     FrontendConfig Config,
     IReadOnlyList<EndPoint> ListenAddresses,
     int MaxSessions,
-    int Sessions,
+    int ClientCount,
     long PeakSessions,
-    int Waiting,
-    int WaitingPeak,
+    int WaitingCount,
+    int PeakWaitingCount,
     FrontendCounters Counters,
     IReadOnlyList<TargetState> Targets
 )
@@ -26,10 +26,10 @@ internal sealed record FrontendSnapshot(
 
     internal long BytesSent => Volatile.Read(ref Counters.BytesSent);
 
-    internal long Denied => Volatile.Read(ref Counters.Denied);
+    internal long DeniedCount => Volatile.Read(ref Counters.DeniedConnections);
 
     /// <summary>Clients that got no server.</summary>
-    internal long Failed => Volatile.Read(ref Counters.Outcomes.Rejected);
+    internal long FailedCount => Volatile.Read(ref Counters.Outcomes.Rejected);
 
     /// <summary>Connection attempts after a first one that failed.</summary>
     internal long Retries => Volatile.Read(ref Counters.Outcomes.Redispatches);

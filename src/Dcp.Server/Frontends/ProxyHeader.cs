@@ -55,18 +55,18 @@ internal static class ProxyHeader
         return version == ProxyProtocol.V1 ? WriteV1(from, to) : WriteV2(from, to);
     }
 
-    private static bool MatchesPrefix(ReadOnlySpan<byte> input, ReadOnlySpan<byte> start) =>
-        input[..Math.Min(input.Length, start.Length)].SequenceEqual(start[..Math.Min(input.Length, start.Length)]);
+    private static bool MatchesPrefix(ReadOnlySpan<byte> input, ReadOnlySpan<byte> prefix) =>
+        input[..Math.Min(input.Length, prefix.Length)].SequenceEqual(prefix[..Math.Min(input.Length, prefix.Length)]);
 
     private static bool TryReadV1(ReadOnlySpan<byte> input, out int length, out ProxyAddresses addresses)
     {
         length = 0;
         addresses = default;
-        var end = input[..Math.Min(input.Length, MaxV1Length)].IndexOf("\r\n"u8);
-        if (end < 0)
+        var lineEnd = input[..Math.Min(input.Length, MaxV1Length)].IndexOf("\r\n"u8);
+        if (lineEnd < 0)
             return input.Length < MaxV1Length;
-        var words = Encoding.ASCII.GetString(input[..end]).Split(' ');
-        length = end + 2;
+        var words = Encoding.ASCII.GetString(input[..lineEnd]).Split(' ');
+        length = lineEnd + 2;
         if (words is [_, "UNKNOWN", ..])
             return true;
         if (words is not [_, "TCP4" or "TCP6", var source, var destination, var sourcePort, var destinationPort])
@@ -92,13 +92,13 @@ internal static class ProxyHeader
     {
         length = 0;
         addresses = default;
-        var size = V2HeaderLength + BinaryPrimitives.ReadUInt16BigEndian(input[14..]);
+        var totalLength = V2HeaderLength + BinaryPrimitives.ReadUInt16BigEndian(input[14..]);
         var (version, command) = (input[12] >> 4, input[12] & 0xF);
-        if (version != 2 || command > 1 || size > MaxV2Length)
+        if (version != 2 || command > 1 || totalLength > MaxV2Length)
             return false;
-        if (input.Length < size)
+        if (input.Length < totalLength)
             return true;
-        var body = input[V2HeaderLength..size];
+        var body = input[V2HeaderLength..totalLength];
         var addressLength = (input[13] >> 4) switch
         {
             1 => 4,
@@ -112,7 +112,7 @@ internal static class ProxyHeader
             addresses = new ProxyAddresses(ReadEndPoint(body, 0), ReadEndPoint(body, 1));
         }
 
-        length = size;
+        length = totalLength;
         return true;
 
         IPEndPoint ReadEndPoint(ReadOnlySpan<byte> bytes, int index) =>

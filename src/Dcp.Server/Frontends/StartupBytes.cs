@@ -21,10 +21,10 @@ internal static class StartupBytes
 
     /// <summary>The bytes are a request for encryption, which has a response of one byte.</summary>
     internal static bool IsEncryptionRequest(ReadOnlySpan<byte> bytes) =>
-        ReadCode(bytes) is StartupCode.SslRequest or StartupCode.GssEncRequest;
+        ReadStartupCode(bytes) is StartupCode.SslRequest or StartupCode.GssEncRequest;
 
     /// <summary>The bytes begin a startup packet of protocol 3, which can be answered with an error.</summary>
-    internal static bool IsStartup(ReadOnlySpan<byte> bytes) => ReadCode(bytes) >> 16 == 3;
+    internal static bool IsStartup(ReadOnlySpan<byte> bytes) => ReadStartupCode(bytes) >> 16 == 3;
 
     /// <summary>There are too few bytes to decide, but they match so far.</summary>
     internal static bool MayBeStartup(ReadOnlySpan<byte> bytes) =>
@@ -37,7 +37,7 @@ internal static class StartupBytes
     private static bool IsClientHello(ReadOnlySpan<byte> bytes) =>
         bytes.Length >= EncryptionRequestLength && bytes[0] == 0x16 && bytes[1] == 3 && bytes[5] == 1;
 
-    private static int ReadCode(ReadOnlySpan<byte> bytes)
+    private static int ReadStartupCode(ReadOnlySpan<byte> bytes)
     {
         if (
             bytes.Length < EncryptionRequestLength

@@ -21,7 +21,7 @@ internal static class TcpLogLine
             session.TargetChosenAt < 0 ? -1 : ElapsedMilliseconds(reactor, session.AcceptedAt, session.TargetChosenAt);
         var connectTime =
             session.ConnectedAt < 0 ? -1 : ElapsedMilliseconds(reactor, session.TargetChosenAt, session.ConnectedAt);
-        var total = ElapsedMilliseconds(reactor, session.AcceptedAt, reactor.Now);
+        var totalTime = ElapsedMilliseconds(reactor, session.AcceptedAt, reactor.Now);
         log.ProxySessionEnded(
             FormatClient(session.Source),
             session.AcceptedUtc.UtcDateTime.ToString("dd/MMM/yyyy:HH:mm:ss.fff", CultureInfo.InvariantCulture),
@@ -29,10 +29,10 @@ internal static class TcpLogLine
             $"{frontend.Name}/{session.LastTarget?.Name ?? "<NOSRV>"}",
             queueTime,
             connectTime,
-            total,
+            totalTime,
             session.BytesSent,
             session.Termination.Code,
-            $"{frontend.ClientCount}/{frontend.ClientCount}/{frontend.ActiveCount}/{session.Target?.ActiveCount ?? 0}/{session.Retries}",
+            $"{frontend.ClientCount}/{frontend.ClientCount}/{frontend.ActiveCount}/{session.Target?.ConnectionCount ?? 0}/{session.Retries}",
             frontend.WaitingCount,
             session.Termination.Reason
         );

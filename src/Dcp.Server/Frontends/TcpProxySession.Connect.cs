@@ -9,9 +9,8 @@ using Dcp.Wire;
 namespace Dcp.Server.Frontends;
 
 /// <content>
-/// The time from accept to the server's first byte. Until then the client's bytes are kept, so that a dead server has
-/// no effect on the client: the next one receives them from the beginning.
-/// </content>
+/// Handles the phase from accept to the server's first byte. The client's bytes are kept during it, so that they can be
+/// replayed to another server if one is dead. </content>
 internal sealed partial class TcpProxySession
 {
     /// <summary>
@@ -58,7 +57,7 @@ internal sealed partial class TcpProxySession
     private async Task FindServerAsync()
     {
         _client.Owner = _signal;
-        if (_config.AcceptProxy && !await ReadHeaderAsync())
+        if (_config.AcceptProxy && !await ReadProxyHeaderAsync())
             return;
         HasStarted = true;
         _frontend.OnSessionStarted();
@@ -91,15 +90,15 @@ internal sealed partial class TcpProxySession
     private bool IsClientConnected => _client.IsAlive || (_client.InputEnded && !_client.Input.IsEmpty);
 
     /// <summary>Reads the PROXY header. False if there is none, and the session has ended.</summary>
-    private async Task<bool> ReadHeaderAsync()
+    private async Task<bool> ReadProxyHeaderAsync()
     {
-        SetDeadline(_config.ConnectTimeout, TerminationState.HeaderTimeout);
+        SetDeadline(_config.ConnectTimeout, TerminationState.ProxyHeaderTimeout);
         while (true)
         {
-            var isHeader = ProxyHeader.TryRead(_client.Input, out var length, out var addresses);
-            if (_pendingTermination is not null || !isHeader || (length == 0 && !_client.IsAlive))
+            var mayBeHeader = ProxyHeader.TryRead(_client.Input, out var length, out var addresses);
+            if (_pendingTermination is not null || !mayBeHeader || (length == 0 && !_client.IsAlive))
             {
-                Finish(_pendingTermination ?? TerminationState.BadHeader);
+                Finish(_pendingTermination ?? TerminationState.BadProxyHeader);
                 return false;
             }
 
@@ -119,7 +118,7 @@ internal sealed partial class TcpProxySession
     /// <summary>Chooses a target and counts a connection to it. Null if the session has ended.</summary>
     private async Task<TargetState?> AcquireTargetAsync()
     {
-        await _frontend.Targets.RefreshAsync();
+        await _frontend.Targets.RefreshAddressesAsync();
         SetDeadline(_config.QueueTimeout ?? _config.ConnectTimeout, TerminationState.QueueTimeout);
         while (true)
         {
@@ -179,8 +178,8 @@ internal sealed partial class TcpProxySession
     }
 
     /// <summary>
-    /// Waits for the server's first byte. Meanwhile the client's bytes are passed on and kept. True if the two are
-    /// linked, or if the session has ended; false if another server should be tried.
+    /// Waits for the server's first byte. Meanwhile the client's bytes are passed on and kept. True if relaying has
+    /// begun, or if the session has ended; false if another server should be tried.
     /// </summary>
     private async Task<bool> AwaitFirstByteAsync()
     {

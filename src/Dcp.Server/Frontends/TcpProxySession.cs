@@ -18,8 +18,8 @@ internal sealed partial class TcpProxySession : IConnectionOwner
     private readonly Connection _client;
     private readonly Signal _signal;
     private Connection? _server;
-    private bool _clientEnded;
-    private bool _serverEnded;
+    private bool _hasClientEnded;
+    private bool _hasServerEnded;
     private bool _isFinished;
 
     internal TcpProxySession(Frontend frontend, Connection client)
@@ -73,7 +73,7 @@ internal sealed partial class TcpProxySession : IConnectionOwner
     internal bool IsRelaying { get; private set; }
 
     /// <summary>The part of <see cref="BytesReceived"/> and <see cref="BytesSent"/> that was already counted.</summary>
-    internal (long BytesReceived, long BytesSent) CountedBytes { get; set; }
+    internal (long BytesReceived, long BytesSent) RecordedTraffic { get; set; }
 
     void IConnectionOwner.OnActivity(Connection connection)
     {
@@ -87,7 +87,9 @@ internal sealed partial class TcpProxySession : IConnectionOwner
         }
     }
 
-    /// <summary>Passes on data after an event on one side, including data that waited for it.</summary>
+    /// <summary>
+    /// Forwards data after an event on one side, including data held back while that side was congested.
+    /// </summary>
     private void Forward(Connection connection)
     {
         var server = _server!;
@@ -200,19 +202,19 @@ internal sealed partial class TcpProxySession : IConnectionOwner
             return;
         }
 
-        if (_client.InputEnded && !_clientEnded && _client.Input.IsEmpty)
+        if (_client.InputEnded && !_hasClientEnded && _client.Input.IsEmpty)
         {
-            _clientEnded = true;
+            _hasClientEnded = true;
             server.ShutdownOutput();
         }
 
-        if (server.InputEnded && !_serverEnded && server.Input.IsEmpty)
+        if (server.InputEnded && !_hasServerEnded && server.Input.IsEmpty)
         {
-            _serverEnded = true;
+            _hasServerEnded = true;
             _client.ShutdownOutput();
         }
 
-        if (_clientEnded && _serverEnded)
+        if (_hasClientEnded && _hasServerEnded)
             Finish(TerminationState.Normal);
     }
 

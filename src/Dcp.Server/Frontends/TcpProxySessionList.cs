@@ -10,7 +10,7 @@ internal sealed class TcpProxySessionList(Reactor reactor, Action<TcpProxySessio
     private static readonly TimeSpan s_heartbeatInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly HashSet<TcpProxySession> _sessions = [];
-    private ReactorTimer? _heartbeat;
+    private ReactorTimer? _heartbeatTimer;
 
     internal Reactor Reactor => reactor;
 
@@ -19,8 +19,8 @@ internal sealed class TcpProxySessionList(Reactor reactor, Action<TcpProxySessio
     internal void Add(TcpProxySession session)
     {
         _sessions.Add(session);
-        if (_heartbeat is not { IsPending: true })
-            _heartbeat = reactor.Schedule(s_heartbeatInterval, OnHeartbeat);
+        if (_heartbeatTimer is not { IsPending: true })
+            _heartbeatTimer = reactor.Schedule(s_heartbeatInterval, OnHeartbeat);
     }
 
     internal void Remove(TcpProxySession session) => _sessions.Remove(session);
@@ -37,8 +37,8 @@ internal sealed class TcpProxySessionList(Reactor reactor, Action<TcpProxySessio
     {
         if (_sessions.Count == 0)
             return;
-        // Comes first, because an error in one session must not take the others' time limits away.
-        _heartbeat = reactor.Schedule(s_heartbeatInterval, OnHeartbeat);
+        // Scheduled first, so that an exception in one session does not stop the timeouts of the others.
+        _heartbeatTimer = reactor.Schedule(s_heartbeatInterval, OnHeartbeat);
         foreach (var session in _sessions)
         {
             recordTraffic(session);

@@ -2,7 +2,7 @@ namespace Dcp.Server.Frontends;
 
 /// <summary>
 /// The end of a connection in HAProxy's two letters. The first is the cause: C client, S server, c or s a timeout on
-/// that side, D server found down, K killed, R no capacity, P rejected, I internal error. The second is the time: R
+/// that side, D server found down, K killed, R no capacity, P rejected, I internal error. The second is the phase: R
 /// request, Q queue, C connecting, D data.
 /// </summary>
 /// <param name="Reason">The code in words, for counters.</param>
@@ -21,8 +21,8 @@ internal readonly record struct TerminationState(string Code, string Reason)
     internal static readonly TerminationState ClientLeftQueue = new("CQ", "client left the queue");
     internal static readonly TerminationState QueueTimeout = new("sQ", "queue timeout");
     internal static readonly TerminationState QueueFull = new("RQ", "queue is full");
-    internal static readonly TerminationState BadHeader = new("PR", "bad PROXY header");
-    internal static readonly TerminationState HeaderTimeout = new("cR", "PROXY header timeout");
+    internal static readonly TerminationState BadProxyHeader = new("PR", "bad PROXY header");
+    internal static readonly TerminationState ProxyHeaderTimeout = new("cR", "PROXY header timeout");
     internal static readonly TerminationState InternalError = new("ID", "internal error");
 
     /// <summary>The client has disconnected or was silent for too long, except before its first bytes.</summary>
@@ -32,5 +32,5 @@ internal readonly record struct TerminationState(string Code, string Reason)
     internal bool IsServerAbort => Code[0] is 'S' or 's' && Code[1] == 'D';
 
     /// <summary>The client got no service.</summary>
-    internal bool IsFailure => Code[1] is 'C' or 'Q' && Code[0] != 'C';
+    internal bool IsUnserved => Code[1] is 'C' or 'Q' && Code[0] != 'C';
 }

@@ -9,8 +9,8 @@ namespace Dcp.Server.Hosting;
 /// </summary>
 internal sealed class ConfigFileWatcher(Pooler pooler)
 {
-    private string? _loadedState;
-    private string? _lastState;
+    private string? _loadedFileState;
+    private string? _lastFileState;
     private long _checkedAt;
     private Task _checkTask = Task.CompletedTask;
 
@@ -37,12 +37,12 @@ internal sealed class ConfigFileWatcher(Pooler pooler)
     /// </summary>
     private void Check()
     {
-        var previousState = _lastState;
-        _lastState = string.Join('\n', ConfigFiles.All(pooler.Host.Registry.Config).Select(Describe));
-        _loadedState ??= _lastState;
-        if (_lastState == _loadedState || _lastState != previousState)
+        var previousState = _lastFileState;
+        _lastFileState = string.Join('\n', ConfigFiles.All(pooler.Host.Registry.Config).Select(DescribeFileState));
+        _loadedFileState ??= _lastFileState;
+        if (_lastFileState == _loadedFileState || _lastFileState != previousState)
             return;
-        _loadedState = _lastState;
+        _loadedFileState = _lastFileState;
         pooler.Log.Note("configuration files have changed, re-reading config");
         pooler.Reload();
     }
@@ -50,14 +50,14 @@ internal sealed class ConfigFileWatcher(Pooler pooler)
     /// <summary>
     /// Describes the state of the file that a link leads to, because the link itself may stay the same.
     /// </summary>
-    private static string Describe(string path)
+    private static string DescribeFileState(string path)
     {
         try
         {
             FileInfo file = new(path);
             var target = file.ResolveLinkTarget(returnFinalTarget: true) ?? file;
-            return target is FileInfo { Exists: true } existing
-                ? $"{path} {existing.LastWriteTimeUtc.Ticks} {existing.Length}"
+            return target is FileInfo { Exists: true } existingFile
+                ? $"{path} {existingFile.LastWriteTimeUtc.Ticks} {existingFile.Length}"
                 : $"{path} {target.LastWriteTimeUtc.Ticks}";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -16,7 +16,7 @@ internal static partial class Daemon
     internal const string DaemonVariable = "DCP_DAEMON";
 
     private const string ReadyMessage = "up";
-    private const int ReadWrite = 2;
+    private const int OpenReadWrite = 2;
 
     internal static bool IsDaemon => Environment.GetEnvironmentVariable(DaemonVariable) == "1";
 
@@ -24,14 +24,14 @@ internal static partial class Daemon
     /// <param name="command">The child's command line.</param>
     internal static async Task<int> StartAsync(IReadOnlyList<string> command)
     {
-        ProcessStartInfo info = new(command[0], command.Skip(1))
+        ProcessStartInfo startInfo = new(command[0], command.Skip(1))
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        info.Environment[DaemonVariable] = "1";
-        using var process = Process.Start(info) ?? throw new IOException($"could not start '{command[0]}'");
+        startInfo.Environment[DaemonVariable] = "1";
+        using var process = Process.Start(startInfo) ?? throw new IOException($"could not start '{command[0]}'");
         process.StandardInput.Close();
         process.ErrorDataReceived += (_, line) =>
         {
@@ -50,7 +50,7 @@ internal static partial class Daemon
     }
 
     /// <summary>Leaves the terminal. The child calls this first.</summary>
-    internal static void Detach() => _ = NewSession();
+    internal static void Detach() => _ = SetSid();
 
     /// <summary>Reports that the child is ready. The parent then exits, so later output is lost.</summary>
     internal static void ReportReady(LineLoggerProvider log)
@@ -63,7 +63,7 @@ internal static partial class Daemon
             FileAccess.Write,
             bufferSize: 0
         );
-        var devNull = Open("/dev/null", ReadWrite);
+        var devNull = Open("/dev/null", OpenReadWrite);
         for (var descriptor = 0; descriptor <= 2; descriptor++)
             _ = Dup2(devNull, descriptor);
         try
@@ -78,7 +78,7 @@ internal static partial class Daemon
 
     [LibraryImport("libc", EntryPoint = "setsid")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int NewSession();
+    private static partial int SetSid();
 
     [LibraryImport("libc", EntryPoint = "open", StringMarshalling = StringMarshalling.Utf8)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

@@ -16,7 +16,7 @@ internal static unsafe partial class IgnoredSignals
     private const nint IgnoreHandler = 1;
 
     /// <summary>Larger than <c>struct sigaction</c> in any C library. It begins with the handler.</summary>
-    private const int BufferLength = 32;
+    private const int SigActionLength = 32;
 
     /// <summary>
     /// Restores the default handling. Call this before any use of signals or the console, because .NET checks only
@@ -24,11 +24,11 @@ internal static unsafe partial class IgnoredSignals
     /// </summary>
     internal static void Restore()
     {
-        var action = stackalloc nint[BufferLength];
-        foreach (var number in SignalNumbers)
+        var action = stackalloc nint[SigActionLength];
+        foreach (var signal in SignalNumbers)
         {
-            if (SigAction(number, null, action) == 0 && *action == IgnoreHandler)
-                _ = SetHandler(number, DefaultHandler);
+            if (SigAction(signal, null, action) == 0 && *action == IgnoreHandler)
+                _ = SetHandler(signal, DefaultHandler);
         }
     }
 

@@ -11,16 +11,16 @@ internal sealed class MemoryTrimmer
     private const long QuietBytes = 256 << 10;
 
     /// <summary>
-    /// A burst is over when QuietCalls calls in a row find less than its peak rate divided by QuietDivisor. Steady
-    /// logins at a low rate would only fetch the memory back.
+    /// A burst is over when RequiredQuietCalls calls in a row find less than its peak rate divided by QuietDivisor.
+    /// With steady logins at a low rate, the memory would only be allocated again.
     /// </summary>
-    private const int QuietCalls = 3,
+    private const int RequiredQuietCalls = 3,
         QuietDivisor = 8;
 
     private long _lastAllocated;
     private long _allocatedAtTrim;
     private long _peakRate;
-    private int _quietCalls;
+    private int _quietCallCount;
 
     /// <summary>Checks the allocations since the last call. Any single thread, called regularly.</summary>
     internal void OnHeartbeat()
@@ -29,15 +29,15 @@ internal sealed class MemoryTrimmer
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
     }
 
-    /// <param name="allocated">The number of bytes that the process has allocated so far.</param>
-    internal bool IsBurstOver(long allocated)
+    /// <param name="allocatedBytes">The number of bytes that the process has allocated so far.</param>
+    internal bool IsBurstOver(long allocatedBytes)
     {
-        var recent = allocated - _lastAllocated;
-        (_lastAllocated, _peakRate) = (allocated, Math.Max(_peakRate, recent));
-        _quietCalls = recent < Math.Min(QuietBytes, _peakRate / QuietDivisor) ? _quietCalls + 1 : 0;
-        if (_quietCalls < QuietCalls || allocated - _allocatedAtTrim < BurstBytes)
+        var recentBytes = allocatedBytes - _lastAllocated;
+        (_lastAllocated, _peakRate) = (allocatedBytes, Math.Max(_peakRate, recentBytes));
+        _quietCallCount = recentBytes < Math.Min(QuietBytes, _peakRate / QuietDivisor) ? _quietCallCount + 1 : 0;
+        if (_quietCallCount < RequiredQuietCalls || allocatedBytes - _allocatedAtTrim < BurstBytes)
             return false;
-        (_allocatedAtTrim, _peakRate) = (allocated, 0);
+        (_allocatedAtTrim, _peakRate) = (allocatedBytes, 0);
         return true;
     }
 }

@@ -15,20 +15,20 @@ namespace Dcp.Server.Hosting;
 internal sealed class PeerService(SessionHost host, Transport transport)
 {
     /// <summary>Limit of connections at peer_port, where any program can connect.</summary>
-    private const int MaxCalls = 1024;
+    private const int MaxConnections = 1024;
 
-    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan s_minInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_dnsCacheTtl = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_requestTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_warningInterval = TimeSpan.FromMinutes(1);
 
     private readonly List<IPEndPoint> _unopenedEndPoints = [];
-    private string _loggedPeers = "";
+    private string _loggedPeersText = "";
     private long _nextWarningAt = long.MinValue;
-    private int _callCount;
+    private int _connectionCount;
 
     /// <summary>Looks up a name; null for the operating system's own lookup.</summary>
-    internal Func<string, Task<IPAddress[]>>? Lookup { get; set; }
+    internal Func<string, Task<IPAddress[]>>? DnsLookup { get; set; }
 
     /// <param name="localEndPoints">The addresses at which clients are accepted.</param>
     internal void Start(IEnumerable<EndPoint> localEndPoints)
@@ -38,8 +38,12 @@ internal sealed class PeerService(SessionHost host, Transport transport)
         IPAddress[] addresses = [.. localEndPoints.OfType<IPEndPoint>().Select(endPoint => endPoint.Address)];
         var hasWildcard = addresses.Contains(IPAddress.Any) || addresses.Contains(IPAddress.IPv6Any);
         var firstReactor = transport.Reactors[0];
-        PeerGroup group = new(host, new Resolver(firstReactor.Clock, () => s_minInterval, Lookup, host.Log), address =>
-            addresses.Contains(address) || (hasWildcard && LocalNetworks.Shared.Contains(address, wholeNetworks: false))
+        PeerGroup group = new(
+            host,
+            new Resolver(firstReactor.Clock, () => s_dnsCacheTtl, DnsLookup, host.Log),
+            address =>
+                addresses.Contains(address)
+                || (hasWildcard && LocalNetworks.Shared.Contains(address, wholeNetworks: false))
         );
         host.PeerGroup = group;
         host.CancelOnOtherNodes = group.CancelAsync;
@@ -55,24 +59,24 @@ internal sealed class PeerService(SessionHost host, Transport transport)
             {
                 await group.RefreshAsync();
                 _unopenedEndPoints.RemoveAll(TryListen);
-                Apply(group.OtherPeers);
+                ApplyPeers(group.OtherPeers);
             }
             finally
             {
-                firstReactor.Schedule(s_interval, Poll);
+                firstReactor.Schedule(s_pollInterval, Poll);
             }
         }
     }
 
-    private void Apply(IReadOnlyList<IPEndPoint> others)
+    private void ApplyPeers(IReadOnlyList<IPEndPoint> otherPeers)
     {
-        var text = string.Join(", ", others.Select(peer => $"{peer.Address}").Order(StringComparer.Ordinal));
-        if (text != _loggedPeers)
+        var text = string.Join(", ", otherPeers.Select(peer => $"{peer.Address}").Order(StringComparer.Ordinal));
+        if (text != _loggedPeersText)
             host.Log.Note($"peers of {host.Settings.PeerDnsName}: {(text.Length > 0 ? text : "none")}");
-        _loggedPeers = text;
+        _loggedPeersText = text;
 
         // This process counts even while DNS does not list it.
-        host.Registry.HostLimits.DivideAmongPeers(others.Count + 1);
+        host.Registry.HostLimits.DivideAmongPeers(otherPeers.Count + 1);
     }
 
     private bool TryListen(IPEndPoint endPoint)
@@ -100,14 +104,14 @@ internal sealed class PeerService(SessionHost host, Transport transport)
 
     private async Task HandleAsync(Connection connection)
     {
-        using PeerCall call = new(connection, s_requestTimeout);
+        using PeerCall peerCall = new(connection, s_requestTimeout);
         try
         {
-            var from = (connection.RemoteEndPoint as IPEndPoint)?.Address;
-            if (Interlocked.Increment(ref _callCount) > MaxCalls || host.Settings.PeerKey is not { } key)
+            var remoteAddress = (connection.RemoteEndPoint as IPEndPoint)?.Address;
+            if (Interlocked.Increment(ref _connectionCount) > MaxConnections || host.Settings.PeerKey is not { } key)
                 return;
             if (
-                await call.HandleRequestAsync(key, (processId, secret) =>
+                await peerCall.HandleRequestAsync(key, (processId, secret) =>
                     CancelRequest.RunForPeerAsync(host, processId, secret)
                 )
             )
@@ -117,12 +121,12 @@ internal sealed class PeerService(SessionHost host, Transport transport)
                 return;
             Volatile.Write(ref _nextWarningAt, reactor.Now + reactor.ToTicks(s_warningInterval));
             host.Log.Warn(
-                $"rejected a request from {from} on peer_port: check that all peers have the same peer_key_file"
+                $"rejected a request from {remoteAddress} on peer_port: check that all peers have the same peer_key_file"
             );
         }
         finally
         {
-            Interlocked.Decrement(ref _callCount);
+            Interlocked.Decrement(ref _connectionCount);
         }
     }
 }

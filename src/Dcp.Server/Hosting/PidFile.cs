@@ -79,8 +79,10 @@ internal sealed class PidFile : IDisposable
         {
             // The second field is the name in parentheses, followed by the state.
             var stat = File.ReadAllText($"/proc/{pid}/stat");
-            var end = stat.LastIndexOf(')');
-            return stat[(end + 1)..].TrimStart() is ['Z' or 'X', ..] ? null : stat[(stat.IndexOf('(') + 1)..end];
+            var nameEnd = stat.LastIndexOf(')');
+            return stat[(nameEnd + 1)..].TrimStart() is ['Z' or 'X', ..]
+                ? null
+                : stat[(stat.IndexOf('(') + 1)..nameEnd];
         }
         catch (IOException)
         {

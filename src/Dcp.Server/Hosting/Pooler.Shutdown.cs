@@ -16,7 +16,7 @@ internal sealed partial class Pooler
     private ShutdownMode? _shutdownMode;
 
     /// <summary>Completes at the end of a shutdown.</summary>
-    internal Task Ended => _shutdownCompletion.Task;
+    internal Task ShutdownTask => _shutdownCompletion.Task;
 
     /// <summary>Begins a shutdown. A second or immediate request ends the process at once.</summary>
     public void Shutdown(ShutdownMode mode)
@@ -28,33 +28,33 @@ internal sealed partial class Pooler
             _shutdownMode = mode;
         }
 
-        var inUse = Host.Pools.All.Sum(pool => pool.Snapshot().InUse);
-        Log.Note($"shutting down: {ShutdownText.Format(mode, Host.ClientCount + Frontends.ClientCount, inUse)}");
+        var serversInUse = Host.Pools.All.Sum(pool => pool.Snapshot().InUseCount);
+        Log.Note($"shutting down: {ShutdownText.Format(mode, Host.ClientCount + Frontends.ClientCount, serversInUse)}");
         Host.Resume();
         ServiceManager.NotifyStopping();
         var noticePeriod = mode == ShutdownMode.Immediate ? TimeSpan.Zero : Host.Settings.ShutdownNotice;
-        // Set now and not when the listeners are closed, because the caller may check at once whether the end has
+        // Set now and not when the listeners are closed, because the caller may check at once whether the shutdown has
         // begun.
         Host.IsShuttingDown = noticePeriod == TimeSpan.Zero;
         var firstReactor = _transport.Reactors[0];
         if (Host.IsShuttingDown)
-            firstReactor.Post(() => _ = EndAsync(mode));
+            firstReactor.Post(() => _ = BeginStopAsync(mode));
         else
-            firstReactor.Post(() => firstReactor.Schedule(noticePeriod, () => EndAfterNotice(mode)));
+            firstReactor.Post(() => firstReactor.Schedule(noticePeriod, () => StopAfterNotice(mode)));
     }
 
-    /// <summary>Begins the end after the notice, unless a second request has already done so.</summary>
-    private void EndAfterNotice(ShutdownMode mode)
+    /// <summary>Begins to stop after shutdown_notice, unless a second request has already done so.</summary>
+    private void StopAfterNotice(ShutdownMode mode)
     {
         if (_shutdownMode != mode)
             return;
         Host.IsShuttingDown = true;
-        _ = EndAsync(mode);
+        _ = BeginStopAsync(mode);
     }
 
     public bool IsShuttingDown => _shutdownMode is not null;
 
-    private async Task EndAsync(ShutdownMode mode)
+    private async Task BeginStopAsync(ShutdownMode mode)
     {
         // While dcp waits for clients, the Unix socket stays open for the console.
         await UnbindAsync(listener =>
@@ -64,7 +64,7 @@ internal sealed partial class Pooler
             Host.StopAssigningServers(StopRequest.ServerShutdown);
         if (mode == ShutdownMode.Immediate)
         {
-            Host.Stop(StopRequest.ServerShutdown, _ => true);
+            Host.StopSessions(StopRequest.ServerShutdown, _ => true);
             Frontends.TerminateAll();
         }
 
@@ -81,12 +81,12 @@ internal sealed partial class Pooler
         var firstReactor = _transport.Reactors[0];
         if (
             mode != ShutdownMode.Immediate
-            && ShutdownWait.Poll(Host, mode, firstReactor.Elapsed(startedAt, firstReactor.Now))
+            && ShutdownWait.ApplyLimits(Host, mode, firstReactor.Elapsed(startedAt, firstReactor.Now))
         )
         {
             mode = ShutdownMode.Immediate;
             startedAt = firstReactor.Now;
-            Host.Stop(StopRequest.ServerShutdown, _ => true);
+            Host.StopSessions(StopRequest.ServerShutdown, _ => true);
             Frontends.TerminateAll();
         }
 
@@ -104,6 +104,6 @@ internal sealed partial class Pooler
     private async Task UnbindAsync(Func<Listener, bool>? filter = null)
     {
         await (SharesSockets ? _extraListeners.DetachAsync() : _extraListeners.UnbindAsync());
-        await _listeners.CloseAsync(filter ?? (_ => true), keepSockets: SharesSockets);
+        await _clientListeners.CloseAsync(filter ?? (_ => true), keepSockets: SharesSockets);
     }
 }

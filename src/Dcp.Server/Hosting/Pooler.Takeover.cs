@@ -18,7 +18,7 @@ internal sealed partial class Pooler
     /// <summary>Begins to accept clients, because the other process has stopped. Any thread.</summary>
     internal void BeginAccepting()
     {
-        foreach (var listener in _listeners.All.Concat(_extraListeners.All))
+        foreach (var listener in _clientListeners.All.Concat(_extraListeners.All))
             listener.Start();
     }
 
@@ -38,7 +38,7 @@ internal sealed partial class Pooler
     {
         // The new process needs these addresses to start completely.
         await Web.StopAsync();
-        _otlp.Configure(null);
+        _otlpExporter.Configure(null);
         TakeoverSender sender = new(
             Host,
             channelDescriptor,
@@ -48,7 +48,7 @@ internal sealed partial class Pooler
         );
         _takeoverSender = sender;
         List<(string, int)> listeners = [];
-        foreach (var listener in _listeners.All.Concat(_extraListeners.All))
+        foreach (var listener in _clientListeners.All.Concat(_extraListeners.All))
         {
             if (listener.Descriptor is { } descriptor)
                 listeners.Add((InheritedSockets.GetKey(listener.LocalEndPoint), descriptor));
@@ -87,7 +87,7 @@ internal sealed partial class Pooler
         lock (_lock)
             _shutdownMode = ShutdownMode.WaitForClients;
         await _extraListeners.DetachAsync();
-        await _listeners.CloseAsync(_ => true, keepSockets: true);
+        await _clientListeners.CloseAsync(_ => true, keepSockets: true);
 
         // The last accepted clients have reached their reactors by then, and are counted.
         await Host.CollectAsync(_ => true);

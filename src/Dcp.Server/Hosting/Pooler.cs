@@ -27,7 +27,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
 
     /// <summary>The source that RELOAD reads: the first one, until SET conffile names a file. Null: none.</summary>
     private ConfigSource? _source;
-    private readonly ClientListeners _listeners;
+    private readonly ClientListeners _clientListeners;
     private readonly Lock _lock = new();
 
     /// <summary>Null if the pooler shares its process with other code, as in tests.</summary>
@@ -36,19 +36,19 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     private readonly AdminConsole _console;
     private readonly ExtraListeners _extraListeners;
     private readonly ClusterService? _cluster;
-    private readonly OtlpExporter _otlp;
-    private readonly (string Name, Action Run)[] _heartbeats;
+    private readonly OtlpExporter _otlpExporter;
+    private readonly (string Name, Action Run)[] _heartbeatActions;
 
     /// <summary>Creates a pooler with the transport from its settings.</summary>
     /// <param name="findFencedNodes">Asks for the names of nodes that are certainly powered off, while one has no
     /// contact; null if that is not possible.</param>
-    /// <param name="manager">The service that knows which node has which address, for the web page.</param>
+    /// <param name="clusterManager">The service that knows which node has which address, for the web page.</param>
     internal static Pooler Create(
         DcpConfig config,
         LineLoggerProvider logger,
         ConfigSource source,
         Func<CancellationToken, Task<IReadOnlyCollection<string>>>? findFencedNodes = null,
-        IClusterManager? manager = null
+        IClusterManager? clusterManager = null
     ) =>
         new(
             config,
@@ -73,7 +73,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             findFencedNodes
         )
         {
-            ClusterManager = manager,
+            ClusterManager = clusterManager,
             _source = source,
             _memoryTrimmer = new MemoryTrimmer(),
         };
@@ -98,7 +98,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     {
         _transport = transport;
         _source = file is null ? null : new ConfigSource(file);
-        DatabaseRegistry registry = new(config) { OnRegistered = name => Log!.AutoDatabaseAdded(name) };
+        DatabaseRegistry registry = new(config) { OnAutoCreated = name => Log!.AutoDatabaseAdded(name) };
         Log = new PoolerLog(logger, () =>
             new LogSwitches(
                 registry.Settings.LogConnections,
@@ -113,18 +113,18 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         Frontends = new FrontendSet(transport.Reactors, resolver, Log);
         _console = new AdminConsole(this);
         _fileWatcher = new ConfigFileWatcher(this);
-        _otlp = new OtlpExporter(this, transport.Reactors[0].Clock);
+        _otlpExporter = new OtlpExporter(this, transport.Reactors[0].Clock);
         Host = new SessionHost(registry, pools, Log, _console, transport.Reactors);
-        _listeners = new ClientListeners(transport, Log, () => registry.Settings, Host.Accept);
+        _clientListeners = new ClientListeners(transport, Log, () => registry.Settings, Host.Accept);
         _extraListeners = new ExtraListeners(transport, Frontends, Host);
         Peers = new PeerService(Host, transport);
         Web = new WebServerManager(this, transport.Reactors[0].Clock);
-        ListenerRepair listenerRepair = new(_listeners, _extraListeners, Web.RepairAsync, Log);
+        ListenerRepair listenerRepair = new(_clientListeners, _extraListeners, Web.RepairAsync, Log);
         if (hasCluster && config.ClusterSize > 0)
             _cluster = new ClusterService(this, findFencedNodes);
         DropDatabaseWatcher dropWatcher = new(pools);
         Diagnostics = new PoolDiagnostics(Host);
-        _heartbeats =
+        _heartbeatActions =
         [
             ("statistics", _console.OnHeartbeat),
             ("pools", pools.OnHeartbeat),
@@ -164,10 +164,10 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     private void TrimMemory() => _memoryTrimmer?.OnHeartbeat();
 
     /// <summary>The addresses where clients are accepted; empty before <see cref="StartAsync"/>.</summary>
-    internal IEnumerable<EndPoint> EndPoints => _listeners.All.Select(listener => listener.LocalEndPoint);
+    internal IEnumerable<EndPoint> EndPoints => _clientListeners.All.Select(listener => listener.LocalEndPoint);
 
     public IEnumerable<(EndPoint EndPoint, int Descriptor)> Listeners =>
-        from listener in _listeners.All
+        from listener in _clientListeners.All
         where listener.Descriptor is not null
         select (listener.LocalEndPoint, listener.Descriptor.GetValueOrDefault());
 
@@ -189,9 +189,9 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         try
         {
             ListenFailures failures = new(settings.Strict, SharesSockets, Log.Warn) { Problems = Log.Problems };
-            await _listeners.StartAsync(SharesSockets, failures);
+            await _clientListeners.StartAsync(SharesSockets, failures);
             await _extraListeners.StartAsync(Host.Registry.Config, SharesSockets, failures);
-            if (!_listeners.All.Concat(_extraListeners.All).Any())
+            if (!_clientListeners.All.Concat(_extraListeners.All).Any())
                 failures.ThrowIfAny();
             if (SharesSockets)
                 InheritedSockets.CloseUnused();
@@ -208,7 +208,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         var firstReactor = _transport.Reactors[0];
         firstReactor.Post(OnHeartbeat);
         Host.Pools.ConfigureTargets();
-        OpenForcedPools();
+        OpenForcedUserPools();
         _cluster?.Start();
     }
 
@@ -223,7 +223,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     /// <exception cref="IOException">The page is required, with <c>strict</c> or in a takeover, but fails.</exception>
     internal Task StartWebAsync()
     {
-        _otlp.Configure(Host.Registry.Config.Metrics);
+        _otlpExporter.Configure(Host.Registry.Config.Metrics);
         return Web.StartAsync(isRequired: Host.Settings.Strict || SharesSockets);
     }
 
@@ -237,7 +237,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         lock (_lock)
         {
             var (config, problems) = ConfigLoader.Load(source, Host.Registry.Config);
-            Report(problems);
+            LogProblems(problems);
             if (config is null)
                 return ReloadFailure.Report(Log, file, problems);
             var nodes = Host.Registry.Config.ClusterNodes;
@@ -262,11 +262,11 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
                 );
             LoadedFiles = LoadedFiles.Read(Host.Registry.Config);
             if (hasNodeChanges)
-                _cluster?.Configure(config.ClusterNodes);
+                _cluster?.ConfigureNodes(config.ClusterNodes);
             _ = Log.WatchAsync(_extraListeners.ConfigureAsync(config), "listeners");
             _ = Log.WatchAsync(Web.ConfigureAsync(), "web");
             if (!_isHandingOver)
-                _otlp.Configure(config.Metrics);
+                _otlpExporter.Configure(config.Metrics);
             _ = Log.Problems.Resolve(ProblemKind.Config, file);
             Log.Note("configuration reloaded");
             return null;
@@ -278,12 +278,12 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     {
         lock (_lock)
         {
-            var change = SettingsTable.Set(Host.Settings, name, value);
-            if (change.Outcome != SettingOutcome.Changed)
-                return change;
+            var result = SettingsTable.Set(Host.Settings, name, value);
+            if (result.Outcome != SettingOutcome.Changed)
+                return result;
             ProblemList problems = new();
-            var config = ConfigLoader.WithSettings(Host.Registry.Config, change.Settings, problems);
-            Report(problems.ToList());
+            var config = ConfigLoader.WithSettings(Host.Registry.Config, result.Settings, problems);
+            LogProblems(problems.ToList());
 
             // A key and its certificate are replaced one after the other. Until they match, the old ones stay in use.
             foreach (var text in LoadTls(config.Pooler))
@@ -291,12 +291,12 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             if (config.Pooler.ConfFile != Host.Settings.ConfFile)
                 _source = config.Pooler.ConfFile is { } file ? new ConfigSource(file, _source?.Variables) : null;
             Activate(config);
-            return change;
+            return result;
         }
     }
 
     /// <summary>Logs the problems of a configuration.</summary>
-    internal void Report(IEnumerable<ConfigProblem> problems)
+    internal void LogProblems(IEnumerable<ConfigProblem> problems)
     {
         foreach (var problem in problems)
         {
@@ -316,7 +316,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Web.StopAsync();
-        await _otlp.DisposeAsync();
+        await _otlpExporter.DisposeAsync();
         if (_takeoverSender is not null)
             await _takeoverSender.FinishAsync();
         await UnbindAsync();
@@ -332,9 +332,10 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             Backlog = settings.ListenBacklog,
             ReusePort = settings.SoReusePort,
             DeferAccept = settings.TcpDeferAccept,
-            UnixGroup = settings.UnixSocketGroup.Length > 0 ? SystemAccount.GetGroupId(settings.UnixSocketGroup) : null,
+            UnixGroupId =
+                settings.UnixSocketGroup.Length > 0 ? SystemAccount.GetGroupId(settings.UnixSocketGroup) : null,
             UnixMode = (UnixFileMode)settings.UnixSocketMode,
-            Sockets = SocketOptions.From(settings),
+            SocketSettings = SocketOptions.From(settings),
         };
 
     /// <summary>
@@ -351,13 +352,13 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     private void Activate(DcpConfig config)
     {
         Log.Configure(Host.Settings, config.Pooler);
-        if (Host.Registry.Apply(config, Host.Pools) is { Count: > 0 } removed)
-            Host.Stop(StopRequest.DatabaseRemoved, session =>
-                session.Pool is { } pool && removed.Contains(pool.Database)
+        if (Host.Registry.Apply(config, Host.Pools) is { Count: > 0 } removedDatabases)
+            Host.StopSessions(StopRequest.DatabaseRemoved, session =>
+                session.Pool is { } pool && removedDatabases.Contains(pool.Database)
             );
         Host.ReconfigureSessions();
         Host.Pools.ConfigureTargets();
-        OpenForcedPools();
+        OpenForcedUserPools();
     }
 
     /// <summary>Applies certificates and keys. If they are invalid, keeps the old ones and returns why.</summary>
@@ -369,13 +370,13 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         if (clientTls is null || serverTls is null)
             return [.. problems.Select(text => $"TLS setup failed: {text}")];
         Host.Tls = clientTls;
-        var changed = Host.Registry.ServerTls.SettingsKey != serverTls.SettingsKey;
+        var hasServerTlsChanged = Host.Registry.ServerTls.SettingsKey != serverTls.SettingsKey;
         Host.Registry.ServerTls = serverTls;
-        if (!changed && serverTls.UserCertificates is null)
+        if (!hasServerTlsChanged && serverTls.UserCertificates is null)
             return [];
         foreach (var pool in Host.Pools.All)
         {
-            if (changed)
+            if (hasServerTlsChanged)
                 pool.Reconnect();
             pool.ClearLoginFailure();
         }
@@ -386,7 +387,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     /// <summary>
     /// Opens servers in pools whose user is known from the start, before the first client connects (min_pool_size).
     /// </summary>
-    private void OpenForcedPools()
+    private void OpenForcedUserPools()
     {
         foreach (var database in Host.Registry.Databases)
         {
@@ -409,7 +410,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     /// </summary>
     private void OnHeartbeat()
     {
-        foreach (var (name, run) in _heartbeats)
+        foreach (var (name, run) in _heartbeatActions)
         {
             try
             {

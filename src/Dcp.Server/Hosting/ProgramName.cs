@@ -15,10 +15,10 @@ internal static class ProgramName
         ? File.ReadAllText(CommandLinePath).Split('\0')[0]
         : "";
 
-    internal static bool IsPgBouncer { get; } = Is(Sections.Pooler);
+    internal static bool IsPgBouncer { get; } = IsInvokedAs(Sections.Pooler);
 
     /// <summary>The program was called by this name, as a copy or a link.</summary>
-    internal static bool Is(string name) => Path.GetFileNameWithoutExtension(s_argv0) == name;
+    internal static bool IsInvokedAs(string name) => Path.GetFileNameWithoutExtension(s_argv0) == name;
 
     /// <summary>
     /// The path with which <paramref name="program"/>, this process's own file, was called, so that a process started

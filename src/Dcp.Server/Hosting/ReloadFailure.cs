@@ -14,11 +14,11 @@ internal static class ReloadFailure
     )
     {
         ConfigProblem[] errors = [.. problems.Where(problem => problem.Severity == ProblemSeverity.Error)];
-        var more = errors.Length > 1 ? $" (and {Plural.Format(errors.Length - 1, "more error")})" : "";
+        var moreErrorsText = errors.Length > 1 ? $" (and {Plural.Format(errors.Length - 1, "more error")})" : "";
         _ = log.Problems.Add(
             ProblemKind.Config,
             file,
-            $"the configuration was not reloaded, and the previous one is still in use: {errors[0]}{more}"
+            $"the configuration was not reloaded, and the previous one is still in use: {errors[0]}{moreErrorsText}"
         );
         log.Error(
             $"configuration not reloaded: {Plural.Format(errors.Length, "error")}; the previous one is still in use"

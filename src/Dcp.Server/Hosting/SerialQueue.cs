@@ -3,19 +3,19 @@ namespace Dcp.Server.Hosting;
 /// <summary>Runs tasks one after the other, in the order of the calls. Any thread.</summary>
 internal sealed class SerialQueue
 {
-    private Task _last = Task.CompletedTask;
+    private Task _lastTask = Task.CompletedTask;
 
     internal async Task RunAsync(Func<Task> work)
     {
-        TaskCompletionSource done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        await Interlocked.Exchange(ref _last, done.Task);
+        TaskCompletionSource completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        await Interlocked.Exchange(ref _lastTask, completion.Task);
         try
         {
             await work();
         }
         finally
         {
-            done.SetResult();
+            completion.SetResult();
         }
     }
 }

@@ -12,9 +12,9 @@ internal static class ShutdownWait
     private static readonly TimeSpan s_pinnedGracePeriod = TimeSpan.FromSeconds(5);
 
     /// <summary>Applies the limits. True if the remaining clients are to be disconnected now.</summary>
-    internal static bool Poll(SessionHost host, ShutdownMode mode, TimeSpan waited)
+    internal static bool ApplyLimits(SessionHost host, ShutdownMode mode, TimeSpan elapsed)
     {
-        if (host.Settings.ShutdownTimeout is { Ticks: > 0 } timeout && waited >= timeout)
+        if (host.Settings.ShutdownTimeout is { Ticks: > 0 } timeout && elapsed >= timeout)
         {
             host.Log.Warn($"shutdown_timeout: disconnecting {Plural.Format(host.ClientCount, "client")}");
             return true;
@@ -22,11 +22,11 @@ internal static class ShutdownWait
 
         if (mode != ShutdownMode.WaitForServers)
             return false;
-        if (waited >= s_pinnedGracePeriod)
-            host.Stop(StopRequest.ServerShutdown, PinnedPause.IsIdlePinned);
+        if (elapsed >= s_pinnedGracePeriod)
+            host.StopSessions(StopRequest.ServerShutdown, PinnedPause.IsIdlePinned);
         return host.Pools.All.All(pool => IsDrained(pool.Snapshot()));
     }
 
     private static bool IsDrained(PoolSnapshot pool) =>
-        pool.InUse == pool.Servers.Count(server => server is { IsParked: true, LinkedClientId: not 0 });
+        pool.InUseCount == pool.Servers.Count(server => server is { IsParked: true, LinkedClientId: not 0 });
 }

@@ -16,7 +16,9 @@ internal sealed class Signals : IDisposable
     private const PosixSignal Usr2 = (PosixSignal)12;
 
     private readonly List<PosixSignalRegistration> _registrations = [];
-    private readonly TaskCompletionSource<bool> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<bool> _startCompletion = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
     private readonly Pooler _pooler;
 
     internal Signals(Pooler pooler)
@@ -34,9 +36,9 @@ internal sealed class Signals : IDisposable
         {
             // SIGTERM is the image's stop signal. Only deployments of PgBouncer expect it to wait for idle clients.
             var isContainerStop = pooler.Host.Registry.Config is { IsInContainer: true, ReplacesPgBouncerImage: false };
-            End("SIGTERM", isContainerStop ? ShutdownMode.WaitForServers : ShutdownMode.WaitForClients);
+            BeginShutdown("SIGTERM", isContainerStop ? ShutdownMode.WaitForServers : ShutdownMode.WaitForClients);
         });
-        Register(PosixSignal.SIGINT, () => End("SIGINT", ShutdownMode.WaitForServers));
+        Register(PosixSignal.SIGINT, () => BeginShutdown("SIGINT", ShutdownMode.WaitForServers));
         Register(PosixSignal.SIGQUIT, () =>
         {
             pooler.Log.Note("got SIGQUIT, fast exit");
@@ -72,7 +74,7 @@ internal sealed class Signals : IDisposable
             }
         });
 
-        void End(string signal, ShutdownMode mode)
+        void BeginShutdown(string signal, ShutdownMode mode)
         {
             var description =
                 mode == ShutdownMode.WaitForClients
@@ -92,12 +94,12 @@ internal sealed class Signals : IDisposable
     {
         if (_pooler.Host.Registry.Config.ReplacesPgBouncerImage)
             RenameProcess("pgbouncer");
-        _started.TrySetResult(true);
+        _startCompletion.TrySetResult(true);
     }
 
     public void Dispose()
     {
-        _started.TrySetResult(false);
+        _startCompletion.TrySetResult(false);
         foreach (var registration in _registrations)
             registration.Dispose();
     }
@@ -125,7 +127,7 @@ internal sealed class Signals : IDisposable
 
     private async Task HandleWhenStartedAsync(Action handler)
     {
-        if (await _started.Task.ConfigureAwait(false))
+        if (await _startCompletion.Task.ConfigureAwait(false))
             handler();
     }
 }

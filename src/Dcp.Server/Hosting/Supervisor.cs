@@ -21,7 +21,7 @@ internal sealed partial class Supervisor(
     TimeProvider clock
 )
 {
-    /// <summary>A process with a shorter life has crashed at its start.</summary>
+    /// <summary>A process that exits sooner counts as having crashed at startup.</summary>
     private static readonly TimeSpan s_minUptime = TimeSpan.FromSeconds(2);
     private const int MaxEarlyCrashes = 5;
     private const int BadInputExitCode = 1;
@@ -52,22 +52,22 @@ internal sealed partial class Supervisor(
         ListenFailures failures = new(config.Pooler.Strict, isTakeover: false, text =>
             logger.LogWarning("supervisor: {Text}", text)
         );
-        List<(EndPoint EndPoint, ListenSettings Settings)> desired = [];
-        foreach (var (_, getSettings, findAsync) in ListenAddresses.GetOwners(config))
+        List<(EndPoint EndPoint, ListenSettings Settings)> desiredSockets = [];
+        foreach (var (_, getSettings, resolveAsync) in ListenAddresses.GetOwners(config))
         {
             var settings = getSettings();
-            var endPoints = await findAsync(failures).ConfigureAwait(false);
-            desired.AddRange(endPoints.Select(endPoint => (endPoint, settings)));
+            var endPoints = await resolveAsync(failures).ConfigureAwait(false);
+            desiredSockets.AddRange(endPoints.Select(endPoint => (endPoint, settings)));
         }
 
         List<SupervisedSocket> sockets = [];
-        List<PosixSignalRegistration> signals = [];
+        List<PosixSignalRegistration> registrations = [];
         try
         {
             // This comes first, because once clients can connect, a signal is meant for dcp and not only for this
             // process.
-            signals.AddRange(s_forwardedSignals.Select(Forward));
-            foreach (var (endPoint, settings) in desired)
+            registrations.AddRange(s_forwardedSignals.Select(RegisterForwarding));
+            foreach (var (endPoint, settings) in desiredSockets)
             {
                 try
                 {
@@ -85,8 +85,8 @@ internal sealed partial class Supervisor(
         }
         finally
         {
-            foreach (var signal in signals)
-                signal.Dispose();
+            foreach (var registration in registrations)
+                registration.Dispose();
             foreach (var socket in sockets)
                 socket.Dispose();
         }
@@ -99,36 +99,36 @@ internal sealed partial class Supervisor(
             var startedAt = clock.GetTimestamp();
             foreach (var socket in sockets)
                 socket.RebindIfUnlinked();
-            var inherited =
+            var inheritedSockets =
                 from socket in sockets
                 where socket.Descriptor is not null
                 select (socket.EndPoint, socket.Descriptor.GetValueOrDefault());
-            var code = await RunOnceAsync(InheritedSockets.Serialize(inherited)).ConfigureAwait(false);
-            if (code is 0 or BadInputExitCode || _isStopping)
-                return code;
+            var exitCode = await RunOnceAsync(InheritedSockets.Serialize(inheritedSockets)).ConfigureAwait(false);
+            if (exitCode is 0 or BadInputExitCode || _isStopping)
+                return exitCode;
             earlyCrashes = clock.GetElapsedTime(startedAt) < s_minUptime ? earlyCrashes + 1 : 0;
             if (earlyCrashes >= MaxEarlyCrashes)
             {
                 logger.LogError(
                     "supervisor: dcp exited {Count} times right after startup (exit code {Code}), giving up",
                     earlyCrashes,
-                    code
+                    exitCode
                 );
-                return code;
+                return exitCode;
             }
 
-            logger.LogWarning("supervisor: dcp exited with code {Code}, restarting it", code);
+            logger.LogWarning("supervisor: dcp exited with code {Code}, restarting it", exitCode);
         }
     }
 
     /// <summary>
     /// Runs dcp once. Its input is a pipe. If the supervisor is killed, the pipe closes, and dcp ends too.
     /// </summary>
-    private async Task<int> RunOnceAsync(string inherited)
+    private async Task<int> RunOnceAsync(string socketList)
     {
-        ProcessStartInfo info = new(command[0], command.Skip(1)) { RedirectStandardInput = true };
-        info.Environment[InheritedSockets.ListenVariable] = inherited;
-        using var process = Process.Start(info) ?? throw new IOException($"could not start '{command[0]}'");
+        ProcessStartInfo startInfo = new(command[0], command.Skip(1)) { RedirectStandardInput = true };
+        startInfo.Environment[InheritedSockets.ListenVariable] = socketList;
+        using var process = Process.Start(startInfo) ?? throw new IOException($"could not start '{command[0]}'");
         lock (_lock)
         {
             _childPid = process.Id;
@@ -137,7 +137,7 @@ internal sealed partial class Supervisor(
             _pendingSignals.Clear();
         }
 
-        await WatchAsync(process).ConfigureAwait(false);
+        await WaitForExitAsync(process).ConfigureAwait(false);
         lock (_lock)
             _childPid = 0;
         return process.ExitCode;
@@ -147,7 +147,7 @@ internal sealed partial class Supervisor(
     /// Waits until the process ends. A stopped process is continued, because its clients are still connected and lose
     /// nothing.
     /// </summary>
-    private async Task WatchAsync(Process process)
+    private async Task WaitForExitAsync(Process process)
     {
         var exitTask = process.WaitForExitAsync();
         for (var wasStopped = false; !exitTask.IsCompleted; )
@@ -182,7 +182,8 @@ internal sealed partial class Supervisor(
         }
     }
 
-    private PosixSignalRegistration Forward(PosixSignal signal) => PosixSignalRegistration.Create(signal, context =>
+    private PosixSignalRegistration RegisterForwarding(PosixSignal signal) =>
+        PosixSignalRegistration.Create(signal, context =>
         {
             context.Cancel = true;
             var isTermination = signal is PosixSignal.SIGTERM or PosixSignal.SIGINT or PosixSignal.SIGQUIT;

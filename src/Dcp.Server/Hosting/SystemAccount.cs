@@ -10,8 +10,8 @@ namespace Dcp.Server.Hosting;
 /// </summary>
 internal static partial class SystemAccount
 {
-    private const int UserIdOffset = 16;
-    private const int GroupIdOffset = 20;
+    private const int IdOffset = 16;
+    private const int PrimaryGroupIdOffset = 20;
 
     /// <summary>Changes to this user with its groups, permanently. Does nothing if it is already the user.</summary>
     /// <exception cref="IOException">The user does not exist, or the process may not change.</exception>
@@ -23,7 +23,7 @@ internal static partial class SystemAccount
         var (userId, groupId) = Find(user);
         if (GetEffectiveUserId() == userId)
             return;
-        if (SetGroups(user, groupId) != 0 || SetGroup(groupId) != 0 || SetUser(userId) != 0)
+        if (InitGroups(user, groupId) != 0 || SetGroupId(groupId) != 0 || SetUserId(userId) != 0)
             throw new IOException(
                 $"user \"{user}\": could not switch to this user: {Marshal.GetLastPInvokeErrorMessage()}"
             );
@@ -35,7 +35,7 @@ internal static partial class SystemAccount
         (uint, uint) ids = default;
         return SystemRecord.TryFind(
             (record, buffer, length, out found) => FindUser(user, record, buffer, length, out found),
-            record => ids = (ReadId(record + UserIdOffset), ReadId(record + GroupIdOffset))
+            record => ids = (ReadId(record + IdOffset), ReadId(record + PrimaryGroupIdOffset))
         )
             ? ids
             : throw new IOException($"user \"{user}\": no such operating system user");
@@ -47,7 +47,7 @@ internal static partial class SystemAccount
         var id = 0u;
         return SystemRecord.TryFind(
             (record, buffer, length, out found) => FindGroup(group, record, buffer, length, out found),
-            record => id = ReadId(record + UserIdOffset)
+            record => id = ReadId(record + IdOffset)
         )
             ? id
             : throw new IOException($"unix_socket_group \"{group}\": no such operating system group");
@@ -69,13 +69,13 @@ internal static partial class SystemAccount
 
     [LibraryImport("libc", EntryPoint = "initgroups", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int SetGroups(string user, uint group);
+    private static partial int InitGroups(string user, uint group);
 
     [LibraryImport("libc", EntryPoint = "setgid", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int SetGroup(uint group);
+    private static partial int SetGroupId(uint group);
 
     [LibraryImport("libc", EntryPoint = "setuid", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int SetUser(uint user);
+    private static partial int SetUserId(uint user);
 }

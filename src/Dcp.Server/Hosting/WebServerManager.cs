@@ -5,13 +5,13 @@ using Dcp.Server.Web;
 namespace Dcp.Server.Hosting;
 
 /// <summary>
-/// Keeps the web page as the configuration has it. A reload may open, move or close it, and an address that is not
+/// Keeps the web server in line with the configuration. A reload may open, move or close it, and an address that is not
 /// available is tried again until it is. Any thread.
 /// </summary>
 internal sealed class WebServerManager(IPoolerControl control, TimeProvider clock)
 {
     /// <summary>The page's name in the list of problems.</summary>
-    private const string Subject = "[web]";
+    private const string ProblemSubject = "[web]";
 
     /// <summary>Only one caller at a time opens or closes the page.</summary>
     private readonly SerialQueue _queue = new();
@@ -35,7 +35,7 @@ internal sealed class WebServerManager(IPoolerControl control, TimeProvider cloc
 
     /// <summary>Opens the page if that has failed before.</summary>
     internal Task RepairAsync() =>
-        Log.Problems.IsActive(ProblemKind.Listen, Subject) ? ConfigureAsync() : Task.CompletedTask;
+        Log.Problems.IsActive(ProblemKind.Listen, ProblemSubject) ? ConfigureAsync() : Task.CompletedTask;
 
     /// <summary>Closes the page, which stays closed until <see cref="StartAsync"/>.</summary>
     internal Task StopAsync() =>
@@ -47,19 +47,19 @@ internal sealed class WebServerManager(IPoolerControl control, TimeProvider cloc
 
     private async Task ApplyAsync(bool isRequired)
     {
-        var desired = control.Host.Registry.Config.Web;
-        if (!_isStarted || control.IsShuttingDown || (desired is not null && _server?.TryReload(desired) == true))
+        var webConfig = control.Host.Registry.Config.Web;
+        if (!_isStarted || control.IsShuttingDown || (webConfig is not null && _server?.TryReload(webConfig) == true))
             return;
         await CloseAsync();
         try
         {
-            if (desired is not null)
-                _server = await WebServer.StartAsync(control, desired, clock);
-            _ = Log.Problems.Resolve(ProblemKind.Listen, Subject);
+            if (webConfig is not null)
+                _server = await WebServer.StartAsync(control, webConfig, clock);
+            _ = Log.Problems.Resolve(ProblemKind.Listen, ProblemSubject);
         }
         catch (IOException exception) when (!isRequired)
         {
-            if (Log.Problems.Add(ProblemKind.Listen, Subject, exception.Message))
+            if (Log.Problems.Add(ProblemKind.Listen, ProblemSubject, exception.Message))
                 Log.Warn($"{exception.Message}; retrying every second");
         }
     }

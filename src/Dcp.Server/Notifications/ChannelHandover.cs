@@ -21,7 +21,7 @@ internal sealed class ChannelHandover(Subscription subscription, ChannelSet chan
     internal ChannelSet Channels => channels;
 
     /// <summary>The payload of the marker, which no other client can know in advance. Any thread.</summary>
-    internal string Token { get; } = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
+    internal string MarkerToken { get; } = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
 
     /// <summary>Set after each step.</summary>
     internal Signal Signal { get; } = new(subscription.Reactor);
@@ -32,7 +32,7 @@ internal sealed class ChannelHandover(Subscription subscription, ChannelSet chan
     /// <summary>
     /// The listening connection receives the channels, and continues to the marker without delivering them.
     /// </summary>
-    internal bool IsReceiving { get; set; }
+    internal bool IsHubReceiving { get; set; }
 
     /// <summary>There is no listening connection, or it was lost.</summary>
     internal bool HasFailed { get; set; }

@@ -8,9 +8,9 @@ using Dcp.Wire;
 namespace Dcp.Server.Notifications;
 
 /// <content>
-/// Replaces a connection that has to be closed by another one to the same database. No client misses a notification or
-/// gets one twice: those before a marker in the database's queue come from the old connection, those after it from the
-/// new one.
+/// Replaces a listening connection that must close with a new one to the same database. No client misses a notification
+/// or gets one twice: those before a marker in the database's queue come from the old connection, those after it from
+/// the new one.
 /// </content>
 internal sealed partial class ListenHub
 {
@@ -23,16 +23,18 @@ internal sealed partial class ListenHub
     /// </summary>
     private bool CanMove(ServerConnection server)
     {
-        if (_subscribers.Count == 0 && _handovers.Count == 0)
+        if (_subscribersByChannel.Count == 0 && _handovers.Count == 0)
             return false;
         var database = server.Pool.Database;
         return database.Config.DbName == _dbName
-            && server.Pool.Set.GetTargets(database).Members.Any(targetState => _endPoint.Equals(targetState.EndPoint));
+            && server
+                .Pool.PoolSet.GetTargets(database)
+                .Members.Any(targetState => _endPoint.Equals(targetState.EndPoint));
     }
 
     private bool ShouldMove(ServerConnection server)
     {
-        var pools = server.Pool.Set;
+        var pools = server.Pool.PoolSet;
         var isPaused = pools.IsAllPaused || server.Pool.Database.IsPaused;
         var now = Reactor.Clock.GetTimestamp();
         if (!isPaused && !(_moveFailedAt is { } failedAt && Reactor.Elapsed(failedAt, now) < s_retryDelay))
@@ -45,66 +47,69 @@ internal sealed partial class ListenHub
     /// Opens the new connection, which listens to the same channels. Null if that is not possible now; the old one then
     /// stays in use.
     /// </summary>
-    private async Task<ServerConnection?> MoveAsync(ServerConnection old, HashSet<string> activeChannels)
+    private async Task<ServerConnection?> MoveAsync(ServerConnection oldServer, HashSet<string> activeChannels)
     {
         _moveFailedAt = Reactor.Clock.GetTimestamp();
-        var next = await ServerActivator.OpenListeningAsync(old.Pool, _endPoint, Encoding, Reactor);
-        if (next is null)
+        var newServer = await ServerActivator.OpenListeningAsync(oldServer.Pool, _endPoint, ClientEncoding, Reactor);
+        if (newServer is null)
             return null;
-        var token = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
-        var (oldReachedMarker, nextReachedMarker) = (false, false);
+        var markerToken = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
+        var (oldReachedMarker, newReachedMarker) = (false, false);
         List<byte[]> oldAfterMarker = [];
-        old.RouteNotifications(body =>
+        oldServer.RouteNotifications(body =>
         {
             if (oldReachedMarker)
                 oldAfterMarker.Add(body.ToArray());
-            else if (IsMarker(body, token))
+            else if (IsMarker(body, markerToken))
                 oldReachedMarker = true;
             else
                 OnNotification(body);
         });
         List<byte[]> newAfterMarker = [];
-        next.RouteNotifications(body =>
+        newServer.RouteNotifications(body =>
         {
-            if (nextReachedMarker)
+            if (newReachedMarker)
                 newAfterMarker.Add(body.ToArray());
             else
-                nextReachedMarker = IsMarker(body, token);
+                newReachedMarker = IsMarker(body, markerToken);
         });
-        var marker = Quote.Identifier(MarkerChannel);
+        var markerChannel = Quote.Identifier(MarkerChannel);
         var error = await ServerQuery.RunAsync(
-            next,
-            $"{SetupSql};LISTEN {marker};{ChannelSet.Empty.GetDiffSql(ChannelSet.From(activeChannels))}"
-        ) ?? await ServerQuery.RunAsync(next, $"NOTIFY {marker},'{token}'");
-        var isDone = error is null && nextReachedMarker && await ListenUntilAsync(old, () => oldReachedMarker);
-        if (!isDone)
-            old.Pool.Discard(next, error is null ? CloseReason.ListenMoveFailed : CloseReason.FromError(error));
-        foreach (var body in isDone ? newAfterMarker : oldAfterMarker)
+            newServer,
+            $"{SetupSql};LISTEN {markerChannel};{ChannelSet.Empty.GetDiffSql(ChannelSet.From(activeChannels))}"
+        ) ?? await ServerQuery.RunAsync(newServer, $"NOTIFY {markerChannel},'{markerToken}'");
+        var hasMoved = error is null && newReachedMarker && await ListenUntilAsync(oldServer, () => oldReachedMarker);
+        if (!hasMoved)
+            oldServer.Pool.Discard(
+                newServer,
+                error is null ? CloseReason.ListenMoveFailed : CloseReason.FromError(error)
+            );
+        foreach (var body in hasMoved ? newAfterMarker : oldAfterMarker)
             OnNotification(body);
-        _dispatcher.Send();
-        if (isDone)
+        _dispatcher.Flush();
+        if (hasMoved)
             _moveFailedAt = null;
-        return isDone ? next : null;
+        return hasMoved ? newServer : null;
     }
 
     /// <summary>Continues to listen on the old connection. False if it ends, or if this takes too long.</summary>
-    private async Task<bool> ListenUntilAsync(ServerConnection old, Func<bool> condition)
+    private async Task<bool> ListenUntilAsync(ServerConnection oldServer, Func<bool> condition)
     {
-        using Deadline deadline = new(_signal, old.Pool.Settings.ConnectTimeout);
+        using Deadline deadline = new(_signal, oldServer.Pool.Settings.EffectiveConnectTimeout);
         while (true)
         {
-            var isAlive = AsyncMessages.Drain(old) is null;
-            _dispatcher.Send();
+            var isAlive = AsyncMessages.Drain(oldServer) is null;
+            _dispatcher.Flush();
             if (condition())
                 return true;
-            if (!isAlive || !old.Connection!.IsAlive || deadline.IsExpired)
+            if (!isAlive || !oldServer.Connection!.IsAlive || deadline.IsExpired)
                 return false;
             await _signal.WaitAsync();
         }
     }
 
-    private bool IsMarker(ReadOnlySpan<byte> body, string token) =>
+    private bool IsMarker(ReadOnlySpan<byte> body, string markerToken) =>
         NotificationMessage.TryParse(body, out var message)
         && ChannelEncoding.GetString(message.Channel) == MarkerChannel
-        && ChannelEncoding.GetString(message.Payload) == token;
+        && ChannelEncoding.GetString(message.Payload) == markerToken;
 }

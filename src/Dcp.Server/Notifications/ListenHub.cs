@@ -29,7 +29,7 @@ internal sealed partial class ListenHub
 
     private readonly EndPoint _endPoint;
     private readonly Signal _signal;
-    private readonly Dictionary<string, HashSet<Subscription>> _subscribers = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, HashSet<Subscription>> _subscribersByChannel = new(StringComparer.Ordinal);
     private readonly List<ChannelHandover> _handovers = [];
     private readonly NotificationDispatcher _dispatcher;
     private bool _isRunning;
@@ -43,7 +43,7 @@ internal sealed partial class ListenHub
     internal ListenHub(EndPoint endPoint, string encoding, Reactor reactor, IReadOnlyList<Reactor> reactors)
     {
         _endPoint = endPoint;
-        Encoding = encoding;
+        ClientEncoding = encoding;
         _signal = new Signal(reactor);
         _dispatcher = new NotificationDispatcher(reactors);
     }
@@ -55,13 +55,13 @@ internal sealed partial class ListenHub
     internal string MarkerChannel { get; } = $"dcp_{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8))}";
 
     /// <summary>The client_encoding of the notifications. Any thread.</summary>
-    internal string Encoding { get; }
+    internal string ClientEncoding { get; }
 
     private Reactor Reactor => _signal.Reactor;
 
     /// <summary>
     /// Listens to the channels of <paramref name="handover"/>, over a connection of <paramref name="pool"/> if there is
-    /// none yet. Then sets <see cref="ChannelHandover.IsReceiving"/> or <see cref="ChannelHandover.HasFailed"/>. Any
+    /// none yet. Then sets <see cref="ChannelHandover.IsHubReceiving"/> or <see cref="ChannelHandover.HasFailed"/>. Any
     /// thread.
     /// </summary>
     internal void Subscribe(ChannelHandover handover, Pool pool) =>
@@ -72,7 +72,7 @@ internal sealed partial class ListenHub
             if (_isRunning)
                 return;
             _isRunning = true;
-            _ = pool.Set.Log.WatchAsync(RunAsync(pool), $"{pool.Database.Name}: listening");
+            _ = pool.PoolSet.Log.WatchAsync(RunAsync(pool), $"{pool.Database.Name}: listening");
         });
 
     /// <summary>Records that a client does not listen to these channels any more. Any thread.</summary>
@@ -101,7 +101,7 @@ internal sealed partial class ListenHub
         {
             if (_failedAt is { } failedAt && Reactor.Elapsed(failedAt, Reactor.Clock.GetTimestamp()) < s_retryDelay)
                 return;
-            var server = await ServerActivator.OpenListeningAsync(pool, _endPoint, Encoding, Reactor);
+            var server = await ServerActivator.OpenListeningAsync(pool, _endPoint, ClientEncoding, Reactor);
             _failedAt = server is null ? Reactor.Clock.GetTimestamp() : null;
             if (server is null)
                 return;
@@ -132,10 +132,10 @@ internal sealed partial class ListenHub
             );
             while (endReason is null)
             {
-                if (await MoveAsync(server, activeChannels) is { } next)
+                if (await MoveAsync(server, activeChannels) is { } newServer)
                 {
                     server.Pool.Discard(server, server.CloseReason!);
-                    server = next;
+                    server = newServer;
                 }
 
                 endReason = await ListenAsync(server, activeChannels, "");
@@ -164,7 +164,7 @@ internal sealed partial class ListenHub
             if (sql.Length > 0 && await ServerQuery.RunAsync(server, sql) is { } error)
                 return CloseReason.FromError(error);
             var reason = AsyncMessages.Drain(server);
-            _dispatcher.Send();
+            _dispatcher.Flush();
             if (reason is not null)
                 return reason;
             if (!server.Connection!.IsAlive)
@@ -190,16 +190,16 @@ internal sealed partial class ListenHub
     /// <summary>The SQL that makes the connection listen to exactly the channels that clients want.</summary>
     private string BuildListenSql(HashSet<string> activeChannels)
     {
-        var current = ChannelSet.From(activeChannels);
-        var required = ChannelSet.From(
-            _subscribers.Keys.Concat(_handovers.SelectMany(handover => handover.Channels.Names))
+        var currentChannels = ChannelSet.From(activeChannels);
+        var requiredChannels = ChannelSet.From(
+            _subscribersByChannel.Keys.Concat(_handovers.SelectMany(handover => handover.Channels.Names))
         );
-        if (current.Matches(required))
+        if (currentChannels.Matches(requiredChannels))
             return "";
         activeChannels.Clear();
-        activeChannels.UnionWith(required.Names);
+        activeChannels.UnionWith(requiredChannels.Names);
         // Not UNLISTEN *, because that would also drop the marker channel.
-        return current.GetDiffSql(required);
+        return currentChannels.GetDiffSql(requiredChannels);
     }
 
     /// <summary>
@@ -214,7 +214,7 @@ internal sealed partial class ListenHub
             handover.IsAcknowledged = true;
             handover.Subscription.Reactor.Post(() =>
             {
-                handover.IsReceiving = true;
+                handover.IsHubReceiving = true;
                 handover.Signal.Set();
             });
         }
@@ -229,7 +229,7 @@ internal sealed partial class ListenHub
         {
             OnMarker(ChannelEncoding.GetString(message.Payload));
         }
-        else if (_subscribers.TryGetValue(channel, out var subscriptions))
+        else if (_subscribersByChannel.TryGetValue(channel, out var subscriptions))
         {
             var notification = SharedNotification.Create(channel, body);
             foreach (var subscription in subscriptions)
@@ -238,15 +238,15 @@ internal sealed partial class ListenHub
     }
 
     /// <summary>Handles a marker. From here on, the client gets its notifications from this connection.</summary>
-    private void OnMarker(string token)
+    private void OnMarker(string markerToken)
     {
-        if (_handovers.Find(handover => handover.Token == token) is not { } handover)
+        if (_handovers.Find(handover => handover.MarkerToken == markerToken) is not { } handover)
             return;
         _handovers.Remove(handover);
         foreach (var channel in handover.Channels.Names)
         {
-            if (!_subscribers.TryGetValue(channel, out var subscriptions))
-                _subscribers[channel] = subscriptions = [];
+            if (!_subscribersByChannel.TryGetValue(channel, out var subscriptions))
+                _subscribersByChannel[channel] = subscriptions = [];
             subscriptions.Add(handover.Subscription);
         }
 
@@ -255,16 +255,16 @@ internal sealed partial class ListenHub
 
     private void Remove(Subscription subscription, string channel)
     {
-        if (!_subscribers.TryGetValue(channel, out var subscriptions))
+        if (!_subscribersByChannel.TryGetValue(channel, out var subscriptions))
             return;
         subscriptions.Remove(subscription);
         if (subscriptions.Count == 0)
-            _subscribers.Remove(channel);
+            _subscribersByChannel.Remove(channel);
     }
 
     private bool IsUnused()
     {
-        if (_subscribers.Count > 0 || _handovers.Count > 0)
+        if (_subscribersByChannel.Count > 0 || _handovers.Count > 0)
         {
             _unusedSince = null;
             return false;
@@ -281,9 +281,9 @@ internal sealed partial class ListenHub
     /// <summary>Ends all subscriptions, and tells every client.</summary>
     private void EndSubscriptions(CloseReason reason)
     {
-        _dispatcher.Send();
+        _dispatcher.Flush();
         _unusedSince = null;
-        foreach (var subscription in _subscribers.Values.SelectMany(all => all).Distinct())
+        foreach (var subscription in _subscribersByChannel.Values.SelectMany(subscribers => subscribers).Distinct())
         {
             subscription.Reactor.Post(() =>
                 subscription.End(SqlState.AdminShutdown, CloseReason.ListenerClosed.Format(reason))
@@ -299,7 +299,7 @@ internal sealed partial class ListenHub
             });
         }
 
-        _subscribers.Clear();
+        _subscribersByChannel.Clear();
         _handovers.Clear();
     }
 }

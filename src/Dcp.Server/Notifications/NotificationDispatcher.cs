@@ -8,23 +8,23 @@ namespace Dcp.Server.Notifications;
 /// </summary>
 internal sealed class NotificationDispatcher(IReadOnlyList<Reactor> reactors)
 {
-    private readonly List<Item>[] _items = [.. reactors.Select(_ => new List<Item>())];
+    private readonly List<Item>[] _itemsByReactor = [.. reactors.Select(_ => new List<Item>())];
 
     internal void Add(Subscription subscription, SharedNotification notification) =>
-        _items[subscription.Reactor.Index].Add(new Item(subscription, notification, null));
+        _itemsByReactor[subscription.Reactor.Index].Add(new Item(subscription, notification, null));
 
     /// <summary>Adds the marker of a handover, in its place among the notifications.</summary>
     internal void Add(ChannelHandover handover) =>
-        _items[handover.Subscription.Reactor.Index].Add(new Item(handover.Subscription, null, handover));
+        _itemsByReactor[handover.Subscription.Reactor.Index].Add(new Item(handover.Subscription, null, handover));
 
-    internal void Send()
+    internal void Flush()
     {
-        for (var i = 0; i < _items.Length; i++)
+        for (var i = 0; i < _itemsByReactor.Length; i++)
         {
-            if (_items[i].Count == 0)
+            if (_itemsByReactor[i].Count == 0)
                 continue;
-            reactors[i].Post(static state => Deliver((Item[])state!), _items[i].ToArray());
-            _items[i].Clear();
+            reactors[i].Post(static state => Deliver((Item[])state!), _itemsByReactor[i].ToArray());
+            _itemsByReactor[i].Clear();
         }
     }
 
@@ -35,13 +35,13 @@ internal sealed class NotificationDispatcher(IReadOnlyList<Reactor> reactors)
             if (item.Notification is not null)
                 item.Subscription.OnHubNotification(item.Notification);
             else
-                item.Subscription.OnHubReachedMarker(item.Marker!);
+                item.Subscription.OnHubReachedMarker(item.Handover!);
         }
     }
 
     private readonly record struct Item(
         Subscription Subscription,
         SharedNotification? Notification,
-        ChannelHandover? Marker
+        ChannelHandover? Handover
     );
 }

@@ -36,8 +36,8 @@ internal sealed class Subscription(Signal signal, Counters counters)
     private readonly List<byte[]> _selfNotifications = [];
     private byte[]? _lastSelfNotification;
     private long _queuedBytes;
-    private int _countBeforeMarker;
-    private bool _isEnded;
+    private int _queuedCountAtMarker;
+    private bool _hasEnded;
 
     internal Reactor Reactor => signal.Reactor;
 
@@ -62,15 +62,15 @@ internal sealed class Subscription(Signal signal, Counters counters)
     /// <summary>The channels that the client receives through the hub, and not from a server.</summary>
     internal ChannelSet Channels { get; private set; } = ChannelSet.Empty;
 
-    /// <summary>The number of its channels that are included in the counters.</summary>
+    /// <summary>The number of this subscription's channels that the counters include.</summary>
     internal int ReportedChannelCount { get; set; }
 
-    internal bool HasQueued => _queue.Count > 0;
+    internal bool HasQueuedNotifications => _queue.Count > 0;
 
     /// <summary>Handles a notification from the listening connection.</summary>
     internal void OnHubNotification(SharedNotification notification)
     {
-        if (_isEnded || !_acceptedChannels.Contains(notification.Channel))
+        if (_hasEnded || !_acceptedChannels.Contains(notification.Channel))
             return;
         _queue.AddLast(notification);
         AddQueuedBytes(notification);
@@ -78,7 +78,7 @@ internal sealed class Subscription(Signal signal, Counters counters)
     }
 
     /// <summary>The next notification for the client, or null.</summary>
-    internal SharedNotification? Next => _queue.First?.Value;
+    internal SharedNotification? NextNotification => _queue.First?.Value;
 
     /// <summary>Sends the next notification to the client.</summary>
     internal void WriteNext(Connection client)
@@ -106,17 +106,17 @@ internal sealed class Subscription(Signal signal, Counters counters)
     {
         if (_lastSelfNotification is not { } selfNotification)
             return true;
-        var last = _queue.Last;
-        while (last is not null && !last.Value.Message.AsSpan().SequenceEqual(selfNotification))
-            last = last.Previous;
-        if (last is null && fitsEncoding && !_isEnded)
+        var lastNode = _queue.Last;
+        while (lastNode is not null && !lastNode.Value.Message.AsSpan().SequenceEqual(selfNotification))
+            lastNode = lastNode.Previous;
+        if (lastNode is null && fitsEncoding && !_hasEnded)
             return false;
         _lastSelfNotification = null;
-        RewriteSenderIds(last);
-        while (last is not null && fitsEncoding && Next is { } next)
+        RewriteSenderIds(lastNode);
+        while (lastNode is not null && fitsEncoding && NextNotification is { } next)
         {
             WriteNext(client);
-            if (ReferenceEquals(next, last.Value))
+            if (ReferenceEquals(next, lastNode.Value))
                 break;
         }
 
@@ -124,18 +124,18 @@ internal sealed class Subscription(Signal signal, Counters counters)
     }
 
     /// <summary>
-    /// Changes the client's own notifications, up to this one, from the process id of its server to the client's.
+    /// Replaces the server's process id with the client's in the client's own notifications, up to this node.
     /// </summary>
-    private void RewriteSenderIds(LinkedListNode<SharedNotification>? last)
+    private void RewriteSenderIds(LinkedListNode<SharedNotification>? lastNode)
     {
-        for (var i = _selfNotifications.Count - 1; last is not null && i >= 0; last = last.Previous)
+        for (var i = _selfNotifications.Count - 1; lastNode is not null && i >= 0; lastNode = lastNode.Previous)
         {
-            var message = last.Value.Message;
+            var message = lastNode.Value.Message;
             if (!message.AsSpan().SequenceEqual(_selfNotifications[i]))
                 continue;
             var body = message.AsSpan(MessageScanner.HeaderSize);
             var serverProcessId = BinaryPrimitives.ReadInt32BigEndian(body);
-            last.Value = last.Value with
+            lastNode.Value = lastNode.Value with
             {
                 Message = SharedNotification.BuildClientMessage(body, ClientProcessId, serverProcessId),
             };
@@ -150,9 +150,9 @@ internal sealed class Subscription(Signal signal, Counters counters)
     /// </summary>
     internal void End(string sqlState, CloseReason reason)
     {
-        if (_isEnded)
+        if (_hasEnded)
             return;
-        _isEnded = true;
+        _hasEnded = true;
         OnEnded(sqlState, reason);
     }
 
@@ -163,14 +163,14 @@ internal sealed class Subscription(Signal signal, Counters counters)
         _acceptedChannels = _acceptedChannels.Without(channels);
         for (var node = _queue.First; node is not null; )
         {
-            var following = node.Next;
+            var nextNode = node.Next;
             if (channels.Contains(node.Value.Channel))
             {
                 _queuedBytes -= node.Value.Message.Length;
                 _queue.Remove(node);
             }
 
-            node = following;
+            node = nextNode;
         }
 
         _heldFromServer.RemoveAll(notification => channels.Contains(notification.Channel));
@@ -191,14 +191,14 @@ internal sealed class Subscription(Signal signal, Counters counters)
         var channel = Encoding.UTF8.GetString(message.Channel);
         if (_handover is { } handover && channel == Hub!.MarkerChannel)
         {
-            if (message.Payload.SequenceEqual(Encoding.UTF8.GetBytes(handover.Token)))
+            if (message.Payload.SequenceEqual(Encoding.UTF8.GetBytes(handover.MarkerToken)))
                 handover.HasServerReachedMarker = true;
             return false;
         }
 
         if (
-            _handover is { HasServerReachedMarker: true } passedHandover
-            && (passedHandover.Channels.Contains(channel) || Channels.Contains(channel))
+            _handover is { HasServerReachedMarker: true } handoverPastMarker
+            && (handoverPastMarker.Channels.Contains(channel) || Channels.Contains(channel))
         )
             return false;
         var isSubscribed = Channels.Contains(channel);
@@ -230,7 +230,7 @@ internal sealed class Subscription(Signal signal, Counters counters)
     internal void OnHubReachedMarker(ChannelHandover handover)
     {
         if (ReferenceEquals(handover, _handover))
-            _countBeforeMarker = _queue.Count;
+            _queuedCountAtMarker = _queue.Count;
         handover.HasHubReachedMarker = true;
         handover.Signal.Set();
     }
@@ -247,8 +247,8 @@ internal sealed class Subscription(Signal signal, Counters counters)
         _handover = null;
         if (_heldFromServer.Count == 0)
             return;
-        List<SharedNotification> beforeMarker = [.. _queue.Take(_countBeforeMarker)];
-        List<SharedNotification> afterMarker = [.. _queue.Skip(_countBeforeMarker)];
+        List<SharedNotification> beforeMarker = [.. _queue.Take(_queuedCountAtMarker)];
+        List<SharedNotification> afterMarker = [.. _queue.Skip(_queuedCountAtMarker)];
         _queue.Clear();
         foreach (var notification in Merge(beforeMarker, oldChannels).Concat(afterMarker))
             _queue.AddLast(notification);
@@ -301,7 +301,7 @@ internal sealed class Subscription(Signal signal, Counters counters)
         }
 
         _heldFromServer.Clear();
-        if (HasQueued)
+        if (HasQueuedNotifications)
             signal.Set();
     }
 

@@ -13,7 +13,7 @@ internal sealed class CockroachLoad
     /// The value at which admission control itself begins to remove slots
     /// (admission.kv_slot_adjuster.overload_threshold).
     /// </summary>
-    private const double MaxRunnable = 32;
+    private const double MaxRunnablePerCpu = 32;
 
     /// <summary>No slot was free half of the time. dcp's own choice.</summary>
     private const double MaxExhaustedFraction = 0.5;
@@ -24,29 +24,34 @@ internal sealed class CockroachLoad
     private const double Nanosecond = 1e-9;
     private const double Microsecond = 1e-6;
 
-    private VarsReader? _previous;
+    private StatusVarsReader? _previousMetrics;
 
-    /// <param name="seconds">Time since the last reading.</param>
-    internal DatabaseLoad Compute(VarsReader current, double seconds)
+    /// <param name="elapsedSeconds">Time since the last reading.</param>
+    internal DatabaseLoad Compute(StatusVarsReader current, double elapsedSeconds)
     {
-        var previous = _previous;
-        _previous = current;
+        var previous = _previousMetrics;
+        _previousMetrics = current;
         var exhaustedFraction =
-            GetDurationUnit(current.Version) is { } unit && seconds > 0
-                ? Delta(current.ExhaustedDuration, previous?.ExhaustedDuration) * unit / seconds
+            GetDurationUnit(current.Version) is { } unit && elapsedSeconds > 0
+                ? Delta(current.ExhaustedDuration, previous?.ExhaustedDuration) * unit / elapsedSeconds
                 : null;
-        var waits = Delta(current.WaitCount, previous?.WaitCount);
+        var waitCount = Delta(current.WaitCount, previous?.WaitCount);
         var meanWait =
-            waits > 0 ? Delta(current.WaitNanoseconds, previous?.WaitNanoseconds) * Nanosecond / waits : waits;
+            waitCount > 0
+                ? Delta(current.WaitNanoseconds, previous?.WaitNanoseconds) * Nanosecond / waitCount
+                : waitCount;
         List<string> details = [];
         if (current.RunnablePerCpu is { } runnable)
             details.Add($"{runnable:0.0} runnable/cpu");
         if (exhaustedFraction is { } fraction)
             details.Add($"slots exhausted {100 * fraction:0}%");
-        if (meanWait is { } waited)
-            details.Add($"admission wait {1000 * waited:0.0}ms");
+        if (meanWait is { } waitSeconds)
+            details.Add($"admission wait {1000 * waitSeconds:0.0}ms");
         var pressure = Math.Max(
-            Math.Max((current.RunnablePerCpu ?? 0) / MaxRunnable, (exhaustedFraction ?? 0) / MaxExhaustedFraction),
+            Math.Max(
+                (current.RunnablePerCpu ?? 0) / MaxRunnablePerCpu,
+                (exhaustedFraction ?? 0) / MaxExhaustedFraction
+            ),
             (meanWait ?? 0) / MaxWaitSeconds
         );
         return new DatabaseLoad(pressure, string.Join(", ", details));
@@ -61,12 +66,12 @@ internal sealed class CockroachLoad
         if (
             version is null
             || !version.StartsWith('v')
-            || version.IndexOf('.', StringComparison.Ordinal) is var dot && dot < 0
+            || version.IndexOf('.', StringComparison.Ordinal) is var dotIndex && dotIndex < 0
         )
             return null;
         if (
             !int.TryParse(
-                version.AsSpan(1, dot - 1),
+                version.AsSpan(1, dotIndex - 1),
                 NumberStyles.None,
                 CultureInfo.InvariantCulture,
                 out var majorVersion

@@ -7,8 +7,8 @@ namespace Dcp.Server.PoolSizing;
 /// and those that wait for a lock wait for each other. Readings are noisy, so each is averaged with the previous
 /// smoothed value.
 /// </summary>
-/// <param name="cores">The number of cores of the server's host; 0 if not set. Then only locks count.</param>
-internal sealed class PostgresLoad(int cores)
+/// <param name="coreCount">The number of cores of the server's host; 0 if not set. Then only locks count.</param>
+internal sealed class PostgresLoad(int coreCount)
 {
     /// <summary>
     /// One cell with three numbers: backends that run without waiting, those that wait for a lock, and all active ones.
@@ -19,13 +19,13 @@ internal sealed class PostgresLoad(int cores)
         + "from pg_catalog.pg_stat_activity where state = 'active' and backend_type = 'client backend' and pid <> pg_catalog.pg_backend_pid()";
 
     /// <summary>
-    /// The number of running backends per core from which on the server is overloaded. dcp's own choice; the throughput
-    /// usually decides much earlier.
+    /// The number of running backends per core at which the server counts as overloaded. dcp's own choice; the
+    /// throughput usually decides much earlier.
     /// </summary>
     private const double MaxRunningPerCore = 4;
 
     /// <summary>
-    /// The part of active backends waiting for locks from which on more of them are harmful. This only stops growth,
+    /// The fraction of active backends waiting for locks above which more backends are harmful. This only stops growth,
     /// because in a healthy database, too, one lock may have many waiters.
     /// </summary>
     private const double MaxBlockedFraction = 0.5;
@@ -49,17 +49,20 @@ internal sealed class PostgresLoad(int cores)
                 return null;
         }
 
-        var (running, blocked, active) = (numbers[0], numbers[1], numbers[2]);
-        _smoothedRunning = Smooth(_smoothedRunning, running);
-        _smoothedBlockedFraction = Smooth(_smoothedBlockedFraction, active > 0 ? (double)blocked / active : 0);
-        var cpuPressure = cores > 0 ? _smoothedRunning.Value / (MaxRunningPerCore * cores) : 0;
+        var (runningCount, blockedCount, activeCount) = (numbers[0], numbers[1], numbers[2]);
+        _smoothedRunning = Smooth(_smoothedRunning, runningCount);
+        _smoothedBlockedFraction = Smooth(
+            _smoothedBlockedFraction,
+            activeCount > 0 ? (double)blockedCount / activeCount : 0
+        );
+        var cpuPressure = coreCount > 0 ? _smoothedRunning.Value / (MaxRunningPerCore * coreCount) : 0;
         var lockPressure = Math.Min(
             MaxLockPressure,
             _smoothedBlockedFraction.Value / MaxBlockedFraction * StopGrowthPressure
         );
         var text = string.Create(
             CultureInfo.InvariantCulture,
-            $"{running} running, {blocked} waiting for locks, {active} active{(cores > 0 ? $", {cores} cores" : "")}"
+            $"{runningCount} running, {blockedCount} waiting for locks, {activeCount} active{(coreCount > 0 ? $", {coreCount} cores" : "")}"
         );
         return new DatabaseLoad(Math.Max(cpuPressure, lockPressure), text);
     }

@@ -44,10 +44,10 @@ internal sealed class SizeController
     private readonly ThroughputWindow _window = new();
     private readonly SizeGain _gain = new();
     private readonly SizeNoise _noise = new();
-    private double _center;
+    private double _centerSize;
     private double _previousThroughput;
     private int _previousSize;
-    private long _previousTransactions;
+    private long _previousTransactionCount;
     private double _firstProbeThroughput;
     private int _firstProbeSize;
     private bool _probesHighFirst = true;
@@ -59,9 +59,9 @@ internal sealed class SizeController
     internal SizeController(SizeBounds bounds)
     {
         Bounds = bounds;
-        _center = bounds.InitialSize;
+        _centerSize = bounds.InitialSize;
         Phase = SizePhase.Growing;
-        Size = Center;
+        Size = CenterSize;
         _window.Begin(hasSizeChanged: true, ThroughputWindow.ShortWindowFraction);
     }
 
@@ -76,7 +76,7 @@ internal sealed class SizeController
     internal int MaxProbedSize => Math.Max(Size, HighProbeSize);
 
     /// <summary>The best size found so far.</summary>
-    internal int Center => (int)Math.Round(_center);
+    internal int CenterSize => (int)Math.Round(_centerSize);
 
     /// <summary>The last gradient of throughput over size, as an elasticity.</summary>
     internal double Elasticity { get; private set; }
@@ -90,7 +90,7 @@ internal sealed class SizeController
         if (bounds == Bounds)
             return;
         Bounds = bounds;
-        SetCenter(_center);
+        SetCenter(_centerSize);
         BeginProbe();
     }
 
@@ -116,7 +116,7 @@ internal sealed class SizeController
                 CompareProbes(sample.Pressure);
                 break;
             case SizePhase.Resting:
-                Rest();
+                ContinueResting();
                 break;
             default:
                 if (_window.IsSaturated)
@@ -136,9 +136,9 @@ internal sealed class SizeController
     {
         if (Phase == SizePhase.BackingOff && !_window.IsComplete)
             return;
-        SetCenter(Math.Min(_center, Size) * BackOffFactor);
+        SetCenter(Math.Min(_centerSize, Size) * BackOffFactor);
         _gain.Reset();
-        Apply(SizePhase.BackingOff, Center);
+        EnterPhase(SizePhase.BackingOff, CenterSize);
     }
 
     private void Grow(double pressure)
@@ -150,7 +150,7 @@ internal sealed class SizeController
         }
 
         if (!IsFirstSize)
-            Elasticity = Math.Clamp(Slope(_previousSize, _previousThroughput, Size, Throughput), -1, 1);
+            Elasticity = Math.Clamp(GetElasticity(_previousSize, _previousThroughput, Size, Throughput), -1, 1);
         var keepsScaling = IsFirstSize || Elasticity >= MinGrowthElasticity;
         if (!keepsScaling)
             SetCenter(Math.Sqrt((double)_previousSize * Size));
@@ -162,9 +162,9 @@ internal sealed class SizeController
 
         _previousThroughput = Throughput;
         _previousSize = Size;
-        _previousTransactions = _window.Transactions;
+        _previousTransactionCount = _window.TransactionCount;
         SetCenter(Math.Max(Size + 1, Size * GrowthFactor));
-        Apply(SizePhase.Growing, Center);
+        EnterPhase(SizePhase.Growing, CenterSize);
     }
 
     /// <summary>No other size was measured yet that could be compared with this one.</summary>
@@ -182,9 +182,9 @@ internal sealed class SizeController
         if (IsFirstSize)
             return true;
         var standardError =
-            Math.Sqrt((1.0 / _window.Transactions) + (1.0 / _previousTransactions))
+            Math.Sqrt((1.0 / _window.TransactionCount) + (1.0 / _previousTransactionCount))
             / Math.Log((double)Size / _previousSize);
-        return Slope(_previousSize, _previousThroughput, Size, _window.Throughput) - standardError
+        return GetElasticity(_previousSize, _previousThroughput, Size, _window.Throughput) - standardError
             >= MinGrowthElasticity;
     }
 
@@ -202,7 +202,7 @@ internal sealed class SizeController
             _firstProbeThroughput = Throughput;
             _firstProbeSize = Size;
             _isSecondProbe = true;
-            Apply(SizePhase.Probing, _probesHighFirst ? LowProbeSize : HighProbeSize);
+            EnterPhase(SizePhase.Probing, _probesHighFirst ? LowProbeSize : HighProbeSize);
             return;
         }
 
@@ -214,7 +214,11 @@ internal sealed class SizeController
 
         var logThroughput = (Math.Log(_firstProbeThroughput) + Math.Log(Throughput)) / 2;
         if (_firstProbeThroughput > 0 && Throughput > 0)
-            Step(Slope(_firstProbeSize, _firstProbeThroughput, Size, Throughput), logThroughput, pressure);
+            StepCenter(
+                GetElasticity(_firstProbeSize, _firstProbeThroughput, Size, Throughput),
+                logThroughput,
+                pressure
+            );
         _probesHighFirst = !_probesHighFirst;
         if (!_gain.IsSettled)
         {
@@ -224,14 +228,14 @@ internal sealed class SizeController
 
         _restWindowsLeft = _nextRestWindows;
         _nextRestWindows = Math.Min(2 * _nextRestWindows, MaxRestWindows);
-        Apply(SizePhase.Resting, Center);
+        EnterPhase(SizePhase.Resting, CenterSize);
     }
 
-    private void Step(double slope, double logThroughput, double pressure)
+    private void StepCenter(double elasticity, double logThroughput, double pressure)
     {
         // Real gradients lie between -1 and 1. Larger values mean that the database changed between the windows.
-        Elasticity = Math.Clamp(slope, -1, 1);
-        if (HasJumped(logThroughput))
+        Elasticity = Math.Clamp(elasticity, -1, 1);
+        if (HasThroughputJumped(logThroughput))
         {
             _gain.Reset();
             _nextRestWindows = 1;
@@ -245,12 +249,12 @@ internal sealed class SizeController
         if (gradient > 0 && pressure >= NearOverloadPressure)
             gradient = 0;
         _gain.Adapt(gradient);
-        SetCenter(_center * Math.Exp(_gain.Value * _noise.StepScale * gradient));
+        SetCenter(_centerSize * Math.Exp(_gain.Value * _noise.StepScale * gradient));
     }
 
-    private void Rest()
+    private void ContinueResting()
     {
-        if (Throughput > 0 && HasJumped(Math.Log(Throughput)) && _window.IsSaturated)
+        if (Throughput > 0 && HasThroughputJumped(Math.Log(Throughput)) && _window.IsSaturated)
         {
             _gain.Reset();
             _nextRestWindows = 1;
@@ -263,7 +267,7 @@ internal sealed class SizeController
             _window.Begin(hasSizeChanged: false, 1);
     }
 
-    private bool HasJumped(double logThroughput) =>
+    private bool HasThroughputJumped(double logThroughput) =>
         _lastLogThroughput != 0
         && Math.Abs(logThroughput - _lastLogThroughput)
             > Math.Max(JumpThreshold, JumpNoiseFactor * _noise.TypicalChange);
@@ -271,17 +275,17 @@ internal sealed class SizeController
     private void BeginProbe()
     {
         _isSecondProbe = false;
-        Apply(SizePhase.Probing, _probesHighFirst ? HighProbeSize : LowProbeSize);
+        EnterPhase(SizePhase.Probing, _probesHighFirst ? HighProbeSize : LowProbeSize);
     }
 
     /// <summary>Keeps the size for later, because no client waits and the size does not matter.</summary>
     private void HoldSize(SizePhase phase)
     {
         _isSecondProbe = false;
-        Apply(phase, Center);
+        EnterPhase(phase, CenterSize);
     }
 
-    private void Apply(SizePhase phase, int size)
+    private void EnterPhase(SizePhase phase, int size)
     {
         Phase = phase;
         _window.Begin(
@@ -291,24 +295,27 @@ internal sealed class SizeController
         Size = size;
     }
 
-    private void SetCenter(double center) => _center = Math.Clamp(center, Bounds.Min, Bounds.Max);
+    private void SetCenter(double center) => _centerSize = Math.Clamp(center, Bounds.Min, Bounds.Max);
 
     /// <summary>
     /// The larger probed size: at least one above the center, unless that exceeds the maximum.
     /// </summary>
     private int HighProbeSize =>
-        Math.Min(Bounds.Max, Math.Max(Center + 1, (int)Math.Round(_center * (1 + ProbeDistance))));
+        Math.Min(Bounds.Max, Math.Max(CenterSize + 1, (int)Math.Round(_centerSize * (1 + ProbeDistance))));
 
     private int LowProbeSize
     {
         get
         {
-            var low = Math.Max(Bounds.Min, Math.Min(Center - 1, (int)Math.Round(_center / (1 + ProbeDistance))));
+            var low = Math.Max(
+                Bounds.Min,
+                Math.Min(CenterSize - 1, (int)Math.Round(_centerSize / (1 + ProbeDistance)))
+            );
             return low < HighProbeSize ? low : Math.Max(Bounds.Min, HighProbeSize - 1);
         }
     }
 
-    private static double Slope(int size, double throughput, int otherSize, double otherThroughput) =>
+    private static double GetElasticity(int size, double throughput, int otherSize, double otherThroughput) =>
         size == otherSize || throughput <= 0 || otherThroughput <= 0
             ? 0
             : Math.Log(otherThroughput / throughput) / Math.Log((double)otherSize / size);

@@ -12,33 +12,33 @@ internal sealed class SizeGain
     private const double MinGain = 0.08;
     private const int StreakLength = 4;
 
-    private int _signChanges;
+    private int _signChangeCount;
     private int _streak;
-    private int _sign;
+    private int _lastSign;
 
-    internal double Value => Math.Max(MinGain, InitialGain / (1 + (0.5 * _signChanges)));
+    internal double Value => Math.Max(MinGain, InitialGain / (1 + (0.5 * _signChangeCount)));
 
     /// <summary>More steps gain nothing at present.</summary>
-    internal bool IsSettled => _signChanges >= 4;
+    internal bool IsSettled => _signChangeCount >= 4;
 
     internal void Adapt(double gradient)
     {
         var sign = Math.Sign(gradient);
         if (sign == 0)
             return;
-        if (_sign != 0 && sign != _sign)
+        if (_lastSign != 0 && sign != _lastSign)
         {
-            _signChanges++;
+            _signChangeCount++;
             _streak = 0;
         }
         else if (++_streak >= StreakLength)
         {
-            _signChanges = Math.Max(0, _signChanges - 2);
+            _signChangeCount = Math.Max(0, _signChangeCount - 2);
             _streak = 0;
         }
 
-        _sign = sign;
+        _lastSign = sign;
     }
 
-    internal void Reset() => _signChanges = _streak = _sign = 0;
+    internal void Reset() => _signChangeCount = _streak = _lastSign = 0;
 }

@@ -14,17 +14,17 @@ internal sealed class SizeNoise
     private const double MaxWindowScale = 4;
 
     private double? _lastGradient;
-    private double _variance = 0.0625;
+    private double _gradientVariance = 0.0625;
 
     /// <summary>The usual change of throughput between two comparisons, as a logarithm.</summary>
     internal double TypicalChange { get; private set; }
 
     /// <summary>The factor by which noise shortens a step.</summary>
-    internal double StepScale => 1 / (1 + (_variance / (HalfStepDeviation * HalfStepDeviation)));
+    internal double StepScale => 1 / (1 + (_gradientVariance / (HalfStepDeviation * HalfStepDeviation)));
 
     /// <summary>The length for a window, relative to the usual one.</summary>
     internal double WindowScale =>
-        Math.Clamp(_variance / (HalfStepDeviation * HalfStepDeviation / 2), 1, MaxWindowScale);
+        Math.Clamp(_gradientVariance / (HalfStepDeviation * HalfStepDeviation / 2), 1, MaxWindowScale);
 
     /// <summary>Records a change of throughput, as a logarithm.</summary>
     internal void RecordChange(double change) => TypicalChange += SmoothingFactor * (Math.Abs(change) - TypicalChange);
@@ -33,7 +33,7 @@ internal sealed class SizeNoise
     internal void RecordGradient(double gradient)
     {
         if (_lastGradient is { } last)
-            _variance += SmoothingFactor * (((gradient - last) * (gradient - last) / 2) - _variance);
+            _gradientVariance += SmoothingFactor * (((gradient - last) * (gradient - last) / 2) - _gradientVariance);
         _lastGradient = gradient;
     }
 }

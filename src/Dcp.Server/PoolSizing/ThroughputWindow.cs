@@ -22,31 +22,31 @@ internal sealed class ThroughputWindow
     private const double MaxSeconds = 20;
     private const double MaxSettlingSeconds = 5;
 
-    private double _scale = 1;
-    private double _settlingSeconds;
+    private double _lengthScale = 1;
+    private double _settlingSecondsLeft;
     private double _seconds;
-    private long _transactions;
-    private int _samples;
+    private long _transactionCount;
+    private int _sampleCount;
     private int _samplesWithWaiters;
     private double _meanLeaseSeconds;
 
-    internal long Transactions => _transactions;
+    internal long TransactionCount => _transactionCount;
 
     /// <summary>Transactions a second.</summary>
-    internal double Throughput => _transactions / _seconds;
+    internal double Throughput => _transactionCount / _seconds;
 
     /// <summary>Clients were waiting most of the time, so the size was the limit.</summary>
-    internal bool IsSaturated => _samplesWithWaiters * 2 > _samples;
+    internal bool IsSaturated => _samplesWithWaiters * 2 > _sampleCount;
 
     internal bool IsComplete =>
-        _seconds >= MaxSeconds * Math.Min(_scale, 1)
+        _seconds >= MaxSeconds * Math.Min(_lengthScale, 1)
         || (
-            _seconds >= (_scale < 1 ? MinShortWindowSeconds : MinSeconds * _scale)
-            && _transactions >= RequiredTransactions * _scale
+            _seconds >= (_lengthScale < 1 ? MinShortWindowSeconds : MinSeconds * _lengthScale)
+            && _transactionCount >= RequiredTransactions * _lengthScale
         );
 
     /// <summary>The window is not complete, but a clear difference is already visible.</summary>
-    internal bool CanDecideEarly => _seconds >= MinShortWindowSeconds && _transactions >= MinEarlyTransactions;
+    internal bool CanDecideEarly => _seconds >= MinShortWindowSeconds && _transactionCount >= MinEarlyTransactions;
 
     /// <summary>
     /// Begins a new window. After a size change, samples are ignored for about two mean transaction times.
@@ -54,26 +54,26 @@ internal sealed class ThroughputWindow
     /// <param name="scale">The length, relative to the usual one.</param>
     internal void Begin(bool hasSizeChanged, double scale)
     {
-        _scale = scale;
-        _settlingSeconds = hasSizeChanged ? Math.Clamp(2 * _meanLeaseSeconds, 0.3, MaxSettlingSeconds) : 0;
+        _lengthScale = scale;
+        _settlingSecondsLeft = hasSizeChanged ? Math.Clamp(2 * _meanLeaseSeconds, 0.3, MaxSettlingSeconds) : 0;
         _seconds = 0;
-        _transactions = 0;
-        _samples = _samplesWithWaiters = 0;
+        _transactionCount = 0;
+        _sampleCount = _samplesWithWaiters = 0;
     }
 
     internal void Add(in SizeSample sample)
     {
-        if (sample.Transactions > 0)
-            _meanLeaseSeconds = sample.LeaseSeconds / sample.Transactions;
-        if (_settlingSeconds > 0)
+        if (sample.TransactionCount > 0)
+            _meanLeaseSeconds = sample.LeaseSeconds / sample.TransactionCount;
+        if (_settlingSecondsLeft > 0)
         {
-            _settlingSeconds -= sample.Seconds;
+            _settlingSecondsLeft -= sample.Seconds;
             return;
         }
 
         _seconds += sample.Seconds;
-        _transactions += sample.Transactions;
-        _samples++;
+        _transactionCount += sample.TransactionCount;
+        _sampleCount++;
         if (sample.HasWaiters)
             _samplesWithWaiters++;
     }

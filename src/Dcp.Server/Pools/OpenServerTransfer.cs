@@ -31,7 +31,7 @@ internal static class OpenServerTransfer
     {
         pool.WithLock(scheduler => scheduler.Adopt(server));
         pool.Constraints.ForceAcquire();
-        pool.Set.Log.ServerConnected(server.LogName, server.LocalAddress);
+        pool.PoolSet.Log.ServerConnected(server.LogName, server.LocalAddress);
     }
 
     /// <summary>
@@ -40,9 +40,12 @@ internal static class OpenServerTransfer
     /// </summary>
     internal static bool TryDetach(this Pool pool, ServerConnection server)
     {
-        if (pool.Settings.MaxAbandonedConnections is not (> 0 and var limit) || !pool.DetachedServers.TryAcquire(limit))
+        if (
+            pool.Settings.MaxAbandonedConnections is not (> 0 and var limit)
+            || !pool.DetachedServerSlots.TryAcquire(limit)
+        )
             return false;
-        pool.Set.Log.Note($"{server.LogName} leaves the pool to finish the statement of a disconnected client");
+        pool.PoolSet.Log.Note($"{server.LogName} leaves the pool to finish the statement of a disconnected client");
         pool.OnTransferred(server);
         return true;
     }
@@ -51,6 +54,6 @@ internal static class OpenServerTransfer
     internal static void CloseDetached(this Pool pool, ServerConnection server, CloseReason reason)
     {
         server.Close(reason);
-        pool.DetachedServers.Release();
+        pool.DetachedServerSlots.Release();
     }
 }

@@ -19,19 +19,19 @@ internal sealed partial class Pool
     }
 
     /// <summary>Closes an idle server because there are too many. False if none is idle. Any thread.</summary>
-    internal bool TryTrim() => TryEvictOldestIdle(CloseReason.AboveShare);
+    internal bool TryTrim() => TryEvictOldestIdle(CloseReason.AboveLimitShare);
 
     /// <summary>
     /// Closes the servers of a host that may no longer be used: idle ones now, the others when they come back, or at
-    /// once if <paramref name="abort"/> is true. Any thread.
+    /// once if <paramref name="abortsBusy"/> is true. Any thread.
     /// </summary>
-    internal void DrainTarget(TargetState target, CloseReason reason, bool abort)
+    internal void DrainTarget(TargetState target, CloseReason reason, bool abortsBusy)
     {
-        var (busy, idle) = WithLock(scheduler =>
-            (abort ? scheduler.GetBusyServers(target).ToArray() : [], scheduler.MarkForClose(target, reason))
+        var (busyServers, idleServers) = WithLock(scheduler =>
+            (abortsBusy ? scheduler.GetBusyServers(target).ToArray() : [], scheduler.MarkForClose(target, reason))
         );
-        Discard(idle, reason);
-        foreach (ServerConnection server in busy)
+        Discard(idleServers, reason);
+        foreach (ServerConnection server in busyServers)
             server.Connection?.Post(() => server.Abort(reason));
     }
 
@@ -45,7 +45,8 @@ internal sealed partial class Pool
     }
 
     /// <summary>Keeps a server that only a pause has marked, or returns the reason to close it. Any thread.</summary>
-    internal CloseReason? CancelPause(ServerConnection server) => WithLock(_ => server.Unmark(CloseReason.Paused));
+    internal CloseReason? CancelPause(ServerConnection server) =>
+        WithLock(_ => server.UnmarkForClose(CloseReason.Paused));
 
     /// <summary>Closes the shared LISTEN connections. Those still needed are replaced. Any thread.</summary>
     internal void CloseListeners(CloseReason reason)
@@ -61,9 +62,9 @@ internal sealed partial class Pool
     /// Closes a server on a host that has more than its share, preferably an idle one, and opens another on the host
     /// that lacks it. False if the pool has none there. Any thread.
     /// </summary>
-    internal bool TryRebalanceOne(TargetState from, bool onlyIdle)
+    internal bool TryRebalanceOne(TargetState target, bool onlyIdle)
     {
-        if (WithLock(scheduler => scheduler.RebalanceOne(from, onlyIdle)) is not { } decision)
+        if (WithLock(scheduler => scheduler.RebalanceOne(target, onlyIdle)) is not { } decision)
             return false;
         Execute(decision);
         return true;

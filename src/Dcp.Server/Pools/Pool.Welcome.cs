@@ -13,7 +13,7 @@ internal sealed partial class Pool
     /// </summary>
     private const int MaxCachedStartups = 1000;
 
-    private const string ApplicationName = "application_name";
+    private const string ApplicationNameKey = "application_name";
 
     private readonly ConcurrentDictionary<string, ParameterValues> _overridesByStartup = new();
     private readonly RequestedParameters?[] _recentStartups = new RequestedParameters?[16];
@@ -86,36 +86,36 @@ internal sealed partial class Pool
     /// <summary>
     /// Finds the cached result of these startup parameters; null if a server has to validate them. Any thread.
     /// </summary>
-    /// <param name="requested">The startup parameters other than user and database.</param>
-    internal RequestedParameters? FindStartup(IReadOnlyList<KeyValuePair<string, string>> requested)
+    /// <param name="parameters">The startup parameters other than user and database.</param>
+    internal RequestedParameters? FindStartup(IReadOnlyList<KeyValuePair<string, string>> parameters)
     {
-        if (LoginParameters.Count == 0 || Database.Outage.HasTimedOut(Set))
+        if (LoginParameters.Count == 0 || Database.Outage.HasTimedOut(PoolSet))
             return null;
 
-        string? application = null;
-        for (var i = 0; i < requested.Count; i++)
+        string? applicationName = null;
+        for (var i = 0; i < parameters.Count; i++)
         {
-            if (Database.Schema.Effects.IsCheckedPerSession(requested[i].Key))
+            if (Database.Schema.Effects.IsCheckedPerSession(parameters[i].Key))
                 return null;
 
-            application = IsApplicationName(requested[i].Key) ? requested[i].Value : application;
+            applicationName = IsApplicationName(parameters[i].Key) ? parameters[i].Value : applicationName;
         }
 
         // Clients of one application have the same parameters, and keep them only once.
         foreach (var recent in _recentStartups)
         {
-            if (recent is not null && recent.Matches(requested) && ReferenceEquals(recent.Defaults, Defaults))
+            if (recent is not null && recent.Matches(parameters) && ReferenceEquals(recent.Defaults, Defaults))
                 return recent;
         }
 
         var overrides = ConnectQueryParameters;
-        if (requested.Count > 0 && !_overridesByStartup.TryGetValue(GetCacheKey(requested), out overrides))
+        if (parameters.Count > 0 && !_overridesByStartup.TryGetValue(GetCacheKey(parameters), out overrides))
             return null;
 
         // application_name may have any value and often differs between clients, so it is not part of the key.
         RequestedParameters request = new(
-            [.. requested],
-            application is null ? overrides : overrides.With(ApplicationName, application),
+            [.. parameters],
+            applicationName is null ? overrides : overrides.With(ApplicationNameKey, applicationName),
             Defaults
         );
         return _recentStartups[(uint)Interlocked.Increment(ref _nextRecentIndex) % _recentStartups.Length] = request;
@@ -125,10 +125,10 @@ internal sealed partial class Pool
     internal void CacheStartup(RequestedParameters request)
     {
         if (_overridesByStartup.Count < MaxCachedStartups && LoginParameters.Count > 0)
-            _overridesByStartup[GetCacheKey(request.Requested)] = ConnectQueryParameters[ApplicationName]
+            _overridesByStartup[GetCacheKey(request.Requested)] = ConnectQueryParameters[ApplicationNameKey]
                 is { } applicationName
-                ? request.Overrides.With(ApplicationName, applicationName)
-                : request.Overrides.Without(ApplicationName);
+                ? request.Overrides.With(ApplicationNameKey, applicationName)
+                : request.Overrides.Without(ApplicationNameKey);
     }
 
     /// <summary>Logs once which settings are useful for a database that turns out to be CockroachDB.</summary>
@@ -141,7 +141,7 @@ internal sealed partial class Pool
         )
             return;
         Database.DetectedDialect = Dialect.CockroachDb;
-        Set.Log.CockroachDetected(Database.Name);
+        PoolSet.Log.CockroachDetected(Database.Name);
     }
 
     private void ClearStartupCache()
@@ -150,11 +150,11 @@ internal sealed partial class Pool
         Array.Clear(_recentStartups);
     }
 
-    private static string GetCacheKey(IReadOnlyList<KeyValuePair<string, string>> requested) =>
+    private static string GetCacheKey(IReadOnlyList<KeyValuePair<string, string>> parameters) =>
         string.Join(
             '\0',
-            requested.Where(item => !IsApplicationName(item.Key)).Select(item => $"{item.Key}\0{item.Value}")
+            parameters.Where(item => !IsApplicationName(item.Key)).Select(item => $"{item.Key}\0{item.Value}")
         );
 
-    private static bool IsApplicationName(string name) => SettingNames.AreEqual(name, ApplicationName);
+    private static bool IsApplicationName(string name) => SettingNames.AreEqual(name, ApplicationNameKey);
 }

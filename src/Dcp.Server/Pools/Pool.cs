@@ -11,12 +11,12 @@ namespace Dcp.Server.Pools;
 /// connection is only used on its own reactor, and moves to the reactor of its next client.
 /// </summary>
 /// <remarks>
-/// Members are for any thread if they say so. <c>Pool.LoginParameters.cs</c> has the parameters for new clients.
+/// Members are for any thread if they say so. <c>Pool.Welcome.cs</c> has the parameters for new clients.
 /// </remarks>
 internal sealed partial class Pool
 {
     private readonly PoolScheduler _scheduler;
-    private PoolLock _gate = new();
+    private PoolLock _lock = new();
     private volatile PoolAutoSizer? _autoSizer;
     private int _clientCount;
 
@@ -28,7 +28,7 @@ internal sealed partial class Pool
         IReadOnlyList<Reactor> reactors
     )
     {
-        Set = set;
+        PoolSet = set;
         Database = database;
         User = user;
         Reactors = reactors;
@@ -40,13 +40,13 @@ internal sealed partial class Pool
             Constraints
         );
         CopyHotSettings(settings);
-        _autoSizer = settings.AutoSize is { } bounds ? new PoolAutoSizer(bounds) : null;
+        _autoSizer = settings.AutoSizeBounds is { } bounds ? new PoolAutoSizer(bounds) : null;
         CountersByReactor = [.. reactors.Select(reactor => new Counters(LatencyBuckets.For(reactor.Clock)))];
         Credentials = PoolCredentials.Resolve(set.Registry.Config, database, user.Name, null);
         ClusterShare.Max = set.Registry.GetClusterShare(this).Guaranteed;
     }
 
-    internal PoolSet Set { get; }
+    internal PoolSet PoolSet { get; }
 
     internal Database Database { get; }
 
@@ -73,10 +73,10 @@ internal sealed partial class Pool
     internal ConnectionLimit ClusterShare { get; } = new(0);
 
     /// <summary>The reads that wait outside of the queue for a turn on the primary (reads_on_primary).</summary>
-    internal ConnectionLimit WaitingReads { get; } = new(0);
+    internal ConnectionLimit WaitingReadSlots { get; } = new(0);
 
     /// <summary>The servers that finish abandoned statements outside the pool (max_abandoned_connections).</summary>
-    internal ConnectionLimit DetachedServers { get; } = new(0);
+    internal ConnectionLimit DetachedServerSlots { get; } = new(0);
 
     /// <summary>The credentials of its servers. Any thread.</summary>
     internal ServerCredentials Credentials { get; private set; }
@@ -139,14 +139,14 @@ internal sealed partial class Pool
     internal long? UnusedSince => WithLock(static scheduler => scheduler.UnusedSince);
 
     /// <summary>The number of servers that clients use, or would use if there were more. Any thread.</summary>
-    internal int Demand => WithLock(static scheduler => scheduler.Demand);
+    internal int ServerDemand => WithLock(static scheduler => scheduler.ServerDemand);
 
     /// <summary>Begins to measure for how long the lock is held, for the benchmark. Any thread.</summary>
-    internal PoolLockMeter StartLockMeter() => _gate.Meter = new PoolLockMeter();
+    internal PoolLockMeter StartLockMeter() => _lock.Meter = new PoolLockMeter();
 
     /// <summary>Applies secrets that a reload may have changed, and keys from a client's login. Any thread.</summary>
     internal void RefreshCredentials(ScramKeys? keys) =>
-        Credentials = PoolCredentials.Resolve(Set.Registry.Config, Database, User.Name, keys ?? Credentials.Keys);
+        Credentials = PoolCredentials.Resolve(PoolSet.Registry.Config, Database, User.Name, keys ?? Credentials.Keys);
 
     internal void OnClientJoined() => Interlocked.Increment(ref _clientCount);
 
@@ -163,7 +163,7 @@ internal sealed partial class Pool
     {
         var now = waiter.Reactor.Now;
         PoolDecision decision;
-        using (_gate.EnterScope())
+        using (_lock.EnterScope())
             decision = _scheduler.Acquire(waiter, now);
         // Only the server's own reactor may use its connection.
         if (
@@ -203,7 +203,7 @@ internal sealed partial class Pool
         var now = reactor.Now;
         server.Connection!.Owner = null;
         PoolDecision decision;
-        using (_gate.EnterScope())
+        using (_lock.EnterScope())
             decision = _scheduler.Release(server, reactor.Index, now);
         Execute(decision);
     }
@@ -283,17 +283,17 @@ internal sealed partial class Pool
     internal void OnServerLoggedIn(ServerConnection server)
     {
         WithLock(scheduler => scheduler.OnLoggedIn(server));
-        Set.Log.ServerConnected(server.LogName, server.LocalAddress);
+        PoolSet.Log.ServerConnected(server.LogName, server.LocalAddress);
         LogFlavor(server);
     }
 
     /// <summary>
     /// Opens servers for waiting clients and for min_pool_size, as far as the limits allow. Any thread.
     /// </summary>
-    internal void Grow() => Grow(withMinimum: true);
+    internal void Grow() => Grow(includeMinPoolSize: true);
 
     /// <summary>Opens servers for waiting clients only. Any thread.</summary>
-    internal void GrowForWaiters() => Grow(withMinimum: false);
+    internal void GrowForWaiters() => Grow(includeMinPoolSize: false);
 
     /// <summary>
     /// Runs an action under the lock. Not for <see cref="Rent"/> and <see cref="Return"/>, which every transaction
@@ -301,13 +301,13 @@ internal sealed partial class Pool
     /// </summary>
     internal T WithLock<T>(Func<PoolScheduler, T> action)
     {
-        using (_gate.EnterScope())
+        using (_lock.EnterScope())
             return action(_scheduler);
     }
 
     internal void WithLock(Action<PoolScheduler> action)
     {
-        using (_gate.EnterScope())
+        using (_lock.EnterScope())
             action(_scheduler);
     }
 
@@ -317,18 +317,18 @@ internal sealed partial class Pool
         CanRetry = settings.HasRetries;
         AlwaysRunsResetQuery = settings.ServerResetQueryAlways;
         ResetsBetweenClients = settings.ServerCleanAlways;
-        NextAuditAt = SessionAudit.GetNextAuditAt(Reactors[0], settings, Set.Count);
+        NextAuditAt = SessionAudit.GetNextAuditAt(Reactors[0], settings, PoolSet.Count);
         HasClusterLimits = settings.LimitScope == LimitScope.Cluster;
     }
 
-    private void Grow(bool withMinimum)
+    private void Grow(bool includeMinPoolSize)
     {
         PoolDecision decision;
         do
         {
             var now = Reactors[0].Clock.GetTimestamp();
-            using (_gate.EnterScope())
-                decision = _scheduler.DecideNext(now, withMinimum);
+            using (_lock.EnterScope())
+                decision = _scheduler.DecideNext(now, includeMinPoolSize);
         } while (Execute(decision));
     }
 
@@ -345,12 +345,12 @@ internal sealed partial class Pool
                 server!.WatchWhileIdle();
                 return false;
             case PoolAction.Check:
-                ServerActivator.Check(server!);
+                ServerActivator.BeginCheck(server!);
                 return true;
             case PoolAction.Open:
                 if (decision.Reason == PoolReason.UsingReserve)
-                    Set.Log.TakingReserve(server!.LogName);
-                ServerActivator.Open(server!, decision.Client);
+                    PoolSet.Log.TakingReserve(server!.LogName);
+                ServerActivator.BeginOpen(server!, decision.Client);
                 return true;
             case PoolAction.Close:
                 Discard(server!, decision.CloseReason!);
@@ -369,10 +369,10 @@ internal sealed partial class Pool
         }
     }
 
-    private void GrowLater(TimeSpan pause)
+    private void GrowLater(TimeSpan delay)
     {
         var reactor = Reactor.Current ?? Reactors[0];
-        reactor.Post(() => reactor.Schedule(pause, () =>
+        reactor.Post(() => reactor.Schedule(delay, () =>
             {
                 WithLock(static scheduler => scheduler.OnRetryDelayElapsed());
                 Grow();
@@ -382,7 +382,7 @@ internal sealed partial class Pool
     /// <summary>Measures the pool, and applies the size that is best now. One thread.</summary>
     private void UpdateAutoSize()
     {
-        if (Settings.AutoSize is { } bounds)
+        if (Settings.AutoSizeBounds is { } bounds)
             (_autoSizer ??= new PoolAutoSizer(bounds)).Update(this, bounds);
         else
             _autoSizer = null;

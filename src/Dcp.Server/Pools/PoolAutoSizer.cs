@@ -40,43 +40,43 @@ internal sealed class PoolAutoSizer(SizeBounds bounds)
     /// <summary>Measures the pool if it is time. One thread.</summary>
     internal void Update(Pool pool, SizeBounds newBounds)
     {
-        var loadMonitor = pool.Database.LoadMonitor ??= new DatabaseLoadMonitor(pool.Set, pool.Database);
+        var loadMonitor = pool.Database.LoadMonitor ??= new DatabaseLoadMonitor(pool.PoolSet, pool.Database);
         var clock = pool.Reactors[0].Clock;
         var now = clock.GetTimestamp();
         var elapsed = clock.GetElapsedTime(_sampledAt, now);
         if (_sampledAt != 0 && elapsed < s_minInterval)
             return;
-        Load = loadMonitor.Current;
-        Counters sum = new();
+        Load = loadMonitor.CurrentLoad;
+        Counters totals = new();
         foreach (var counters in pool.CountersByReactor)
-            counters.AddTo(sum);
-        loadMonitor.OnHeartbeat(isUsed: sum.Transactions != _lastTransactionCount || pool.HasWaiters);
+            counters.AddTo(totals);
+        loadMonitor.OnHeartbeat(isUsed: totals.Transactions != _lastTransactionCount || pool.HasWaiters);
         SizeSample sample = new(
             elapsed.TotalSeconds,
-            sum.Transactions - _lastTransactionCount,
-            (double)(sum.TransactionTime - _lastTransactionTime) / clock.TimestampFrequency,
+            totals.Transactions - _lastTransactionCount,
+            (double)(totals.TransactionTime - _lastTransactionTime) / clock.TimestampFrequency,
             pool.HasWaiters,
             Load.Pressure
         );
-        var isFirst = _sampledAt == 0;
+        var isFirstSample = _sampledAt == 0;
         _sampledAt = now;
-        _lastTransactionCount = sum.Transactions;
-        _lastTransactionTime = sum.TransactionTime;
+        _lastTransactionCount = totals.Transactions;
+        _lastTransactionTime = totals.TransactionTime;
         Controller.SetBounds(HostLimit.ClampBounds(pool, newBounds));
-        if (!isFirst)
+        if (!isFirstSample)
             Controller.AddSample(sample);
-        if (Controller.Center == _loggedSize)
+        if (Controller.CenterSize == _loggedSize)
             return;
-        pool.Set.Log.PoolSized(
+        pool.PoolSet.Log.PoolSized(
             $"{pool.Database.Name}/{pool.User.Name}",
             _loggedSize,
-            Controller.Center,
+            Controller.CenterSize,
             Controller.Phase.ToLabel(),
             Controller.Throughput,
             Controller.Elasticity,
             Load.Text
         );
-        _loggedSize = Controller.Center;
+        _loggedSize = Controller.CenterSize;
         ChangeCount++;
     }
 }

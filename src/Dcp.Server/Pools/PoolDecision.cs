@@ -21,7 +21,7 @@ internal readonly record struct PoolDecision(
     /// <summary>The limit that is reached, for <see cref="PoolAction.Evict"/>.</summary>
     internal ConnectionLimit? Limit { get; init; }
 
-    /// <summary>Time until the pool has to ask again; zero if it need not.</summary>
+    /// <summary>Time until the pool must retry; zero if it need not.</summary>
     internal TimeSpan RetryDelay { get; init; }
 
     /// <summary>The pool is blocked, but can continue after an eviction or a delay.</summary>
@@ -36,7 +36,7 @@ internal readonly record struct PoolDecision(
 /// <summary>The kinds of decisions.</summary>
 internal enum PoolAction
 {
-    /// <summary>Nothing happens until the next event, or until the pause is over.</summary>
+    /// <summary>Nothing happens until the next event, or until the retry delay is over.</summary>
     Wait,
 
     /// <summary>The client gets the server.</summary>
@@ -71,7 +71,7 @@ internal static class PoolReason
     internal const string BelowMinimum = "there are fewer than min_pool_size";
     internal const string ServerAvailable = "a server is free";
     internal const string Full = "as many are open as may be";
-    internal const string EnoughPending = "enough are on their way";
+    internal const string EnoughServersPending = "enough are on their way";
     internal const string LoginBackoff = "logins are under way, or failed lately";
     internal const string RateLimited = "server_connect_rate";
     internal const string SharedLimitReached = "a shared limit is reached";

@@ -30,12 +30,12 @@ internal struct PoolLock()
         return new LockScope(_lock, meter, Stopwatch.GetTimestamp());
     }
 
-    internal readonly ref struct LockScope(Lock gate, PoolLockMeter? meter, long enteredAt)
+    internal readonly ref struct LockScope(Lock heldLock, PoolLockMeter? meter, long enteredAt)
     {
         public void Dispose()
         {
             meter?.OnExited(Stopwatch.GetTimestamp() - enteredAt);
-            gate.Exit();
+            heldLock.Exit();
         }
     }
 }

@@ -11,9 +11,9 @@ internal sealed class PoolLockMeter
 {
     private const int SubBucketBits = 4;
     private const int BucketsPerDoubling = 1 << SubBucketBits;
-    private const int Doublings = 40;
+    private const int DoublingCount = 40;
 
-    private readonly long[] _counts = new long[BucketsPerDoubling * Doublings];
+    private readonly long[] _bucketCounts = new long[BucketsPerDoubling * DoublingCount];
 
     /// <summary>The number of times that the lock was taken, and how often another thread had it then.</summary>
     internal long HoldCount { get; private set; }
@@ -37,7 +37,7 @@ internal sealed class PoolLockMeter
         HoldCount++;
         TotalNanoseconds += nanoseconds;
         MaxNanoseconds = Math.Max(MaxNanoseconds, nanoseconds);
-        _counts[GetBucket(nanoseconds)]++;
+        _bucketCounts[GetBucket(nanoseconds)]++;
     }
 
     /// <summary>
@@ -50,9 +50,9 @@ internal sealed class PoolLockMeter
         if (rank == 0)
             return 0;
         var i = 0;
-        for (long cumulative = 0; i < _counts.Length - 1; i++)
+        for (long cumulative = 0; i < _bucketCounts.Length - 1; i++)
         {
-            cumulative += _counts[i];
+            cumulative += _bucketCounts[i];
             if (cumulative >= rank)
                 break;
         }
@@ -67,7 +67,7 @@ internal sealed class PoolLockMeter
         var doubling = BitOperations.Log2((ulong)value) - SubBucketBits;
         return Math.Min(
             ((doubling + 1) * BucketsPerDoubling) + (int)(value >> doubling) - BucketsPerDoubling,
-            (BucketsPerDoubling * Doublings) - 1
+            (BucketsPerDoubling * DoublingCount) - 1
         );
     }
 

@@ -9,20 +9,20 @@ namespace Dcp.Server.Pools;
 internal sealed partial class PoolScheduler
 {
     /// <summary>
-    /// Handles an idle server that was lost or sent an unexpected message. The decision may have a pause before a
-    /// server is opened for the minimum. It is Wait if a client has just taken the server, and will notice the error.
+    /// Handles an idle server that was lost or sent an unexpected message. The decision may delay opening a server for
+    /// min_pool_size. It is Wait if a client has just taken the server, and will notice the error.
     /// </summary>
     internal PoolDecision OnIdleServerLost(PooledServer server, CloseReason reason, long now)
     {
         if (server.State != ServerState.Idle)
             return PoolDecision.Wait("it is in use");
-        Move(server, ServerState.Active);
+        SetState(server, ServerState.Active);
 
         // If a server closes right after its login, the next probably will too. The pause prevents a reconnect loop.
-        var pause = _time.ToTicks(LoginBackoff.InitialDelay);
-        if (server.HasServed || now - server.ConnectedAt >= pause)
+        var retryDelay = _time.ToTicks(LoginBackoff.InitialDelay);
+        if (server.HasServed || now - server.ConnectedAt >= retryDelay)
             return PoolDecision.Close(server, reason);
-        _nextMinimumOpenAt = now + pause;
+        _nextMinPoolOpenAt = now + retryDelay;
         return PoolDecision.Close(server, reason) with { RetryDelay = LoginBackoff.InitialDelay };
     }
 
@@ -52,7 +52,7 @@ internal sealed partial class PoolScheduler
         }
 
         foreach (var decision in closeDecisions)
-            Move(decision.Server!, ServerState.Active);
+            SetState(decision.Server!, ServerState.Active);
         UnusedSince = hasClients || Servers.Any() ? null : UnusedSince ?? now;
         return closeDecisions;
     }
@@ -76,13 +76,13 @@ internal sealed partial class PoolScheduler
     /// <summary>Removes and returns the idle servers, of one target or of all.</summary>
     internal IReadOnlyList<PooledServer> RemoveIdle(TargetState? target = null)
     {
-        PooledServer[] idle =
+        PooledServer[] idleServers =
         [
             .. Shared.Idle.Where(server => target is null || ReferenceEquals(server.TargetState, target)),
         ];
-        foreach (var server in idle)
-            Move(server, ServerState.Active);
-        return idle;
+        foreach (var server in idleServers)
+            SetState(server, ServerState.Active);
+        return idleServers;
     }
 
     /// <summary>Removes the server that has been idle longest, to be closed. Null if none is idle.</summary>
@@ -91,7 +91,7 @@ internal sealed partial class PoolScheduler
         if (Shared.PeekIdle(oldest: true) is not { } oldest)
             return null;
         oldest.MarkForClose(reason);
-        Move(oldest, ServerState.Active);
+        SetState(oldest, ServerState.Active);
         return oldest;
     }
 
@@ -99,19 +99,19 @@ internal sealed partial class PoolScheduler
     /// Moves a server away from a target that has more than its share: closes an idle one now, or marks a busy one to
     /// be closed later. Another is opened on the target that lacks it. Null if there is none.
     /// </summary>
-    internal PoolDecision? RebalanceOne(TargetState from, bool onlyIdle)
+    internal PoolDecision? RebalanceOne(TargetState target, bool onlyIdle)
     {
-        var onTarget = Servers.Where(server => ReferenceEquals(server.TargetState, from)).ToList();
-        if (onTarget.Find(server => server.State == ServerState.Idle) is { } idle)
+        var targetServers = Servers.Where(server => ReferenceEquals(server.TargetState, target)).ToList();
+        if (targetServers.Find(server => server.State == ServerState.Idle) is { } idleServer)
         {
-            idle.MarkForClose(CloseReason.Rebalanced);
-            Move(idle, ServerState.Active);
-            return PoolDecision.Close(idle, CloseReason.Rebalanced);
+            idleServer.MarkForClose(CloseReason.Rebalanced);
+            SetState(idleServer, ServerState.Active);
+            return PoolDecision.Close(idleServer, CloseReason.Rebalanced);
         }
 
-        if (onlyIdle || onTarget.Find(server => server.CloseReason is null) is not { } busy)
+        if (onlyIdle || targetServers.Find(server => server.CloseReason is null) is not { } busyServer)
             return null;
-        busy.MarkForClose(CloseReason.Rebalanced);
+        busyServer.MarkForClose(CloseReason.Rebalanced);
         return PoolDecision.Wait("it is in use");
     }
 }

@@ -36,10 +36,10 @@ internal sealed partial class PoolScheduler
     /// <summary>
     /// The time before which no server is opened for the minimum. Waiting clients have pauses of their own.
     /// </summary>
-    private long _nextMinimumOpenAt = long.MinValue;
+    private long _nextMinPoolOpenAt = long.MinValue;
 
-    /// <summary>Number of servers to open because others were closed to be moved.</summary>
-    private int _pendingReplacements;
+    /// <summary>Number of servers to open in place of those closed for rebalancing.</summary>
+    private int _pendingReplacementCount;
 
     /// <summary>A timer will retry opening servers when the rate limit allows it.</summary>
     private bool _isRetryScheduled;
@@ -55,7 +55,7 @@ internal sealed partial class PoolScheduler
         _servers = new PoolServers(reactorCount);
         _settings = settings;
         Settings = settings;
-        if (settings.AutoSize is { } bounds)
+        if (settings.AutoSizeBounds is { } bounds)
             SetAutoSize(bounds.InitialSize, bounds.InitialSize);
     }
 
@@ -68,7 +68,7 @@ internal sealed partial class PoolScheduler
             _lifetimePolicy.Configure(value, _time);
             Overload.CanShed = value.LoadShedding;
             _isRoundRobin = value.ServerRoundRobin;
-            _checkDelay = value.CheckQuery is null ? long.MaxValue : _time.ToTicks(value.ServerCheckDelay);
+            _checkDelay = value.EffectiveCheckQuery is null ? long.MaxValue : _time.ToTicks(value.ServerCheckDelay);
             if (_maxInUse == 0)
                 _maxOpen = value.PoolSize;
         }
@@ -82,14 +82,14 @@ internal sealed partial class PoolScheduler
         (_maxInUse, _maxOpen) = size > 0 ? (size + overflow, maxOpen + overflow) : (0, _settings.PoolSize + overflow);
 
     /// <summary>The number of waiting clients, including those that want a server of their own.</summary>
-    internal int WaitingCount => _queue.Count + _queue.DedicatedCount;
+    internal int WaitingCount => _queue.SharedCount + _queue.DedicatedCount;
 
     internal OverloadController Overload { get; }
 
-    internal bool HasWaiters => _queue.Count > 0;
+    internal bool HasWaiters => _queue.SharedCount > 0;
 
     /// <summary>The error of the last login to the database; null if it succeeded.</summary>
-    internal PoolError? LoginFailure => _loginBackoff.Failure;
+    internal PoolError? LoginFailure => _loginBackoff.LastError;
 
     /// <summary>The time of the last request that the database has answered, unless a server was lost since.</summary>
     internal long LastResponseAt { get; private set; } = long.MinValue;
@@ -108,12 +108,12 @@ internal sealed partial class PoolScheduler
     internal long? UnusedSince { get; private set; }
 
     /// <summary>The number of servers that clients use, or would use if there were more.</summary>
-    internal int Demand
+    internal int ServerDemand
     {
         get
         {
-            var used = Servers.Count() - CountInState(ServerState.Idle);
-            return Math.Max(used, used - CountInState(ServerState.New) + WaitingCount);
+            var usedCount = Servers.Count() - CountInState(ServerState.Idle);
+            return Math.Max(usedCount, usedCount - CountInState(ServerState.New) + WaitingCount);
         }
     }
 
@@ -153,15 +153,15 @@ internal sealed partial class PoolScheduler
     /// as many clients as were ahead of it. Without overtaking, servers would always move, and all to the same reactor:
     /// clients that arrive together also wait together, and the reactors would work in turns.
     /// </summary>
-    private int MaxOvertake => Math.Max(2 * Shared.Count, _queue.Count);
+    private int MaxOvertake => Math.Max(2 * Shared.Count, _queue.SharedCount);
 
     /// <summary>Gives a client that wants a server an idle one, or lets it wait.</summary>
     internal PoolDecision Acquire(Waiter client, long now)
     {
-        client.Begin(now);
+        client.BeginWait(now);
         if (client.Kind == ServerKind.Shared)
         {
-            if (_queue.Count == 0 && !_constraints.IsPaused && !IsAtMaxInUse && FindIdle(client, now) is { } server)
+            if (!HasWaiters && !_constraints.IsPaused && !IsAtMaxInUse && FindIdle(client, now) is { } server)
                 return Assign(server, client, now);
             if (
                 client.IsInLogin
@@ -170,7 +170,7 @@ internal sealed partial class PoolScheduler
                 && !_servers.HasLiveServer
             )
             {
-                var failure = _loginBackoff.Failure!;
+                var failure = _loginBackoff.LastError!;
                 client.Failure = failure with
                 {
                     Reason = CloseReason.FromMessage(
@@ -186,7 +186,7 @@ internal sealed partial class PoolScheduler
         else
             _queue.Add(client);
         // In a busy pool, there is no need to check everything else for each new client.
-        return IsSaturated ? PoolDecision.Wait(PoolReason.Full) : DecideNext(now, withMinimum: false);
+        return IsSaturated ? PoolDecision.Wait(PoolReason.Full) : DecideNext(now, includeMinPoolSize: false);
     }
 
     /// <summary>
@@ -207,12 +207,12 @@ internal sealed partial class PoolScheduler
     /// <param name="reactorIndex">Index of the server's reactor.</param>
     internal PoolDecision Release(PooledServer server, int reactorIndex, long now)
     {
-        if (_queue.Count > 0)
-            Overload.OnReturned(server, InUseCount, now);
+        if (HasWaiters)
+            Overload.OnServerReturned(server, InUseCount, now);
         server.OnReturned();
         if (server.PendingCancelCount > 0)
         {
-            Move(server, ServerState.BeingCanceled);
+            SetState(server, ServerState.BeingCanceled);
             return PoolDecision.Wait("a cancel request is under way");
         }
 
@@ -221,58 +221,58 @@ internal sealed partial class PoolScheduler
         if (!server.IsUsable)
             return PoolDecision.Close(server, CloseReason.ServerClosed);
         LastResponseAt = Math.Max(LastResponseAt, server.QuietSince);
-        if ((_constraints.IsLimitExceeded ? CloseReason.AboveShare : GetCloseReason(server, now)) is { } reason)
+        if ((_constraints.IsLimitExceeded ? CloseReason.AboveLimitShare : GetCloseReason(server, now)) is { } reason)
             return PoolDecision.Close(server, reason);
-        if (_constraints.TryYield(server, Shared.Count == 1, _queue.Count > 0, now) is { } limit)
+        if (_constraints.TryYield(server, Shared.Count == 1, HasWaiters, now) is { } limit)
             return PoolDecision.Close(server, limit.EvictionReason);
-        var canAssign = _queue.Count > 0 && (_maxInUse == 0 || InUseCount <= _maxInUse);
-        var next = canAssign
+        var canAssign = HasWaiters && (_maxInUse == 0 || InUseCount <= _maxInUse);
+        var nextWaiter = canAssign
             ? _queue.OverloadOrder?.Choose(_queue, reactorIndex, InUseCount, now)
                 ?? _queue.ChooseFor(reactorIndex, MaxOvertake)
             : null;
-        if (!_queue.HasOnlyShared && ShouldEvictForDedicated(next))
+        if (!_queue.HasOnlyShared && ShouldEvictForDedicated(nextWaiter))
         {
-            server.MarkForClose(CloseReason.EvictedForSize);
-            return PoolDecision.Close(server, CloseReason.EvictedForSize);
+            server.MarkForClose(CloseReason.EvictedForPoolSize);
+            return PoolDecision.Close(server, CloseReason.EvictedForPoolSize);
         }
 
-        if (next is not null)
+        if (nextWaiter is not null)
         {
-            _queue.Remove(next);
-            return Assign(server, next, now);
+            _queue.Remove(nextWaiter);
+            return Assign(server, nextWaiter, now);
         }
 
         server.OnIdle(now, reactorIndex, _nextIdleSequence++);
-        Move(server, ServerState.Idle);
+        SetState(server, ServerState.Idle);
         return new PoolDecision(PoolAction.MakeIdle, PoolReason.NoWaiters, server);
     }
 
     /// <summary>
-    /// The next step for waiting clients and for the minimum. The pool calls this again after each step, until there is
-    /// none.
+    /// Decides the next step for waiting clients and for min_pool_size. The pool calls this again after each step,
+    /// until there is none.
     /// </summary>
-    internal PoolDecision DecideNext(long now, bool withMinimum)
+    internal PoolDecision DecideNext(long now, bool includeMinPoolSize)
     {
         if (_constraints.IsPaused)
             return PoolDecision.Wait(PoolReason.Paused);
-        if (_queue.First(ServerKind.Shared) is { } first && !IsAtMaxInUse)
+        if (_queue.First(ServerKind.Shared) is { } firstWaiter && !IsAtMaxInUse)
         {
-            if (FindIdle(first, now) is { } server)
+            if (FindIdle(firstWaiter, now) is { } server)
             {
-                _queue.Remove(first);
-                return Assign(server, first, now);
+                _queue.Remove(firstWaiter);
+                return Assign(server, firstWaiter, now);
             }
 
-            if (Shared.PeekIdle(_isRoundRobin) is { } stale && _queue.Count > _servers.CountBeingChecked())
+            if (Shared.PeekIdle(_isRoundRobin) is { } stale && _queue.SharedCount > _servers.CountBeingChecked())
             {
                 stale.BeginCheck();
-                Move(stale, ServerState.Tested);
+                SetState(stale, ServerState.Tested);
                 return new PoolDecision(PoolAction.Check, "it was idle for long", stale);
             }
         }
 
         var blocker = PoolDecision.Wait(PoolReason.NoWaiters);
-        for (var client = _queue.FirstAfter(null); client is not null; client = _queue.FirstAfter(client))
+        for (var client = _queue.NextHeadAfter(null); client is not null; client = _queue.NextHeadAfter(client))
         {
             var decision = OpenFor(client, now);
             if (decision.Action == PoolAction.Open)
@@ -281,12 +281,12 @@ internal sealed partial class PoolScheduler
                 blocker = decision;
         }
 
-        if (withMinimum && !blocker.IsResolvable)
-            blocker = OpenForMinimum(now);
+        if (includeMinPoolSize && !blocker.IsResolvable)
+            blocker = OpenForMinPoolSize(now);
         return blocker.IsResolvable ? ResolveBlocker(blocker) : blocker;
     }
 
-    /// <summary>The pause of a decision is over, so the limit is checked again.</summary>
+    /// <summary>Records that a decision's retry delay is over, so that the limit is checked again.</summary>
     internal void OnRetryDelayElapsed() => _isRetryScheduled = false;
 
     /// <summary>Records that a new server has logged in.</summary>
@@ -294,7 +294,7 @@ internal sealed partial class PoolScheduler
     {
         if (server.Kind == ServerKind.Shared)
             _loginBackoff.OnSuccess();
-        Move(server, ServerState.Active);
+        SetState(server, ServerState.Active);
     }
 
     /// <summary>
@@ -303,14 +303,14 @@ internal sealed partial class PoolScheduler
     /// </summary>
     internal PoolDecision OnLoginFailed(ServerLoginFailure failure, TimeSpan maxDelay, long now)
     {
-        var pause = _loginBackoff.OnFailure(failure, maxDelay, now);
+        var retryDelay = _loginBackoff.OnFailure(failure, maxDelay, now);
         var shouldFail =
             !failure.IsUnreachable
             && !_servers.HasLiveServer
-            && _loginBackoff.TryReport(failure, _settings.ServerLoginRetry, now);
+            && _loginBackoff.TryReportToWaiters(failure, _settings.ServerLoginRetry, now);
         return new PoolDecision(shouldFail ? PoolAction.Fail : PoolAction.Wait, PoolReason.LoginBackoff)
         {
-            RetryDelay = pause,
+            RetryDelay = retryDelay,
         };
     }
 
@@ -318,7 +318,7 @@ internal sealed partial class PoolScheduler
     internal void ClearLoginFailure() => _loginBackoff.Reset();
 
     /// <summary>Records that dcp runs an internal query on the server before returning it to the pool.</summary>
-    internal void MarkTesting(PooledServer server) => Move(server, ServerState.Tested);
+    internal void MarkTesting(PooledServer server) => SetState(server, ServerState.Tested);
 
     /// <summary>Removes a server that is gone. False if it was already removed.</summary>
     /// <param name="isLost">The connection has broken, so the database may be down.</param>
@@ -329,8 +329,8 @@ internal sealed partial class PoolScheduler
         if (isLost)
             LastResponseAt = long.MinValue;
         if (server.CloseReason == CloseReason.Rebalanced)
-            _pendingReplacements++;
-        Move(server, ServerState.Closed);
+            _pendingReplacementCount++;
+        SetState(server, ServerState.Closed);
         return true;
     }
 
@@ -339,7 +339,7 @@ internal sealed partial class PoolScheduler
     {
         _loginBackoff.OnSuccess();
         _servers[server.Kind].Add(server);
-        Move(server, ServerState.Active);
+        SetState(server, ServerState.Active);
     }
 
     /// <summary>Records that the pool is about to be used.</summary>
@@ -366,7 +366,7 @@ internal sealed partial class PoolScheduler
     private PoolDecision Assign(PooledServer server, Waiter client, long now)
     {
         if (server.State != ServerState.Active)
-            Move(server, ServerState.Active);
+            SetState(server, ServerState.Active);
         server.OnLeased(now);
         client.IsAssigned = true;
         return new PoolDecision(PoolAction.Assign, PoolReason.ServerAvailable, server, client);
@@ -374,12 +374,12 @@ internal sealed partial class PoolScheduler
 
     /// <summary>
     /// The slot of a returned server is needed by a client that wants a server of its own, and has waited longer than
-    /// <paramref name="next"/>.
+    /// <paramref name="nextWaiter"/>.
     /// </summary>
-    private bool ShouldEvictForDedicated(Waiter? next) =>
+    private bool ShouldEvictForDedicated(Waiter? nextWaiter) =>
         IsAtMaxOpen
         && _queue.First(ServerKind.Dedicated) is { } dedicated
-        && (next is null || dedicated.Sequence < next.Sequence)
+        && (nextWaiter is null || dedicated.Sequence < nextWaiter.Sequence)
         && !_servers.IsEvicting;
 
     /// <summary>
@@ -391,8 +391,8 @@ internal sealed partial class PoolScheduler
         if (client.Kind == ServerKind.Shared)
         {
             var openingCount = Shared.CountInState(ServerState.New);
-            if (_queue.Count <= openingCount + _servers.CountBeingChecked())
-                return PoolDecision.Wait(PoolReason.EnoughPending);
+            if (_queue.SharedCount <= openingCount + _servers.CountBeingChecked())
+                return PoolDecision.Wait(PoolReason.EnoughServersPending);
             if (!_loginBackoff.CanStartLogin(openingCount, now))
                 return PoolDecision.Wait(PoolReason.LoginBackoff);
             if (IsAtMaxInUse)
@@ -422,20 +422,20 @@ internal sealed partial class PoolScheduler
     private bool CanUseReserve(Waiter client, long now) =>
         OpenCount < _maxOpen + ReserveSize && now - client.WaitingSince >= _time.ToTicks(_settings.ReservePoolTimeout);
 
-    private PoolDecision OpenForMinimum(long now)
+    private PoolDecision OpenForMinPoolSize(long now)
     {
         if (!_loginBackoff.CanStartLogin(Shared.CountInState(ServerState.New), now))
             return PoolDecision.Wait(PoolReason.LoginBackoff);
         var isBelowMinimum = OpenCount < _constraints.MinServers;
-        // Other clients have taken the slots of the servers that were closed to be moved.
+        // Other clients have taken the slots of the servers that were closed for rebalancing.
         if (IsAtMaxOpen)
-            _pendingReplacements = 0;
-        if (isBelowMinimum ? now < _nextMinimumOpenAt : _pendingReplacements == 0)
+            _pendingReplacementCount = 0;
+        if (isBelowMinimum ? now < _nextMinPoolOpenAt : _pendingReplacementCount == 0)
             return PoolDecision.Wait(PoolReason.NoWaiters);
         if (TryAcquireSlot(ServerKind.Shared, SlotPriority.Spare) is { } blocker)
             return blocker.Action == PoolAction.Evict ? PoolDecision.Wait(blocker.Reason) : blocker;
         if (!isBelowMinimum)
-            _pendingReplacements--;
+            _pendingReplacementCount--;
         return BeginOpen(
             OpenCount % _reactorCount,
             null,
@@ -448,7 +448,7 @@ internal sealed partial class PoolScheduler
         _constraints.TryAcquire(kind, priority) switch
         {
             null => null,
-            (null, var pause) => PoolDecision.Wait(PoolReason.RateLimited) with { RetryDelay = pause },
+            (null, var retryDelay) => PoolDecision.Wait(PoolReason.RateLimited) with { RetryDelay = retryDelay },
             var (limit, _) => new PoolDecision(PoolAction.Evict, PoolReason.SharedLimitReached) { Limit = limit },
         };
 
@@ -469,7 +469,7 @@ internal sealed partial class PoolScheduler
         {
             if (_servers.IsEvicting)
                 return PoolDecision.Wait(blocker.Reason);
-            var reason = blocker.Limit?.EvictionReason ?? CloseReason.EvictedForSize;
+            var reason = blocker.Limit?.EvictionReason ?? CloseReason.EvictedForPoolSize;
             if (EvictOldestIdle(reason) is { } idle)
                 return PoolDecision.Close(idle, reason);
         }
@@ -495,10 +495,10 @@ internal sealed partial class PoolScheduler
             return reason;
         if (_constraints.IsPaused)
             return CloseReason.Paused;
-        if (_maxOpen > 0 && OpenCount - closingCount > _maxOpen + (_queue.Count > 0 ? _settings.ReserveServers : 0))
-            return CloseReason.AboveSize;
+        if (_maxOpen > 0 && OpenCount - closingCount > _maxOpen + (HasWaiters ? _settings.ReserveServers : 0))
+            return CloseReason.AbovePoolSize;
         return _lifetimePolicy.TryRetire(server, _maxOpen, now) ? CloseReason.LifetimeExpired : null;
     }
 
-    private void Move(PooledServer server, ServerState to) => _servers[server.Kind].Move(server, to);
+    private void SetState(PooledServer server, ServerState state) => _servers[server.Kind].Move(server, state);
 }

@@ -21,10 +21,10 @@ internal static class PoolStats
     /// <summary>The number of servers that are being closed because there are too many.</summary>
     internal static int CountBeingTrimmed(this Pool pool) =>
         pool.WithLock(static scheduler =>
-            scheduler.Servers.Count(server => server.CloseReason == CloseReason.AboveShare)
+            scheduler.Servers.Count(server => server.CloseReason == CloseReason.AboveLimitShare)
         );
 
-    /// <summary>The number of servers on this host that are to be moved and still exist.</summary>
-    internal static int CountRebalancing(this Pool pool, TargetState from) =>
-        pool.WithLock(scheduler => scheduler.CountRebalancing(from));
+    /// <summary>The number of servers on this host that are marked for rebalancing and are still open.</summary>
+    internal static int CountRebalancing(this Pool pool, TargetState target) =>
+        pool.WithLock(scheduler => scheduler.CountRebalancing(target));
 }

@@ -3,8 +3,8 @@ using Dcp.Server.Targets;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Gives a host that has come back its share of the existing servers, a few at a time. Without this, it would take
-/// hours until their lifetimes end. Called a few times a second, by one thread.
+/// Gives a host that has come back its share of the existing servers, a few at a time. Otherwise the host would only
+/// get servers as old ones expire, which takes hours. Called a few times a second, by one thread.
 /// </summary>
 internal static class Rebalancer
 {
@@ -24,22 +24,22 @@ internal static class Rebalancer
     private static void RebalanceDatabase(PoolSet pools, Database database, TargetSet targets)
     {
         Pool[] databasePools = [.. database.Pools.All];
-        var maxMoves = 1 + (targets.Members.Sum(target => target.ActiveCount) / BatchDivisor);
-        for (var moved = 0; moved < maxMoves; moved++)
+        var maxMoves = 1 + (targets.Members.Sum(target => target.ConnectionCount) / BatchDivisor);
+        for (var movedCount = 0; movedCount < maxMoves; movedCount++)
         {
-            if (targets.FindImbalance(database.Config.SessionAttrs) is not var (from, _, surplus))
+            if (targets.FindImbalance(database.Config.SessionAttrs) is not var (sourceTarget, _, surplus))
             {
-                if (moved == 0)
+                if (movedCount == 0)
                     targets.OnBalanced();
                 return;
             }
 
             // Enough servers are already marked to move, but are still in use.
-            if (databasePools.Sum(pool => pool.CountRebalancing(from)) >= surplus)
+            if (databasePools.Sum(pool => pool.CountRebalancing(sourceTarget)) >= surplus)
                 return;
             if (
-                !databasePools.Any(pool => pool.TryRebalanceOne(from, onlyIdle: true))
-                && !databasePools.Any(pool => pool.TryRebalanceOne(from, onlyIdle: false))
+                !databasePools.Any(pool => pool.TryRebalanceOne(sourceTarget, onlyIdle: true))
+                && !databasePools.Any(pool => pool.TryRebalanceOne(sourceTarget, onlyIdle: false))
             )
                 return;
         }

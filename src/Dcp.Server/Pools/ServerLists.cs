@@ -11,9 +11,9 @@ namespace Dcp.Server.Pools;
 internal sealed class ServerLists(int reactorCount)
 {
     private readonly List<PooledServer> _all = [];
-    private readonly IntrusiveList<PooledServer> _new = new();
-    private readonly IntrusiveList<PooledServer> _tested = new();
-    private readonly IntrusiveList<PooledServer> _beingCanceled = new();
+    private readonly IntrusiveList<PooledServer> _newServers = new();
+    private readonly IntrusiveList<PooledServer> _testedServers = new();
+    private readonly IntrusiveList<PooledServer> _serversBeingCanceled = new();
     private readonly IntrusiveList<PooledServer>[] _idleByReactor =
     [
         .. Enumerable.Range(0, reactorCount).Select(_ => new IntrusiveList<PooledServer>()),
@@ -29,16 +29,20 @@ internal sealed class ServerLists(int reactorCount)
     internal IEnumerable<PooledServer> Idle => _idleByReactor.SelectMany(list => list.All);
 
     /// <summary>Servers that run an internal query before they return to the pool.</summary>
-    internal IEnumerable<PooledServer> TestedServers => _tested.All;
+    internal IEnumerable<PooledServer> TestedServers => _testedServers.All;
 
     internal int CountInState(ServerState state) =>
         state switch
         {
-            ServerState.New => _new.Count,
+            ServerState.New => _newServers.Count,
             ServerState.Idle => IdleCount,
-            ServerState.Active => Count - IdleCount - _new.Count - _tested.Count - _beingCanceled.Count,
-            ServerState.Tested => _tested.Count,
-            ServerState.BeingCanceled => _beingCanceled.Count,
+            ServerState.Active => Count
+                - IdleCount
+                - _newServers.Count
+                - _testedServers.Count
+                - _serversBeingCanceled.Count,
+            ServerState.Tested => _testedServers.Count,
+            ServerState.BeingCanceled => _serversBeingCanceled.Count,
             _ => 0,
         };
 
@@ -47,7 +51,7 @@ internal sealed class ServerLists(int reactorCount)
     {
         _all.Add(server);
         Count++;
-        _new.AddLast(server);
+        _newServers.AddLast(server);
     }
 
     /// <summary>Changes a server's state, and with it the list that contains the server. No other code does.</summary>
@@ -71,7 +75,7 @@ internal sealed class ServerLists(int reactorCount)
                 Count--;
                 break;
             default:
-                (to == ServerState.Tested ? _tested : _beingCanceled).AddLast(server);
+                (to == ServerState.Tested ? _testedServers : _serversBeingCanceled).AddLast(server);
                 break;
         }
     }
@@ -84,28 +88,28 @@ internal sealed class ServerLists(int reactorCount)
     /// An idle server on the client's reactor, or null: the client's preferred server, else a recently idle one with
     /// the client's parameters, else the most recently idle one.
     /// </summary>
-    internal PooledServer? FindIdleFor(Waiter client)
+    internal PooledServer? FindIdleFor(Waiter waiter)
     {
         // The lock is held meanwhile, and servers that were idle for long should be able to time out.
         const int maxCompared = 16;
-        var last = _idleByReactor[client.ReactorIndex].Last;
-        for (var idle = last; client.PreferredServerId != 0 && idle is not null; idle = idle.Previous)
+        var newestIdle = _idleByReactor[waiter.ReactorIndex].Last;
+        for (var idle = newestIdle; waiter.PreferredServerId != 0 && idle is not null; idle = idle.Previous)
         {
-            if (idle.Id == client.PreferredServerId)
+            if (idle.Id == waiter.PreferredServerId)
                 return idle;
         }
 
-        if (last?.Previous is null || client.Parameters is not { } parameters)
-            return last;
+        if (newestIdle?.Previous is null || waiter.Parameters is not { } parameters)
+            return newestIdle;
 
-        var server = last;
+        var server = newestIdle;
         for (var i = 0; i < maxCompared && server is not null; i++, server = server.Previous)
         {
             if (server.MatchesParameters(parameters))
                 return server;
         }
 
-        return last;
+        return newestIdle;
     }
 
     /// <summary>The idle server on any reactor that became idle first or last, or null.</summary>

@@ -13,8 +13,8 @@ internal static class ServersOnTarget
             .Where(server => server.State != ServerState.Idle && ReferenceEquals(server.TargetState, target));
 
     /// <summary>The number of servers on a target that are to be moved and still exist.</summary>
-    internal static int CountRebalancing(this PoolScheduler scheduler, TargetState from) =>
+    internal static int CountRebalancing(this PoolScheduler scheduler, TargetState target) =>
         scheduler.Servers.Count(server =>
-            ReferenceEquals(server.TargetState, from) && server.CloseReason == CloseReason.Rebalanced
+            ReferenceEquals(server.TargetState, target) && server.CloseReason == CloseReason.Rebalanced
         );
 }

@@ -21,8 +21,8 @@ internal sealed class SettingsProbeCache
     internal string[] BaselineFindings { get; set; } = [];
 
     /// <summary>
-    /// A server with these parameters has returned this hash before, so no setting has changed. The first list after
-    /// each cause shows the settings of the modules that it loads.
+    /// A server with these parameters has returned this hash before, so no setting has changed. The key includes the
+    /// cause, because a new cause may load modules whose settings only a full list shows.
     /// </summary>
     internal bool IsUnchanged(StateCause? cause, string hash, ParameterValues parameters) =>
         _parametersByHash.TryGetValue((cause?.Reason ?? "", hash), out var existing) && existing.Matches(parameters);
@@ -37,8 +37,8 @@ internal sealed class SettingsProbeCache
 
     internal void AddModuleSettings(IEnumerable<string> names)
     {
-        string[] all = [.. ModuleSettings.Union(names, StringComparer.OrdinalIgnoreCase)];
-        if (all.Length != ModuleSettings.Length && all.Length <= MaxEntries)
-            ModuleSettings = all;
+        string[] merged = [.. ModuleSettings.Union(names, StringComparer.OrdinalIgnoreCase)];
+        if (merged.Length != ModuleSettings.Length && merged.Length <= MaxEntries)
+            ModuleSettings = merged;
     }
 }

@@ -14,7 +14,7 @@ internal struct CachedAnalysis(LexerRules parseRules)
     private SqlAnalysis _analysis;
 
     /// <summary>The most recent analysis.</summary>
-    internal readonly SqlAnalysis Last => _analysis;
+    internal readonly SqlAnalysis LastAnalysis => _analysis;
 
     /// <param name="rules">The client's rules now. A server may have parsed the text with these or the original
     /// rules.</param>
@@ -24,7 +24,7 @@ internal struct CachedAnalysis(LexerRules parseRules)
             Set(
                 SqlAnalysis.Analyze(
                     body,
-                    DependsOn(body, rules ^ parseRules) ? rules | LexerRules.Uncertain : rules,
+                    IsAffectedByRules(body, rules ^ parseRules) ? rules | LexerRules.Uncertain : rules,
                     schema
                 ),
                 rules,
@@ -37,7 +37,7 @@ internal struct CachedAnalysis(LexerRules parseRules)
     internal void Set(in SqlAnalysis analysis, LexerRules rules, SchemaEffects schema) =>
         (_analysis, _rules, _schema) = (analysis, rules, schema);
 
-    private static bool DependsOn(ReadOnlySpan<byte> body, LexerRules changedRules) =>
+    private static bool IsAffectedByRules(ReadOnlySpan<byte> body, LexerRules changedRules) =>
         (changedRules & (LexerRules.BackslashEscapes | LexerRules.Uncertain)) != 0
         || (changedRules != 0 && !Ascii.IsValid(body));
 }

@@ -27,7 +27,7 @@ internal sealed class ClientStatement(
     /// <summary>Length of the text and the parameter types that the client sent, in bytes.</summary>
     internal int Length { get; } = statement.Body.Length;
 
-    /// <summary>The <see cref="LogicalClock"/> before which a server's copy is too old.</summary>
+    /// <summary>The <see cref="LogicalClock"/> value before which a server's copy is too old for this client.</summary>
     internal long PreparedAt { get; set; }
 
     /// <summary>The number of the request that prepared it; null if another process received that.</summary>
@@ -36,7 +36,7 @@ internal sealed class ClientStatement(
     /// <summary>
     /// A later request has tried to prepare the same name. That request must fail again if it is retried.
     /// </summary>
-    internal bool IsDuplicated { get; set; }
+    internal bool HasDuplicateParse { get; set; }
 
     internal ParseDependencies Dependencies { get; set; }
 
@@ -61,7 +61,7 @@ internal sealed class ClientStatement(
     /// <summary>
     /// The body of a Parse that names the types of all parameters; null if they are unknown, or are named already.
     /// </summary>
-    internal byte[]? BuildTypedBody()
+    internal byte[]? BuildBodyWithTypes()
     {
         var typesOffset = Statement.Body.AsSpan().IndexOf((byte)0) + 1;
         return ParameterTypes.Length == 0 || Statement.Body.AsSpan(typesOffset).SequenceEqual(ParameterTypes)

@@ -4,7 +4,7 @@ using Dcp.Server.Sql;
 namespace Dcp.Server.PreparedStatements;
 
 /// <summary>
-/// The prepared statements of a client by its own names, and its unnamed statement. This type is ahead of the server:
+/// The prepared statements of a client by its own names, and its unnamed statement. It is updated ahead of the server:
 /// it changes when a request is sent, because later requests depend on it, and changes back if the request fails or is
 /// skipped. For the client's reactor.
 /// </summary>
@@ -17,7 +17,7 @@ internal sealed class ClientStatements(long id)
     private const int MaxUnpooledLength = 16 * 1024;
 
     /// <summary>Approximate memory for a name in addition to its text, in bytes.</summary>
-    private const int OverheadBytes = 128;
+    private const int OverheadBytesPerName = 128;
 
     /// <summary>Created with the first name, as most clients never have one.</summary>
     private Dictionary<byte[], ClientStatement>? _byName;
@@ -41,7 +41,7 @@ internal sealed class ClientStatements(long id)
     /// <summary>The number of the present unnamed statement; 0 if there is none.</summary>
     internal long UnnamedVersion { get; private set; }
 
-    private long _lastVersion;
+    private long _lastUnnamedVersion;
 
     /// <summary>The <see cref="ResultShape"/> of the unnamed statement that the client knows.</summary>
     internal long UnnamedShape { get; set; }
@@ -73,7 +73,7 @@ internal sealed class ClientStatements(long id)
     /// <summary>
     /// The client has all of these. Otherwise a statement that executes them fails with the server's error.
     /// </summary>
-    internal bool HasAll(StatementReference[] references)
+    internal bool HasAllReferenced(StatementReference[] references)
     {
         foreach (var reference in references)
         {
@@ -137,7 +137,7 @@ internal sealed class ClientStatements(long id)
     /// <summary>Records a new unnamed statement that is too long to be stored here.</summary>
     internal void SetUnnamedWithoutBody()
     {
-        UnnamedVersion = ++_lastVersion;
+        UnnamedVersion = ++_lastUnnamedVersion;
         UnnamedShape = ResultShape.Unknown;
         _mayRunUnnamedLater = true;
         ReleaseUnnamedBody();
@@ -170,5 +170,6 @@ internal sealed class ClientStatements(long id)
         _isBufferRented = false;
     }
 
-    private static int GetSize(ClientStatement statement) => statement.Name.Length + statement.Length + OverheadBytes;
+    private static int GetSize(ClientStatement statement) =>
+        statement.Name.Length + statement.Length + OverheadBytesPerName;
 }

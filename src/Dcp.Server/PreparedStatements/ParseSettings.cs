@@ -12,21 +12,21 @@ internal sealed class ParseSettings
     private static readonly string[] s_names =
     [
         SettingNames.SearchPath,
-        SettingNames.Encoding,
+        SettingNames.ClientEncoding,
         .. SettingNames.RoleSettings,
         .. SettingNames.NullSettings,
         .. SettingNames.LiteralSettings,
     ];
 
     private static readonly uint s_searchPathMask = GetMask(SettingNames.SearchPath);
-    private static readonly uint s_userMask = GetMask(SettingNames.RoleSettings);
-    private static readonly uint s_encodingMask = GetMask(SettingNames.Encoding);
-    private static readonly uint s_nullsMask = GetMask(SettingNames.NullSettings);
-    private static readonly uint s_literalsMask = GetMask(SettingNames.LiteralSettings);
+    private static readonly uint s_roleMask = GetMask(SettingNames.RoleSettings);
+    private static readonly uint s_encodingMask = GetMask(SettingNames.ClientEncoding);
+    private static readonly uint s_nullSettingsMask = GetMask(SettingNames.NullSettings);
+    private static readonly uint s_literalSettingsMask = GetMask(SettingNames.LiteralSettings);
 
     /// <summary>The settings that PostgreSQL applies only at the first parse. Others apply at each analysis.</summary>
     private static readonly uint s_lexicalMask = GetMask(
-        SettingNames.Encoding,
+        SettingNames.ClientEncoding,
         SettingNames.StandardStrings,
         "backslash_quote"
     );
@@ -42,11 +42,13 @@ internal sealed class ParseSettings
     internal static uint GetMask(ParseDependencies dependencies) =>
         ((dependencies & ParseDependencies.Encoding) != 0 ? s_encodingMask : 0)
         | ((dependencies & ParseDependencies.Names) != 0 ? s_searchPathMask : 0)
-        | ((dependencies & ParseDependencies.Nulls) != 0 ? s_nullsMask : 0)
-        | ((dependencies & ParseDependencies.Literals) != 0 ? s_literalsMask : 0);
+        | ((dependencies & ParseDependencies.Nulls) != 0 ? s_nullSettingsMask : 0)
+        | ((dependencies & ParseDependencies.Literals) != 0 ? s_literalSettingsMask : 0);
 
-    /// <summary>The settings of a session. Returns this object if they are the same, which needs no memory.</summary>
-    internal ParseSettings Refresh<TSession>(TSession session, Func<TSession, string, string?> getValue)
+    /// <summary>
+    /// The settings of a session. Returns this object if they are the same, which avoids an allocation.
+    /// </summary>
+    internal ParseSettings WithSessionValues<TSession>(TSession session, Func<TSession, string, string?> getValue)
     {
         string?[]? values = null;
         for (var i = 0; i < s_names.Length; i++)
@@ -76,17 +78,19 @@ internal sealed class ParseSettings
     internal ParseSettings AfterRunWith(ParseSettings current) =>
         !HasOtherSearchPath(current)
             ? this
-            : new ParseSettings([.. _values.Select((value, i) => Has(s_lexicalMask, i) ? value : current._values[i])]);
+            : new ParseSettings([
+                .. _values.Select((value, i) => IsBitSet(s_lexicalMask, i) ? value : current._values[i]),
+            ]);
 
     /// <summary>The settings that decide which objects a text names.</summary>
     internal uint NameLookupMask =>
         // The default search_path usually contains "$user".
         _values[0]?.Contains("$user", StringComparison.Ordinal) == false
             ? s_searchPathMask
-            : s_searchPathMask | s_userMask;
+            : s_searchPathMask | s_roleMask;
 
     internal IEnumerable<(string Name, string? Value)> GetItems(uint mask) =>
-        Enumerable.Range(0, s_names.Length).Where(i => Has(mask, i)).Select(i => (s_names[i], _values[i]));
+        Enumerable.Range(0, s_names.Length).Where(i => IsBitSet(mask, i)).Select(i => (s_names[i], _values[i]));
 
     /// <summary>A text that is equal if the values of these settings are; null if all have their defaults.</summary>
     internal string? GetKey(uint mask)
@@ -94,14 +98,14 @@ internal sealed class ParseSettings
         StringBuilder? key = null;
         for (var i = 0; i < s_names.Length; i++)
         {
-            if (Has(mask, i) && _values[i] is { } value)
+            if (IsBitSet(mask, i) && _values[i] is { } value)
                 (key ??= new StringBuilder()).Append($"{i}:{value.Length}:{value}");
         }
 
         return key?.ToString();
     }
 
-    private static bool Has(uint mask, int index) => (mask & (1U << index)) != 0;
+    private static bool IsBitSet(uint mask, int index) => (mask & (1U << index)) != 0;
 
     private static uint GetMask(params string[] names) =>
         names.Aggregate(0U, (mask, name) => Array.IndexOf(s_names, name) is >= 0 and var i ? mask | 1U << i : mask);

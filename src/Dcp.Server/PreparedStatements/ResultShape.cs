@@ -17,15 +17,15 @@ internal static class ResultShape
     /// <summary>The description is too long to be read, so it cannot be compared.</summary>
     internal const long TooLong = 2;
 
-    private const int BytesAfterName = 18;
+    private const int ColumnBytesAfterName = 18;
 
     /// <summary>A client that knows the first shape can use a statement with the second.</summary>
-    internal static bool Matches(long known, long other) =>
-        known == other || known is Unknown or TooLong || other == TooLong;
+    internal static bool Matches(long knownShape, long otherShape) =>
+        knownShape == otherShape || knownShape is Unknown or TooLong || otherShape == TooLong;
 
     /// <param name="parameters">The body of ParameterDescription, as on the wire.</param>
     internal static long FromParameters(ReadOnlySpan<byte> parameters) =>
-        parameters.IsEmpty ? TooLong : Add(NoResult, parameters);
+        parameters.IsEmpty ? TooLong : MixBytes(NoResult, parameters);
 
     /// <param name="shape">The hash of the parameters.</param>
     /// <param name="columns">The body of RowDescription. The columns' tables are ignored.</param>
@@ -37,18 +37,18 @@ internal static class ResultShape
         while (!rest.IsEmpty)
         {
             var nameLength = rest.IndexOf((byte)0) + 1;
-            if (nameLength == 0 || rest.Length < nameLength + BytesAfterName)
+            if (nameLength == 0 || rest.Length < nameLength + ColumnBytesAfterName)
                 return TooLong;
-            var type = BinaryPrimitives.ReadInt32BigEndian(rest[(nameLength + 6)..]);
-            var modifier = BinaryPrimitives.ReadInt32BigEndian(rest[(nameLength + 12)..]);
-            shape = Mix(Mix(Add(shape, rest[..nameLength]), type), modifier);
-            rest = rest[(nameLength + BytesAfterName)..];
+            var typeOid = BinaryPrimitives.ReadInt32BigEndian(rest[(nameLength + 6)..]);
+            var typeModifier = BinaryPrimitives.ReadInt32BigEndian(rest[(nameLength + 12)..]);
+            shape = Mix(Mix(MixBytes(shape, rest[..nameLength]), typeOid), typeModifier);
+            rest = rest[(nameLength + ColumnBytesAfterName)..];
         }
 
         return shape;
     }
 
-    private static long Add(long shape, ReadOnlySpan<byte> bytes)
+    private static long MixBytes(long shape, ReadOnlySpan<byte> bytes)
     {
         foreach (var value in bytes)
             shape = Mix(shape, value);

@@ -9,10 +9,10 @@ namespace Dcp.Server.PreparedStatements;
 /// </summary>
 internal sealed class ServerStatements
 {
-    private const long None = 0,
+    private const long NoOwner = 0,
         Unknown = -1;
 
-    private readonly Dictionary<Statement, LinkedListNode<ServerStatement>> _nodes = [];
+    private readonly Dictionary<Statement, LinkedListNode<ServerStatement>> _nodesByStatement = [];
 
     /// <summary>
     /// Invalidated copies come first. The server may not have them, so they are closed and never used.
@@ -22,15 +22,15 @@ internal sealed class ServerStatements
     private long _unnamedOwnerId;
     private long _unnamedVersion;
 
-    internal int Count => _nodes.Count;
+    internal int Count => _nodesByStatement.Count;
 
     /// <summary>The server certainly has no unnamed statement.</summary>
-    internal bool HasNoUnnamed => _unnamedOwnerId == None;
+    internal bool HasNoUnnamed => _unnamedOwnerId == NoOwner;
 
     /// <summary>True if the server has the statement, which then counts as used.</summary>
     internal bool TryTouch(Statement statement)
     {
-        if (!_nodes.TryGetValue(statement, out var node) || IsInvalidated(node.Value))
+        if (!_nodesByStatement.TryGetValue(statement, out var node) || IsInvalidated(node.Value))
             return false;
         if (node.Next is null)
             return true;
@@ -43,17 +43,17 @@ internal sealed class ServerStatements
 
     /// <summary>The server's copy; null unless it certainly has one.</summary>
     internal ServerStatement? Find(Statement statement) =>
-        _nodes.TryGetValue(statement, out var node) && !IsInvalidated(node.Value) ? node.Value : null;
+        _nodesByStatement.TryGetValue(statement, out var node) && !IsInvalidated(node.Value) ? node.Value : null;
 
     /// <summary>The clients' statement that the server parsed first; null if it has none.</summary>
     internal Statement? FirstParsed =>
         _lru.Where(copy => copy.ParsedAt > 0 && !IsInvalidated(copy)).MinBy(copy => copy.ParsedAt)?.Statement;
 
-    /// <summary>Records a Parse. The caller has closed the statements of <see cref="TryEvict"/> before it.</summary>
+    /// <summary>Records a Parse. The caller first closes the statements that <see cref="TryEvict"/> returns.</summary>
     internal ServerStatement Add(Statement statement, long parsedAt = 0)
     {
         Remove(statement);
-        return (_nodes[statement] = _lru.AddLast(new ServerStatement(statement, parsedAt, _epoch))).Value;
+        return (_nodesByStatement[statement] = _lru.AddLast(new ServerStatement(statement, parsedAt, _epoch))).Value;
     }
 
     /// <summary>The <see cref="ResultShape"/> of the present unnamed statement.</summary>
@@ -61,7 +61,7 @@ internal sealed class ServerStatements
 
     internal void Remove(Statement statement)
     {
-        if (_nodes.Remove(statement, out var node))
+        if (_nodesByStatement.Remove(statement, out var node))
             _lru.Remove(node);
     }
 
@@ -71,7 +71,8 @@ internal sealed class ServerStatements
     /// </summary>
     internal bool TryEvict(int limit, [NotNullWhen(true)] out Statement? evicted)
     {
-        evicted = _lru.First?.Value is { } first && (IsInvalidated(first) || Count >= limit) ? first.Statement : null;
+        evicted =
+            _lru.First?.Value is { } oldest && (IsInvalidated(oldest) || Count >= limit) ? oldest.Statement : null;
         if (evicted is not null)
             Remove(evicted);
         return evicted is not null;
@@ -81,12 +82,12 @@ internal sealed class ServerStatements
     /// <param name="copy">The copy that the server has kept; null if it is not needed any more.</param>
     internal void Restore(Statement statement, ServerStatement? copy)
     {
-        if (_nodes.ContainsKey(statement))
+        if (_nodesByStatement.ContainsKey(statement))
             return;
         if (copy is null || IsInvalidated(copy))
             Invalidate(statement);
         else
-            _nodes[statement] = _lru.AddLast(copy);
+            _nodesByStatement[statement] = _lru.AddLast(copy);
     }
 
     /// <summary>Records that any statement may be gone. Each is prepared again when it is needed.</summary>
@@ -96,19 +97,19 @@ internal sealed class ServerStatements
     internal void Invalidate(Statement statement)
     {
         Remove(statement);
-        _nodes[statement] = _lru.AddFirst(new ServerStatement(statement, 0, Unknown));
+        _nodesByStatement[statement] = _lru.AddFirst(new ServerStatement(statement, 0, Unknown));
     }
 
     /// <summary>Removes all statements after DEALLOCATE ALL or DISCARD ALL.</summary>
     internal void Clear()
     {
-        _nodes.Clear();
+        _nodesByStatement.Clear();
         _lru.Clear();
         _epoch++;
     }
 
     internal bool HasUnnamedFor(ClientStatements client) =>
-        client.UnnamedVersion != 0 && IsUnnamed(client, client.UnnamedVersion);
+        client.UnnamedVersion != 0 && HasUnnamedVersion(client, client.UnnamedVersion);
 
     internal void SetUnnamed(ClientStatements client)
     {
@@ -117,7 +118,7 @@ internal sealed class ServerStatements
         UnnamedShape = ResultShape.Unknown;
     }
 
-    internal void ClearUnnamed() => _unnamedOwnerId = None;
+    internal void ClearUnnamed() => _unnamedOwnerId = NoOwner;
 
     /// <summary>Records that a client whose statements are not tracked may have prepared an unnamed one.</summary>
     internal void InvalidateUnnamed() => _unnamedOwnerId = Unknown;
@@ -128,7 +129,7 @@ internal sealed class ServerStatements
     /// </summary>
     internal void InvalidateUnnamed(ClientStatements client, long version)
     {
-        if (IsUnnamed(client, version))
+        if (HasUnnamedVersion(client, version))
             _unnamedOwnerId = Unknown;
     }
 
@@ -141,6 +142,6 @@ internal sealed class ServerStatements
 
     private bool IsInvalidated(ServerStatement copy) => copy.Epoch != _epoch;
 
-    private bool IsUnnamed(ClientStatements client, long version) =>
+    private bool HasUnnamedVersion(ClientStatements client, long version) =>
         _unnamedOwnerId == client.Id && _unnamedVersion == version;
 }

@@ -12,12 +12,12 @@ internal sealed class Statement
     /// <summary>
     /// The beginning of all names on servers, as with PgBouncer. Clients cannot use such names themselves.
     /// </summary>
-    internal static ReadOnlySpan<byte> Prefix => "PGBOUNCER_"u8;
+    internal static ReadOnlySpan<byte> ServerNamePrefix => "PGBOUNCER_"u8;
 
-    internal Statement(string number, string? scope, long schemaVersion, ReadOnlySpan<byte> body)
+    internal Statement(string nameSuffix, string? settingsKey, long schemaVersion, ReadOnlySpan<byte> body)
     {
-        ServerName = Encoding.ASCII.GetBytes($"PGBOUNCER_{number}");
-        Scope = scope;
+        ServerName = Encoding.ASCII.GetBytes($"PGBOUNCER_{nameSuffix}");
+        SettingsKey = settingsKey;
         SchemaVersion = schemaVersion;
         Body = body.ToArray();
     }
@@ -26,12 +26,12 @@ internal sealed class Statement
     /// An empty statement with a fixed name. If a client prepares a name a second time, the server receives a Parse of
     /// this one, so that the error is the server's own.
     /// </summary>
-    internal static Statement Duplicate { get; } = new("duplicate", null, 0, [0, 0, 0]);
+    internal static Statement DuplicatePlaceholder { get; } = new("duplicate", null, 0, [0, 0, 0]);
 
     internal byte[] ServerName { get; }
 
     /// <summary>The settings with which the text is read, such as search_path; null if none matters.</summary>
-    internal string? Scope { get; }
+    internal string? SettingsKey { get; }
 
     /// <summary>The statement belongs to one name of one client.</summary>
     internal bool IsPrivate { get; init; }

@@ -19,16 +19,20 @@ internal static class StatementErrors
         ]);
 
     /// <summary>Replaces the server's name for a statement, where it is in quotes, with the client's.</summary>
-    internal static byte[] Rename(ReadOnlySpan<byte> body, ReadOnlySpan<byte> serverName, ReadOnlySpan<byte> clientName)
+    internal static byte[] ReplaceStatementName(
+        ReadOnlySpan<byte> body,
+        ReadOnlySpan<byte> serverName,
+        ReadOnlySpan<byte> clientName
+    )
     {
         List<byte> renamed = new(body.Length + clientName.Length);
-        ReadOnlySpan<byte> quoted = [(byte)'"', .. serverName, (byte)'"'];
-        while (body.IndexOf(quoted) is >= 0 and var index)
+        ReadOnlySpan<byte> quotedName = [(byte)'"', .. serverName, (byte)'"'];
+        while (body.IndexOf(quotedName) is >= 0 and var index)
         {
             renamed.AddRange(body[..(index + 1)]);
             renamed.AddRange(clientName);
             renamed.Add((byte)'"');
-            body = body[(index + quoted.Length)..];
+            body = body[(index + quotedName.Length)..];
         }
 
         renamed.AddRange(body);
@@ -42,6 +46,6 @@ internal static class StatementErrors
         ErrorFields.TryParse(body, out var fields) && fields!.SqlState == SqlState.FeatureNotSupported;
 
     /// <summary>The server has no statement with this name.</summary>
-    internal static bool IsMissing(ReadOnlySpan<byte> body) =>
+    internal static bool IsUnknownStatement(ReadOnlySpan<byte> body) =>
         ErrorFields.TryParse(body, out var fields) && fields!.SqlState == SqlState.InvalidStatementName;
 }

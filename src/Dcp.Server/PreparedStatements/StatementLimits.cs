@@ -16,5 +16,7 @@ internal static class StatementLimits
 
     internal static readonly string TooLongMessage = $"prepared statement is longer than {MaxLength >> 20} MB";
 
-    internal static readonly CloseReason MemoryExceeded = CloseReason.StatementsTooLarge.Format(MaxTotalBytes >> 20);
+    internal static readonly CloseReason MemoryExceededReason = CloseReason.StatementsTooLarge.Format(
+        MaxTotalBytes >> 20
+    );
 }

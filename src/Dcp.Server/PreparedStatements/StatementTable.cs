@@ -11,8 +11,8 @@ internal sealed class StatementTable
     private const int InitialSweepThreshold = 1024;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<int, Slot> _slots = [];
-    private long _lastNumber;
+    private readonly Dictionary<int, Slot> _slotsByHash = [];
+    private long _lastNameNumber;
     private long _schemaVersion;
     private int _count;
     private int _sweepThreshold = InitialSweepThreshold;
@@ -28,7 +28,8 @@ internal sealed class StatementTable
     }
 
     /// <summary>A statement that <see cref="Intern"/> gives to no other client.</summary>
-    internal Statement CreatePrivate(ReadOnlySpan<byte> body) => new(NextNumber(), null, 0, body) { IsPrivate = true };
+    internal Statement CreatePrivate(ReadOnlySpan<byte> body) =>
+        new(NextNameSuffix(), null, 0, body) { IsPrivate = true };
 
     /// <summary>
     /// Records a change of the schema. A client that prepares a text from now on gets a new statement, and leaves the
@@ -40,20 +41,20 @@ internal sealed class StatementTable
             _schemaVersion++;
     }
 
-    /// <summary>The statement for this text and scope.</summary>
-    internal Statement Intern(ReadOnlySpan<byte> body, string? scope)
+    /// <summary>The statement for this text and settings key.</summary>
+    internal Statement Intern(ReadOnlySpan<byte> body, string? settingsKey)
     {
-        var hash = ComputeHash(body, scope);
+        var hash = ComputeHash(body, settingsKey);
         lock (_lock)
         {
-            _slots.TryGetValue(hash, out var first);
-            for (var slot = first; slot is not null; slot = slot.Next)
+            _slotsByHash.TryGetValue(hash, out var firstSlot);
+            for (var slot = firstSlot; slot is not null; slot = slot.Next)
             {
                 if (
                     slot.Statement.TryGetTarget(out var found)
                     && !found.IsRetired
                     && found.SchemaVersion == _schemaVersion
-                    && found.Scope == scope
+                    && found.SettingsKey == settingsKey
                     && body.SequenceEqual(found.Body)
                 )
                     return found;
@@ -62,11 +63,11 @@ internal sealed class StatementTable
             if (_count >= _sweepThreshold)
             {
                 Sweep();
-                _slots.TryGetValue(hash, out first);
+                _slotsByHash.TryGetValue(hash, out firstSlot);
             }
 
-            Statement statement = new(NextNumber(), scope, _schemaVersion, body);
-            _slots[hash] = new Slot(new WeakReference<Statement>(statement), first);
+            Statement statement = new(NextNameSuffix(), settingsKey, _schemaVersion, body);
+            _slotsByHash[hash] = new Slot(new WeakReference<Statement>(statement), firstSlot);
             _count++;
             return statement;
         }
@@ -78,10 +79,10 @@ internal sealed class StatementTable
         lock (_lock)
         {
             var liveCount = 0;
-            foreach (var hash in _slots.Keys.ToArray())
+            foreach (var hash in _slotsByHash.Keys.ToArray())
             {
-                Slot? kept = null;
-                for (var slot = _slots[hash]; slot is not null; slot = slot.Next)
+                Slot? liveChain = null;
+                for (var slot = _slotsByHash[hash]; slot is not null; slot = slot.Next)
                 {
                     if (
                         !slot.Statement.TryGetTarget(out var statement)
@@ -89,14 +90,14 @@ internal sealed class StatementTable
                         || statement.SchemaVersion != _schemaVersion
                     )
                         continue;
-                    kept = new Slot(slot.Statement, kept);
+                    liveChain = new Slot(slot.Statement, liveChain);
                     liveCount++;
                 }
 
-                if (kept is null)
-                    _slots.Remove(hash);
+                if (liveChain is null)
+                    _slotsByHash.Remove(hash);
                 else
-                    _slots[hash] = kept;
+                    _slotsByHash[hash] = liveChain;
             }
 
             _count = liveCount;
@@ -104,13 +105,14 @@ internal sealed class StatementTable
         }
     }
 
-    private string NextNumber() => Interlocked.Increment(ref _lastNumber).ToString(CultureInfo.InvariantCulture);
+    private string NextNameSuffix() =>
+        Interlocked.Increment(ref _lastNameNumber).ToString(CultureInfo.InvariantCulture);
 
-    private static int ComputeHash(ReadOnlySpan<byte> body, string? scope)
+    private static int ComputeHash(ReadOnlySpan<byte> body, string? settingsKey)
     {
         HashCode hash = new();
         hash.AddBytes(body);
-        hash.Add(scope);
+        hash.Add(settingsKey);
         return hash.ToHashCode();
     }
 

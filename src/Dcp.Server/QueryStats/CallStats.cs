@@ -10,25 +10,25 @@ internal record struct CallStats
     internal long Rows;
 
     /// <summary>Time until the clients had a server.</summary>
-    internal long WaitTime;
-    internal long DatabaseTime;
+    internal long WaitTicks;
+    internal long DatabaseTicks;
 
     /// <summary>Time spent waiting for clients to receive the responses.</summary>
-    internal long SendTime;
+    internal long SendTicks;
 
     /// <summary>The longest call, with all three parts.</summary>
-    internal long MaxTime;
+    internal long MaxTicks;
 
-    internal readonly long TotalTime => WaitTime + DatabaseTime + SendTime;
+    internal readonly long TotalTicks => WaitTicks + DatabaseTicks + SendTicks;
 
     internal void Add(in CallStats other)
     {
         Calls += other.Calls;
         Errors += other.Errors;
         Rows += other.Rows;
-        WaitTime += other.WaitTime;
-        DatabaseTime += other.DatabaseTime;
-        SendTime += other.SendTime;
-        MaxTime = Math.Max(MaxTime, other.MaxTime);
+        WaitTicks += other.WaitTicks;
+        DatabaseTicks += other.DatabaseTicks;
+        SendTicks += other.SendTicks;
+        MaxTicks = Math.Max(MaxTicks, other.MaxTicks);
     }
 }

@@ -5,15 +5,15 @@ namespace Dcp.Server.QueryStats;
 
 /// <summary>
 /// The fingerprints of a client's prepared statements by name, where dcp does not track them otherwise. The oldest
-/// names are evicted, because some drivers take a new one for each statement.
+/// names are evicted, because some drivers use a new name for each statement.
 /// </summary>
 internal sealed class FingerprintsByName
 {
-    /// <summary>Limit of names.</summary>
+    /// <summary>Maximum number of names.</summary>
     internal const int MaxNames = 200;
 
     private readonly Dictionary<byte[], StoredFingerprint> _byName = new(StatementName.Comparer);
-    private readonly Queue<byte[]> _names = new();
+    private readonly Queue<byte[]> _namesByAge = new();
 
     internal StoredFingerprint? Find(ReadOnlySpan<byte> name) =>
         _byName.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(name, out var fingerprint) ? fingerprint : null;
@@ -27,8 +27,8 @@ internal sealed class FingerprintsByName
             return;
         }
 
-        _names.Enqueue(key);
-        if (_names.Count > MaxNames)
-            _byName.Remove(_names.Dequeue());
+        _namesByAge.Enqueue(key);
+        if (_namesByAge.Count > MaxNames)
+            _byName.Remove(_namesByAge.Dequeue());
     }
 }

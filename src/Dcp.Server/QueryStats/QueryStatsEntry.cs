@@ -17,13 +17,13 @@ internal sealed class QueryStatsEntry(StatementOwner owner, StoredFingerprint fi
     /// <summary>The statement has not been evicted.</summary>
     internal bool IsInTable => _buckets.Length > 0;
 
-    /// <param name="bucket">The absolute number of the time bucket.</param>
-    internal void Add(long bucket, in CallStats stats)
+    /// <param name="bucketNumber">The absolute number of the time bucket.</param>
+    internal void Add(long bucketNumber, in CallStats stats)
     {
-        ref var slot = ref _buckets[bucket % BucketCount];
-        if (slot.Bucket < bucket)
-            slot = (bucket, default);
-        if (slot.Bucket == bucket)
+        ref var slot = ref _buckets[bucketNumber % BucketCount];
+        if (slot.Bucket < bucketNumber)
+            slot = (bucketNumber, default);
+        if (slot.Bucket == bucketNumber)
             slot.Stats.Add(stats);
     }
 

@@ -38,12 +38,12 @@ internal sealed class QueryStatsTable
     /// <summary>The statement with this text, of which only the beginning may have arrived.</summary>
     internal QueryStatsEntry GetOrAdd(StatementOwner owner, ReadOnlySpan<byte> sql)
     {
-        if (_recentSql.Find(owner, sql) is { } recent)
-            return recent;
+        if (_recentSql.Find(owner, sql) is { } cachedEntry)
+            return cachedEntry;
         var fingerprint = QueryFingerprint.WritePrefix(sql, _fingerprintBuffer);
         QueryStatsKey key = new(owner, fingerprint, StoredFingerprint.ComputeHash(fingerprint));
         if (!_byKey.TryGetValue(key, out var entry))
-            entry = Add(key.Create());
+            entry = Add(key.CreateEntry());
         if (!entry.Fingerprint.MayHavePassword)
             _recentSql.Add(sql, entry);
         return entry;
@@ -55,7 +55,7 @@ internal sealed class QueryStatsTable
             ? entry
             : Add(new QueryStatsEntry(owner, fingerprint));
 
-    /// <summary>Counts calls that are over.</summary>
+    /// <summary>Counts finished calls.</summary>
     internal void Add(QueryStatsEntry entry, in CallStats stats) =>
         (entry.IsInTable ? entry : GetOrAdd(entry.Owner, entry.Fingerprint)).Add(CurrentBucket, stats);
 
@@ -85,7 +85,7 @@ internal sealed class QueryStatsTable
     {
         var bucket = CurrentBucket;
         foreach (
-            var evicted in _entries.OrderBy(entry => entry.Sum(bucket).TotalTime).Take(EvictionBatchSize).ToArray()
+            var evicted in _entries.OrderBy(entry => entry.Sum(bucket).TotalTicks).Take(EvictionBatchSize).ToArray()
         )
         {
             _entries.Remove(evicted);

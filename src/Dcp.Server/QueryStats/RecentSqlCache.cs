@@ -11,7 +11,7 @@ internal sealed class RecentSqlCache
 {
     private const int SlotBits = 8;
 
-    /// <summary>Longer texts are not kept, in bytes.</summary>
+    /// <summary>Maximum length of a cached text, in bytes.</summary>
     private const int MaxLength = 1024;
 
     private readonly CacheSlot[] _slots = new CacheSlot[1 << SlotBits];
@@ -44,14 +44,14 @@ internal sealed class RecentSqlCache
     /// <summary>The hash ignores the end of the text, where literal values often are.</summary>
     private ref CacheSlot GetSlot(ReadOnlySpan<byte> sql)
     {
-        var mixed =
-            ReadWord(sql, sql.Length / 2)
-            ^ BitOperations.RotateLeft(ReadWord(sql, sql.Length / 4), 17)
+        var hash =
+            ReadEightBytes(sql, sql.Length / 2)
+            ^ BitOperations.RotateLeft(ReadEightBytes(sql, sql.Length / 4), 17)
             ^ (uint)sql.Length;
-        return ref _slots[(mixed * 0x9E3779B97F4A7C15) >> (64 - SlotBits)];
+        return ref _slots[(hash * 0x9E3779B97F4A7C15) >> (64 - SlotBits)];
     }
 
-    private static ulong ReadWord(ReadOnlySpan<byte> sql, int offset) =>
+    private static ulong ReadEightBytes(ReadOnlySpan<byte> sql, int offset) =>
         sql.Length - offset < sizeof(ulong) ? 0 : BinaryPrimitives.ReadUInt64LittleEndian(sql[offset..]);
 
     private struct CacheSlot

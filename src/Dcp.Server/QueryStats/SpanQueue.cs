@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace Dcp.Server.QueryStats;
 
 /// <summary>
-/// Spans on their way to the receiver of traces. If it does not keep up, further ones are lost and counted. Any thread.
+/// Spans waiting for export to the trace collector. If it falls behind, new spans are dropped and counted. Any thread.
 /// </summary>
 internal sealed class SpanQueue
 {
@@ -36,11 +36,11 @@ internal sealed class SpanQueue
     /// <summary>Removes the oldest spans.</summary>
     internal List<StatementSpan> Dequeue(int maxCount)
     {
-        List<StatementSpan> taken = [];
-        while (taken.Count < maxCount && _queue.TryDequeue(out var span))
-            taken.Add(span);
-        Interlocked.Add(ref _count, -taken.Count);
-        return taken;
+        List<StatementSpan> spans = [];
+        while (spans.Count < maxCount && _queue.TryDequeue(out var span))
+            spans.Add(span);
+        Interlocked.Add(ref _count, -spans.Count);
+        return spans;
     }
 
     /// <summary>Counts spans that were taken from the queue.</summary>

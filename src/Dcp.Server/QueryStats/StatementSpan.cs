@@ -8,7 +8,7 @@ internal sealed record StatementSpan(StatementOwner Owner, StoredFingerprint Fin
     /// <summary>The application's span; unknown if the statement begins a trace.</summary>
     internal TraceParent Parent { get; init; }
 
-    internal DateTimeOffset End { get; init; }
+    internal DateTimeOffset EndedAt { get; init; }
 
     internal TimeSpan WaitTime { get; init; }
 
@@ -19,7 +19,7 @@ internal sealed record StatementSpan(StatementOwner Owner, StoredFingerprint Fin
     internal long Rows { get; init; }
 
     /// <summary>The SQLSTATE of its error; empty if that is unknown, null if there was none.</summary>
-    internal string? Error { get; init; }
+    internal string? ErrorSqlState { get; init; }
 
     /// <summary>The host that ran it, or the path of its Unix socket.</summary>
     internal string Host { get; init; } = "";
@@ -28,5 +28,5 @@ internal sealed record StatementSpan(StatementOwner Owner, StoredFingerprint Fin
     internal int Port { get; init; }
 
     /// <summary>The database product, as OpenTelemetry names it.</summary>
-    internal string SystemName { get; init; } = "";
+    internal string DbSystemName { get; init; } = "";
 }

@@ -7,7 +7,7 @@ namespace Dcp.Server.Session;
 /// <summary>The identity of a client. Each stage of the login adds to it.</summary>
 internal sealed record ClientIdentity
 {
-    private SignedIdentity? _signed;
+    private SignedIdentity? _signedIdentity;
 
     internal string Database { get; init; } = "(nodb)";
 
@@ -51,8 +51,8 @@ internal sealed record ClientIdentity
     internal bool IsConsole { get; init; }
 
     /// <summary>The identity for row-level security. It is cached until a reload changes the entry.</summary>
-    internal SignedIdentity GetSigned(IdentityConfig config) =>
-        ReferenceEquals(_signed?.Config, config)
-            ? _signed
-            : _signed = new(config, SignedIdentity.GetName(config, this));
+    internal SignedIdentity GetSignedIdentity(IdentityConfig config) =>
+        ReferenceEquals(_signedIdentity?.Config, config)
+            ? _signedIdentity
+            : _signedIdentity = new(config, SignedIdentity.GetName(config, this));
 }

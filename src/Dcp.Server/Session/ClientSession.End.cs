@@ -22,7 +22,7 @@ internal sealed partial class ClientSession
     internal bool TaintsServer { get; private set; }
 
     /// <summary>Ends this client after an error in dcp. Other clients are not affected.</summary>
-    internal void FailInternally(Exception exception)
+    internal void FailOnInternalError(Exception exception)
     {
         Host.Log.InternalError(exception, LogName);
         Fail(SqlState.InternalError, CloseReason.InternalError);
@@ -46,7 +46,7 @@ internal sealed partial class ClientSession
 
     /// <summary>
     /// Ends the session with a fatal error. The client receives it, unless it is in the middle of a message from the
-    /// server. Returns false, for callers that pass it on.
+    /// server. Always returns false, for use in a return statement.
     /// </summary>
     internal bool Fail(string sqlState, string message, string? detail = null) =>
         Fail(ErrorFields.Create("FATAL", sqlState, message, detail));
@@ -80,7 +80,7 @@ internal sealed partial class ClientSession
     private static bool IsPostAuthError(string sqlState) =>
         sqlState is ['2', '2', ..] or ['3', 'D', ..] or ['4', '2', ..] or ['5', '5', ..];
 
-    /// <summary>Ends the session without an error. Returns false, for callers that pass it on.</summary>
+    /// <summary>Ends the session without an error. Always returns false, for use in a return statement.</summary>
     internal bool Finish(CloseReason reason)
     {
         CloseReason ??= reason;
@@ -95,8 +95,8 @@ internal sealed partial class ClientSession
     }
 
     /// <summary>
-    /// Ends the session. The only way out, called once: everything the session holds is given back or closed, and the
-    /// end is logged and counted.
+    /// Ends the session. Called exactly once: releases or closes everything the session holds, and logs and counts the
+    /// end.
     /// </summary>
     internal void End()
     {
@@ -108,7 +108,7 @@ internal sealed partial class ClientSession
         catch (Exception exception)
         {
             // The connection is still closed, and the client's slots are freed.
-            FailInternally(exception);
+            FailOnInternalError(exception);
         }
 
         ReadRouter?.End();
@@ -117,7 +117,7 @@ internal sealed partial class ClientSession
         Host.CancelKeys.Remove(this);
         Host.Log.ClientClosed(
             LogName,
-            CloseReason ?? CloseReason.ClientRequest,
+            CloseReason ?? CloseReason.ClientCloseRequest,
             (long)Reactor.Elapsed(ConnectedAt, Reactor.Now).TotalSeconds,
             ClusterMonitorLogin.Matches(this)
         );

@@ -53,6 +53,6 @@ internal sealed partial class ClientSession
         InvalidateRequest();
     }
 
-    /// <summary>Records a response, which may have changed the statement that the next request names.</summary>
+    /// <summary>Discards the parsed request, because the input or a statement that it names may have changed.</summary>
     internal void InvalidateRequest() => _request?.Invalidate();
 }

@@ -27,8 +27,8 @@ internal sealed partial class ClientSession
     {
         State = ClientState.Idle;
         var mayNeedDisconnect = !Host.DrainingAddresses.IsEmpty || ToClient.SawPrimaryDemoted;
-        if (mayNeedDisconnect && !IsMovingTransaction && Host.GetDisconnectReason(this) is { } stop)
-            Stop(stop);
+        if (mayNeedDisconnect && !IsMovingTransaction && Host.GetDisconnectReason(this) is { } stopRequest)
+            Stop(stopRequest);
         BeginActivity(Lease.LostTransaction is null ? Activity.Idle : Activity.InTransaction);
     }
 
@@ -60,7 +60,7 @@ internal sealed partial class ClientSession
     }
 
     /// <summary>
-    /// Closes an unusable server that has nothing of the client's. The next request, which may have arrived already,
+    /// Closes an unusable server that holds no state of the client. The next request, which may have arrived already,
     /// gets another one.
     /// </summary>
     internal void DiscardServer(CloseReason reason)
@@ -81,7 +81,7 @@ internal sealed partial class ClientSession
     internal void EndMigration() => Migration = null;
 
     /// <summary>
-    /// Ends the lease of a server that has no pending replies and has nothing of the client's but a transaction. The
+    /// Ends the lease of a server that has no pending replies and holds no client state except a transaction. The
     /// next request gets another server, and does not wait for the rollback.
     /// </summary>
     internal void RollBackAndRelease()

@@ -24,7 +24,7 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     private ClientRequest? _request;
     private ClientSlot? _slot;
 
-    /// <summary>A copy of the reference, because a static one is in a cache line of its own.</summary>
+    /// <summary>An instance copy of the static reference, which avoids touching another cache line.</summary>
     private readonly ChannelSet _noChannels = ChannelSet.Empty;
 
     internal ClientSession(SessionHost host, Connection connection)
@@ -72,7 +72,7 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     /// </summary>
     internal ReadRouter? ReadRouter { get; private set; }
 
-    /// <summary>The pool that its present server is from, or the next one.</summary>
+    /// <summary>The pool of the client's current or next server.</summary>
     internal Pool ServerPool => ReadRouter?.Pool ?? Pool!;
 
     internal PoolMode Mode => Assignment.Mode;
@@ -195,7 +195,7 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     internal Counters Counters { get; private set; } = null!;
 
     /// <summary>
-    /// The client's present activity, which may have a <see cref="ClientTimeouts"/>, and its beginning.
+    /// The client's current activity, which <see cref="ClientTimeouts"/> may limit, and its start time.
     /// </summary>
     internal Activity Activity { get; private set; }
 
@@ -222,7 +222,7 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     }
 
     /// <summary>Records what a stage of the login has learned. The names are final once there is a pool.</summary>
-    internal void Identify(ClientIdentity identity)
+    internal void SetIdentity(ClientIdentity identity)
     {
         if (Pool is not null && (identity.Database != DatabaseName || identity.User != UserName))
             throw new InvalidOperationException("A client must stay the user for whom its pool was chosen.");
@@ -251,24 +251,24 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     internal void ReplaceConnection(Connection connection) => (Connection, connection.Owner) = (connection, Signal);
 
     /// <summary>Begins to use standbys, if the client's entry has them.</summary>
-    /// <param name="isNew">The client has just logged in, and has run nothing.</param>
-    internal void EnsureReadRouter(bool isNew) => ReadRouter ??= ReadRouter.Create(this, isNew);
+    /// <param name="isNewClient">The client has just logged in, and has run nothing.</param>
+    internal void EnsureReadRouter(bool isNewClient) => ReadRouter ??= ReadRouter.Create(this, isNewClient);
 
     /// <summary>Records the arrival of a request.</summary>
     internal void OnRequest() => RequestedAt = Reactor.Now;
 
     internal bool IsConsole => Identity.IsConsole;
 
-    /// <summary>Called for a cancel request, for a console command or a <see cref="PrependedSync"/>.</summary>
+    /// <summary>Invoked on a cancel request; set during a console command or a <see cref="PrependedSync"/>.</summary>
     internal Action? CancelCallback { get; private set; }
 
     internal void SetCancelCallback(Action? callback) => CancelCallback = callback;
 
     /// <summary>Records that the client has used a setting. A custom one stays defined for it from then on.</summary>
-    internal void RecordSettingUse(string setting)
+    internal void RecordSettingUse(string settingName)
     {
-        if (SettingNames.IsCustom(setting))
-            DefineCustomSettings(Pool!.Database.Schema.CustomSettings.GetBit(setting));
+        if (SettingNames.IsCustom(settingName))
+            DefineCustomSettings(Pool!.Database.Schema.CustomSettings.GetBit(settingName));
     }
 
     /// <summary>Records what the client does from now on, for its time limit.</summary>
@@ -287,11 +287,11 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
 
     private bool TryFailOrFinish()
     {
-        if (_stopRequest is { } stop)
+        if (_stopRequest is { } stopRequest)
         {
-            if (stop.Error is { } error)
-                Fail(error, stop.Reason);
-            CloseReason ??= stop.Reason;
+            if (stopRequest.Error is { } error)
+                Fail(error, stopRequest.Reason);
+            CloseReason ??= stopRequest.Reason;
             return true;
         }
 

@@ -48,7 +48,7 @@ internal sealed record ClientTransferState
     internal required ulong CancelKey { get; init; }
 
     /// <summary>The part of the cancel key after the first eight bytes.</summary>
-    internal byte[] CancelTail { get; init; } = [];
+    internal byte[] CancelKeyTail { get; init; } = [];
 
     internal required TimeSpan Age { get; init; }
 
@@ -103,7 +103,7 @@ internal sealed record ClientTransferState
         if (Address is not null && !Address.Equals(connection.RemoteEndPoint))
             connection.SetProxiedClient(Address);
         var session = host.Adopt(connection, Age);
-        session.Identify(
+        session.SetIdentity(
             new ClientIdentity
             {
                 Database = Database,
@@ -121,22 +121,23 @@ internal sealed record ClientTransferState
         session.Waiter.IsInLogin = false;
         // An accepted client stays connected, whatever the limits are here.
         _ = ClientSlot.TryAcquire(session, database.ClientLimit, session.Settings!, isExempt: true);
-        host.CancelKeys.Restore(session, CancelKey, CancelTail);
+        host.CancelKeys.Restore(session, CancelKey, CancelKeyTail);
         RestoreStatements(session);
-        session.EnsureReadRouter(isNew: false);
+        session.EnsureReadRouter(isNewClient: false);
         SessionStages.Resume(session, serverDescriptor is null ? null : createServer(session), HasPartialParameters);
     }
 
     private void RestoreSettings(ClientSession session)
     {
-        var requested = ParameterValues.From(StartupParameters);
+        var startupValues = ParameterValues.From(StartupParameters);
         var overrides = Parameters.Where(name =>
-            OverrideNames?.Contains(name) ?? (requested[name] is not null || LoginParameters[name] != Parameters[name])
+            OverrideNames?.Contains(name)
+            ?? (startupValues[name] is not null || LoginParameters[name] != Parameters[name])
         );
         session.OnOverridesChanged(overrides, choosesRole: true);
         session.OnReported(Parameters.Where(name => !SettingNames.IsUnlisted(name)));
         session.OnLoggedIn(
-            new LoginValues(session.Pool!.ConnectQueryParameters.WithAll(requested), LoginParameters, null)
+            new LoginValues(session.Pool!.ConnectQueryParameters.WithAll(startupValues), LoginParameters, null)
         );
         SessionStateTracker.RegisterInitialSettings(session);
         foreach (var name in CustomSettings)
@@ -147,9 +148,13 @@ internal sealed record ClientTransferState
     {
         if (session.TrackedStatements is not { } statements)
             return;
-        foreach (var (name, body, scope) in Statements)
+        foreach (var (name, body, settingsKey) in Statements)
             statements.ClientStatements.Add(
-                new ClientStatement(statements.ClientStatements, name, session.Host.Statements.Intern(body, scope))
+                new ClientStatement(
+                    statements.ClientStatements,
+                    name,
+                    session.Host.Statements.Intern(body, settingsKey)
+                )
             );
         if (UnnamedStatement is not null)
             statements.ClientStatements.SetUnnamed(UnnamedStatement);

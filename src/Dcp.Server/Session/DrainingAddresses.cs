@@ -18,10 +18,10 @@ internal sealed class DrainingAddresses
     /// <summary>No address is being drained. In this usual case, connections need not be checked.</summary>
     internal bool IsEmpty => Volatile.Read(ref _holdsNewClientsByAddress) is null;
 
-    internal bool Contains(EndPoint? localEndPoint) => Find(localEndPoint) is not null;
+    internal bool Contains(EndPoint? localEndPoint) => FindHoldsNewClients(localEndPoint) is not null;
 
     /// <summary>New clients of this address have to wait.</summary>
-    internal bool ShouldHoldNewClients(EndPoint? localEndPoint) => Find(localEndPoint) is true;
+    internal bool ShouldHoldNewClients(EndPoint? localEndPoint) => FindHoldsNewClients(localEndPoint) is true;
 
     internal static bool Matches(EndPoint? localEndPoint, IPAddress address) =>
         localEndPoint is IPEndPoint ip && Normalize(ip.Address).Equals(address);
@@ -45,19 +45,19 @@ internal sealed class DrainingAddresses
     {
         lock (_lock)
         {
-            var changed = update(_holdsNewClientsByAddress ?? ImmutableDictionary<IPAddress, bool>.Empty);
-            Volatile.Write(ref _holdsNewClientsByAddress, changed.IsEmpty ? null : changed);
+            var updated = update(_holdsNewClientsByAddress ?? ImmutableDictionary<IPAddress, bool>.Empty);
+            Volatile.Write(ref _holdsNewClientsByAddress, updated.IsEmpty ? null : updated);
         }
     }
 
-    private bool? Find(EndPoint? localEndPoint)
+    private bool? FindHoldsNewClients(EndPoint? localEndPoint)
     {
         if (
-            Volatile.Read(ref _holdsNewClientsByAddress) is not { } all
+            Volatile.Read(ref _holdsNewClientsByAddress) is not { } holdsByAddress
             || localEndPoint is not IPEndPoint { Address: var address }
         )
             return null;
-        return all.TryGetValue(Normalize(address), out var holdsNewClients) ? holdsNewClients : null;
+        return holdsByAddress.TryGetValue(Normalize(address), out var holdsNewClients) ? holdsNewClients : null;
     }
 
     private static IPAddress Normalize(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;

@@ -15,7 +15,7 @@ namespace Dcp.Server.Session;
 internal sealed class Lease(ClientSession session)
 {
     /// <summary>
-    /// A client gets an error after it has lost this many servers in a row. None of them had received anything of the
+    /// A client gets an error after it has lost this many servers in a row. None of them had received a request of the
     /// client.
     /// </summary>
     internal const int MaxLostServers = 5;
@@ -26,14 +26,14 @@ internal sealed class Lease(ClientSession session)
     private const int MaxTaintedServers = 100;
 
     /// <summary>
-    /// A server that was idle for one second divided by this may have ended unnoticed. A server in steady use is not
-    /// checked, because that needs one more response.
+    /// Divides one second to give the idle time (10 ms) after which a server gets a liveness probe. A server in steady
+    /// use gets none, because the probe costs one more response.
     /// </summary>
     private const int IdleThresholdDivisor = 100;
 
     /// <summary>
     /// The divisor for a server that comes straight from its last client. Its time since the last request is mostly the
-    /// round trip, and in a full pool the check would cost a remote database's clients another one.
+    /// round trip, and in a full pool a probe would add another round trip to a remote database.
     /// </summary>
     private const int HandoffIdleThresholdDivisor = 4;
 
@@ -54,7 +54,7 @@ internal sealed class Lease(ClientSession session)
 
     private long _queryStartedAt;
     private long _queryRequestedAt;
-    private int _repeatedRequest = -1;
+    private int _lastLossRequestNumber = -1;
     private ServerUse _serverUse;
     private bool _hasFailedSinceSync;
     private bool _isQueryRunning;
@@ -68,7 +68,7 @@ internal sealed class Lease(ClientSession session)
 
     internal PendingProbes Probes;
 
-    internal RequestCopy Copy;
+    internal RequestCopy RequestCopy;
 
     /// <summary>The client's server; null between leases.</summary>
     internal ServerConnection? Server { get; private set; }
@@ -121,7 +121,7 @@ internal sealed class Lease(ClientSession session)
     /// The client's next request has to wait until the present one and dcp's statements around it are answered.
     /// </summary>
     internal bool BlocksNextRequest =>
-        PrependedSync is { IsSent: true, SentBytes: > 0 }
+        PrependedSync is { IsSent: true, SentRequestBytes: > 0 }
         || Probes.HasAny
         || ParametersBeforeSync is not null
         || Server!.Replies.IsResynchronizing;
@@ -144,7 +144,8 @@ internal sealed class Lease(ClientSession session)
     /// <summary>The status in a ReadyForQuery for which the client needs no server.</summary>
     internal TransactionStatus StatusWithoutServer => LostTransaction?.Status ?? TransactionStatus.Idle;
 
-    /// <param name="transaction">Null if it has a server again, or the client knows that it is over.</param>
+    /// <param name="transaction">Null if the transaction has a server again, or the client knows that it is
+    /// over.</param>
     internal void SetLostTransaction(LostTransaction? transaction)
     {
         LostTransaction = transaction;
@@ -160,7 +161,7 @@ internal sealed class Lease(ClientSession session)
 
         (Server, CanMigrate) = (server, true);
         PendingCommit = default;
-        Copy.Invalidate();
+        RequestCopy.Invalidate();
         StartedAt = session.Reactor.Now;
         server.Connection!.Owner = session.Signal;
         if (server.Residue.SequenceOwnerId == session.Id)
@@ -206,11 +207,13 @@ internal sealed class Lease(ClientSession session)
     internal bool TryCountLostServer(bool isTainted = false) =>
         ++LostServerCount < (isTainted ? MaxTaintedServers : MaxLostServers);
 
-    /// <summary>Counts a server that was lost with the present request. False unless it is the first.</summary>
-    internal bool TryCountRepeat()
+    /// <summary>
+    /// Records that the current request lost its server. False if that has happened to this request before.
+    /// </summary>
+    internal bool TryRecordFirstLoss()
     {
-        var isFirst = _repeatedRequest != RequestNumber;
-        _repeatedRequest = RequestNumber;
+        var isFirst = _lastLossRequestNumber != RequestNumber;
+        _lastLossRequestNumber = RequestNumber;
         return isFirst;
     }
 
@@ -250,13 +253,13 @@ internal sealed class Lease(ClientSession session)
         if (isMidMessage)
             session.ToServer.DiscardRemainder();
 
-        if (Probes.Pipelined is not null)
-            CancelPipelined(server);
+        if (Probes.PipelinedProbe is not null)
+            AbandonPipelined(server);
 
         if (server.DedicatedStartupParameters is not null)
             Discard(CloseReason.ClientLeft);
         else if (isMidMessage || !server.IsUsable || session.Retry is { AwaitsLivenessProbe: true })
-            AbandonedServer.Release(session, End(), isMidMessage, isDisconnecting);
+            AbandonedServer.ReuseOrClose(session, End(), isMidMessage, isDisconnecting);
         else
             ReturnToPool(server, isDisconnecting);
     }
@@ -277,7 +280,7 @@ internal sealed class Lease(ClientSession session)
 
     /// <summary>
     /// Ends the session with the server's error, because the server was lost or has refused one of dcp's statements.
-    /// The client's state there is unknown. Always returns false, for callers that pass it on.
+    /// The client's state there is unknown. Always returns false, for use in a return statement.
     /// </summary>
     /// <param name="clientReason">The reason for the session, if the error is one of dcp's own.</param>
     internal bool Fail(CloseReason reason, ErrorFields? error, CloseReason? clientReason = null)
@@ -338,20 +341,20 @@ internal sealed class Lease(ClientSession session)
     {
         LostServerCount = 0;
         RequestNumber++;
-        Copy.Invalidate();
+        RequestCopy.Invalidate();
         var counters = session.Counters;
         var now = session.Reactor.Now;
         var isBusy = _isQueryRunning = Server!.Replies.IsBusy;
-        var elapsed = now - _queryStartedAt;
+        var serverTime = now - _queryStartedAt;
         counters.Queries += queryCount;
-        counters.QueryTime += elapsed;
+        counters.QueryTime += serverTime;
         counters.ClientQueryTime += now - _queryRequestedAt;
-        StatementTimer?.OnCompleted(queryCount, _queryStartedAt - _queryRequestedAt, elapsed);
+        StatementTimer?.OnCompleted(queryCount, _queryStartedAt - _queryRequestedAt, serverTime);
         _queryStartedAt = _queryRequestedAt = now;
         session.BeginActivity(isBusy ? Activity.Query : Activity.None);
         if (transactionCount == 0)
         {
-            counters.Latencies.Record(LatencyKind.Server, elapsed, queryCount);
+            counters.Latencies.Record(LatencyKind.Server, serverTime, queryCount);
             return;
         }
 
@@ -365,13 +368,13 @@ internal sealed class Lease(ClientSession session)
         counters.TransactionTime += now - StartedAt;
         var totalTime = now - (RequestedAt ?? StartedAt);
         counters.ClientTransactionTime += totalTime;
-        if (queryCount == transactionCount && totalTime == elapsed)
+        if (queryCount == transactionCount && totalTime == serverTime)
         {
-            counters.Latencies.RecordSingleQuery(elapsed, queryCount);
+            counters.Latencies.RecordSingleQuery(serverTime, queryCount);
         }
         else
         {
-            counters.Latencies.Record(LatencyKind.Server, elapsed, queryCount);
+            counters.Latencies.Record(LatencyKind.Server, serverTime, queryCount);
             counters.Latencies.Record(LatencyKind.Total, totalTime, transactionCount);
         }
 
@@ -382,8 +385,8 @@ internal sealed class Lease(ClientSession session)
     private ServerConnection End()
     {
         var server = Server!;
-        if (PrependedSync is not null || Probes.Pipelined is not null)
-            CancelPipelined(server);
+        if (PrependedSync is not null || Probes.PipelinedProbe is not null)
+            AbandonPipelined(server);
 
         session.StateTracker?.OnTransactionEnded();
         Sequences.EndLease(session);
@@ -398,12 +401,14 @@ internal sealed class Lease(ClientSession session)
         return server;
     }
 
-    /// <summary>Lets the queue of replies expect the response to a probe that is not needed any more.</summary>
-    private void CancelPipelined(ServerConnection server)
+    /// <summary>
+    /// Adds a pipelined probe that is no longer needed to the reply queue, so that its response is expected.
+    /// </summary>
+    private void AbandonPipelined(ServerConnection server)
     {
         PrependedSync?.End();
         if (Probes.TakePipelined() is not null)
-            ServerQuery.ExpectExecution(server);
+            ServerQuery.ExpectBindExecuteSync(server);
     }
 
     private void ReturnToPool(ServerConnection server, bool isDisconnecting)
@@ -412,18 +417,18 @@ internal sealed class Lease(ClientSession session)
             server.Residue.MarkDirty(DirtyState.Settings);
 
         var usedSequence = session.StateTracker is { UsedSequence: true };
-        var action = session.StateTracker?.EndLease(isDisconnecting) ?? ResetAction.None;
+        var resetAction = session.StateTracker?.EndLease(isDisconnecting) ?? ResetAction.None;
 
         // The client has left before a probe could show whether its code has deallocated all statements.
-        if (action == ResetAction.Reset && server.Dialect.FunctionsCanDeallocate)
+        if (resetAction == ResetAction.Reset && server.Dialect.FunctionsCanDeallocate)
             server.Statements.Invalidate();
 
-        if (action == ResetAction.Deferred && !server.Dialect.CanPipelineReset)
-            action = ResetAction.Reset;
-        else if (action == ResetAction.Deferred)
+        if (resetAction == ResetAction.Deferred && !server.Dialect.CanPipelineReset)
+            resetAction = ResetAction.Reset;
+        else if (resetAction == ResetAction.Deferred)
             server.Residue.MarkDirty(DirtyState.Settings);
 
-        if (action == ResetAction.Close)
+        if (resetAction == ResetAction.Close)
         {
             Discard(CloseReason.NotResettable);
             return;
@@ -432,8 +437,13 @@ internal sealed class Lease(ClientSession session)
         End();
         var runsResetQuery = server.Pool.AlwaysRunsResetQuery || (isDisconnecting && session.Mode == PoolMode.Session);
         Task? pendingReturn = null;
-        if (runsResetQuery || action == ResetAction.Reset || IsSchemaRefreshDue(server) || IsAuditDue(server))
-            pendingReturn = ResetAndReturnAsync(server, runsResetQuery, action == ResetAction.Reset, isDisconnecting);
+        if (runsResetQuery || resetAction == ResetAction.Reset || IsSchemaRefreshDue(server) || IsAuditDue(server))
+            pendingReturn = ResetAndReturnAsync(
+                server,
+                runsResetQuery,
+                resetAction == ResetAction.Reset,
+                isDisconnecting
+            );
         else
             server.Pool.Return(server);
 

@@ -25,9 +25,9 @@ internal sealed class LingeringClose : IConnectionOwner
         connection.Owner = this;
     }
 
-    /// <param name="isSending">The client may be in the middle of a message. Otherwise dcp ends its side at once,
+    /// <param name="isClientSending">The client may be in the middle of a message. Otherwise dcp ends its side at once,
     /// because libpq reports the error only then.</param>
-    internal static void Close(Connection connection, bool isSending)
+    internal static void Close(Connection connection, bool isClientSending)
     {
         connection.Flush();
         if (!connection.IsAlive)
@@ -37,7 +37,7 @@ internal sealed class LingeringClose : IConnectionOwner
         }
 
         LingeringClose closer = new(connection);
-        if (isSending)
+        if (isClientSending)
             closer.WaitForQuiet();
         else
             connection.ShutdownOutput();

@@ -20,7 +20,7 @@ internal struct PendingCommit
         StateEffects.Unknown | StateEffects.TempObjects | StateEffects.NotResettable;
 
     /// <summary>Statements of these kinds write only if they have one of the traits or effects above.</summary>
-    private const SqlTraits KnownKinds = SqlTraits.Query | SqlTraits.Ordinary | SqlTraits.LocallyAnswerable;
+    private const SqlTraits KnownKindTraits = SqlTraits.Query | SqlTraits.Ordinary | SqlTraits.LocallyAnswerable;
 
     private enum LastStatement : byte
     {
@@ -29,11 +29,11 @@ internal struct PendingCommit
         /// <summary>One statement that ends the block. Nothing before it may have done so.</summary>
         OnlyEnd,
 
-        /// <summary>The same for a ROLLBACK.</summary>
+        /// <summary>One ROLLBACK that ends the block. Nothing before it may have done so.</summary>
         OnlyRollback,
     }
 
-    private LastStatement _last;
+    private LastStatement _lastStatement;
 
     /// <summary>The last step that begins or ends a block.</summary>
     private StepKind? _lastBlockStep;
@@ -44,25 +44,29 @@ internal struct PendingCommit
     private bool _mayWrite;
 
     /// <summary>A statement does more than to begin or end a block.</summary>
-    private bool _hasWork;
+    private bool _hasNonControlStatement;
 
-    /// <summary>Such a statement does not just read or write rows, or change a setting.</summary>
-    private bool _hasUtility;
+    /// <summary>A statement is neither transaction control, nor DML, nor a change of a setting.</summary>
+    private bool _hasUtilityStatement;
 
     /// <summary>Records a statement that is about to be sent to the server with these unanswered requests.</summary>
     internal void Add(in SqlAnalysis analysis, ReplyQueue replies)
     {
-        _last = LastStatement.Other;
+        _lastStatement = LastStatement.Other;
         if (analysis.Details is not null && AddSteps(analysis))
             return;
 
-        _hasWork = true;
+        _hasNonControlStatement = true;
         if (!analysis.HasAny(SqlTraits.Dml | SqlTraits.LocallyAnswerable))
-            _hasUtility = true;
-        if (analysis.HasAny(KnownKinds) && !analysis.HasAny(WriteTraits) && (analysis.AllEffects & WriteEffects) == 0)
+            _hasUtilityStatement = true;
+        if (
+            analysis.HasAny(KnownKindTraits)
+            && !analysis.HasAny(WriteTraits)
+            && (analysis.AllEffects & WriteEffects) == 0
+        )
             return;
 
-        // A text that was not read may contain COMMIT, and dblink commits on a connection of its own.
+        // A text that was not analyzed may contain COMMIT, and dblink commits on a connection of its own.
         _mayEndBlock |=
             (analysis.Effects & StateEffects.Unknown) != 0 || (analysis.AllEffects & StateEffects.NotResettable) != 0;
         AddWrite(replies);
@@ -76,11 +80,12 @@ internal struct PendingCommit
     internal void AddWrite(ReplyQueue replies)
     {
         _mayWrite |= !_hasBegin || replies.HasEarlierBatch;
-        (_last, _hasWork) = (LastStatement.Other, true);
+        (_lastStatement, _hasNonControlStatement) = (LastStatement.Other, true);
     }
 
     /// <summary>Records that the last statement is a ROLLBACK, which has the same analysis as a COMMIT.</summary>
-    internal void OnRollback() => _last = _last == LastStatement.OnlyEnd ? LastStatement.OnlyRollback : _last;
+    internal void OnRollback() =>
+        _lastStatement = _lastStatement == LastStatement.OnlyEnd ? LastStatement.OnlyRollback : _lastStatement;
 
     /// <param name="status">The server's last reported status.</param>
     internal readonly bool IsPossible(TransactionStatus status) =>
@@ -89,14 +94,16 @@ internal struct PendingCommit
     /// <summary>The server has nothing to do but to begin a block, or to roll it back.</summary>
     /// <inheritdoc cref="IsPossible"/>
     internal readonly bool IsOnlyBlockControl(TransactionStatus status) =>
-        status == TransactionStatus.Idle ? _hasBegin && !_hasWork : _last == LastStatement.OnlyRollback;
+        status == TransactionStatus.Idle
+            ? _hasBegin && !_hasNonControlStatement
+            : _lastStatement == LastStatement.OnlyRollback;
 
     /// <summary>Something of the transaction may be committed, if the server is lost now.</summary>
     /// <inheritdoc cref="IsPossible"/>
     internal readonly bool MayHaveCommitted(TransactionStatus status, Dialect dialect) =>
-        (_mayEndBlock && _last != LastStatement.OnlyRollback)
+        (_mayEndBlock && _lastStatement != LastStatement.OnlyRollback)
         || (_mayWrite && status == TransactionStatus.Idle)
-        || (_hasUtility && dialect.CommitsWithinBlocks && (_hasBegin || status != TransactionStatus.Idle));
+        || (_hasUtilityStatement && dialect.CommitsWithinBlocks && (_hasBegin || status != TransactionStatus.Idle));
 
     /// <summary>
     /// The status that the client expects after an error for its request. Null if that depends on whether its BEGIN has
@@ -118,7 +125,7 @@ internal struct PendingCommit
             if (step.Kind is not (StepKind.Begin or StepKind.End))
                 continue;
             isControl = analysis.IsPlain;
-            _last =
+            _lastStatement =
                 isControl && step.Kind == StepKind.End && !_mayEndBlock ? LastStatement.OnlyEnd : LastStatement.Other;
             _lastBlockStep = step.Kind;
             _hasBegin |= step.Kind == StepKind.Begin;

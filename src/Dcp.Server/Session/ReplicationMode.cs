@@ -4,8 +4,8 @@ namespace Dcp.Server.Session;
 
 /// <summary>The value of the startup parameter <c>replication</c>.</summary>
 /// <param name="DisplayName">The console's word for it.</param>
-/// <param name="Parameter">The word in the parameter and in the log.</param>
-internal sealed record ReplicationMode(string DisplayName, string Parameter)
+/// <param name="ParameterValue">The word in the parameter and in the log.</param>
+internal sealed record ReplicationMode(string DisplayName, string ParameterValue)
 {
     internal static readonly ReplicationMode None = new("none", "no");
     internal static readonly ReplicationMode Logical = new("logical", "database");
@@ -25,8 +25,8 @@ internal sealed record ReplicationMode(string DisplayName, string Parameter)
         ];
 
     /// <summary>The kind of replication that a server was started for.</summary>
-    internal static ReplicationMode FromStartup(IReadOnlyList<KeyValuePair<string, string>>? startup) =>
-        Parse(startup?.FirstOrDefault(item => item.Key == "replication").Value) ?? None;
+    internal static ReplicationMode FromStartup(IReadOnlyList<KeyValuePair<string, string>>? startupParameters) =>
+        Parse(startupParameters?.FirstOrDefault(item => item.Key == "replication").Value) ?? None;
 
     /// <summary>Reads a value. Null if PostgreSQL does not know it.</summary>
     internal static ReplicationMode? Parse(string? value) =>

@@ -13,7 +13,7 @@ internal struct RequestCopy
     internal const int MaxLength = 16 * 1024;
 
     /// <summary>The client's <see cref="ClientSession.ConsumedBytes"/> before the request.</summary>
-    private int _start;
+    private int _startPosition;
     private int _length;
 
     internal readonly bool IsValid => _length > 0;
@@ -21,16 +21,16 @@ internal struct RequestCopy
     /// <summary>Copies the input, which is about to be sent.</summary>
     internal void Save(ClientSession session, ServerConnection server, ReadOnlySpan<byte> input)
     {
-        (_start, _length) = (session.ConsumedBytes, input.Length <= MaxLength ? input.Length : 0);
+        (_startPosition, _length) = (session.ConsumedBytes, input.Length <= MaxLength ? input.Length : 0);
         input[.._length].CopyTo(server.GetRequestBuffer(_length));
     }
 
     internal void Invalidate() => _length = 0;
 
     /// <summary>Everything that the server has received since the copy; empty if the copy lacks some of it.</summary>
-    internal readonly ReadOnlySpan<byte> GetSent(ClientSession session, ServerConnection server)
+    internal readonly ReadOnlySpan<byte> GetSentBytes(ClientSession session, ServerConnection server)
     {
-        var count = session.ConsumedBytes - _start;
+        var count = session.ConsumedBytes - _startPosition;
         return count > 0 && count <= _length ? server.GetRequestBuffer(count) : default;
     }
 }

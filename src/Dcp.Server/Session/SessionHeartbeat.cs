@@ -16,8 +16,8 @@ internal static class SessionHeartbeat
         if (session.Host.IsSuspended)
             return;
         var now = session.Reactor.Now;
-        if (!session.IsStopped && ClientTimeouts.FindExpired(session, now) is { } stop)
-            session.Stop(AddWaitCause(session, stop));
+        if (!session.IsStopped && ClientTimeouts.GetStopRequestIfExpired(session, now) is { } stopRequest)
+            session.Stop(AddWaitCause(session, stopRequest));
         else if (session.State == ClientState.Waiting)
             CheckWaiting(session, now);
         else if (session.State == ClientState.Active)
@@ -25,14 +25,14 @@ internal static class SessionHeartbeat
         ClientLifetimeLimit.OnHeartbeat(session, now);
     }
 
-    private static StopRequest AddWaitCause(ClientSession session, StopRequest timeout)
+    private static StopRequest AddWaitCause(ClientSession session, StopRequest timeoutStop)
     {
-        if (session.State != ClientState.Waiting || timeout.HasCause)
-            return timeout;
-        timeout = QueueTimeouts.AddErrorDetail(session, timeout);
+        if (session.State != ClientState.Waiting || timeoutStop.DescribesCause)
+            return timeoutStop;
+        timeoutStop = QueueTimeouts.AddErrorDetail(session, timeoutStop);
         return session.Pool?.Database is { Outage.HostErrors: { } hostErrors } database
-            ? timeout.WithDetail(Outage.CreateError(database.Name, hostErrors).Message)
-            : timeout;
+            ? timeoutStop.WithDetail(Outage.CreateError(database.Name, hostErrors).Message)
+            : timeoutStop;
     }
 
     private static void CheckWaiting(ClientSession session, long now)
@@ -47,13 +47,17 @@ internal static class SessionHeartbeat
     /// <summary>Sends the notice of query_wait_notify, once for each wait, and not during the login.</summary>
     private static void NotifyQueued(ClientSession session, long now)
     {
-        var limit = session.Host.Settings.QueryWaitNotify;
-        var since = session.Waiter.WaitingSince;
-        if (limit == TimeSpan.Zero || session.Waiter.IsInLogin || session.Waiter.NotifiedWaitSince == since)
+        var notifyDelay = session.Host.Settings.QueryWaitNotify;
+        var waitingSince = session.Waiter.WaitingSince;
+        if (
+            notifyDelay == TimeSpan.Zero
+            || session.Waiter.IsInLogin
+            || session.Waiter.NotifiedWaitSince == waitingSince
+        )
             return;
-        if (session.Reactor.Elapsed(since, now) < limit || !session.ToClient.CanInsertMessage)
+        if (session.Reactor.Elapsed(waitingSince, now) < notifyDelay || !session.ToClient.CanInsertMessage)
             return;
-        session.Waiter.NotifiedWaitSince = since;
+        session.Waiter.NotifiedWaitSince = waitingSince;
         BackendMessages.WriteNoticeResponse(
             session.Connection,
             ErrorFields.Create("NOTICE", SqlState.SuccessfulCompletion, QueueNotice)
@@ -67,9 +71,9 @@ internal static class SessionHeartbeat
             return;
         // A replication stream never ends by itself. dcp waits for other clients that keep their server, as PgBouncer
         // does.
-        if (session.Host.ShutdownRequest is { } shutdown && session.Identity.Replication.IsEnabled)
+        if (session.Host.ShutdownRequest is { } shutdownRequest && session.Identity.Replication.IsEnabled)
         {
-            session.Stop(shutdown);
+            session.Stop(shutdownRequest);
             return;
         }
 

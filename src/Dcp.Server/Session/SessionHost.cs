@@ -18,9 +18,9 @@ internal sealed class SessionHost
 {
     private readonly SessionSet[] _sessionSets;
     private readonly WelcomeMessages[] _welcomeMessages;
-    private static readonly StopRequest s_demotedStop = StopRequest.ServerClosing(CloseReason.BecameStandby);
+    private static readonly StopRequest s_demotedStopRequest = StopRequest.ServerClosing(CloseReason.BecameStandby);
 
-    private readonly List<(Connection Connection, Func<string, string?>? EntryOf)>[] _heldConnections;
+    private readonly List<(Connection Connection, Func<string, string?>? ResolveEntry)>[] _heldConnections;
     private int _clientCount;
 
     internal SessionHost(
@@ -69,7 +69,7 @@ internal sealed class SessionHost
 
     private readonly QueryStatsTable?[] _queryStats;
 
-    /// <summary>Calls of statements that wait to be sent to a receiver of traces.</summary>
+    /// <summary>Statement spans waiting for export to the trace collector.</summary>
     internal SpanQueue Spans { get; } = new();
 
     /// <summary>Made on first use, as it is large and few clients share a name.</summary>
@@ -94,7 +94,7 @@ internal sealed class SessionHost
                 : field = new FrontendLoginOptions
                 {
                     Salts = field.Salts,
-                    Cache = field.Cache,
+                    KeyCache = field.KeyCache,
                     Iterations = iterations,
                 };
         }
@@ -158,23 +158,23 @@ internal sealed class SessionHost
     internal Func<int, byte[], bool>? CancelInOldProcess { get; set; }
 
     /// <summary>SUSPEND is in effect: dcp reads nothing from clients or servers. Any thread.</summary>
-    internal bool IsSuspended => Volatile.Read(ref _suspender) is not null;
+    internal bool IsSuspended => Volatile.Read(ref _suspendingAdmin) is not null;
 
-    private ClientSession? _suspender;
+    private ClientSession? _suspendingAdmin;
 
-    internal void Suspend(ClientSession admin) => Volatile.Write(ref _suspender, admin);
+    internal void Suspend(ClientSession admin) => Volatile.Write(ref _suspendingAdmin, admin);
 
     /// <summary>Ends SUSPEND, if it is in effect.</summary>
     internal void Resume()
     {
-        if (Interlocked.Exchange(ref _suspender, null) is null)
+        if (Interlocked.Exchange(ref _suspendingAdmin, null) is null)
             return;
         AcceptHeldConnections();
-        foreach (var (reactor, set) in Reactors.Zip(_sessionSets))
+        foreach (var (reactor, sessionSet) in Reactors.Zip(_sessionSets))
         {
             reactor.Post(() =>
             {
-                foreach (var session in set.Sessions)
+                foreach (var session in sessionSet.Sessions)
                     session.Signal.Set();
             });
         }
@@ -183,7 +183,7 @@ internal sealed class SessionHost
     /// <summary>Ends SUSPEND if the client that issued it has disconnected.</summary>
     internal void ResumeIfSuspendedBy(ClientSession session)
     {
-        if (!ReferenceEquals(Volatile.Read(ref _suspender), session))
+        if (!ReferenceEquals(Volatile.Read(ref _suspendingAdmin), session))
             return;
         Log.Note("admin disappeared when suspended, doing RESUME");
         Resume();
@@ -205,15 +205,15 @@ internal sealed class SessionHost
     internal void StopAssigningServers(StopRequest request)
     {
         ShutdownRequest = request;
-        Stop(request, session => session.State == ClientState.Waiting);
-        ForEach(PinnedPause.Update);
+        StopSessions(request, session => session.State == ClientState.Waiting);
+        ForEachSession(PinnedPause.Update);
     }
 
     /// <summary>The reason to disconnect a client before its next transaction; null if it may stay.</summary>
     internal StopRequest? GetDisconnectReason(ClientSession session) =>
         !DrainingAddresses.IsEmpty && DrainingAddresses.Contains(session.Connection.LocalEndPoint)
             ? StopRequest.AddressMoving
-        : session.ToClient.SawPrimaryDemoted ? s_demotedStop
+        : session.ToClient.SawPrimaryDemoted ? s_demotedStopRequest
         : null;
 
     /// <summary>
@@ -249,9 +249,9 @@ internal sealed class SessionHost
         {
             reactor.Post(() =>
             {
-                var held = _heldConnections[reactor.Index];
+                var heldConnections = _heldConnections[reactor.Index];
                 _heldConnections[reactor.Index] = [];
-                foreach (var (connection, resolveEntry) in held)
+                foreach (var (connection, resolveEntry) in heldConnections)
                     Accept(connection, resolveEntry);
             });
         }
@@ -277,8 +277,8 @@ internal sealed class SessionHost
         ClientSession session = new(this, connection);
         Interlocked.Increment(ref _clientCount);
         _sessionSets[connection.Reactor.Index].Add(session);
-        if (GetDisconnectReason(session) is { } request)
-            session.Stop(request);
+        if (GetDisconnectReason(session) is { } stopRequest)
+            session.Stop(stopRequest);
         _ = SessionStages.RunAsync(session, resolveEntry);
     }
 
@@ -300,10 +300,10 @@ internal sealed class SessionHost
     /// <summary>Wakes the sessions that can be handed over to <see cref="TakeoverSender"/>.</summary>
     internal void WakeTransferableSessions()
     {
-        foreach (var (reactor, set) in Reactors.Zip(_sessionSets))
+        foreach (var (reactor, sessionSet) in Reactors.Zip(_sessionSets))
         {
             reactor.Post(() =>
-                set.ForEach(session =>
+                sessionSet.ForEach(session =>
                 {
                     if (session.IsReadyForTransfer)
                         session.Signal.Set();
@@ -320,17 +320,17 @@ internal sealed class SessionHost
     }
 
     /// <summary>Reads a value from every session, on the session's own reactor.</summary>
-    internal async Task<List<T>> CollectAsync<T>(Func<ClientSession, T> read)
+    internal async Task<List<T>> CollectAsync<T>(Func<ClientSession, T> selector)
     {
-        List<T> all = [];
-        foreach (var (reactor, set) in Reactors.Zip(_sessionSets))
+        List<T> results = [];
+        foreach (var (reactor, sessionSet) in Reactors.Zip(_sessionSets))
         {
             TaskCompletionSource<List<T>> completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
             reactor.Post(() =>
             {
                 try
                 {
-                    completion.SetResult([.. set.Sessions.Select(read)]);
+                    completion.SetResult([.. sessionSet.Sessions.Select(selector)]);
                 }
                 catch (Exception exception)
                 {
@@ -338,27 +338,27 @@ internal sealed class SessionHost
                     completion.SetException(exception);
                 }
             });
-            all.AddRange(await completion.Task);
+            results.AddRange(await completion.Task);
         }
 
-        return all;
+        return results;
     }
 
     /// <summary>Applies changed time limits to connected clients.</summary>
-    internal void ReconfigureSessions() => ForEach(SessionReconfiguration.Apply);
+    internal void ReconfigureSessions() => ForEachSession(SessionReconfiguration.Apply);
 
     /// <summary>Ends the sessions that <paramref name="predicate"/> selects.</summary>
-    internal void Stop(StopRequest request, Func<ClientSession, bool> predicate) =>
-        ForEach(session =>
+    internal void StopSessions(StopRequest request, Func<ClientSession, bool> predicate) =>
+        ForEachSession(session =>
         {
             if (predicate(session))
                 session.Stop(request);
         });
 
     /// <summary>Runs an action for every session, soon, on the session's own reactor.</summary>
-    internal void ForEach(Action<ClientSession> action)
+    internal void ForEachSession(Action<ClientSession> action)
     {
-        foreach (var (reactor, set) in Reactors.Zip(_sessionSets))
-            reactor.Post(() => set.ForEach(action));
+        foreach (var (reactor, sessionSet) in Reactors.Zip(_sessionSets))
+            reactor.Post(() => sessionSet.ForEach(action));
     }
 }

@@ -12,7 +12,7 @@ internal sealed class SessionSet(Reactor reactor)
 {
     internal static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(200);
 
-    private static readonly StopRequest s_internalErrorStop = StopRequest.Fatal(
+    private static readonly StopRequest s_internalErrorStopRequest = StopRequest.Fatal(
         SqlState.InternalError,
         CloseReason.InternalError
     );
@@ -43,7 +43,7 @@ internal sealed class SessionSet(Reactor reactor)
             catch (Exception exception)
             {
                 session.Host.Log.InternalError(exception, session.LogName);
-                session.Stop(s_internalErrorStop);
+                session.Stop(s_internalErrorStopRequest);
             }
         }
     }

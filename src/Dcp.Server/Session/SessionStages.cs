@@ -27,7 +27,7 @@ internal static class SessionStages
         }
         catch (Exception exception)
         {
-            session.FailInternally(exception);
+            session.FailOnInternalError(exception);
         }
 
         if (isLoggedIn && session.Host.Log.IsVerbose)

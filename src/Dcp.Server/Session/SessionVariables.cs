@@ -52,7 +52,7 @@ internal abstract class SessionVariables
     {
         Overrides = overrides;
         if (choosesRole)
-            RoleChosenAt = overrides.HasRole ? LogicalClock.Next() : 0;
+            RoleChosenAt = overrides.HasRoleSetting ? LogicalClock.Next() : 0;
     }
 
     /// <summary>Records the values that the client has been sent.</summary>
@@ -61,7 +61,7 @@ internal abstract class SessionVariables
     internal void OnSqlPrepared(SqlPreparedStatements statements) => SqlPrepared = statements;
 
     /// <summary>Records custom settings, which stay defined for the client from now on.</summary>
-    internal void DefineCustomSettings(ulong bits) => DefinedCustomSettings |= bits;
+    internal void DefineCustomSettings(ulong settingBits) => DefinedCustomSettings |= settingBits;
 
     /// <summary>Forgets a setting that servers reject, so that not even a RESET brings its value back.</summary>
     /// <param name="bit">Its bit in <see cref="DefinedCustomSettings"/>.</param>

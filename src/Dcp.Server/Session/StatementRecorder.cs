@@ -4,7 +4,7 @@ using Dcp.Wire;
 
 namespace Dcp.Server.Session;
 
-/// <summary>Tells the features that track a session that a statement goes to its server, on whichever path.</summary>
+/// <summary>Notifies a session's trackers of each statement that is sent to its server, on any request path.</summary>
 internal static class StatementRecorder
 {
     /// <summary>Records a statement's effects.</summary>
@@ -37,8 +37,8 @@ internal static class StatementRecorder
             session.Lease.PendingCommit.OnRollback();
 
         // A set_config(…, true) is plain, but changes the meaning of statements that are prepared after it.
-        var isControl = analysis.IsPlain && !analysis.HasAny(SqlTraits.Dml);
-        (isControl ? session.ActiveStatements : session.TrackedStatements)?.RecordEffects(analysis, bind);
+        var isTransactionControl = analysis.IsPlain && !analysis.HasAny(SqlTraits.Dml);
+        (isTransactionControl ? session.ActiveStatements : session.TrackedStatements)?.RecordEffects(analysis, bind);
     }
 
     /// <summary>Records a simple query, and the reply that the server owes for it.</summary>
@@ -55,7 +55,7 @@ internal static class StatementRecorder
     {
         OnStatementSent(session, server, analysis, sql);
         if (!analysis.IsPlain)
-            ExclusiveDatabaseCommand.Inspect(server, sql);
+            ExclusiveDatabaseCommand.EvictIfExclusive(server, sql);
 
         mayDeallocate |=
             analysis.HasAny(SqlTraits.DeallocatesStatements)
@@ -63,12 +63,12 @@ internal static class StatementRecorder
             && !server.Replies.IsIgnoringRequests;
         EndUnnamedStatement(session, server);
         if (rewriter is null && !mayDeallocate)
-            server.Replies.OnSent(Request.Query);
+            server.Replies.OnSent(RequestKind.Query);
         else
             server.Replies.OnSent(
                 new PendingRequest
                 {
-                    Request = Request.Query,
+                    Kind = RequestKind.Query,
                     MayDeallocate = mayDeallocate,
                     ResponseRewriter = rewriter,
                 }
@@ -94,7 +94,7 @@ internal static class StatementRecorder
         if (!StatementHeader.TryRead(FrontendCode.Parse, body, out var header))
             return;
 
-        ExclusiveDatabaseCommand.Inspect(server, body[header.NameEnd..]);
+        ExclusiveDatabaseCommand.EvictIfExclusive(server, body[header.NameEnd..]);
         if (analysis.HasAny(SqlTraits.SignalsBackend) || session.StartupDefaults?.IsAffectedBy(analysis) == true)
             session.EnsureUntrackedStatements().Add(header.Name, analysis);
         else

@@ -43,20 +43,20 @@ internal sealed record StopRequest(CloseReason Reason, ErrorFields? Error)
     /// <summary>The client's server is to be closed, and the client cannot continue without it.</summary>
     internal static StopRequest ServerClosing(CloseReason reason) => Fatal(SqlState.AdminShutdown, reason);
 
-    /// <summary>The error is the cause itself, and needs no detail.</summary>
-    internal bool HasCause { get; private init; }
+    /// <summary>The error message already states the cause, and needs no detail.</summary>
+    internal bool DescribesCause { get; private init; }
 
     internal static StopRequest FromError(PoolError cause) =>
         Fatal(cause.SqlState, cause.Reason) with
         {
-            HasCause = true,
+            DescribesCause = true,
         };
 
     /// <summary>Adds the cause as a detail for people.</summary>
     internal StopRequest WithDetail(string cause) =>
         Error is null ? this : this with { Error = ErrorFields.Create("FATAL", Error.SqlState, Error.Message, cause) };
 
-    /// <summary>The client would otherwise miss notifications without knowing.</summary>
+    /// <summary>Ends a session that would otherwise silently miss notifications.</summary>
     internal static StopRequest NotificationsEnded(string sqlState, CloseReason reason) => Fatal(sqlState, reason);
 
     internal static StopRequest Fatal(string sqlState, string message) =>

@@ -20,7 +20,7 @@ internal sealed class CustomSettingNames
     private readonly Lock _gate = new();
     private volatile string[] _sortedNames = [];
 
-    private readonly ConcurrentDictionary<string, ulong> _bits = new(StringComparer.OrdinalIgnoreCase);
+    private readonly ConcurrentDictionary<string, ulong> _bitsByName = new(StringComparer.OrdinalIgnoreCase);
 
     internal IReadOnlyList<string> All => _sortedNames;
 
@@ -34,7 +34,7 @@ internal sealed class CustomSettingNames
     {
         if (!name.Contains('.', StringComparison.Ordinal) || _names.ContainsKey(name))
             return true;
-        // One at a time, so that an older list cannot replace a newer one.
+        // The lock keeps an older list from replacing a newer one.
         lock (_gate)
         {
             if (_names.ContainsKey(name))
@@ -51,15 +51,15 @@ internal sealed class CustomSettingNames
     /// <summary>The bit for a name in a set of names. 0 after the first 64 names.</summary>
     internal ulong GetBit(string name)
     {
-        if (_bits.TryGetValue(name, out var bit) || name.Length > MaxNameLength)
+        if (_bitsByName.TryGetValue(name, out var bit) || name.Length > MaxNameLength)
             return bit;
 
         lock (_gate)
-            return _bits.Count < 64 ? _bits.GetOrAdd(name, 1UL << _bits.Count) : 0;
+            return _bitsByName.Count < 64 ? _bitsByName.GetOrAdd(name, 1UL << _bitsByName.Count) : 0;
     }
 
     internal IEnumerable<string> GetNames(ulong bits) =>
-        _bits.Where(item => (item.Value & bits) != 0).Select(item => item.Key);
+        _bitsByName.Where(item => (item.Value & bits) != 0).Select(item => item.Key);
 
     /// <summary>Adds a setting that a function changes.</summary>
     internal void AddFromFunction(string name) => IsMissingFunctionSettings |= !TryAdd(name);

@@ -31,17 +31,17 @@ internal static class ParseDependencyScan
     internal static ParseDependencies Find(ReadOnlySpan<byte> sql, LexerRules rules)
     {
         var text = sql.IndexOf((byte)0) is >= 0 and var end ? sql[..end] : sql;
-        var found = Ascii.IsValid(text) ? ParseDependencies.None : ParseDependencies.Encoding;
+        var dependencies = Ascii.IsValid(text) ? ParseDependencies.None : ParseDependencies.Encoding;
         SqlLexer lexer = new(text, rules);
         for (var isNullTest = false; lexer.Read(); isNullTest = lexer.Is("is"u8) || lexer.Is("not"u8))
         {
             if (lexer.Is("null"u8) && !isNullTest)
-                found |= ParseDependencies.Nulls;
+                dependencies |= ParseDependencies.Nulls;
             else if (lexer.IsString)
-                found |= ParseDependencies.Literals | (MayBeRelativeTime(lexer) ? ParseDependencies.Clock : 0);
+                dependencies |= ParseDependencies.Literals | (MayBeRelativeTime(lexer) ? ParseDependencies.Clock : 0);
         }
 
-        return found;
+        return dependencies;
     }
 
     private static bool MayBeRelativeTime(scoped in SqlLexer lexer)

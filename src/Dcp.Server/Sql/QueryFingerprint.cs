@@ -5,9 +5,8 @@ namespace Dcp.Server.Sql;
 
 /// <summary>
 /// The fingerprint of a statement: its text without values, comments and differences in writing, so that all calls of
-/// one statement have the same. A constant, a parameter, and a list of them become one <c>?</c>. Text after an
-/// ambiguous token is left out, so that no part of a value is taken for SQL. Takes any input, in one pass, and
-/// allocates nothing.
+/// one statement share it. A constant, a parameter, and a list of them become one <c>?</c>. Text after an ambiguous
+/// token is left out, so that no part of a value is taken for SQL. Takes any input, in one pass, and allocates nothing.
 /// </summary>
 internal ref struct QueryFingerprint
 {
@@ -65,7 +64,7 @@ internal ref struct QueryFingerprint
     {
         SqlLexer lexer = new(sql);
         var end = 0;
-        var (hasPendingSemicolon, isFirst, isAlter, isSet, isValue) = (false, true, false, false, false);
+        var (hasPendingSemicolon, isFirstToken, isInAlter, isInSet, isSetValue) = (false, true, false, false, false);
         while (lexer.Read())
         {
             // The rest of a number, which the lexer splits into several tokens.
@@ -79,14 +78,14 @@ internal ref struct QueryFingerprint
             var isWritten = lexer.Kind switch
             {
                 SqlTokenKind.Semicolon => true,
-                SqlTokenKind.Word or SqlTokenKind.QuotedWord or SqlTokenKind.EscapedWord when isValue =>
+                SqlTokenKind.Word or SqlTokenKind.QuotedWord or SqlTokenKind.EscapedWord when isSetValue =>
                     WritePlaceholder(),
                 SqlTokenKind.Word => WriteSpace() && WriteLowercase(lexer.Token),
                 SqlTokenKind.QuotedWord or SqlTokenKind.EscapedWord => WriteSpace()
                     && TryAppend("\""u8)
                     && TryAppend(lexer.Token)
                     && TryAppend("\""u8),
-                SqlTokenKind.Symbol or SqlTokenKind.Number or SqlTokenKind.Parameter => WriteOther(
+                SqlTokenKind.Symbol or SqlTokenKind.Number or SqlTokenKind.Parameter => WriteSymbolOrNumber(
                     sql,
                     lexer.TokenStart,
                     hasSpaceBefore,
@@ -97,11 +96,11 @@ internal ref struct QueryFingerprint
             if (!isWritten)
                 return false;
 
-            // The value of a SET may be written like a name, also in ALTER ROLE and its like.
-            isAlter = isFirst ? lexer.Is("alter"u8) : isAlter;
-            isSet = !hasPendingSemicolon && (isSet || ((isFirst || isAlter) && lexer.Is("set"u8)));
-            isValue = isSet && (isValue || lexer.IsSymbol('=') || lexer.Is("to"u8));
-            isFirst = hasPendingSemicolon;
+            // The value of a SET may be written like a name, also in ALTER ROLE and similar statements.
+            isInAlter = isFirstToken ? lexer.Is("alter"u8) : isInAlter;
+            isInSet = !hasPendingSemicolon && (isInSet || ((isFirstToken || isInAlter) && lexer.Is("set"u8)));
+            isSetValue = isInSet && (isSetValue || lexer.IsSymbol('=') || lexer.Is("to"u8));
+            isFirstToken = hasPendingSemicolon;
         }
 
         return true;
@@ -116,14 +115,14 @@ internal ref struct QueryFingerprint
         const LexerRules shiftJis = LexerRules.AsciiUnsafe | LexerRules.ShiftJis;
         foreach (var encoding in (ReadOnlySpan<LexerRules>)[LexerRules.Standard, LexerRules.AsciiUnsafe, shiftJis])
         {
-            SqlLexer standard = new(text, encoding);
-            SqlLexer escaping = new(text, encoding | LexerRules.BackslashEscapes);
+            SqlLexer standardLexer = new(text, encoding);
+            SqlLexer escapingLexer = new(text, encoding | LexerRules.BackslashEscapes);
             if (
-                !standard.Read()
-                || !escaping.Read()
-                || standard.IsUnterminated
-                || escaping.IsUnterminated
-                || Math.Min(standard.TokenEnd, escaping.TokenEnd) < text.Length
+                !standardLexer.Read()
+                || !escapingLexer.Read()
+                || standardLexer.IsUnterminated
+                || escapingLexer.IsUnterminated
+                || Math.Min(standardLexer.TokenEnd, escapingLexer.TokenEnd) < text.Length
             )
                 return false;
         }
@@ -131,7 +130,7 @@ internal ref struct QueryFingerprint
         return true;
     }
 
-    private bool WriteOther(ReadOnlySpan<byte> sql, int start, bool hasSpaceBefore, ref int end)
+    private bool WriteSymbolOrNumber(ReadOnlySpan<byte> sql, int start, bool hasSpaceBefore, ref int end)
     {
         var rest = sql[start..];
         var isParameter = rest is [(byte)'$', >= (byte)'0' and <= (byte)'9', ..];

@@ -18,7 +18,7 @@ internal enum StepKind : byte
     UnlistenAll,
     UnlockAll,
 
-    /// <summary>CLOSE ALL and DISCARD TEMP, which end what only a client with a server of its own can have.</summary>
+    /// <summary>CLOSE ALL and DISCARD TEMP, which release objects that only a pinned client can have.</summary>
     ReleaseObjects,
     Prepare,
     Begin,
@@ -46,8 +46,10 @@ internal readonly record struct SessionStep(
     internal bool IsUncertain { get; init; }
 }
 
-/// <summary>A known text, or the number of a parameter with the value, from 1 on. The default is neither.</summary>
-internal readonly record struct StepArgument(string? Text, int Parameter = 0)
+/// <summary>
+/// An argument of a step: a literal, or the 1-based number of the parameter that holds it. The default means unknown.
+/// </summary>
+internal readonly record struct StepArgument(string? Text, int ParameterNumber = 0)
 {
     internal static StepArgument From(bool value) => new(value ? "true" : "false");
 
@@ -55,13 +57,13 @@ internal readonly record struct StepArgument(string? Text, int Parameter = 0)
     /// <param name="bind">The body of the Bind with the parameters; empty if there is none.</param>
     internal string? GetText(ReadOnlySpan<byte> bind, LexerRules rules)
     {
-        if (Parameter == 0 || !BindMessage.TryParse(bind, out var message))
+        if (ParameterNumber == 0 || !BindMessage.TryParse(bind, out var message))
             return Text;
 
         var number = 0;
         foreach (var parameter in message.Parameters)
         {
-            if (++number == Parameter)
+            if (++number == ParameterNumber)
                 return parameter.IsNull ? null : Decode(parameter.Bytes, rules);
         }
 
@@ -71,13 +73,13 @@ internal readonly record struct StepArgument(string? Text, int Parameter = 0)
     /// <summary>The value is a parameter that is bound to NULL.</summary>
     internal bool IsNull(ReadOnlySpan<byte> bind)
     {
-        if (Parameter == 0 || !BindMessage.TryParse(bind, out var message))
+        if (ParameterNumber == 0 || !BindMessage.TryParse(bind, out var message))
             return false;
 
         var number = 0;
         foreach (var parameter in message.Parameters)
         {
-            if (++number == Parameter)
+            if (++number == ParameterNumber)
                 return parameter.IsNull;
         }
 

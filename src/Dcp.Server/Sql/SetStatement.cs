@@ -8,7 +8,7 @@ namespace Dcp.Server.Sql;
 internal readonly record struct SetStatement(string? Name, bool IsLocal, bool IsDefault)
 {
     /// <summary>
-    /// Reads a statement from its first word on. The reader ends on the value. Null if it is anything else.
+    /// Reads a statement from its first word on. The lexer stops on the value. Null if it is anything else.
     /// </summary>
     internal static SetStatement? Read(ref SqlLexer lexer)
     {
@@ -51,11 +51,11 @@ internal readonly record struct SetStatement(string? Name, bool IsLocal, bool Is
         var hasAssignment = lexer.IsSymbol('=') || lexer.Is("to"u8);
         var canonical = name switch
         {
-            "session" when lexer.Skip("authorization"u8) => SettingNames.SessionUser,
+            "session" when lexer.Skip("authorization"u8) => SettingNames.SessionAuthorization,
             "time" when lexer.Skip("zone"u8) => "timezone",
             "xml" when lexer.Skip("option"u8) => "xmloption",
             "schema" when !hasAssignment => SettingNames.SearchPath,
-            "names" when !hasAssignment => SettingNames.Encoding,
+            "names" when !hasAssignment => SettingNames.ClientEncoding,
             "role" => SettingNames.Role,
             _ => null,
         };

@@ -5,8 +5,8 @@ internal static class SettingNames
 {
     internal const string SearchPath = "search_path",
         Role = "role",
-        SessionUser = "session_authorization",
-        Encoding = "client_encoding",
+        SessionAuthorization = "session_authorization",
+        ClientEncoding = "client_encoding",
         StandardStrings = "standard_conforming_strings",
         TempBuffers = "temp_buffers",
         Tracing = "tracing";
@@ -15,7 +15,7 @@ internal static class SettingNames
     internal const string NoRole = "none";
 
     /// <summary>These settings decide the meaning of "$user" in a search_path.</summary>
-    internal static readonly string[] RoleSettings = [SessionUser, Role];
+    internal static readonly string[] RoleSettings = [SessionAuthorization, Role];
 
     /// <summary>This setting decides the meaning of a comparison with NULL.</summary>
     internal static readonly string[] NullSettings = ["transform_null_equals"];
@@ -35,7 +35,7 @@ internal static class SettingNames
     ];
 
     private static readonly HashSet<string> s_scopeSettings = new(
-        [SearchPath, Encoding, .. RoleSettings, .. NullSettings, .. LiteralSettings],
+        [SearchPath, ClientEncoding, .. RoleSettings, .. NullSettings, .. LiteralSettings],
         StringComparer.OrdinalIgnoreCase
     );
 
@@ -60,7 +60,7 @@ internal static class SettingNames
 
     /// <summary>pg_settings does not show whether a session has set this setting, only its value does.</summary>
     internal static bool IsUnlisted(string name) =>
-        IsCustom(name) || AreEqual(name, Role) || AreEqual(name, SessionUser);
+        IsCustom(name) || AreEqual(name, Role) || AreEqual(name, SessionAuthorization);
 
     /// <summary>The database looks the value up when it is set, and the object may be dropped or renamed.</summary>
     internal static bool ReferencesObject(string name) => s_objectSettings.Contains(name);

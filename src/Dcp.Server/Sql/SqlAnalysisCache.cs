@@ -2,7 +2,8 @@ namespace Dcp.Server.Sql;
 
 /// <summary>
 /// The analysis of the last short texts that had details, so that a driver's reset or a tenant's setting is read once
-/// and needs no memory afterwards. Any thread: slots are replaced whole, and a lost one is only read again.
+/// and needs no memory afterwards. Any thread: slots are replaced whole, and an overwritten entry only means that its
+/// text is analyzed again.
 /// </summary>
 internal sealed class SqlAnalysisCache
 {

@@ -6,8 +6,8 @@ internal sealed class SqlDetails
     /// <summary>The changes of settings and transactions in the text itself, in order.</summary>
     internal SessionStep[] Steps { get; init; } = [];
 
-    /// <summary>The settings that the code behind the text may change.</summary>
-    internal string[] Settings { get; init; } = [];
+    /// <summary>The names of the settings that code called by the text may change.</summary>
+    internal string[] SettingsChangedByCode { get; init; } = [];
 
     internal StatementReference[] StatementReferences { get; init; } = [];
 
@@ -18,7 +18,7 @@ internal sealed class SqlDetails
     internal SchemaChange[] SchemaChanges { get; init; } = [];
 
     /// <summary>Keys of names that the text may call, and that the database did not have when it was asked.</summary>
-    internal ulong[] UnknownCalls { get; init; } = [];
+    internal ulong[] UnknownCallKeys { get; init; } = [];
 
     /// <inheritdoc cref="SqlAnalysis.MayReset"/>
     internal bool MayReset { get; init; }

@@ -4,13 +4,13 @@ using Dcp.Wire;
 namespace Dcp.Server.Sql;
 
 /// <summary>A statement that was prepared by SQL (PREPARE).</summary>
-/// <param name="Scope">The session's settings at that time, as far as they affect its meaning.</param>
+/// <param name="ScopeSettings">The session's settings at that time, as far as they affect its meaning.</param>
 /// <param name="PreparedAt">The <see cref="LogicalClock"/> at that time.</param>
 /// <param name="IsPortable">Preparing it again with these settings gives it the same meaning.</param>
 internal sealed record SqlPreparedStatement(
     string Name,
     string Sql,
-    KeyValuePair<string, string>[] Scope,
+    KeyValuePair<string, string>[] ScopeSettings,
     long PreparedAt,
     bool IsPortable
 )
@@ -18,30 +18,30 @@ internal sealed record SqlPreparedStatement(
     /// <summary>
     /// The reason why the last server could not prepare the statement again, such as a missing table.
     /// </summary>
-    internal ErrorFields? Error { get; set; }
+    internal ErrorFields? PrepareError { get; set; }
 
     /// <param name="listedSql">The text from pg_prepared_statements, which is the whole query that contained the
     /// PREPARE.</param>
-    /// <param name="uncertain">The parts that the database may have read with other settings.</param>
+    /// <param name="uncertainDependencies">The parts that the database may have read with other settings.</param>
     internal static SqlPreparedStatement Create(
         string name,
         string listedSql,
         KeyValuePair<string, string>[] scope,
-        ParseDependencies uncertain = ParseDependencies.None
+        ParseDependencies uncertainDependencies = ParseDependencies.None
     )
     {
         var sql = ExtractPrepare(listedSql, name) ?? QuoteName(listedSql, name);
         var dependencies =
             ParseDependencies.Names | ParseDependencyScan.Find(Encoding.UTF8.GetBytes(sql), LexerRules.Standard);
-        var isPortable = (dependencies & (ParseDependencies.Clock | uncertain)) == 0;
+        var isPortable = (dependencies & (ParseDependencies.Clock | uncertainDependencies)) == 0;
         return new(name, sql, scope, LogicalClock.Next(), isPortable);
     }
 
-    /// <summary>The setting belongs to a <see cref="Scope"/>.</summary>
+    /// <summary>The setting belongs to a <see cref="ScopeSettings"/>.</summary>
     internal static bool IsScopeSetting(string setting) =>
         SettingNames.AffectsScope(setting)
         && !SettingNames.ReferencesObject(setting)
-        && !SettingNames.AreEqual(setting, SettingNames.Encoding);
+        && !SettingNames.AreEqual(setting, SettingNames.ClientEncoding);
 
     /// <summary>This statement of a server can stand in for a client's.</summary>
     internal bool CanServe(SqlPreparedStatement requested) =>
@@ -51,31 +51,37 @@ internal sealed record SqlPreparedStatement(
             && PreparedAt >= requested.PreparedAt
             && Name == requested.Name
             && Sql == requested.Sql
-            && HasScope(requested.Scope)
+            && HasScope(requested.ScopeSettings)
         );
 
     /// <summary>The PREPARE for a name in a query with several statements, or null.</summary>
     internal static string? ExtractPrepare(string sql, string name)
     {
-        var (found, count) = FindPrepares(sql, name);
+        var (prepares, statementCount) = FindPrepares(sql, name);
 
         // A query with nothing else stays as it is, for pg_prepared_statements. If one prepares a name twice, with a
         // DEALLOCATE in between, the last PREPARE counts.
-        return found.Count == 1 && count == 1 ? sql : found.LastOrDefault();
+        return prepares.Count == 1 && statementCount == 1 ? sql : prepares.LastOrDefault();
     }
 
-    /// <summary>If such a query has failed, it is unknown which PREPARE counts.</summary>
+    /// <summary>
+    /// The query prepares this name more than once. If it fails, it is unknown which PREPARE took effect.
+    /// </summary>
     internal static bool PreparesTwice(string sql, string name) => FindPrepares(sql, name).Found.Count > 1;
 
     internal bool HasScope(KeyValuePair<string, string>[] other)
     {
         foreach (var (name, value) in other)
         {
-            if (!Array.Exists(Scope, setting => SettingNames.AreEqual(setting.Key, name) && setting.Value == value))
+            if (
+                !Array.Exists(ScopeSettings, setting =>
+                    SettingNames.AreEqual(setting.Key, name) && setting.Value == value
+                )
+            )
                 return false;
         }
 
-        return Scope.Length == other.Length;
+        return ScopeSettings.Length == other.Length;
     }
 
     /// <summary>Each PREPARE of a name in a query, and the number of all its statements.</summary>
@@ -83,8 +89,8 @@ internal sealed record SqlPreparedStatement(
     {
         var bytes = Encoding.UTF8.GetBytes(sql);
         SqlLexer lexer = new(bytes);
-        List<string> found = [];
-        var count = 0;
+        List<string> prepares = [];
+        var statementCount = 0;
         while (lexer.Read())
         {
             if (lexer.Kind == SqlTokenKind.Semicolon)
@@ -92,12 +98,12 @@ internal sealed record SqlPreparedStatement(
             var start = lexer.TokenStart;
             var isMatch = lexer.Is("prepare"u8) && lexer.Read() && lexer.IsName && TruncateName(lexer.Name) == name;
             lexer.SkipStatement();
-            count++;
+            statementCount++;
             if (isMatch)
-                found.Add(Encoding.UTF8.GetString(bytes.AsSpan(start..lexer.TokenStart)).Trim());
+                prepares.Add(Encoding.UTF8.GetString(bytes.AsSpan(start..lexer.TokenStart)).Trim());
         }
 
-        return (found, count);
+        return (prepares, statementCount);
     }
 
     /// <summary>

@@ -27,8 +27,8 @@ internal sealed class SqlPreparedStatements
             .DistinctBy(statement => statement.Name)
             .OrderBy(statement => statement.Name, StringComparer.Ordinal)
             .ToArray()
-            is { Length: > 0 } all
-            ? new(all)
+            is { Length: > 0 } sorted
+            ? new(sorted)
             : Empty;
 
     internal SqlPreparedStatement? Find(string name) => _byName.GetValueOrDefault(name);
@@ -46,9 +46,9 @@ internal sealed class SqlPreparedStatements
         if (_cachedEffects is not { } cached || !ReferenceEquals(cached.Schema, schema) || cached.Rules != rules)
         {
             // The statements may have been prepared under other lexer rules.
-            var all = StateEffects.None;
+            var effects = StateEffects.None;
             foreach (var text in _statements.Select(statement => statement.Sql))
-                all |= selectEffects(
+                effects |= selectEffects(
                     SqlAnalysis.Analyze(
                         Encoding.UTF8.GetBytes(text),
                         text.Contains("\\'", StringComparison.Ordinal) ? rules | LexerRules.Uncertain : rules,
@@ -56,7 +56,7 @@ internal sealed class SqlPreparedStatements
                     )
                 );
 
-            _cachedEffects = cached = new CachedEffects(schema, rules, all);
+            _cachedEffects = cached = new CachedEffects(schema, rules, effects);
         }
 
         return cached.Effects;

@@ -3,7 +3,7 @@ namespace Dcp.Server.Sql;
 /// <summary>A <see cref="QueryFingerprint"/> that is kept, with its hash. Immutable. Any thread.</summary>
 internal sealed class StoredFingerprint
 {
-    private static ReadOnlySpan<byte> MoreSuffix => "; ..."u8;
+    private static ReadOnlySpan<byte> MoreStatementsSuffix => "; ..."u8;
 
     private StoredFingerprint? _withMoreStatements;
     private string? _text;
@@ -39,7 +39,9 @@ internal sealed class StoredFingerprint
 
     /// <summary>The fingerprint of a request that runs other statements after this one.</summary>
     internal StoredFingerprint WithMoreStatements =>
-        Bytes.AsSpan().EndsWith(MoreSuffix) ? this : _withMoreStatements ??= FromBytes([.. Bytes, .. MoreSuffix]);
+        Bytes.AsSpan().EndsWith(MoreStatementsSuffix)
+            ? this
+            : _withMoreStatements ??= FromBytes([.. Bytes, .. MoreStatementsSuffix]);
 
     /// <summary>Creates the fingerprint of a statement.</summary>
     internal static StoredFingerprint FromSql(ReadOnlySpan<byte> sql) =>

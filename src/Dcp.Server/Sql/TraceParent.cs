@@ -17,7 +17,7 @@ internal readonly record struct TraceParent(UInt128 TraceId, ulong SpanId, bool 
     /// <summary>The text names a span.</summary>
     internal bool IsPresent => SpanId != 0;
 
-    private static ReadOnlySpan<byte> Key => "traceparent="u8;
+    private static ReadOnlySpan<byte> CommentKey => "traceparent="u8;
 
     /// <summary>
     /// A number from 0 to 1 that is the same for all statements of a trace. The last 56 bits of its id are random.
@@ -33,9 +33,9 @@ internal readonly record struct TraceParent(UInt128 TraceId, ulong SpanId, bool 
         if (
             sql.EndsWith("*/"u8)
             && sql.LastIndexOf("/*"u8) is >= 0 and var commentStart
-            && ParseComment(sql[commentStart..]) is { IsPresent: true } found
+            && ParseComment(sql[commentStart..]) is { IsPresent: true } traceParent
         )
-            return found;
+            return traceParent;
         return sql.StartsWith("/*"u8) && sql.IndexOf("*/"u8) is >= 0 and var commentEnd
             ? ParseComment(sql[..commentEnd])
             : default;
@@ -43,9 +43,9 @@ internal readonly record struct TraceParent(UInt128 TraceId, ulong SpanId, bool 
 
     private static TraceParent ParseComment(ReadOnlySpan<byte> comment)
     {
-        if (comment.IndexOf(Key) is not (>= 0 and var at))
+        if (comment.IndexOf(CommentKey) is not (>= 0 and var at))
             return default;
-        var value = comment[(at + Key.Length)..].TrimStart((byte)'\'');
+        var value = comment[(at + CommentKey.Length)..].TrimStart((byte)'\'');
         // Versions after 00 begin in the same way.
         if (
             value.Length < Length

@@ -6,12 +6,12 @@ using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Takeover;
 
-/// <summary>A client on its way between processes.</summary>
-/// <param name="Input">Data from the client that was not read yet.</param>
+/// <summary>The state of a client that is transferred to another process.</summary>
+/// <param name="UnreadInput">Data from the client that was not read yet.</param>
 /// <param name="Server">The client's server, or null.</param>
-internal sealed record ClientTransfer(ClientTransferState Client, byte[] Input, ServerTransfer? Server)
+internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadInput, ServerTransfer? Server)
 {
-    /// <summary>Describes a client. On its reactor, while its connection is being handed over.</summary>
+    /// <summary>Captures a client's state. On its reactor, while its connection is being handed over.</summary>
     internal static ClientTransferState Capture(ClientSession session)
     {
         var host = session.Host;
@@ -30,7 +30,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] Input, 
             LoginParameters = session.LoginValues.Overrides.WithAll(session.LoginValues.Reported),
             SqlPrepared = session.SqlPrepared.All,
             CancelKey = session.CancelKey.Value,
-            CancelTail = session.CancelKey.Tail,
+            CancelKeyTail = session.CancelKey.Tail,
             Age = session.Reactor.Elapsed(session.ConnectedAt, session.Reactor.Now),
             Secret = host.Registry.Config.Secrets.Find(session.UserName) is null
                 ? session.Pool!.Database.FindCachedSecret(session.UserName)?.Text
@@ -41,7 +41,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] Input, 
                 :
                 [
                     .. clientStatements.All.Select(clientStatement =>
-                        (clientStatement.Name, clientStatement.Statement.Body, clientStatement.Statement.Scope)
+                        (clientStatement.Name, clientStatement.Statement.Body, clientStatement.Statement.SettingsKey)
                     ),
                 ],
             UnnamedStatement = clientStatements is { HasUnnamedBody: true }
@@ -61,7 +61,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] Input, 
             .. Client.SqlPrepared.Select(statement => KeyValuePair.Create(statement.Name, statement.Sql)),
         ]);
         writer.WriteNumber((long)Client.CancelKey);
-        writer.WriteBytes(Client.CancelTail);
+        writer.WriteBytes(Client.CancelKeyTail);
         writer.WriteNumber(Client.Age.Ticks);
         writer.WriteText(Client.Secret);
         writer.WriteBytes(Client.Keys is null ? [] : Client.Keys.ClientKey);
@@ -77,14 +77,14 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] Input, 
         writer.WriteNumber(Client.UnnamedStatement is null ? 0 : 1);
         if (Client.UnnamedStatement is not null)
             writer.WriteBytes(Client.UnnamedStatement);
-        writer.WriteBytes(Input);
+        writer.WriteBytes(UnreadInput);
         writer.WriteNumber(Server is null ? 0 : 1);
         Server?.Write(writer);
     }
 
     /// <summary>
-    /// Writes fields that were added to the description later, at the end of the message: an older process does not
-    /// read that far.
+    /// Writes the fields that later versions added. They go at the end of the message, where an older process ignores
+    /// them.
     /// </summary>
     internal static void WriteExtensions(TransferWriter writer, ClientTransferState client)
     {
@@ -94,7 +94,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] Input, 
         writer.WriteText(string.Join('\0', client.OverrideNames ?? []));
         writer.WriteText(string.Join('\0', client.CustomSettings));
         foreach (var statement in client.SqlPrepared)
-            writer.WritePairs(statement.Scope);
+            writer.WritePairs(statement.ScopeSettings);
     }
 
     internal static ClientTransferState ReadExtensions(ref TransferReader reader, ClientTransferState client)
@@ -118,7 +118,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] Input, 
             var scope = reader.IsAtEnd
                 ? client.Parameters.Where(SqlPreparedStatement.IsScopeSetting).Items.ToArray()
                 : [.. reader.ReadPairs()];
-            prepared.Add(statement with { Scope = scope, IsPortable = true });
+            prepared.Add(statement with { ScopeSettings = scope, IsPortable = true });
         }
 
         return client with
@@ -138,7 +138,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] Input, 
             LoginParameters = ParameterValues.From(reader.ReadPairs()),
             SqlPrepared = [.. reader.ReadPairs().Select(pair => SqlPreparedStatement.Create(pair.Key, pair.Value, []))],
             CancelKey = (ulong)reader.ReadNumber(),
-            CancelTail = reader.ReadBytes().ToArray(),
+            CancelKeyTail = reader.ReadBytes().ToArray(),
             Age = TimeSpan.FromTicks(reader.ReadNumber()),
             Secret = reader.ReadOptionalText(),
             Keys = ReadKeys(reader.ReadBytes(), reader.ReadBytes()),

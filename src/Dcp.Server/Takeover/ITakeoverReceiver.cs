@@ -9,15 +9,15 @@ namespace Dcp.Server.Takeover;
 internal interface ITakeoverReceiver : IAsyncDisposable
 {
     /// <summary>The process that is being taken over; null if unknown.</summary>
-    int? ProcessId { get; }
+    int? OldProcessId { get; }
 
-    /// <summary>Its listening sockets, by the name of their address.</summary>
+    /// <summary>The old process's listening sockets, named by their addresses.</summary>
     List<(string Name, int Descriptor)> Listeners { get; }
 
     /// <summary>The names of sockets that the service manager has opened, and keeps.</summary>
-    HashSet<string> ActivatedSockets { get; }
+    HashSet<string> ActivatedSocketNames { get; }
 
-    /// <summary>Reports that this process is ready, and receives the other one's clients.</summary>
+    /// <summary>Reports that this process is ready, and receives the old process's clients.</summary>
     /// <param name="startAccepting">Called when the other process has stopped accepting clients. On a takeover
     /// thread.</param>
     /// <param name="onOldProcessExited">Called when the other process has ended, and has removed its files, whose names

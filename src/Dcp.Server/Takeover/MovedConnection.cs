@@ -6,9 +6,9 @@ namespace Dcp.Server.Takeover;
 
 /// <summary>A connection that has left its process, and continues in the next one.</summary>
 /// <param name="Descriptor">-1 if the connection was lost on the way.</param>
-/// <param name="Input">Data from the other end that was not read yet.</param>
+/// <param name="UnreadInput">Data from the other end that was not read yet.</param>
 /// <param name="Tls">The state of the encryption; null without TLS.</param>
-internal sealed record MovedConnection(int Descriptor, byte[] Input, TlsState? Tls)
+internal sealed record MovedConnection(int Descriptor, byte[] UnreadInput, TlsState? Tls)
 {
     internal static async Task<MovedConnection> DetachAsync(Connection connection)
     {
@@ -21,7 +21,7 @@ internal sealed record MovedConnection(int Descriptor, byte[] Input, TlsState? T
         return await completion.Task;
     }
 
-    /// <summary>Writes the state of encryption for the sockets of a message, after its description.</summary>
+    /// <summary>Writes the TLS state of each of a message's sockets, after the client or server state.</summary>
     internal static void WriteTls(TransferWriter writer, params ReadOnlySpan<TlsState?> states)
     {
         foreach (var state in states)
@@ -35,7 +35,7 @@ internal sealed record MovedConnection(int Descriptor, byte[] Input, TlsState? T
             writer.WriteNumber((long)state.ReadSequence);
             writer.WriteBytes(state.WriteSecret);
             writer.WriteNumber((long)state.WriteSequence);
-            writer.WriteBytes(state.Input);
+            writer.WriteBytes(state.EncryptedInput);
             state.EraseSecrets();
         }
     }
@@ -60,8 +60,10 @@ internal sealed record MovedConnection(int Descriptor, byte[] Input, TlsState? T
     internal void Attach(Reactor reactor, Action<Connection> onAttached)
     {
         if (Tls is null)
-            reactor.Adopt(Descriptor, Input, onAttached);
+            reactor.Adopt(Descriptor, UnreadInput, onAttached);
         else
-            reactor.Adopt(Descriptor, Tls.Input, transport => onAttached(TlsConnection.Import(transport, Tls, Input)));
+            reactor.Adopt(Descriptor, Tls.EncryptedInput, transport =>
+                onAttached(TlsConnection.Import(transport, Tls, UnreadInput))
+            );
     }
 }

@@ -8,9 +8,9 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Takeover;
 
 /// <summary>
-/// A server on its way between processes, with everything that the next one needs to use it for clients.
+/// The state of a server connection that is transferred to another process.
 /// </summary>
-/// <param name="HadStatements">The server has prepared statements, whose names mean nothing to the next
+/// <param name="HasPreparedStatements">The server has prepared statements, whose names mean nothing to the next
 /// process.</param>
 internal sealed record ServerTransfer(
     string Database,
@@ -22,11 +22,11 @@ internal sealed record ServerTransfer(
     int ProcessId,
     byte[] CancelKey,
     TimeSpan Age,
-    bool HadStatements,
-    byte[] Input
+    bool HasPreparedStatements,
+    byte[] UnreadInput
 )
 {
-    /// <summary>Describes a server. On its reactor, while its connection is being handed over.</summary>
+    /// <summary>Captures a server's state. On its reactor, while its connection is being handed over.</summary>
     internal static ServerTransfer Capture(ServerConnection server, ReadOnlySpan<byte> input) =>
         new(
             server.Pool.Database.Name,
@@ -56,8 +56,8 @@ internal sealed record ServerTransfer(
         writer.WriteNumber(ProcessId);
         writer.WriteBytes(CancelKey);
         writer.WriteNumber(Age.Ticks);
-        writer.WriteNumber(HadStatements ? 1 : 0);
-        writer.WriteBytes(Input);
+        writer.WriteNumber(HasPreparedStatements ? 1 : 0);
+        writer.WriteBytes(UnreadInput);
     }
 
     internal static ServerTransfer Read(ref TransferReader reader) =>
@@ -77,13 +77,13 @@ internal sealed record ServerTransfer(
 
     /// <summary>
     /// Adds the server to <paramref name="pool"/>, and returns it. If the pool's database does not have this target any
-    /// more, a client keeps its server, as after a reload. A free one is closed, and the result is null. On the
-    /// connection's reactor.
+    /// more, a linked server stays with its client, as after a reload, while an idle one is closed and the result is
+    /// null. On the connection's reactor.
     /// </summary>
     /// <param name="pool">Null: the database is not configured any more.</param>
     internal ServerConnection? Restore(Pool? pool, Connection connection, bool isIdle)
     {
-        var targetState = pool?.Set.GetTargets(pool.Database).AcquireExisting(Target, EndPoint);
+        var targetState = pool?.PoolSet.GetTargets(pool.Database).AcquireExisting(Target, EndPoint);
         if (pool is null || (targetState is null && isIdle))
         {
             Dcp.Wire.FrontendMessages.WriteTerminate(connection);

@@ -21,7 +21,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     private static readonly byte[] s_supportsTlsBody = [1];
 
     private const string DeallocateAllSql = "DEALLOCATE ALL";
-    private static readonly TimeSpan s_deallocateTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_queryTimeout = TimeSpan.FromSeconds(5);
 
     private readonly TransferLink _link;
     private SessionHost? _host;
@@ -33,13 +33,13 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     private TakeoverReceiver(TransferLink link) => _link = link;
 
     /// <inheritdoc/>
-    public int? ProcessId { get; private set; }
+    public int? OldProcessId { get; private set; }
 
     /// <inheritdoc/>
     public List<(string Name, int Descriptor)> Listeners { get; } = [];
 
     /// <inheritdoc/>
-    public HashSet<string> ActivatedSockets { get; } = [];
+    public HashSet<string> ActivatedSocketNames { get; } = [];
 
     private PoolerLog Log => _host!.Log;
 
@@ -60,12 +60,12 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     private static TakeoverReceiver? RequestFromDcp(OldProcessConsole console)
     {
         TakeoverReceiver? receiver = null;
-        var isOffered = false;
+        var hasListeners = false;
         try
         {
             receiver = new TakeoverReceiver(console.BeginTakeover());
-            isOffered = receiver.ReadOffer();
-            return isOffered ? receiver : null;
+            hasListeners = receiver.TryReadListeners();
+            return hasListeners ? receiver : null;
         }
         catch (SocketException exception)
         {
@@ -77,7 +77,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         }
         finally
         {
-            if (!isOffered)
+            if (!hasListeners)
                 receiver?._link.Dispose();
         }
     }
@@ -108,7 +108,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     }
 
     /// <summary>False if the other process is not dcp, and does not know the command.</summary>
-    private bool ReadOffer()
+    private bool TryReadListeners()
     {
         while (_link.Receive() is { } message)
         {
@@ -116,18 +116,18 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
             switch (message.Kind)
             {
                 case TransferKind.Hello:
-                    if (reader.ReadNumber() != TakeoverSender.Version)
+                    if (reader.ReadNumber() != TakeoverSender.FormatVersion)
                         throw new IOException(
                             "the running process is a different version with an incompatible "
                                 + "handover format: stop it with SHUTDOWN WAIT_FOR_CLIENTS instead"
                         );
-                    ProcessId = (int)reader.ReadNumber();
+                    OldProcessId = (int)reader.ReadNumber();
                     break;
                 case TransferKind.Listener:
-                    Listeners.Add((reader.ReadText(), _link.NextDescriptor()));
+                    Listeners.Add((reader.ReadText(), _link.TakeDescriptor()));
                     break;
                 case TransferKind.ActivatedSocket:
-                    ActivatedSockets.Add(reader.ReadText());
+                    ActivatedSocketNames.Add(reader.ReadText());
                     break;
                 case TransferKind.Ready:
                     return true;
@@ -146,8 +146,8 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         throw new IOException("the running process exited during the takeover");
     }
 
-    private static string GetErrorMessage(byte[] error) =>
-        Dcp.Wire.ErrorFields.TryParse(error, out var fields) && fields is not null
+    private static string GetErrorMessage(byte[] body) =>
+        Dcp.Wire.ErrorFields.TryParse(body, out var fields) && fields is not null
             ? fields.Message
             : "malformed error response";
 
@@ -193,11 +193,17 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     {
         TransferReader reader = new(body);
         var transfer = ServerTransfer.Read(ref reader);
-        MovedConnection moved = new(_link.NextDescriptor(), transfer.Input, MovedConnection.ReadTls(ref reader));
+        MovedConnection movedServer = new(
+            _link.TakeDescriptor(),
+            transfer.UnreadInput,
+            MovedConnection.ReadTls(ref reader)
+        );
         _serverCount++;
         var reactor = NextReactor();
         reactor.Post(() =>
-            moved.Attach(reactor, connection => _ = Log.WatchAsync(AddServerAsync(transfer, connection), "takeover"))
+            movedServer.Attach(reactor, connection =>
+                _ = Log.WatchAsync(AddServerAsync(transfer, connection), "takeover")
+            )
         );
     }
 
@@ -206,19 +212,19 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         if (transfer.Restore(FindPool(transfer), connection, isIdle: true) is not { } server)
             return;
         // The old process may not know all the state that its clients have left, so the server is always reset.
-        var error = transfer.HadStatements
-            ? await ServerQuery.RunAsync(server, DeallocateAllSql, s_deallocateTimeout)
+        var error = transfer.HasPreparedStatements
+            ? await ServerQuery.RunAsync(server, DeallocateAllSql, s_queryTimeout)
             : null;
         error ??= await ServerReset.RunAsync(server);
 
-        // The reset has removed the settings of a login trigger, which only a new login makes again.
-        var hasTrigger = error is null && await LoginSettings.HasTriggerAsync(server, s_deallocateTimeout);
-        if (error is not null || hasTrigger || !await LoginSettings.LoadAsync(server, s_deallocateTimeout))
+        // The reset has removed the settings of a login trigger, which only a new login can restore.
+        var hasLoginTrigger = error is null && await LoginSettings.HasLoginTriggerAsync(server, s_queryTimeout);
+        if (error is not null || hasLoginTrigger || !await LoginSettings.LoadAsync(server, s_queryTimeout))
         {
             server.Pool.Discard(
                 server,
                 CloseReason.TakeoverResetFailed.WithDetail(
-                    error?.Message ?? (hasTrigger ? "login trigger" : "connect_query failed")
+                    error?.Message ?? (hasLoginTrigger ? "login trigger" : "connect_query failed")
                 )
             );
             return;
@@ -237,18 +243,22 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     {
         TransferReader reader = new(body);
         var transfer = ClientTransfer.Read(ref reader);
-        MovedConnection client = new(_link.NextDescriptor(), transfer.Input, MovedConnection.ReadTls(ref reader));
+        MovedConnection movedClient = new(
+            _link.TakeDescriptor(),
+            transfer.UnreadInput,
+            MovedConnection.ReadTls(ref reader)
+        );
         var serverTls = MovedConnection.ReadTls(ref reader);
-        var server = transfer.Server is { Input: var input }
-            ? new MovedConnection(_link.NextDescriptor(), input, serverTls)
+        var movedServer = transfer.Server is { UnreadInput: var input }
+            ? new MovedConnection(_link.TakeDescriptor(), input, serverTls)
             : null;
         transfer = transfer with { Client = ClientTransfer.ReadExtensions(ref reader, transfer.Client) };
         _clientCount++;
         var reactor = NextReactor();
         reactor.Post(() =>
-            client.Attach(reactor, connection =>
-                transfer.Client.Restore(_host!, connection, server?.Descriptor, session =>
-                    RestoreServer(session.Pool!, transfer.Server!, reactor, server!)
+            movedClient.Attach(reactor, connection =>
+                transfer.Client.Restore(_host!, connection, movedServer?.Descriptor, session =>
+                    RestoreServer(session.Pool!, transfer.Server!, reactor, movedServer!)
                 )
             )
         );
@@ -258,11 +268,11 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         Pool pool,
         ServerTransfer transfer,
         Reactor reactor,
-        MovedConnection moved
+        MovedConnection movedServer
     )
     {
         ServerConnection? server = null;
-        moved.Attach(reactor, connection => server = transfer.Restore(pool, connection, isIdle: false));
+        movedServer.Attach(reactor, connection => server = transfer.Restore(pool, connection, isIdle: false));
         return server;
     }
 
@@ -274,8 +284,8 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
 
     /// <summary>
     /// Handles a cancel request whose client the other process does not have. The client may have arrived before this
-    /// message, and is only known once its reactor has accepted it. So each reactor is asked in turn, so that no two
-    /// cancel. If none has the client, it may already have moved on to the next process.
+    /// message, and is only known once its reactor has accepted it. The reactors are therefore tried one at a time,
+    /// which also avoids a duplicate cancel. If none has the client, it may already have moved on to the next process.
     /// </summary>
     private void HandleCancel(int processId, byte[] secret, int reactorIndex)
     {
@@ -289,8 +299,8 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         host.Reactors[reactorIndex]
             .Post(() =>
             {
-                if (host.CancelKeys.Find(processId, secret) is { } target)
-                    _ = Log.WatchAsync(CancelRequest.CancelAsync(host, target), target.LogName);
+                if (host.CancelKeys.Find(processId, secret) is { } session)
+                    _ = Log.WatchAsync(CancelRequest.CancelAsync(host, session), session.LogName);
                 else
                     HandleCancel(processId, secret, reactorIndex + 1);
             });

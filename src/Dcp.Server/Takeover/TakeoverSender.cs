@@ -15,13 +15,13 @@ namespace Dcp.Server.Takeover;
 /// </summary>
 internal sealed class TakeoverSender : ITakeoverSender, IDisposable
 {
-    /// <summary>The version of the descriptions of servers and clients. The new process cannot read others.</summary>
-    internal const int Version = 3;
+    /// <summary>The version of the transfer format. Both processes must use the same one.</summary>
+    internal const int FormatVersion = 3;
 
     /// <summary>The time that the new process has to start, during which this one serves no web pages.</summary>
     private static readonly TimeSpan s_startTimeout = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan s_fastPollInterval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan s_slowPollInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_fastPollPeriod = TimeSpan.FromSeconds(2);
 
@@ -54,12 +54,12 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
     private PoolerLog Log => _host.Log;
 
     /// <summary>Offers the listening sockets, and waits for the new process on a thread of its own.</summary>
-    /// <param name="activatedSockets">The names of sockets that the service manager has opened.</param>
+    /// <param name="activatedSocketNames">The names of sockets that the service manager has opened.</param>
     internal void Start(
         IReadOnlyList<(string Name, int Descriptor)> listeners,
-        IReadOnlyList<string> activatedSockets
+        IReadOnlyList<string> activatedSocketNames
     ) =>
-        new Thread(() => ReceiveLoop(listeners, activatedSockets))
+        new Thread(() => ReceiveLoop(listeners, activatedSocketNames))
         {
             Name = "dcp-departure",
             IsBackground = true,
@@ -69,38 +69,38 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
     public async Task TransferAsync(ClientSession session)
     {
         session.ServerPool.AbandonWait(session.Waiter);
-        (MovedConnection MovedConnection, ServerTransfer Transfer)? leased = null;
+        (MovedConnection MovedConnection, ServerTransfer Transfer)? detachedServer = null;
         if (session.Lease.DetachForTransfer() is { } server)
         {
-            leased = await DetachServerAsync(server);
-            if (leased is null)
+            detachedServer = await DetachServerAsync(server);
+            if (detachedServer is null)
             {
                 session.Fail(Dcp.Wire.SqlState.ConnectionFailure, CloseReason.ServerLost);
                 return;
             }
         }
 
-        var client = ClientTransfer.Capture(session);
-        var moved = await MovedConnection.DetachAsync(session.Connection);
-        if (moved.Descriptor < 0)
+        var clientState = ClientTransfer.Capture(session);
+        var movedClient = await MovedConnection.DetachAsync(session.Connection);
+        if (movedClient.Descriptor < 0)
         {
-            if (leased is { } lost)
-                DescriptorChannel.Close(lost.MovedConnection.Descriptor);
+            if (detachedServer is { } orphanedServer)
+                DescriptorChannel.Close(orphanedServer.MovedConnection.Descriptor);
             session.Finish(CloseReason.ClientLost);
             return;
         }
 
         TransferWriter body = new();
-        new ClientTransfer(client, moved.Input, leased?.Transfer).Write(body);
-        MovedConnection.WriteTls(body, moved.Tls, leased?.MovedConnection.Tls);
-        ClientTransfer.WriteExtensions(body, client);
+        new ClientTransfer(clientState, movedClient.UnreadInput, detachedServer?.Transfer).Write(body);
+        MovedConnection.WriteTls(body, movedClient.Tls, detachedServer?.MovedConnection.Tls);
+        ClientTransfer.WriteExtensions(body, clientState);
         Enqueue(
             new OutgoingMessage(
                 TransferKind.Client,
                 body,
-                leased is { } leasedServer
-                    ? [moved.Descriptor, leasedServer.MovedConnection.Descriptor]
-                    : [moved.Descriptor]
+                detachedServer is { } leasedServer
+                    ? [movedClient.Descriptor, leasedServer.MovedConnection.Descriptor]
+                    : [movedClient.Descriptor]
             )
         );
         Interlocked.Increment(ref _clientCount);
@@ -134,19 +134,19 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
 
     private void ReceiveLoop(
         IReadOnlyList<(string Name, int Descriptor)> listeners,
-        IReadOnlyList<string> activatedSockets
+        IReadOnlyList<string> activatedSocketNames
     )
     {
         try
         {
             _link.SetReceiveTimeout(s_startTimeout);
-            OfferListeners(listeners, activatedSockets);
+            OfferListeners(listeners, activatedSocketNames);
             while (_link.Receive() is { } message)
             {
                 if (message.Kind == TransferKind.Go && _startedAt == 0)
                     Begin(supportsTls: message.Body.Length > 0);
                 else if (message.Kind == TransferKind.Cancel)
-                    Cancel(message.Body);
+                    HandleCancel(message.Body);
             }
         }
         catch (Exception exception) when (exception is SocketException or InvalidDataException)
@@ -170,11 +170,11 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
 
     private void OfferListeners(
         IReadOnlyList<(string Name, int Descriptor)> listeners,
-        IReadOnlyList<string> activatedSockets
+        IReadOnlyList<string> activatedSocketNames
     )
     {
         TransferWriter hello = new();
-        hello.WriteNumber(Version);
+        hello.WriteNumber(FormatVersion);
         hello.WriteNumber(Environment.ProcessId);
         _link.Send(TransferKind.Hello, hello.Written);
         foreach (var (name, descriptor) in listeners)
@@ -184,7 +184,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
             _link.Send(TransferKind.Listener, body.Written, descriptor);
         }
 
-        foreach (var name in activatedSockets)
+        foreach (var name in activatedSocketNames)
         {
             TransferWriter body = new();
             body.WriteText(name);
@@ -222,7 +222,9 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
         Poll();
     }
 
-    /// <summary>Wakes the clients that can move now. Soon, only those that stay for a long time are left.</summary>
+    /// <summary>
+    /// Wakes the clients that can be transferred now. Polling slows down later, when only long-lived clients are left.
+    /// </summary>
     private void Poll()
     {
         if (_isAborted || _outbox.IsAddingCompleted)
@@ -237,7 +239,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
 
         var reactor = _host.Reactors[0];
         reactor.Schedule(
-            reactor.Elapsed(_startedAt, reactor.Now) < s_fastPollPeriod ? s_pollInterval : s_slowPollInterval,
+            reactor.Elapsed(_startedAt, reactor.Now) < s_fastPollPeriod ? s_fastPollInterval : s_slowPollInterval,
             Poll
         );
     }
@@ -257,7 +259,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
 
     private async Task TransferServerAsync(ServerConnection server)
     {
-        // The other process would take the server for clean.
+        // The new process would assume that the server has no session state.
         if (
             server is { Residue.Dirty: not DirtyState.None, IsUsable: true }
             && await ServerReset.RunAsync(server) is { } error
@@ -287,36 +289,36 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
         ServerConnection server
     )
     {
-        var moved = await MovedConnection.DetachAsync(server.Connection!);
-        var transfer = ServerTransfer.Capture(server, moved.Input);
-        if (moved.Descriptor >= 0)
+        var movedServer = await MovedConnection.DetachAsync(server.Connection!);
+        var transfer = ServerTransfer.Capture(server, movedServer.UnreadInput);
+        if (movedServer.Descriptor >= 0)
             server.Pool.OnTransferred(server);
         else
             server.Pool.Discard(server, CloseReason.ServerLost);
-        return moved.Descriptor >= 0 ? (moved, transfer) : null;
+        return movedServer.Descriptor >= 0 ? (movedServer, transfer) : null;
     }
 
-    private void Enqueue(OutgoingMessage outgoing)
+    private void Enqueue(OutgoingMessage message)
     {
         try
         {
-            _outbox.Add(outgoing);
+            _outbox.Add(message);
         }
         catch (InvalidOperationException)
         {
             // The process has ended meanwhile.
-            outgoing.Close();
+            message.CloseDescriptors();
         }
     }
 
     private void SendLoop()
     {
-        foreach (var outgoing in _outbox.GetConsumingEnumerable())
+        foreach (var message in _outbox.GetConsumingEnumerable())
         {
             try
             {
                 if (!_isAborted)
-                    _link.Send(outgoing.Kind, outgoing.Body.Written, outgoing.Descriptors);
+                    _link.Send(message.Kind, message.Body.Written, message.Descriptors);
             }
             catch (Exception exception)
             {
@@ -324,8 +326,8 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
                 Abort();
             }
 
-            outgoing.Body.Wipe();
-            outgoing.Close();
+            message.Body.Wipe();
+            message.CloseDescriptors();
         }
 
         _allSent.SetResult();
@@ -341,14 +343,14 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
         _host.Pools.IsHandingOver = false;
     }
 
-    private void Cancel(byte[] body)
+    private void HandleCancel(byte[] body)
     {
         TransferReader reader = new(body);
         var processId = (int)reader.ReadNumber();
         var secret = reader.ReadBytes().ToArray();
-        if (_host.CancelKeys.Find(processId, secret) is { } target)
+        if (_host.CancelKeys.Find(processId, secret) is { } session)
         {
-            _ = Log.WatchAsync(CancelRequest.CancelAsync(_host, target), target.LogName);
+            _ = Log.WatchAsync(CancelRequest.CancelAsync(_host, session), session.LogName);
             return;
         }
 
@@ -361,7 +363,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
     private sealed record OutgoingMessage(TransferKind Kind, TransferWriter Body, int[] Descriptors)
     {
         /// <summary>Closes the sockets that the other process has received.</summary>
-        internal void Close()
+        internal void CloseDescriptors()
         {
             foreach (var descriptor in Descriptors)
                 DescriptorChannel.Close(descriptor);

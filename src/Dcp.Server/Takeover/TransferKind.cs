@@ -2,11 +2,11 @@ namespace Dcp.Server.Takeover;
 
 /// <summary>
 /// The messages between a process and the one that takes it over. They have the same format as PostgreSQL's, so that
-/// the error of a console without the command can be read.
+/// the error from a console without a TAKEOVER command can be read.
 /// </summary>
 internal enum TransferKind : byte
 {
-    /// <summary>The old process's identity, and the version of its descriptions.</summary>
+    /// <summary>The version of the transfer format, and the old process's id.</summary>
     Hello = (byte)'H',
 
     /// <summary>A listening socket.</summary>

@@ -68,7 +68,7 @@ internal sealed class TransferLink(DescriptorChannel channel) : IDisposable
     /// The next descriptor, in the order of arrival. Descriptors arrive with the first byte of their message or
     /// earlier.
     /// </summary>
-    internal int NextDescriptor()
+    internal int TakeDescriptor()
     {
         if (_descriptors.Count == 0)
             throw new InvalidDataException("the old process did not send an expected socket");
@@ -91,14 +91,14 @@ internal sealed class TransferLink(DescriptorChannel channel) : IDisposable
         channel.Dispose();
     }
 
-    private bool TryFill(Span<byte> part)
+    private bool TryFill(Span<byte> buffer)
     {
-        while (!part.IsEmpty)
+        while (!buffer.IsEmpty)
         {
-            var count = channel.Receive(part, _descriptors);
+            var count = channel.Receive(buffer, _descriptors);
             if (count == 0)
                 return false;
-            part = part[count..];
+            buffer = buffer[count..];
         }
 
         return true;

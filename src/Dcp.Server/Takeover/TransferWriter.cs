@@ -5,7 +5,7 @@ using System.Text;
 namespace Dcp.Server.Takeover;
 
 /// <summary>
-/// Writes the values of a description one after the other. <see cref="TransferReader"/> reads them in the same order.
+/// Serializes the values of a takeover message. <see cref="TransferReader"/> reads them in the same order.
 /// They may contain keys, so no copy may remain in memory (<see cref="Wipe"/>).
 /// </summary>
 internal sealed class TransferWriter

@@ -55,13 +55,13 @@ internal static class BalancePolicies
         var totalWeight = 0.0;
         foreach (var candidate in candidates)
         {
-            candidate.Target.Credit += candidate.Weight;
+            candidate.Target.RoundRobinCredit += candidate.Weight;
             totalWeight += candidate.Weight;
-            if (candidate.Target.Credit > best.Credit)
+            if (candidate.Target.RoundRobinCredit > best.RoundRobinCredit)
                 best = candidate.Target;
         }
 
-        best.Credit -= totalWeight;
+        best.RoundRobinCredit -= totalWeight;
         return best;
     }
 
@@ -92,7 +92,7 @@ internal static class BalancePolicies
         var bestScore = double.PositiveInfinity;
         foreach (var candidate in candidates)
         {
-            var score = -Math.Log(HashToUnit(sourceHash, candidate.Target.HashKey)) / candidate.Weight;
+            var score = -Math.Log(HashToUnitInterval(sourceHash, candidate.Target.HashKey)) / candidate.Weight;
             if (score >= bestScore)
                 continue;
             bestScore = score;
@@ -103,7 +103,7 @@ internal static class BalancePolicies
     }
 
     /// <summary>A number between 0 and 1 that looks random, but is always the same for these values.</summary>
-    private static double HashToUnit(ulong sourceHash, ulong key)
+    private static double HashToUnitInterval(ulong sourceHash, ulong key)
     {
         var mixed = sourceHash ^ BitOperations.RotateLeft(key, 32) ^ (key * 0x9E3779B97F4A7C15);
         mixed = (mixed ^ (mixed >> 30)) * 0xBF58476D1CE4E5B9;
@@ -115,13 +115,13 @@ internal static class BalancePolicies
     /// Draws a few targets at random, according to their weights, and chooses the one with the least load. Nearly as
     /// even as leastconn, but many clients at once do not all choose the same target.
     /// </summary>
-    private static TargetState BestOfRandom(ReadOnlySpan<Candidate> candidates, int draws, Random random)
+    private static TargetState BestOfRandom(ReadOnlySpan<Candidate> candidates, int drawCount, Random random)
     {
         var totalWeight = 0.0;
         foreach (var candidate in candidates)
             totalWeight += candidate.Weight;
         var best = PickWeighted(candidates, totalWeight, random);
-        for (var i = 1; i < draws; i++)
+        for (var i = 1; i < drawCount; i++)
         {
             var other = PickWeighted(candidates, totalWeight, random);
             if (other.Load < best.Load)

@@ -4,5 +4,5 @@ namespace Dcp.Server.Targets;
 internal readonly record struct Candidate(TargetState Target, double Weight)
 {
     /// <summary>Connections relative to the weight, after one more connection.</summary>
-    internal double Load => (Target.ActiveCount + 1) / Weight;
+    internal double Load => (Target.ConnectionCount + 1) / Weight;
 }

@@ -5,13 +5,13 @@ using Dcp.Wire.Authentication;
 namespace Dcp.Server.Targets;
 
 /// <summary>The login and encryption of a check.</summary>
-/// <param name="Tls">The TLS settings; null for no encryption.</param>
+/// <param name="TlsClient">The TLS settings; null for no encryption.</param>
 /// <param name="TlsRequired">The check fails if the target does not support encryption.</param>
 /// <param name="QueriesRole">The check also finds out which host is the primary.</param>
 internal sealed record CheckAccess(
     ServerCredentials Credentials,
     string DbName,
-    TlsClient? Tls = null,
+    TlsClient? TlsClient = null,
     bool TlsRequired = false,
     bool QueriesRole = false
 )

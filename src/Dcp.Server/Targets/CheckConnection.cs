@@ -32,7 +32,7 @@ internal sealed class CheckConnection : IDisposable
     internal bool IsExpired => _deadline.IsExpired;
 
     /// <summary>The remaining time. Never zero, which would mean no limit for a TLS handshake.</summary>
-    internal TimeSpan Remaining
+    internal TimeSpan RemainingTime
     {
         get
         {
@@ -48,16 +48,16 @@ internal sealed class CheckConnection : IDisposable
     /// </summary>
     internal static async Task<(CheckConnection? Connection, CheckResult? Failure)> OpenAsync(CheckRequest request)
     {
-        var (check, failure) = await OpenAsync(
+        var (checkConnection, failure) = await OpenAsync(
             request.Reactor,
             request.CheckedEndPoint,
             request.Config.EffectiveTimeout
         );
-        if (check is null || request.ProxyHeader.IsEmpty)
-            return (check, failure);
-        check.Connection.Write(request.ProxyHeader);
-        check.Connection.Flush();
-        return (check, null);
+        if (checkConnection is null || request.ProxyHeader.IsEmpty)
+            return (checkConnection, failure);
+        checkConnection.Connection.Write(request.ProxyHeader);
+        checkConnection.Connection.Flush();
+        return (checkConnection, null);
     }
 
     /// <summary>Connects. If that fails, the connection is null and the result has the reason.</summary>
@@ -92,7 +92,7 @@ internal sealed class CheckConnection : IDisposable
     }
 
     /// <summary>Replaces the connection with the encrypted one.</summary>
-    internal void Replace(Connection connection)
+    internal void ReplaceConnection(Connection connection)
     {
         Connection = connection;
         connection.Owner = Signal;

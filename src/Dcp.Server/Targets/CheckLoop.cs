@@ -7,13 +7,13 @@ namespace Dcp.Server.Targets;
 /// Runs on one reactor; <see cref="Start"/>, <see cref="Stop"/> and <see cref="CheckSoon"/> may be called from any
 /// thread.
 /// </summary>
-/// <param name="check">Runs one check. An exception is a bug and is passed to <paramref name="onError"/>; the loop
+/// <param name="runCheck">Runs one check. An exception is a bug and is passed to <paramref name="onError"/>; the loop
 /// continues.</param>
 /// <param name="getDelay">The time until the next check.</param>
 internal sealed class CheckLoop(
     Reactor reactor,
     string name,
-    Func<Task> check,
+    Func<Task> runCheck,
     Func<TimeSpan> getDelay,
     Action<Exception> onError
 )
@@ -61,7 +61,7 @@ internal sealed class CheckLoop(
         _lastCheckAt = reactor.Now;
         try
         {
-            await check();
+            await runCheck();
         }
         catch (Exception exception)
         {

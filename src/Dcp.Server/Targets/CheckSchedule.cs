@@ -21,7 +21,7 @@ internal sealed class CheckSchedule(string name)
     /// <summary>The interval, varied by a few percent.</summary>
     internal TimeSpan GetNextDelay(TimeSpan interval) => interval * (1 + (Jitter * (NextPhase() - 0.5)));
 
-    /// <summary>Multiples of the golden ratio are evenly spread, whatever their number.</summary>
+    /// <summary>Advances the phase by the golden ratio, which spreads any number of phases evenly.</summary>
     private double NextPhase() => _phase = (_phase + GoldenRatio) % 1;
 
     private static double GetInitialPhase(string name)

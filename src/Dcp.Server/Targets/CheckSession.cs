@@ -24,7 +24,9 @@ internal sealed class CheckSession : IDisposable
     private readonly DatabaseLogin _login;
     private bool _isStandby;
 
-    /// <summary>The last query and its text for this host, so that repeating it allocates nothing.</summary>
+    /// <summary>
+    /// The last query, and the text sent for it (wrapped on a standby), so that repeating it allocates nothing.
+    /// </summary>
     private (string Sql, string Text) _lastQuery = ("", "");
 
     private CheckSession(CheckRequest request, CheckConnection checkConnection)
@@ -42,7 +44,7 @@ internal sealed class CheckSession : IDisposable
     internal CheckConnection CheckConnection => _checkConnection;
 
     /// <summary>The parameters that the target reported at the login.</summary>
-    internal IReadOnlyList<KeyValuePair<string, string>> Parameters => _login.State.Parameters;
+    internal IReadOnlyList<KeyValuePair<string, string>> LoginParameters => _login.State.Parameters;
 
     /// <summary>Connects and logs in. Without a login, the session is null and the result has the reason.</summary>
     internal static async Task<(CheckSession? Session, CheckResult? Failure)> OpenAsync(CheckRequest request)
@@ -58,7 +60,7 @@ internal sealed class CheckSession : IDisposable
 
         CheckSession session = new(request, checkConnection);
         var loginFailure = await session.LogInAsync();
-        session._isStandby = session.Parameters.Contains(new(TargetRole.HotStandbyParameter, "on"));
+        session._isStandby = session.LoginParameters.Contains(new(TargetRole.HotStandbyParameter, "on"));
         if (loginFailure is null)
             return (session, null);
         session.Dispose();

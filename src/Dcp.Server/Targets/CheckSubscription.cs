@@ -8,24 +8,24 @@ namespace Dcp.Server.Targets;
 internal sealed class CheckSubscription(SharedCheck check, TargetSet set, TargetState target)
 {
     /// <summary>The response to the last check with the target's own login; null before the first.</summary>
-    private LoginOutcome? _ownOutcome;
+    private LoginOutcome? _ownLoginOutcome;
 
     internal SharedCheck Check => check;
 
     /// <summary>Null if the target only has an agent.</summary>
-    internal HealthTracker? Health { get; } = target.Health;
+    internal HealthTracker? HealthTracker { get; } = target.Health;
 
-    internal CheckAccess Access => set.Services.GetAccess(target.Entry);
+    internal CheckAccess Access => set.Services.GetCheckAccess(target.Entry);
 
     internal bool NeedsRole => set.RequiresRole;
 
     internal bool HidesTimeline => target.HidesTimeline;
 
     /// <inheritdoc cref="CheckRequest.WasReady"/>
-    internal bool WasReady => Health?.Report is { IsUp: true, Checks: > 0 };
+    internal bool WasReady => HealthTracker?.Report is { IsUp: true, CheckCount: > 0 };
 
     /// <summary>The target has no result of the current round yet.</summary>
-    internal bool IsDue { get; set; } = true;
+    internal bool NeedsResult { get; set; } = true;
 
     /// <summary>The target with the lowest value provides the login for the next check.</summary>
     internal long LastUsedOrder { get; set; }
@@ -40,7 +40,7 @@ internal sealed class CheckSubscription(SharedCheck check, TargetSet set, Target
     internal void OnOwnResult(CheckResult result)
     {
         if (!result.IsHostFailure)
-            (_ownOutcome, LacksDatabase) = (GetOutcome(result), result.LacksDatabase);
+            (_ownLoginOutcome, LacksDatabase) = (GetOutcome(result), result.LacksDatabase);
     }
 
     /// <summary>
@@ -50,20 +50,21 @@ internal sealed class CheckSubscription(SharedCheck check, TargetSet set, Target
     internal bool CanShareResult(CheckSubscription other, CheckRequest request, CheckResult result)
     {
         if (request.Config.Method.Kind is not (CheckKind.Pgsql or CheckKind.Query))
-            return request.WasReady == WasReady || !request.Config.Method.IsReadiness;
-        return result.IsHostFailure || (_ownOutcome == other._ownOutcome && (LacksDatabase || !result.LacksDatabase));
+            return request.WasReady == WasReady || !request.Config.Method.IsReadinessCheck;
+        return result.IsHostFailure
+            || (_ownLoginOutcome == other._ownLoginOutcome && (LacksDatabase || !result.LacksDatabase));
     }
 
     internal void Observe(CheckResult result)
     {
-        IsDue = false;
-        set.Observe(target, Health!, result);
+        NeedsResult = false;
+        set.Observe(target, HealthTracker!, result);
     }
 
     /// <param name="reply">Null if the agent has not sent a valid one.</param>
     internal void Observe(AgentReply? reply, CheckResult result)
     {
-        target.AgentResult = result;
+        target.LastAgentResult = result;
         if (reply is not null)
             set.Observe(target, reply);
     }

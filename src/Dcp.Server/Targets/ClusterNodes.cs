@@ -11,7 +11,7 @@ internal sealed class ClusterNodes
     /// <summary>
     /// The last query without allow_unsafe_internals was rejected. A node writes each rejection to its audit log.
     /// </summary>
-    private bool _isRestricted;
+    private bool _needsUnsafeInternals;
 
     /// <summary>The addresses for connections to all live nodes, or the error.</summary>
     internal async Task<(IReadOnlyList<string> Addresses, CheckResult? Failure)> QueryAsync(CheckRequest request)
@@ -21,14 +21,18 @@ internal sealed class ClusterNodes
             return ([], failure);
         using (session)
         {
-            if (_isRestricted && (await session.QueryAsync(AllowInternalsSql)).Failure is not null)
-                _isRestricted = false;
+            if (_needsUnsafeInternals && (await session.QueryAsync(AllowInternalsSql)).Failure is not null)
+                _needsUnsafeInternals = false;
             var (rows, error) = await session.QueryAsync(NodesSql);
             // An older version does not know the setting. Then the first error is the useful one.
-            if (error is not null && !_isRestricted && (await session.QueryAsync(AllowInternalsSql)).Failure is null)
+            if (
+                error is not null
+                && !_needsUnsafeInternals
+                && (await session.QueryAsync(AllowInternalsSql)).Failure is null
+            )
             {
                 (rows, error) = await session.QueryAsync(NodesSql);
-                _isRestricted = error is null;
+                _needsUnsafeInternals = error is null;
             }
 
             if (error is not null)

@@ -20,7 +20,7 @@ internal sealed class DatabaseLogin : IDisposable
     internal DatabaseLogin(
         Connection connection,
         ServerCredentials credentials,
-        ScramKeyCache keys,
+        ScramKeyCache keyCache,
         AuthPolicy? policy = null
     )
     {
@@ -29,7 +29,7 @@ internal sealed class DatabaseLogin : IDisposable
         var binding = connection is TlsConnection { ServerEndPointBinding: { } hash }
             ? ChannelBinding.TlsServerEndPoint(hash)
             : ChannelBinding.None;
-        State = new BackendLogin(credentials, keys, binding) { Policy = policy ?? AuthPolicy.Default };
+        State = new BackendLogin(credentials, keyCache, binding) { Policy = policy ?? AuthPolicy.Default };
     }
 
     internal BackendLogin State { get; }

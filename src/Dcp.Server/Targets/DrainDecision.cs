@@ -38,7 +38,7 @@ internal readonly record struct DrainDecision(DrainAction Action, CloseReason? R
         if (target.Successor is not null)
             return new DrainDecision(DrainAction.Abort, CloseReason.HostReplaced);
         var downAction = target.Entry.ClosesConnectionsWhenDown ? DrainAction.Abort : DrainAction.Drain;
-        if (target.EffectiveAdmin == AdminState.Maint)
+        if (target.EffectiveAdminState == AdminState.Maint)
             return new DrainDecision(downAction, CloseReason.HostDown);
         if (!target.IsHealthy)
             return HasAlternative(target, allTargets, requiredRole) || IsExternallyManaged(target, allTargets)

@@ -12,8 +12,8 @@ internal sealed record HealthReport(
     int Streak,
     int RequiredStreak,
     int Score,
-    long Checks,
-    long Failures,
+    long CheckCount,
+    long FailureCount,
     long FailuresWhileUp,
     long DownCount,
     IReadOnlyList<CheckResult> History

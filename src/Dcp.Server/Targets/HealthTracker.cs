@@ -8,19 +8,19 @@ namespace Dcp.Server.Targets;
 /// the count jumps to 0 or to its maximum. A new target is up, and its first check decides. No IO, no clock; one
 /// writer, any reader.
 /// </summary>
-/// <param name="isDown">Start as down, because the previous check configuration found the target down.</param>
-internal sealed class HealthTracker(CheckConfig config, bool isDown = false)
+/// <param name="startsDown">Start as down, because the previous check configuration found the target down.</param>
+internal sealed class HealthTracker(CheckConfig config, bool startsDown = false)
 {
     /// <summary>Number of results that are kept.</summary>
     internal const int HistoryLength = 16;
 
     private readonly Queue<CheckResult> _history = new(HistoryLength);
-    private int _score = isDown ? 0 : config.Rise;
+    private int _score = startsDown ? 0 : config.Rise;
     private long _checkCount;
     private long _failureCount;
     private long _failuresWhileUp;
     private long _downCount;
-    private volatile HealthReport _report = isDown
+    private volatile HealthReport _report = startsDown
         ? new HealthReport(HealthState.Down, 0, config.Rise, 0, 0, 0, 0, 0, [])
         : new HealthReport(HealthState.Up, 0, config.Fall, config.Rise, 0, 0, 0, 0, []);
 
@@ -29,7 +29,7 @@ internal sealed class HealthTracker(CheckConfig config, bool isDown = false)
     internal HealthReport Report => _report;
 
     /// <summary>Time until the next check. The first one is due at once.</summary>
-    internal TimeSpan NextDelay =>
+    internal TimeSpan NextCheckDelay =>
         _report.State switch
         {
             HealthState.Down => config.DownInterval ?? config.Interval,

@@ -12,41 +12,42 @@ internal static class Imbalance
     internal static RebalanceMove? Find(ReadOnlySpan<Candidate> candidates)
     {
         double totalWeight = 0;
-        double connections = 0;
+        double totalConnections = 0;
         foreach (var candidate in candidates)
         {
             totalWeight += candidate.Weight;
-            connections += candidate.Target.ActiveCount;
+            totalConnections += candidate.Target.ConnectionCount;
         }
 
-        TargetState? from = null;
-        TargetState? to = null;
+        TargetState? source = null;
+        TargetState? destination = null;
         var maxSurplus = 0.0;
         var minSurplus = 0.0;
         foreach (var candidate in candidates)
         {
-            var surplus = candidate.Target.ActiveCount - (connections * candidate.Weight / totalWeight);
+            var surplus = candidate.Target.ConnectionCount - (totalConnections * candidate.Weight / totalWeight);
             if (surplus > maxSurplus)
-                (maxSurplus, from) = (surplus, candidate.Target);
+                (maxSurplus, source) = (surplus, candidate.Target);
             if (surplus < minSurplus)
-                (minSurplus, to) = (surplus, candidate.Target);
+                (minSurplus, destination) = (surplus, candidate.Target);
         }
 
         // The target that loses a connection must not have less afterwards than the other had before.
         return
-            from is not null
-            && to is not null
+            source is not null
+            && destination is not null
             && maxSurplus - minSurplus > 1
             && maxSurplus >= 0.5
             && minSurplus <= -0.5
             && maxSurplus - 1 >= minSurplus
-            ? new RebalanceMove(from, to, Math.Max(1, (int)Math.Round(maxSurplus)))
+            ? new RebalanceMove(source, destination, Math.Max(1, (int)Math.Round(maxSurplus)))
             : null;
     }
 
     /// <summary>Finds connections that are farther away than necessary, and should all move.</summary>
     internal static RebalanceMove? FindDistant(TargetState[] targets, TargetState nearest) =>
-        Array.Find(targets, target => target.Distance > nearest.Distance && target.ActiveCount > 0) is { } distant
-            ? new RebalanceMove(distant, nearest, distant.ActiveCount)
+        Array.Find(targets, target => target.Distance > nearest.Distance && target.ConnectionCount > 0)
+            is { } distantTarget
+            ? new RebalanceMove(distantTarget, nearest, distantTarget.ConnectionCount)
             : null;
 }

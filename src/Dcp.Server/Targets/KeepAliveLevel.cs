@@ -8,6 +8,6 @@ internal enum KeepAliveLevel : byte
     /// <summary>The three tcp_keepalives settings.</summary>
     Probes,
 
-    /// <summary>Those and tcp_user_timeout.</summary>
+    /// <summary>The tcp_keepalives settings and tcp_user_timeout.</summary>
     Full,
 }

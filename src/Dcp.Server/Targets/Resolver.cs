@@ -14,7 +14,7 @@ namespace Dcp.Server.Targets;
 /// <param name="log">Logs names that cannot be resolved.</param>
 internal sealed class Resolver(
     TimeProvider clock,
-    Func<TimeSpan> maxTtl,
+    Func<TimeSpan> getMaxTtl,
     Func<string, Task<IPAddress[]>>? lookup = null,
     PoolerLog? log = null
 )
@@ -32,7 +32,7 @@ internal sealed class Resolver(
     private readonly ConcurrentDictionary<string, Lazy<Task>> _pendingLookups = new();
     private readonly ConcurrentDictionary<string, bool> _slowNames = new();
 
-    internal TimeSpan MaxTtl => maxTtl();
+    internal TimeSpan MaxTtl => getMaxTtl();
 
     /// <summary>The remembered names, with their addresses and the time for which these are still valid.</summary>
     internal IEnumerable<(string Name, TimeSpan Remaining, IReadOnlyList<IPAddress> Addresses)> CachedNames
@@ -41,7 +41,7 @@ internal sealed class Resolver(
         {
             foreach (var (name, cached) in _cache)
             {
-                var remaining = maxTtl() - clock.GetElapsedTime(cached.ResolvedAt);
+                var remaining = getMaxTtl() - clock.GetElapsedTime(cached.ResolvedAt);
                 if (remaining > TimeSpan.Zero)
                     yield return (name, remaining, cached.Addresses);
             }
@@ -54,14 +54,14 @@ internal sealed class Resolver(
     /// </summary>
     internal async ValueTask<IReadOnlyList<EndPoint>> ResolveAsync(Target target)
     {
-        if (target.SocketEndPoint is { } socket)
-            return [socket];
+        if (target.SocketEndPoint is { } unixEndPoint)
+            return [unixEndPoint];
         if (IPAddress.TryParse(target.Host, out var address))
             return [new IPEndPoint(address, target.Port)];
         // The operating system does not read an empty name as this host.
         if (target.Host.Length == 0)
             return [];
-        if (!_cache.TryGetValue(target.Host, out var cached) || clock.GetElapsedTime(cached.ResolvedAt) > maxTtl())
+        if (!_cache.TryGetValue(target.Host, out var cached) || clock.GetElapsedTime(cached.ResolvedAt) > getMaxTtl())
         {
             await WaitForLookupAsync(target.Host);
             _cache.TryGetValue(target.Host, out cached);
@@ -72,12 +72,12 @@ internal sealed class Resolver(
 
     private async Task WaitForLookupAsync(string name)
     {
-        var pending = _pendingLookups.GetOrAdd(name, key => new Lazy<Task>(() => LookUpAsync(key))).Value;
-        if (pending.IsCompleted)
+        var lookupTask = _pendingLookups.GetOrAdd(name, key => new Lazy<Task>(() => LookUpAsync(key))).Value;
+        if (lookupTask.IsCompleted)
             return;
         try
         {
-            await pending.WaitAsync(_slowNames.ContainsKey(name) ? s_shortTimeout : s_timeout, clock);
+            await lookupTask.WaitAsync(_slowNames.ContainsKey(name) ? s_shortTimeout : s_timeout, clock);
         }
         catch (TimeoutException)
         {
@@ -99,8 +99,8 @@ internal sealed class Resolver(
         {
             ReportFailure(name, exception.Message);
 
-            // Old addresses are kept as long as new ones. Otherwise every client that needs a server would wait for the
-            // name server.
+            // After a failure, the old addresses are cached for another TTL. Otherwise every client that needs a server
+            // would wait for the name server.
             if (_cache.TryGetValue(name, out var cached))
                 _cache[name] = (cached.Addresses, clock.GetTimestamp());
         }

@@ -4,8 +4,8 @@ namespace Dcp.Server.Targets;
 /// Finds out the role and timeline of a database's host, on the session of a health check or of a pool's new server.
 /// Values that the host has reported at the login are not queried again.
 /// </summary>
-/// <param name="query">Runs a query, and returns the cells of its first row.</param>
-internal sealed class RoleProbe(Func<string, Task<HostReply>> query)
+/// <param name="runQuery">Runs a query, and returns the cells of its first row.</param>
+internal sealed class RoleProbe(Func<string, Task<HostReply>> runQuery)
 {
     /// <summary>The host refuses to report its timeline. It counts as healthy, and need not be asked again.</summary>
     internal bool HidesTimeline { get; private set; }
@@ -24,24 +24,24 @@ internal sealed class RoleProbe(Func<string, Task<HostReply>> query)
         if (
             knownRole is null
             && queryRole
-            && await query(TargetRole.RoleSql) is { Cells: [{ } recovery, { } readOnly, ..] }
+            && await runQuery(TargetRole.RoleSql) is { Cells: [{ } inRecovery, { } readOnly, ..] }
         )
-            knownRole = TargetRole.Parse(recovery, readOnly);
+            knownRole = TargetRole.Parse(inRecovery, readOnly);
         if (knownRole is not { } role)
             return null;
         // Read-only transactions may be this user's default, so they do not prove that the host is read-only.
         if (
             role.ReadOnly
-            && await query(TargetRole.ReadOnlySourceSql) is { Cells: [{ } source, ..] }
+            && await runQuery(TargetRole.ReadOnlySourceSql) is { Cells: [{ } source, ..] }
             && TargetRole.IsUserLevelSource(source)
         )
             role = role with { ReadOnly = false };
         if (role.InRecovery || !queryTimeline)
             return new HostInfo(role);
-        var reply = await query(HostInfo.TimelineSql);
+        var reply = await runQuery(HostInfo.TimelineSql);
         HidesTimeline = reply.IsRejected;
-        return reply.Cells is [var walFile, var system, ..]
-            ? HostInfo.FromPrimary(role, walFile, system)
+        return reply.Cells is [var walFile, var systemId, ..]
+            ? HostInfo.FromPrimary(role, walFile, systemId)
             : new HostInfo(role);
     }
 }

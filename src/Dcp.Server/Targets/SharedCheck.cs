@@ -22,7 +22,7 @@ internal sealed class SharedCheck
     /// <summary>The checks for the targets that are due; null before the first round.</summary>
     private Task? _checkTask;
     private (AgentReply? Reply, CheckResult Result)? _lastAgentReply;
-    private long _nextOrder;
+    private long _lastOrder;
 
     /// <summary>Creates the check, which is named after its first target.</summary>
     internal SharedCheck(CheckKey key, TargetSet set, TargetState first)
@@ -50,7 +50,7 @@ internal sealed class SharedCheck
         {
             _subscriptions.Add(subscription);
             if (_checkTask is not null)
-                _ = _log.WatchAsync(CheckDueAsync(), _name);
+                _ = _log.WatchAsync(CheckDueTargetsAsync(), _name);
             if (_lastAgentReply is var (reply, result))
                 subscription.Observe(reply, result);
         });
@@ -92,23 +92,23 @@ internal sealed class SharedCheck
     /// <summary>Succeeds if the target accepts a connection.</summary>
     private static async Task<CheckResult> ConnectAsync(CheckRequest request)
     {
-        var (check, failure) = await CheckConnection.OpenAsync(request);
-        check?.Dispose();
+        var (checkConnection, failure) = await CheckConnection.OpenAsync(request);
+        checkConnection?.Dispose();
         return failure ?? CheckResult.Pass("L4OK");
     }
 
     private void OnError(Exception exception) => _log.InternalError(exception, _name);
 
     private TimeSpan NextDelay() =>
-        _subscriptions.Min(subscription => subscription.Health?.NextDelay) ?? Key.Config.Interval;
+        _subscriptions.Min(subscription => subscription.HealthTracker?.NextCheckDelay) ?? Key.Config.Interval;
 
     private Task RunRoundAsync()
     {
-        _subscriptions.ForEach(subscription => subscription.IsDue = true);
-        return CheckDueAsync();
+        _subscriptions.ForEach(subscription => subscription.NeedsResult = true);
+        return CheckDueTargetsAsync();
     }
 
-    private Task CheckDueAsync() =>
+    private Task CheckDueTargetsAsync() =>
         _checkTask is { IsCompleted: false } ? _checkTask : _checkTask = CheckSequentiallyAsync();
 
     /// <summary>Runs one check at a time, so that many databases cause no burst of logins.</summary>
@@ -116,12 +116,12 @@ internal sealed class SharedCheck
     {
         while (
             _subscriptions
-                .Where(subscription => subscription.IsDue)
+                .Where(subscription => subscription.NeedsResult)
                 .MinBy(subscription => (subscription.LacksDatabase, subscription.LastUsedOrder))
                 is { } next
         )
         {
-            next.LastUsedOrder = ++_nextOrder;
+            next.LastUsedOrder = ++_lastOrder;
             var access = next.Access with
             {
                 QueriesRole = _subscriptions.Exists(subscription => subscription.NeedsRole),
@@ -132,7 +132,10 @@ internal sealed class SharedCheck
             next.OnOwnResult(result);
             foreach (var subscription in _subscriptions)
             {
-                if (subscription.IsDue && (subscription == next || subscription.CanShareResult(next, request, result)))
+                if (
+                    subscription.NeedsResult
+                    && (subscription == next || subscription.CanShareResult(next, request, result))
+                )
                     subscription.Observe(result);
             }
         }

@@ -16,11 +16,11 @@ internal sealed class SharedChecks
     internal void Start(TargetSet set, TargetState target)
     {
         var (entry, config) = (target.Entry, target.Entry.Check);
-        if (set.IsStopped || target.EndPoint is not { } endPoint || target.Admin == AdminState.Maint)
+        if (set.IsStopped || target.EndPoint is not { } endPoint || target.AdminState == AdminState.Maint)
             return;
         if (!config.IsEnabled && config.AgentPort is null)
             return;
-        var access = set.Services.GetAccess(entry);
+        var access = set.Services.GetCheckAccess(entry);
         // The operator's own query may read tables, unless the same one runs in every database that clients name.
         var isDatabaseSpecific = config.Query != CheckConfig.None.Query && !access.MayLackDatabase;
         CheckKey key = new(

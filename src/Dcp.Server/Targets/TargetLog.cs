@@ -37,9 +37,25 @@ internal static class TargetLog
         var name = $"{set.Name}/{target.Name}";
         var milliseconds = (long)result.Duration.TotalMilliseconds;
         if (target.IsUp)
-            log.TargetUp(name, result.Code, result.Info, milliseconds, activeCount, backupCount, target.ActiveCount);
+            log.TargetUp(
+                name,
+                result.Code,
+                result.Info,
+                milliseconds,
+                activeCount,
+                backupCount,
+                target.ConnectionCount
+            );
         else
-            log.TargetDown(name, result.Code, result.Info, milliseconds, activeCount, backupCount, target.ActiveCount);
+            log.TargetDown(
+                name,
+                result.Code,
+                result.Info,
+                milliseconds,
+                activeCount,
+                backupCount,
+                target.ConnectionCount
+            );
         if (activeCount + backupCount == 0)
             log.NoTarget(set.Name);
     }

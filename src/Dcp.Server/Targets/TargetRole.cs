@@ -27,7 +27,7 @@ internal readonly record struct TargetRole(bool InRecovery, bool ReadOnly)
     internal const string BeginOnStandby = $"BEGIN {StandbyIsolation}";
 
     internal const string HotStandbyParameter = "in_hot_standby";
-    internal const string ReadOnlyParameter = "default_transaction_read_only";
+    internal const string DefaultReadOnlyParameter = "default_transaction_read_only";
 
     internal string Label =>
         InRecovery ? "standby"
@@ -51,17 +51,17 @@ internal readonly record struct TargetRole(bool InRecovery, bool ReadOnly)
     /// </summary>
     internal static TargetRole? FromParameters(IEnumerable<KeyValuePair<string, string>> loginParameters)
     {
-        string? recovery = null;
+        string? inRecovery = null;
         string? readOnly = null;
         foreach (var (name, value) in loginParameters)
         {
             if (name == HotStandbyParameter)
-                recovery = value;
-            else if (name == ReadOnlyParameter)
+                inRecovery = value;
+            else if (name == DefaultReadOnlyParameter)
                 readOnly = value;
         }
 
-        return recovery is null || readOnly is null ? null : Parse(recovery, readOnly);
+        return inRecovery is null || readOnly is null ? null : Parse(inRecovery, readOnly);
     }
 
     /// <summary>
@@ -75,7 +75,7 @@ internal readonly record struct TargetRole(bool InRecovery, bool ReadOnly)
     /// </summary>
     internal static string WrapForStandby(string sql) => $"SET TRANSACTION {StandbyIsolation};{sql}";
 
-    internal static TargetRole Parse(string recovery, string readOnly) => new(IsOn(recovery), IsOn(readOnly));
+    internal static TargetRole Parse(string inRecovery, string readOnly) => new(IsOn(inRecovery), IsOn(readOnly));
 
     private static bool IsOn(string text) => text is "on" or "true" or "t" or "1" or "yes";
 }

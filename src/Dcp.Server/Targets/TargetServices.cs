@@ -5,12 +5,12 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Targets;
 
 /// <summary>The services that a set of targets needs from the rest of the process.</summary>
-/// <param name="GetAccess">The login and encryption for the checks of a target.</param>
+/// <param name="GetCheckAccess">The login and encryption for the checks of a target.</param>
 internal sealed record TargetServices(
     IReadOnlyList<Reactor> Reactors,
     Resolver Resolver,
     PoolerLog Log,
-    Func<TargetEntry, CheckAccess> GetAccess
+    Func<TargetEntry, CheckAccess> GetCheckAccess
 )
 {
     internal TimeProvider Clock => Reactors[0].Clock;
@@ -27,19 +27,19 @@ internal sealed record TargetServices(
     internal Func<TargetEntry, Task<(CheckAccess? Access, string? Problem)>>? GetLagAccess { get; init; }
 
     /// <summary>There are clients for whom the lag of standbys matters. Any thread.</summary>
-    internal Func<bool>? IsInUse { get; init; }
+    internal Func<bool>? HasClients { get; init; }
 
     /// <summary>
     /// Called when a target went up or down, or when an operator has changed its state. On any thread, outside all
     /// locks.
     /// </summary>
-    internal Action<TargetState>? OnChanged { get; init; }
+    internal Action<TargetState>? OnTargetChanged { get; init; }
 
     /// <summary>
     /// Called when the database's own settings have changed, so that new sessions begin with other values. On any
     /// thread, outside all locks.
     /// </summary>
-    internal Action? OnReconfigured { get; init; }
+    internal Action? OnDefaultsChanged { get; init; }
 
     /// <summary>
     /// Called when a name no longer has the target's address. On the first reactor, outside all locks.

@@ -7,7 +7,7 @@ namespace Dcp.Server.Targets;
 internal sealed partial class TargetSet
 {
     /// <summary>The time for which a new connection waits for the lookup of a previously resolved name.</summary>
-    private static readonly TimeSpan s_lookupTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_dnsWaitTimeout = TimeSpan.FromSeconds(2);
 
     private readonly TargetServices _services;
     private Task? _resolveTask;
@@ -18,12 +18,12 @@ internal sealed partial class TargetSet
     /// <summary>
     /// Applies a changed configuration. Targets whose address is unchanged keep their state and connections.
     /// </summary>
-    internal void Configure(BalanceChoice choice, IReadOnlyList<TargetEntry> entries, bool allBackups)
+    internal void Configure(BalanceChoice choice, IReadOnlyList<TargetEntry> entries, bool usesAllBackups)
     {
         lock (_gate)
         {
             Balance = choice;
-            _usesAllBackups = allBackups;
+            _usesAllBackups = usesAllBackups;
             _entries = entries;
             _hasHostNames = entries.Any(entry => !entry.Target.IsUnix && !IPAddress.TryParse(entry.Target.Host, out _));
             List<TargetState> members = [];
@@ -50,7 +50,7 @@ internal sealed partial class TargetSet
     /// <summary>The checks were stopped for good.</summary>
     internal bool IsStopped { get; private set; }
 
-    internal LagSubscription Lag { get; }
+    internal LagSubscription LagSubscription { get; }
 
     internal TargetServices Services => _services;
 
@@ -69,7 +69,7 @@ internal sealed partial class TargetSet
         }
 
         if (_hasHostNames && _entries.Any(entry => entry.Check.IsEnabled))
-            _ = RefreshAsync();
+            _ = RefreshAddressesAsync();
     }
 
     internal void Stop()
@@ -80,14 +80,14 @@ internal sealed partial class TargetSet
             Array.ForEach(_members, _services.Checks.Stop);
         }
 
-        Lag.Stop();
+        LagSubscription.Stop();
     }
 
     /// <summary>
     /// Updates the targets to the current addresses of their names, if the last lookup is too old. Callers wait for an
     /// unresponsive name server only the first time. Later, the old addresses are used.
     /// </summary>
-    internal Task RefreshAsync()
+    internal Task RefreshAddressesAsync()
     {
         if (!_hasHostNames)
             return Task.CompletedTask;
@@ -99,7 +99,7 @@ internal sealed partial class TargetSet
         }
 
         async Task WaitAsync(Task resolveTask) =>
-            await resolveTask.WaitAsync(s_lookupTimeout, Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await resolveTask.WaitAsync(s_dnsWaitTimeout, Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>
@@ -107,21 +107,21 @@ internal sealed partial class TargetSet
     /// </summary>
     internal void OnHeartbeat()
     {
-        Lag.OnHeartbeat();
+        LagSubscription.OnHeartbeat();
         if (!_hasHostNames || !_isStarted || IsStopped)
             return;
         var isStale = _resolvedAt is { } at && Clock.GetElapsedTime(at) > _services.Resolver.MaxTtl;
         if (
             _entries.Any(entry => entry.Check.IsEnabled)
-            || (isStale && Array.Exists(_members, targetState => targetState.ActiveCount > 0))
+            || (isStale && Array.Exists(_members, targetState => targetState.ConnectionCount > 0))
         )
-            _ = RefreshAsync();
+            _ = RefreshAddressesAsync();
     }
 
     /// <summary>
     /// Changes the state or weight of a target, for all its addresses. False if there is no such name.
     /// </summary>
-    internal bool TrySetAdmin(string name, AdminState? state, Func<TargetEntry, double>? getWeight)
+    internal bool TrySetStateOrWeight(string name, AdminState? state, Func<TargetEntry, double>? getWeight)
     {
         var targets = Array.FindAll(_members, targetState => targetState.Name == name);
         lock (_gate)
@@ -134,11 +134,11 @@ internal sealed partial class TargetSet
                     NeedsRebalance = true;
                 }
 
-                if (state is not { } newState || newState == targetState.Admin)
+                if (state is not { } newState || newState == targetState.AdminState)
                     continue;
                 if (newState == AdminState.Ready)
                     OnRecovered(targetState);
-                targetState.Admin = newState;
+                targetState.AdminState = newState;
                 // A host in maintenance does not count as a newer primary.
                 if (newState == AdminState.Maint)
                 {
@@ -153,7 +153,7 @@ internal sealed partial class TargetSet
         }
 
         foreach (var targetState in targets)
-            _services.OnChanged?.Invoke(targetState);
+            _services.OnTargetChanged?.Invoke(targetState);
         return targets.Length > 0;
     }
 
@@ -166,7 +166,7 @@ internal sealed partial class TargetSet
     {
         TargetState targetState = new(entry, endPoint, Clock, Topology);
         if (sibling is not null)
-            (targetState.Admin, targetState.WeightOverride) = (sibling.Admin, sibling.WeightOverride);
+            (targetState.AdminState, targetState.WeightOverride) = (sibling.AdminState, sibling.WeightOverride);
         return targetState;
     }
 
@@ -194,8 +194,8 @@ internal sealed partial class TargetSet
                 _services.Checks.Start(this, targetState);
         }
 
-        if (_candidates.Length < members.Count)
-            _candidates = new Candidate[members.Count];
+        if (_candidateBuffer.Length < members.Count)
+            _candidateBuffer = new Candidate[members.Count];
         if (_members.Length > 0 && members.Except(_members).Any())
             NeedsRebalance = true;
         Volatile.Write(ref _members, [.. members]);
@@ -253,7 +253,7 @@ internal sealed partial class TargetSet
     internal void Observe(TargetState targetState, HealthTracker health, CheckResult result)
     {
         // The result is ignored if the target was taken out of service or got another kind of check meanwhile.
-        if (targetState.Admin == AdminState.Maint || !ReferenceEquals(health, targetState.Health))
+        if (targetState.AdminState == AdminState.Maint || !ReferenceEquals(health, targetState.Health))
             return;
         var wasFailing = health.Report.LastResult is { Passed: false };
         var change = health.Observe(result);
@@ -282,21 +282,21 @@ internal sealed partial class TargetSet
         }
 
         if (change != HealthChange.None || hasChanged)
-            _services.OnChanged?.Invoke(targetState);
+            _services.OnTargetChanged?.Invoke(targetState);
         if (result.HostInfo is not { Role.ReadOnly: var isReadOnly })
             return;
         var wasReadOnly = targetState.IsReadOnlyByDefault;
         targetState.IsReadOnlyByDefault = isReadOnly;
         if (wasReadOnly is { } before && before != isReadOnly)
-            _services.OnReconfigured?.Invoke();
+            _services.OnDefaultsChanged?.Invoke();
     }
 
     /// <summary>Records the information that a host has reported. True if it has changed.</summary>
     internal bool UpdateHostInfo(TargetState targetState, HostInfo info)
     {
-        var before = targetState.HostInfo;
+        var previousInfo = targetState.HostInfo;
         var hasChanged = Topology.Update(targetState, info);
-        TargetLog.LogRole(_services.Log, this, targetState, before?.Role);
+        TargetLog.LogRole(_services.Log, this, targetState, previousInfo?.Role);
         if (hasChanged)
             UpdateUptime();
         return hasChanged;
@@ -333,7 +333,7 @@ internal sealed partial class TargetSet
             $"{Name}/{targetState.Name}",
             isShuttingDown ? "DRAIN" : "READY",
             reason,
-            targetState.ActiveCount
+            targetState.ConnectionCount
         );
         return true;
     }
@@ -347,7 +347,7 @@ internal sealed partial class TargetSet
         {
             // Clients may be waiting for the capacity.
             if (!hadCapacity && targetState.HasCapacity)
-                _services.OnChanged?.Invoke(targetState);
+                _services.OnTargetChanged?.Invoke(targetState);
             return;
         }
 
@@ -365,7 +365,7 @@ internal sealed partial class TargetSet
             _ => "UP",
         };
         _services.Log.TargetChangedByAgent($"{Name}/{targetState.Name}", state);
-        _services.OnChanged?.Invoke(targetState);
+        _services.OnTargetChanged?.Invoke(targetState);
     }
 
     /// <summary>Updates the times for up and down after a change, which may affect several targets.</summary>

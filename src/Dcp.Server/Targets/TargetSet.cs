@@ -19,7 +19,7 @@ internal sealed partial class TargetSet
     private readonly Lock _gate = new();
     private readonly Random _random;
     private TargetState[] _members = [];
-    private Candidate[] _candidates = [];
+    private Candidate[] _candidateBuffer = [];
     private IReadOnlyList<TargetEntry> _entries = [];
     private SessionAttrs _requiredRole;
     private bool _usesAllBackups;
@@ -36,11 +36,11 @@ internal sealed partial class TargetSet
     {
         Name = name;
         _services = services;
-        Lag = new LagSubscription(this, services);
+        LagSubscription = new LagSubscription(this, services);
         ConnectionRate = new RateCounter(Clock);
         Uptime = new Uptime(Clock);
         _random = random ?? Random.Shared;
-        Configure(balance, entries, allBackups: false);
+        Configure(balance, entries, usesAllBackups: false);
     }
 
     internal string Name { get; }
@@ -75,12 +75,12 @@ internal sealed partial class TargetSet
     {
         lock (_gate)
         {
-            var count = CollectCandidates(request, backups: false, out isFull);
+            var count = CollectCandidates(request, fromBackups: false, out isFull);
             if (count == 0 && !isFull)
-                count = CollectCandidates(request, backups: true, out isFull);
+                count = CollectCandidates(request, fromBackups: true, out isFull);
             if (count == 0)
                 return null;
-            var candidates = _candidates.AsSpan(0, count);
+            var candidates = _candidateBuffer.AsSpan(0, count);
             var chosen =
                 count == 1 ? candidates[0].Target
                 : request.PreferLeastLoaded ? BalancePolicies.LeastConn(candidates)
@@ -110,7 +110,7 @@ internal sealed partial class TargetSet
         }
     }
 
-    /// <summary>A target has come back, and the connections are still distributed as without it.</summary>
+    /// <summary>Connections need to be redistributed, for example because a target has come back.</summary>
     internal bool NeedsRebalance { get; private set; }
 
     /// <summary>Records that all targets have their share. Rebalancing continues while one is in slow start.</summary>
@@ -160,7 +160,7 @@ internal sealed partial class TargetSet
     /// </summary>
     internal void OnHostShutdown(TargetState targetState)
     {
-        if (!targetState.Entry.Check.Method.IsReadiness)
+        if (!targetState.Entry.Check.Method.IsReadinessCheck)
         {
             if (_members.Length > 1)
                 OnConnectFailed(targetState, "announced shutdown");
@@ -170,7 +170,7 @@ internal sealed partial class TargetSet
         if (!SetShuttingDown(targetState, true, "announced shutdown"))
             return;
         targetState.CheckSubscription?.CheckSoon();
-        _services.OnChanged?.Invoke(targetState);
+        _services.OnTargetChanged?.Invoke(targetState);
     }
 
     /// <summary>Sets the role that hosts must have for servers to use them.</summary>
@@ -232,11 +232,13 @@ internal sealed partial class TargetSet
             return null;
         lock (_gate)
         {
-            var count = CollectCandidates(new BalanceRequest(RequiredRole: requiredRole), backups: false, out _);
+            var count = CollectCandidates(new BalanceRequest(RequiredRole: requiredRole), fromBackups: false, out _);
             if (count == 0)
                 return null;
-            var distant = PreferredLocality is null ? null : Imbalance.FindDistant(_members, _candidates[0].Target);
-            return distant ?? (count < 2 ? null : Imbalance.Find(_candidates.AsSpan(0, count)));
+            var distantMove = PreferredLocality is null
+                ? null
+                : Imbalance.FindDistant(_members, _candidateBuffer[0].Target);
+            return distantMove ?? (count < 2 ? null : Imbalance.Find(_candidateBuffer.AsSpan(0, count)));
         }
     }
 
@@ -245,11 +247,11 @@ internal sealed partial class TargetSet
     {
         chosen.Acquire(++_lastOrder);
         ConnectionRate.Increment();
-        var active = 0;
+        var activeCount = 0;
         foreach (var targetState in _members)
-            active += targetState.ActiveCount;
-        if (active > PeakConnections)
-            PeakConnections = active;
+            activeCount += targetState.ConnectionCount;
+        if (activeCount > PeakConnections)
+            PeakConnections = activeCount;
     }
 
     /// <summary>Records that a target has come back. Under the lock.</summary>
@@ -263,7 +265,7 @@ internal sealed partial class TargetSet
     /// Collects the best available targets: those with the right role that could be reached recently; else those that
     /// could not be reached; else those with another role when they were last asked. Under the lock.
     /// </summary>
-    private int CollectCandidates(in BalanceRequest request, bool backups, out bool isFull)
+    private int CollectCandidates(in BalanceRequest request, bool fromBackups, out bool isFull)
     {
         var now = Clock.GetTimestamp();
         var bestRank = int.MaxValue;
@@ -272,7 +274,7 @@ internal sealed partial class TargetSet
         foreach (var targetState in _members)
         {
             if (
-                targetState.Entry.IsBackup != backups
+                targetState.Entry.IsBackup != fromBackups
                 || !targetState.IsAvailable
                 || request.TriedTargets?.Contains(targetState) == true
             )
@@ -289,8 +291,8 @@ internal sealed partial class TargetSet
             if (rank < bestRank)
                 count = 0;
             bestRank = rank;
-            _candidates[count++] = new Candidate(targetState, targetState.GetEffectiveWeight(Clock, now));
-            if (backups && !_usesAllBackups)
+            _candidateBuffer[count++] = new Candidate(targetState, targetState.GetEffectiveWeight(Clock, now));
+            if (fromBackups && !_usesAllBackups)
                 break;
         }
 

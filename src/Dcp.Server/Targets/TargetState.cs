@@ -5,13 +5,13 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Targets;
 
 /// <summary>
-/// One address for connections of a set, with its state. A name with several addresses has several targets. The
+/// One address of a <see cref="TargetSet"/>, with its state. A name with several addresses has several targets. The
 /// <see cref="TargetSet"/> changes the numbers under its lock; any thread may read them.
 /// </summary>
 internal sealed class TargetState
 {
-    /// <summary>The <see cref="UnreachableReason"/> of a host that accepts no connection and refuses none.</summary>
-    internal const string Silent = "not responding";
+    /// <summary>The <see cref="UnreachableReason"/> of a host that neither accepts nor refuses connections.</summary>
+    internal const string NotRespondingReason = "not responding";
 
     /// <summary>The fraction of its weight that a target has at the beginning of slow start.</summary>
     private const double SlowStartFloor = 0.01;
@@ -34,7 +34,7 @@ internal sealed class TargetState
         EndPoint = endPoint;
         _clock = clock;
         _topology = topology ?? new TopologyTracker();
-        Admin = entry.IsDisabled ? AdminState.Maint : AdminState.Ready;
+        AdminState = entry.IsDisabled ? AdminState.Maint : AdminState.Ready;
         if (entry.Check.IsEnabled)
             Health = new HealthTracker(entry.Check);
         HashKey = ComputeHashKey(entry.Name, endPoint);
@@ -60,10 +60,10 @@ internal sealed class TargetState
     internal AgentReply? AgentReport { get; set; }
 
     /// <summary>The result of the last request to the agent; null if there was none.</summary>
-    internal CheckResult? AgentResult { get; set; }
+    internal CheckResult? LastAgentResult { get; set; }
 
     /// <summary>The state that the operator has set.</summary>
-    internal AdminState Admin { get; set; }
+    internal AdminState AdminState { get; set; }
 
     /// <summary>A weight that was set at run time, and is lost at the next start.</summary>
     internal double? WeightOverride
@@ -73,7 +73,7 @@ internal sealed class TargetState
     }
 
     /// <summary>The number of connections, including those being opened.</summary>
-    internal int ActiveCount => Volatile.Read(ref _activeCount);
+    internal int ConnectionCount => Volatile.Read(ref _activeCount);
 
     /// <summary>The number of bytes received from it and sent to it.</summary>
     internal (long Received, long Sent) Traffic => (Volatile.Read(ref _bytesReceived), Volatile.Read(ref _bytesSent));
@@ -87,8 +87,8 @@ internal sealed class TargetState
     /// <summary>The rate of connections per second.</summary>
     internal RateCounter ConnectionRate { get; }
 
-    /// <summary>Counts the results of connections that are passed on unchanged.</summary>
-    internal ProxyCounters Outcomes { get; } = new();
+    /// <summary>Counts the outcomes of TCP proxy sessions.</summary>
+    internal ProxyCounters ProxyOutcomes { get; } = new();
 
     internal Uptime Uptime { get; }
 
@@ -158,7 +158,7 @@ internal sealed class TargetState
     internal long? RecoveredAt { get; set; }
 
     /// <summary>The balancing policy's state: the credit that the target has earned in earlier selections.</summary>
-    internal double Credit { get; set; }
+    internal double RoundRobinCredit { get; set; }
 
     /// <summary>A number for the target in hashes, which is the same after a restart.</summary>
     internal ulong HashKey { get; }
@@ -167,10 +167,10 @@ internal sealed class TargetState
     internal bool IsShuttingDown { get; set; }
 
     /// <summary>The strictest state of those set by the operator, the agent and the host itself.</summary>
-    internal AdminState EffectiveAdmin =>
+    internal AdminState EffectiveAdminState =>
         (AdminState)
             Math.Max(
-                (int)Admin,
+                (int)AdminState,
                 Math.Max(
                     (int)(AgentReport?.Admin ?? AdminState.Ready),
                     (int)(IsShuttingDown ? AdminState.Drain : AdminState.Ready)
@@ -184,27 +184,30 @@ internal sealed class TargetState
     internal bool HasResponded => Health?.Report.LastResult is { Passed: true } or { Code: "L7STS" };
 
     /// <summary>Existing connections may continue.</summary>
-    internal bool IsUp => EffectiveAdmin != AdminState.Maint && IsHealthy && Successor is null;
+    internal bool IsUp => EffectiveAdminState != AdminState.Maint && IsHealthy && Successor is null;
 
     /// <summary>The error of dcp's last login or probe; null if it reached the database's host.</summary>
     internal string? UnreachableReason { get; private set; }
 
-    internal bool IsSilent => UnreachableReason == Silent;
+    internal bool IsNotResponding => UnreachableReason == NotRespondingReason;
 
     /// <summary>
-    /// The state for every view, from all evidence. Unlike <see cref="IsUp"/>, it does not decide where connections go.
+    /// The target is up and was reachable, as shown in the console, the dashboard and metrics. Unlike <see
+    /// cref="IsUp"/>, it does not decide where connections go.
     /// </summary>
     internal bool IsServing => IsUp && UnreachableReason is null;
 
     /// <summary>The target is drained only because the host has announced its shutdown.</summary>
     internal bool IsDrainedByShutdown =>
-        IsShuttingDown && Admin == AdminState.Ready && (AgentReport?.Admin ?? AdminState.Ready) == AdminState.Ready;
+        IsShuttingDown
+        && AdminState == AdminState.Ready
+        && (AgentReport?.Admin ?? AdminState.Ready) == AdminState.Ready;
 
     /// <summary>The host can be reached, and is a standby as far as dcp knows.</summary>
     internal bool MayBeStandby => IsAvailable && ConsecutiveFailures == 0 && Role?.InRecovery != false;
 
     /// <summary>The target may get new connections.</summary>
-    internal bool IsAvailable => IsUp && EffectiveAdmin == AdminState.Ready && ConfiguredWeight > 0 && !IsLagging;
+    internal bool IsAvailable => IsUp && EffectiveAdminState == AdminState.Ready && ConfiguredWeight > 0 && !IsLagging;
 
     /// <summary>The host's lag, if it is a standby.</summary>
     internal LagState Lag { get; } = new();
@@ -214,7 +217,7 @@ internal sealed class TargetState
 
     internal int MaxConn => AgentReport?.MaxConn ?? Entry.MaxConn;
 
-    internal bool HasCapacity => MaxConn == 0 || ActiveCount < MaxConn;
+    internal bool HasCapacity => MaxConn == 0 || ConnectionCount < MaxConn;
 
     /// <summary>Weight without slow start.</summary>
     internal double ConfiguredWeight => (WeightOverride ?? Entry.Weight) * (AgentReport?.WeightPercent ?? 100) / 100.0;
@@ -256,7 +259,9 @@ internal sealed class TargetState
             WeightOverride = null;
         if (previousEntry.Check == entry.Check)
             return false;
-        Health = entry.Check.IsEnabled ? new HealthTracker(entry.Check, isDown: Health?.Report.IsUp == false) : null;
+        Health = entry.Check.IsEnabled
+            ? new HealthTracker(entry.Check, startsDown: Health?.Report.IsUp == false)
+            : null;
         HidesTimeline = false;
         IsReadOnlyByDefault = null;
         if (entry.Check.AgentPort != previousEntry.Check.AgentPort)
@@ -266,9 +271,9 @@ internal sealed class TargetState
 
     internal void Acquire(long order)
     {
-        var active = Interlocked.Increment(ref _activeCount);
-        if (active > PeakConnections)
-            PeakConnections = active;
+        var connectionCount = Interlocked.Increment(ref _activeCount);
+        if (connectionCount > PeakConnections)
+            PeakConnections = connectionCount;
         ChosenCount++;
         LastChosenOrder = order;
         Volatile.Write(ref _chosenAt, _clock.GetTimestamp());
@@ -276,7 +281,7 @@ internal sealed class TargetState
     }
 
     /// <summary>Updates the times for up and down after a possible change.</summary>
-    internal void UpdateUptime() => Uptime.Update(IsServing, EffectiveAdmin);
+    internal void UpdateUptime() => Uptime.Update(IsServing, EffectiveAdminState);
 
     /// <summary>Records whether the host could be reached. Any thread.</summary>
     internal void SetUnreachable(string? reason)

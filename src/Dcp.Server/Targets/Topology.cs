@@ -29,12 +29,12 @@ internal sealed class Topology
     internal TargetState? FindSuccessor(TargetState target)
     {
         // With target_session_attrs=any all hosts are equal.
-        if (_requiredRole == SessionAttrs.Any || Find(target) is not { Info.Role.InRecovery: false } old)
+        if (_requiredRole == SessionAttrs.Any || Find(target) is not { Info.Role.InRecovery: false } oldPrimary)
             return null;
         HostEntry? newest = null;
         foreach (var other in _hosts)
         {
-            if (other.Replaces(newest ?? old))
+            if (other.Replaces(newest ?? oldPrimary))
                 newest = other;
         }
 
@@ -92,7 +92,7 @@ internal sealed class Topology
             var (current, older) = (Info, old.Info);
             if (current.Role.InRecovery)
                 return false;
-            if (current.SystemId is { } system && older.SystemId is { } other && system != other)
+            if (current.SystemId is { } systemId && older.SystemId is { } otherSystemId && systemId != otherSystemId)
                 return false;
             return current.Timeline > 0 && older.Timeline > 0
                 ? current.Timeline > older.Timeline

@@ -6,7 +6,7 @@ namespace Dcp.Server.Targets;
 internal sealed class Uptime(TimeProvider clock)
 {
     private readonly Lock _gate = new();
-    private AdminState _state;
+    private AdminState _adminState;
     private bool _isUp = true;
     private long _changedAt = clock.GetTimestamp();
     private TimeSpan _downtime;
@@ -40,14 +40,14 @@ internal sealed class Uptime(TimeProvider clock)
     {
         lock (_gate)
         {
-            if (isUp == _isUp && state == _state)
+            if (isUp == _isUp && state == _adminState)
                 return;
             var now = clock.GetTimestamp();
             if (!_isUp)
                 _downtime += clock.GetElapsedTime(_changedAt, now);
             if (_isUp && !isUp)
                 _downCount++;
-            (_isUp, _state, _changedAt) = (isUp, state, now);
+            (_isUp, _adminState, _changedAt) = (isUp, state, now);
         }
     }
 }

@@ -8,14 +8,14 @@ internal sealed partial record CloseReason
     // Servers that the pool closes.
     internal static readonly CloseReason Paused = new("paused"),
         ClientLeft = new("client left"),
-        AboveShare = new("too many servers"),
-        AboveSize = new("too many servers in the pool"),
+        AboveLimitShare = new("too many servers"),
+        AbovePoolSize = new("too many servers in the pool"),
         Evicted = new("evicted for {0}") { IsEviction = true },
-        EvictedForSize = Evicted.Format("pool_size"),
+        EvictedForPoolSize = Evicted.Format("pool_size"),
         LifetimeExpired = new("server lifetime over"),
         IdleTimeout = new("server idle timeout"),
         Rebalanced = new("moved to another target"),
-        Yielded = new("another database needs the connection"),
+        YieldedToOtherDatabase = new("another database needs the connection"),
         NoListeners = new("no client listens");
 
     // Servers whose host, database or process has changed.
@@ -100,7 +100,7 @@ internal sealed partial record CloseReason
         NotInSyncAfterReset = new("not in sync"),
         NotReadyAfterQuery =
             new("server was not ready after an internal query", "server was not ready after a question"),
-        Abandoned = new("client disconnect while server was not ready"),
+        AbandonedByClient = new("client disconnect while server was not ready"),
         AbandonedTimeout = new("abandoned_timeout"),
         PartialMessage = new("server received a partial message", "server got half a message"),
         CancelPending = new("canceled: the request may still take effect"),
@@ -137,7 +137,7 @@ internal sealed partial record CloseReason
         ListenMoveFailed = new("could not move the LISTEN connection", "could not take over listening");
 
     // Clients that are closed without an error message.
-    internal static readonly CloseReason ClientRequest = new("client close request"),
+    internal static readonly CloseReason ClientCloseRequest = new("client close request"),
         ClientEof = new("client unexpected eof"),
         ClientLost = new("client connection lost"),
         CancelSucceeded = new("successful cancel request"),
@@ -183,7 +183,7 @@ internal sealed partial record CloseReason
                 "too many notifications are queued for this client",
                 "too many notifications wait for the client, which does not take them"
             ),
-        ListenerSilent =
+        ListenerNotResponding =
             new(
                 "the shared LISTEN connection is not responding",
                 "the connection that listens to notifications does not answer"

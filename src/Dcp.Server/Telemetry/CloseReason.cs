@@ -13,7 +13,7 @@ namespace Dcp.Server.Telemetry;
 internal sealed partial record CloseReason
 {
     /// <summary>The text after the database's name in the message for an unreachable one.</summary>
-    private const string Unreachable = "\" is not reachable";
+    private const string UnreachableSuffix = "\" is not reachable";
 
     private const int MaxLabelLength = 80;
 
@@ -24,7 +24,7 @@ internal sealed partial record CloseReason
     {
         Text = text;
         _labelText = labelText ?? text;
-        Label = CutLabel(_labelText);
+        Label = ExtractLabel(_labelText);
     }
 
     /// <summary>The text for the log, and for the client if it gets an error.</summary>
@@ -62,13 +62,13 @@ internal sealed partial record CloseReason
     /// <summary>
     /// A text may contain words from a client or a database, so its label ends before the first name, number or colon.
     /// </summary>
-    private static string CutLabel(string text)
+    private static string ExtractLabel(string text)
     {
         // PgBouncer begins with the method: "scram-sha-256" authentication failed.
         if (text.StartsWith('"') && text.IndexOf("\" ", 1, StringComparison.Ordinal) is > 0 and var end)
             text = text[(end + 2)..];
-        if (text.Contains(Unreachable, StringComparison.Ordinal))
-            return $"database{Unreachable[1..]}";
+        if (text.Contains(UnreachableSuffix, StringComparison.Ordinal))
+            return $"database{UnreachableSuffix[1..]}";
         var length = 0;
         while (
             length < text.Length

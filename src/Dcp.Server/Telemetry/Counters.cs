@@ -58,17 +58,17 @@ internal sealed class Counters(LatencyBuckets? buckets = null)
     /// <summary>
     /// The present number of channels that clients listen to without a server of their own. All other values only grow.
     /// </summary>
-    internal long Subscriptions;
+    internal long ChannelSubscriptions;
     internal long Notifications;
 
     /// <summary>
     /// Probes of a server's session state, and resets of a server between two clients.
     /// </summary>
     internal long StateProbes;
-    internal long Resets;
+    internal long ServerResets;
 
     /// <summary>Transactions before which a server was given its client's settings.</summary>
-    internal long Restores;
+    internal long SettingsRestores;
 
     /// <summary>Requests that dcp has answered without a server: resets, and SET with a known value.</summary>
     internal long LocalResponses;
@@ -99,7 +99,7 @@ internal sealed class Counters(LatencyBuckets? buckets = null)
         sum.ClientParses += Volatile.Read(ref ClientParses);
         sum.ServerParses += Volatile.Read(ref ServerParses);
         sum.Binds += Volatile.Read(ref Binds);
-        sum.Subscriptions += Volatile.Read(ref Subscriptions);
+        sum.ChannelSubscriptions += Volatile.Read(ref ChannelSubscriptions);
         sum.Notifications += Volatile.Read(ref Notifications);
         sum.ClientLogins += Volatile.Read(ref ClientLogins);
         sum.StatementRetries += Volatile.Read(ref StatementRetries);
@@ -112,8 +112,8 @@ internal sealed class Counters(LatencyBuckets? buckets = null)
         sum.MigrationsFailed += Volatile.Read(ref MigrationsFailed);
         sum.RequestRetries += Volatile.Read(ref RequestRetries);
         sum.StateProbes += Volatile.Read(ref StateProbes);
-        sum.Resets += Volatile.Read(ref Resets);
-        sum.Restores += Volatile.Read(ref Restores);
+        sum.ServerResets += Volatile.Read(ref ServerResets);
+        sum.SettingsRestores += Volatile.Read(ref SettingsRestores);
         sum.LocalResponses += Volatile.Read(ref LocalResponses);
     }
 }

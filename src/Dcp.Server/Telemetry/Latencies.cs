@@ -15,14 +15,14 @@ internal sealed class Latencies(LatencyBuckets buckets)
     private LatencyHistogram? _singleQueryHistogram;
 
     /// <summary>The number of clients that got a server without waiting.</summary>
-    private long _zeroWaits;
+    private long _zeroWaitCount;
 
     /// <summary>Records a duration. On the reactor.</summary>
     /// <param name="count">The number of events with this duration.</param>
     internal void Record(LatencyKind kind, long ticks, int count = 1)
     {
         if (kind == LatencyKind.Wait && ticks == 0)
-            _zeroWaits += count;
+            _zeroWaitCount += count;
         else
             GetOrCreate(ref _byKind[(int)kind]).Record(ticks, count);
     }
@@ -37,7 +37,7 @@ internal sealed class Latencies(LatencyBuckets buckets)
         if (kind is LatencyKind.Server or LatencyKind.Total)
             Volatile.Read(ref _singleQueryHistogram)?.AddTo(stats);
         else if (kind == LatencyKind.Wait)
-            stats.AddZeros(Volatile.Read(ref _zeroWaits));
+            stats.AddZeros(Volatile.Read(ref _zeroWaitCount));
     }
 
     private LatencyHistogram GetOrCreate(ref LatencyHistogram? slot) => slot ?? Create(ref slot);

@@ -10,7 +10,7 @@ internal sealed class LatencyBuckets
     /// <summary>Buckets per doubling, as a power of two.</summary>
     internal const int Schema = 3;
 
-    internal const int PerDoubling = 1 << Schema;
+    internal const int BucketsPerDoubling = 1 << Schema;
 
     /// <summary>Bound 0 is 2^MinExponent seconds. Smaller values are not distinguished.</summary>
     internal const int MinExponent = -20;
@@ -18,17 +18,17 @@ internal sealed class LatencyBuckets
     private const int MaxExponent = 12;
 
     /// <summary>The number of bounds. There is one more bucket, for values above all of them.</summary>
-    internal const int BoundCount = ((MaxExponent - MinExponent) * PerDoubling) + 1;
+    internal const int BoundCount = ((MaxExponent - MinExponent) * BucketsPerDoubling) + 1;
 
     private const int MantissaBits = 52;
-    private const int ExponentOfOne = 1023;
+    private const int ExponentBias = 1023;
 
     private static LatencyBuckets? s_shared;
 
     private LatencyBuckets(long frequency) => Frequency = frequency;
 
     /// <summary>The bounds within a doubling: 2^(0/8) to 2^(8/8).</summary>
-    private static ReadOnlySpan<double> Steps =>
+    private static ReadOnlySpan<double> BoundFactors =>
         [
             1,
             1.0905077326652577,
@@ -54,23 +54,28 @@ internal sealed class LatencyBuckets
     }
 
     /// <summary>The bound in seconds.</summary>
-    internal static double BoundSeconds(int bound) => Math.Pow(2, MinExponent + ((double)bound / PerDoubling));
+    internal static double BoundSeconds(int boundIndex) =>
+        Math.Pow(2, MinExponent + ((double)boundIndex / BucketsPerDoubling));
 
     /// <summary>The bucket for a duration, calculated because a table would take more cache lines.</summary>
     internal int IndexOf(long ticks)
     {
         // In units of the first bound.
-        var length = ticks * (double)(1L << -MinExponent) / Frequency;
-        if (length <= 1)
+        var scaledDuration = ticks * (double)(1L << -MinExponent) / Frequency;
+        if (scaledDuration <= 1)
             return 0;
-        var bits = BitConverter.DoubleToInt64Bits(length);
-        var doublings = (int)(bits >> MantissaBits) - ExponentOfOne;
+        var bits = BitConverter.DoubleToInt64Bits(scaledDuration);
+        var doublings = (int)(bits >> MantissaBits) - ExponentBias;
         var mantissa = BitConverter.Int64BitsToDouble(
-            (bits & ((1L << MantissaBits) - 1)) | ((long)ExponentOfOne << MantissaBits)
+            (bits & ((1L << MantissaBits) - 1)) | ((long)ExponentBias << MantissaBits)
         );
         // Within each eighth of a doubling lies exactly one bound; above the last one, the end of the doubling.
-        var eighth = (int)(bits >> (MantissaBits - Schema)) & (PerDoubling - 1);
-        var i = (doublings * PerDoubling) + eighth + (mantissa > 1 ? 1 : 0) + (mantissa > Steps[eighth + 1] ? 1 : 0);
+        var eighth = (int)(bits >> (MantissaBits - Schema)) & (BucketsPerDoubling - 1);
+        var i =
+            (doublings * BucketsPerDoubling)
+            + eighth
+            + (mantissa > 1 ? 1 : 0)
+            + (mantissa > BoundFactors[eighth + 1] ? 1 : 0);
         return Math.Min(i, BoundCount);
     }
 }

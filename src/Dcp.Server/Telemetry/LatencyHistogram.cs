@@ -7,13 +7,14 @@ namespace Dcp.Server.Telemetry;
 internal sealed class LatencyHistogram(LatencyBuckets buckets)
 {
     private readonly long[] _counts = new long[LatencyBuckets.BoundCount + 1];
-    private long _sum;
+    private long _sumTicks;
 
     internal void Record(long ticks, int count)
     {
         _counts[buckets.IndexOf(ticks)] += count;
-        _sum += ticks * count;
+        _sumTicks += ticks * count;
     }
 
-    internal void AddTo(LatencyStats stats) => stats.Add(_counts, (double)Volatile.Read(ref _sum) / buckets.Frequency);
+    internal void AddTo(LatencyStats stats) =>
+        stats.Add(_counts, (double)Volatile.Read(ref _sumTicks) / buckets.Frequency);
 }

@@ -6,7 +6,7 @@ internal sealed class LatencyStats
     private readonly long[] _counts = new long[LatencyBuckets.BoundCount + 1];
 
     /// <summary>The counts by bucket. The last one is above all bounds.</summary>
-    internal IReadOnlyList<long> Counts => _counts;
+    internal IReadOnlyList<long> BucketCounts => _counts;
 
     internal long Count { get; private set; }
 
@@ -31,10 +31,10 @@ internal sealed class LatencyStats
     }
 
     /// <summary>The number of values up to a bound.</summary>
-    internal long CountUpTo(int bound)
+    internal long CountUpTo(int boundIndex)
     {
         long sum = 0;
-        for (var i = 0; i <= bound; i++)
+        for (var i = 0; i <= boundIndex; i++)
             sum += _counts[i];
         return sum;
     }

@@ -1,4 +1,4 @@
 namespace Dcp.Server.Telemetry;
 
 /// <summary>The settings log_connections, log_disconnections and log_pooler_errors.</summary>
-internal readonly record struct LogSwitches(bool Connections, bool Disconnections, bool PoolerErrors);
+internal readonly record struct LogSwitches(bool LogsConnections, bool LogsDisconnections, bool LogsPoolerErrors);

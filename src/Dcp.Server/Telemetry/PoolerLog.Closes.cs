@@ -4,14 +4,14 @@ namespace Dcp.Server.Telemetry;
 internal sealed partial class PoolerLog
 {
     internal void ClientClosed(string who, CloseReason reason, long seconds, bool isQuiet = false) =>
-        Closed(CloseSide.Client, who, reason, seconds, isQuiet);
+        RecordClose(CloseSide.Client, who, reason, seconds, isQuiet);
 
     internal void ServerClosed(string who, CloseReason reason, long seconds) =>
-        Closed(CloseSide.Server, who, reason, seconds, isQuiet: false);
+        RecordClose(CloseSide.Server, who, reason, seconds, isQuiet: false);
 
-    private void Closed(CloseSide side, string who, CloseReason reason, long seconds, bool isQuiet)
+    private void RecordClose(CloseSide side, string who, CloseReason reason, long seconds, bool isQuiet)
     {
         CloseCounts.Increment(side, reason.Label);
-        LogClosed(GetLevel(!isQuiet && connections().Disconnections), who, reason.Text, seconds);
+        LogClosed(GetLevel(!isQuiet && connections().LogsDisconnections), who, reason.Text, seconds);
     }
 }

@@ -14,8 +14,8 @@ namespace Dcp.Server.Telemetry;
 internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connections)
 {
     /// <summary>The event ids of the two lines that every client causes.</summary>
-    internal const int LoginEvent = 1,
-        CloseEvent = 2;
+    internal const int LoginEventId = 1,
+        CloseEventId = 2;
 
     /// <summary>The reasons for closed connections so far.</summary>
     internal CloseCounts CloseCounts { get; } = new();
@@ -28,23 +28,23 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
         string tls,
         string replication,
         bool isQuiet = false
-    ) => LogClientLogin(GetLevel(!isQuiet && connections().Connections), who, database, user, tls, replication);
+    ) => LogClientLogin(GetLevel(!isQuiet && connections().LogsConnections), who, database, user, tls, replication);
 
     internal void ClientError(string who, string message)
     {
-        if (connections().PoolerErrors)
+        if (connections().LogsPoolerErrors)
             LogPoolerError(who, message);
     }
 
     /// <summary>Logs that a client has prepared a name twice.</summary>
     internal void StatementExists(string who, ReadOnlySpan<byte> name)
     {
-        if (connections().PoolerErrors)
+        if (connections().LogsPoolerErrors)
             LogStatementExists(who, Encoding.UTF8.GetString(name));
     }
 
     internal void ServerConnected(string who, string from) =>
-        LogServerConnected(GetLevel(connections().Connections), who, from);
+        LogServerConnected(GetLevel(connections().LogsConnections), who, from);
 
     /// <summary>Logs that no host of the database can be reached.</summary>
     internal void DatabaseUnreachable(string name, string text)
@@ -80,7 +80,7 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
     private static LogLevel GetLevel(bool isOn) => isOn ? LogLevel.Information : LogLevel.Debug;
 
     [LoggerMessage(
-        EventId = LoginEvent,
+        EventId = LoginEventId,
         Message = "{Who} login attempt: db={Database} user={User} tls={Tls} replication={Replication}"
     )]
     private partial void LogClientLogin(
@@ -92,7 +92,7 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
         string replication
     );
 
-    [LoggerMessage(EventId = CloseEvent, Message = "{Who} closing because: {Reason} (age={Seconds}s)")]
+    [LoggerMessage(EventId = CloseEventId, Message = "{Who} closing because: {Reason} (age={Seconds}s)")]
     private partial void LogClosed(LogLevel level, string who, string reason, long seconds);
 
     [LoggerMessage(EventId = 3, Level = LogLevel.Warning, Message = "{Who} pooler error: {Reason}")]

@@ -1,14 +1,14 @@
 namespace Dcp.Server.Telemetry;
 
 /// <summary>A present or past problem on this host.</summary>
-/// <param name="Until">The end of the problem; null while it continues.</param>
+/// <param name="EndedAt">The end of the problem; null while it continues.</param>
 /// <param name="Count">The number of occurrences since it began. For the log, the number of lost lines.</param>
 internal sealed record Problem(
     ProblemKind Kind,
     string Subject,
     string Text,
-    DateTimeOffset Since,
-    DateTimeOffset? Until,
+    DateTimeOffset StartedAt,
+    DateTimeOffset? EndedAt,
     long Count
 )
 {

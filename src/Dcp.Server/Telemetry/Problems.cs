@@ -22,8 +22,8 @@ internal sealed class Problems(TimeProvider clock)
                 return
                 [
                     .. _problems
-                        .Values.OrderBy(problem => problem.Until is not null)
-                        .ThenByDescending(problem => problem.Since),
+                        .Values.OrderBy(problem => problem.EndedAt is not null)
+                        .ThenByDescending(problem => problem.StartedAt),
                 ];
         }
     }
@@ -41,14 +41,14 @@ internal sealed class Problems(TimeProvider clock)
     internal bool IsActive(ProblemKind kind, string subject)
     {
         lock (_lock)
-            return _problems.TryGetValue((kind, subject), out var existing) && existing.Until is null;
+            return _problems.TryGetValue((kind, subject), out var existing) && existing.EndedAt is null;
     }
 
     /// <summary>The number of present problems of this kind.</summary>
     internal int GetActiveCount(ProblemKind kind)
     {
         lock (_lock)
-            return _problems.Values.Count(problem => problem.Kind == kind && problem.Until is null);
+            return _problems.Values.Count(problem => problem.Kind == kind && problem.EndedAt is null);
     }
 
     /// <summary>Notes an occurrence of a problem.</summary>
@@ -62,7 +62,7 @@ internal sealed class Problems(TimeProvider clock)
         lock (_lock)
         {
             _totalsByKind[(int)kind] += count;
-            if (_problems.TryGetValue((kind, subject), out var existing) && existing.Until is null)
+            if (_problems.TryGetValue((kind, subject), out var existing) && existing.EndedAt is null)
             {
                 _problems[(kind, subject)] = existing with
                 {
@@ -89,9 +89,9 @@ internal sealed class Problems(TimeProvider clock)
     {
         lock (_lock)
         {
-            if (!_problems.TryGetValue((kind, subject), out var existing) || existing.Until is not null)
+            if (!_problems.TryGetValue((kind, subject), out var existing) || existing.EndedAt is not null)
                 return false;
-            _problems[(kind, subject)] = existing with { Until = clock.GetUtcNow() };
+            _problems[(kind, subject)] = existing with { EndedAt = clock.GetUtcNow() };
             return true;
         }
     }
@@ -99,7 +99,10 @@ internal sealed class Problems(TimeProvider clock)
     /// <summary>Forgets the oldest past problem. Present ones stay, however many there are.</summary>
     private void EvictOldest()
     {
-        if (_problems.Values.Where(problem => problem.Until is not null).MinBy(problem => problem.Since) is { } oldest)
+        if (
+            _problems.Values.Where(problem => problem.EndedAt is not null).MinBy(problem => problem.StartedAt) is
+            { } oldest
+        )
             _problems.Remove((oldest.Kind, oldest.Subject));
     }
 }

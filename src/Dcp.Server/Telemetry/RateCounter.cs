@@ -12,10 +12,10 @@ internal sealed class RateCounter(TimeProvider clock)
     private const long MaxCount = (1L << CountBits) - 1;
 
     /// <summary>
-    /// From the top: the number of the present second, the events of the previous one, and those of the present one. A
+    /// From the high bits down: the current second, the previous second's count, and the current second's count. A
     /// single word, so that all three change together.
     /// </summary>
-    private long _state;
+    private long _packedState;
     private long _peak;
 
     /// <summary>The largest number of events in a second.</summary>
@@ -27,7 +27,7 @@ internal sealed class RateCounter(TimeProvider clock)
         get
         {
             var now = clock.GetTimestamp();
-            var state = AdvanceTo(Volatile.Read(ref _state), GetSecond(now));
+            var state = AdvanceTo(Volatile.Read(ref _packedState), GetSecond(now));
             var elapsedFraction = (double)(now % clock.TimestampFrequency) / clock.TimestampFrequency;
             return (state & MaxCount) + (long)(((state >> CountBits) & MaxCount) * (1 - elapsedFraction));
         }
@@ -38,11 +38,11 @@ internal sealed class RateCounter(TimeProvider clock)
         var second = GetSecond(clock.GetTimestamp());
         while (true)
         {
-            var before = Volatile.Read(ref _state);
+            var before = Volatile.Read(ref _packedState);
             var after = AdvanceTo(before, second);
             if ((after & MaxCount) < MaxCount)
                 after++;
-            if (Interlocked.CompareExchange(ref _state, after, before) != before)
+            if (Interlocked.CompareExchange(ref _packedState, after, before) != before)
                 continue;
             AtomicMax.Update(ref _peak, after & MaxCount);
             return;

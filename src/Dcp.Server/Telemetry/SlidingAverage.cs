@@ -9,28 +9,32 @@ internal sealed class SlidingAverage
     internal const int WindowSize = 1024;
 
     private long _count;
-    private long _sum;
-    private long _max;
+    private long _sumTicks;
+    private long _maxTicks;
 
     /// <summary>Rounded to whole milliseconds.</summary>
     internal long AverageMilliseconds =>
-        ToMilliseconds(Volatile.Read(ref _sum) / Math.Max(1, Math.Min(Volatile.Read(ref _count), WindowSize)));
+        ToMilliseconds(Volatile.Read(ref _sumTicks) / Math.Max(1, Math.Min(Volatile.Read(ref _count), WindowSize)));
 
-    internal long MaxMilliseconds => ToMilliseconds(Volatile.Read(ref _max));
+    internal long MaxMilliseconds => ToMilliseconds(Volatile.Read(ref _maxTicks));
 
     internal void Add(TimeSpan duration)
     {
         var ticks = Math.Max(0, duration.Ticks);
-        var isFull = Interlocked.Increment(ref _count) > WindowSize;
-        for (var sum = Volatile.Read(ref _sum); ; )
+        var isWindowFull = Interlocked.Increment(ref _count) > WindowSize;
+        for (var sum = Volatile.Read(ref _sumTicks); ; )
         {
-            var before = Interlocked.CompareExchange(ref _sum, sum + ticks - (isFull ? sum / WindowSize : 0), sum);
+            var before = Interlocked.CompareExchange(
+                ref _sumTicks,
+                sum + ticks - (isWindowFull ? sum / WindowSize : 0),
+                sum
+            );
             if (before == sum)
                 break;
             sum = before;
         }
 
-        AtomicMax.Update(ref _max, ticks);
+        AtomicMax.Update(ref _maxTicks, ticks);
     }
 
     private static long ToMilliseconds(long ticks) =>

@@ -17,7 +17,7 @@ internal sealed class StatsHistory
     }
 
     /// <summary>A period has passed since the last snapshot.</summary>
-    internal bool IsDue(TimeSpan period) => _clock.GetElapsedTime(_newer.At) >= period;
+    internal bool IsDue(TimeSpan period) => _clock.GetElapsedTime(_newer.TakenAt) >= period;
 
     /// <summary>Stores the present stats of all databases.</summary>
     internal void Add(IReadOnlyDictionary<string, long[]> stats)
@@ -31,7 +31,7 @@ internal sealed class StatsHistory
     {
         var older = _older;
         var before = older.Stats.TryGetValue(database, out var olderStats) ? olderStats : StatsValues.Empty;
-        return StatsValues.Average(currentStats, before, _clock.GetElapsedTime(older.At));
+        return StatsValues.Average(currentStats, before, _clock.GetElapsedTime(older.TakenAt));
     }
 
     /// <summary>The averages over several databases.</summary>
@@ -47,8 +47,8 @@ internal sealed class StatsHistory
                 StatsValues.Add(before, olderStats);
         }
 
-        return StatsValues.Average(sum, before, _clock.GetElapsedTime(older.At));
+        return StatsValues.Average(sum, before, _clock.GetElapsedTime(older.TakenAt));
     }
 
-    private sealed record Snapshot(long At, IReadOnlyDictionary<string, long[]> Stats);
+    private sealed record Snapshot(long TakenAt, IReadOnlyDictionary<string, long[]> Stats);
 }

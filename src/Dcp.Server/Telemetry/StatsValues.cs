@@ -60,7 +60,7 @@ internal static class StatsValues
 
     private static readonly int[] s_extraIndexes = [ClientLogins, TransactionTime, QueryTime];
 
-    /// <summary>Names of <see cref="SelectExtra"/>.</summary>
+    /// <summary>The names of the stats that <see cref="SelectExtra"/> returns.</summary>
     internal static readonly IReadOnlyList<string> ExtraNames =
     [
         "client_login_count",

@@ -21,7 +21,7 @@ internal sealed class ActionEndpoints(IPoolerControl control)
     {
         if (!identity.IsOperator)
         {
-            await HttpReply.WriteMessageAsync(
+            await HttpReply.WriteJsonMessageAsync(
                 context,
                 StatusCodes.Status403Forbidden,
                 "this action requires the operator role"
@@ -41,7 +41,7 @@ internal sealed class ActionEndpoints(IPoolerControl control)
             $"{action} {name}{(value.Length == 0 ? "" : $" {value}")}{(problem is null ? "" : $": {problem}")}"
         );
         Host.Log.Note($"web: {identity.Name} from {WebAccess.GetClientAddress(context)}: {description}");
-        await HttpReply.WriteMessageAsync(
+        await HttpReply.WriteJsonMessageAsync(
             context,
             problem is null ? StatusCodes.Status200OK : StatusCodes.Status409Conflict,
             problem ?? $"{action} done"

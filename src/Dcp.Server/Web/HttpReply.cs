@@ -29,7 +29,7 @@ internal static class HttpReply
         WriteBytesAsync(context, JsonContentType, JsonObjects.Write(writeMembers));
 
     /// <summary><c>{"ok": …, "message": …}</c></summary>
-    internal static Task WriteMessageAsync(HttpContext context, int status, string message)
+    internal static Task WriteJsonMessageAsync(HttpContext context, int status, string message)
     {
         context.Response.StatusCode = status;
         return WriteObjectAsync(context, json =>
@@ -48,7 +48,7 @@ internal static class HttpReply
         var contentType = context.Request.ContentType?.Split(';')[0].Trim();
         if (!JsonContentType.Equals(contentType, StringComparison.OrdinalIgnoreCase))
         {
-            await WriteMessageAsync(
+            await WriteJsonMessageAsync(
                 context,
                 StatusCodes.Status415UnsupportedMediaType,
                 $"the body must be {JsonContentType}"
@@ -70,7 +70,7 @@ internal static class HttpReply
 
         if (isTooLong)
         {
-            await WriteMessageAsync(
+            await WriteJsonMessageAsync(
                 context,
                 StatusCodes.Status413PayloadTooLarge,
                 $"the body is longer than {MaxBodySize} bytes"
@@ -80,7 +80,7 @@ internal static class HttpReply
 
         if (Parse(body.ToArray()) is { } values)
             return values;
-        await WriteMessageAsync(
+        await WriteJsonMessageAsync(
             context,
             StatusCodes.Status400BadRequest,
             "the body must be a small JSON object of strings"

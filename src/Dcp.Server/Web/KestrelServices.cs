@@ -15,11 +15,11 @@ internal sealed class KestrelServices : IWebHostBuilder
 
     private KestrelServices() { }
 
-    internal static ServiceProvider CreateProvider(ILoggerFactory log)
+    internal static ServiceProvider CreateProvider(ILoggerFactory loggerFactory)
     {
         KestrelServices builder = new();
         builder._services.AddMetrics();
-        builder._services.AddSingleton(log);
+        builder._services.AddSingleton(loggerFactory);
         builder.UseKestrelCore();
         return builder._services.BuildServiceProvider();
     }

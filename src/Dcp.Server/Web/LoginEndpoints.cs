@@ -18,7 +18,7 @@ internal sealed class LoginEndpoints(WebAccess access, IPoolerControl control)
         );
         if (session is null)
         {
-            await HttpReply.WriteMessageAsync(context, StatusCodes.Status401Unauthorized, "wrong user or password");
+            await HttpReply.WriteJsonMessageAsync(context, StatusCodes.Status401Unauthorized, "wrong user or password");
             return;
         }
 
@@ -35,7 +35,7 @@ internal sealed class LoginEndpoints(WebAccess access, IPoolerControl control)
         }
 
         context.Response.Headers.SetCookie = FormatCookie(context, "") + "; Max-Age=0";
-        return HttpReply.WriteMessageAsync(context, StatusCodes.Status200OK, "logged out");
+        return HttpReply.WriteJsonMessageAsync(context, StatusCodes.Status200OK, "logged out");
     }
 
     internal static Task GetCurrentUserAsync(HttpContext context, WebIdentity identity) =>

@@ -44,25 +44,25 @@ internal sealed class ProxyHeaderSkipper(IPoolerControl control, TimeProvider cl
     /// <summary>Leaves anything that is not a valid header to the web server.</summary>
     private static async Task SkipHeaderAsync(PipeReader input, CancellationToken cancellation)
     {
-        long examined = 0;
+        long examinedLength = 0;
         while (true)
         {
-            var read = await input.ReadAsync(cancellation).ConfigureAwait(false);
-            var bytes = read.Buffer;
-            var isHeader = ProxyHeader.TryRead(bytes.ToArray(), out var length, out _);
-            if (isHeader && length > 0)
+            var readResult = await input.ReadAsync(cancellation).ConfigureAwait(false);
+            var bytes = readResult.Buffer;
+            var mayBeHeader = ProxyHeader.TryRead(bytes.ToArray(), out var length, out _);
+            if (mayBeHeader && length > 0)
             {
                 input.AdvanceTo(bytes.GetPosition(length));
                 return;
             }
 
-            if (!isHeader || read.IsCompleted)
+            if (!mayBeHeader || readResult.IsCompleted)
             {
-                input.AdvanceTo(bytes.Start, bytes.GetPosition(examined));
+                input.AdvanceTo(bytes.Start, bytes.GetPosition(examinedLength));
                 return;
             }
 
-            examined = bytes.Length;
+            examinedLength = bytes.Length;
             input.AdvanceTo(bytes.Start, bytes.End);
         }
     }

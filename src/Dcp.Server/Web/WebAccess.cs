@@ -17,7 +17,7 @@ internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool
 {
     internal const string CsrfHeader = "X-Dcp-Csrf";
 
-    private readonly LoginPenalty _penalty = new(clock);
+    private readonly LoginPenalty _loginPenalty = new(clock);
     private readonly WebPasswords _passwords = new();
 
     internal WebSessions Sessions { get; } = new(clock);
@@ -28,7 +28,7 @@ internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool
     internal async Task<WebIdentity?> IdentifyAsync(HttpContext context)
     {
         var config = Config;
-        if (GetCookie(context) is { } id && Sessions.Find(id, config) is { } session)
+        if (GetSessionId(context) is { } id && Sessions.Find(id, config) is { } session)
             return WebIdentity.From(session.Login, session);
         string? header = context.Request.Headers.Authorization;
         if (!string.IsNullOrEmpty(header))
@@ -52,14 +52,15 @@ internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool
     internal async Task<WebSession?> LogInAsync(HttpContext context, string name, string password)
     {
         var config = Config;
-        if (await _passwords.FindAsync(config, name, password, context.RequestAborted) is { } user)
+        if (await _passwords.AuthenticateAsync(config, name, password, context.RequestAborted) is { } user)
         {
             control.Host.Log.Note($"web: {name} logged in from {GetClientAddress(context)}");
             return Sessions.Create(WebLogin.From(config, user));
         }
 
         // An unknown name may be a password in the wrong field.
-        var isKnown = config.Web?.Users.Any(known => !known.IsToken && known.Name == name) == true;
+        var isKnown =
+            config.Web?.Users.Any(configuredUser => !configuredUser.IsToken && configuredUser.Name == name) == true;
         await OnLoginFailedAsync(context, "password", isKnown ? $" for {name}" : " for an unknown user");
         return null;
     }
@@ -70,8 +71,8 @@ internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool
     internal static bool PassesCsrfCheck(HttpContext context, WebIdentity identity)
     {
         var headers = context.Request.Headers;
-        string? site = headers["Sec-Fetch-Site"];
-        if (site is not (null or "" or "same-origin" or "none"))
+        string? fetchSite = headers["Sec-Fetch-Site"];
+        if (fetchSite is not (null or "" or "same-origin" or "none"))
             return false;
         string? origin = headers.Origin;
         if (
@@ -107,25 +108,32 @@ internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool
 
     public void Dispose() => _passwords.Dispose();
 
-    private static string? GetCookie(HttpContext context) => context.Request.Cookies[CookieName(context)];
+    private static string? GetSessionId(HttpContext context) => context.Request.Cookies[CookieName(context)];
 
     private async Task<WebUser?> AuthenticateAsync(DcpConfig config, string header, CancellationToken cancellation)
     {
-        var at = header.IndexOf(' ', StringComparison.Ordinal);
-        if (at < 0)
+        var spaceIndex = header.IndexOf(' ', StringComparison.Ordinal);
+        if (spaceIndex < 0)
             return null;
-        var (scheme, value) = (header[..at], header[(at + 1)..].Trim());
+        var (scheme, value) = (header[..spaceIndex], header[(spaceIndex + 1)..].Trim());
         if (scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase))
             return value.Length <= WebPasswords.MaxPasswordLength
                 ? config.Web?.Users.FirstOrDefault(user => user.IsToken && WebToken.Matches(user.Secret!.Text, value))
                 : null;
-        if (!scheme.Equals("Basic", StringComparison.OrdinalIgnoreCase) || Decode(value) is not { } pair)
+        if (!scheme.Equals("Basic", StringComparison.OrdinalIgnoreCase) || DecodeBase64(value) is not { } credentials)
             return null;
-        var colon = pair.IndexOf(':', StringComparison.Ordinal);
-        return colon < 0 ? null : await _passwords.FindAsync(config, pair[..colon], pair[(colon + 1)..], cancellation);
+        var colon = credentials.IndexOf(':', StringComparison.Ordinal);
+        return colon < 0
+            ? null
+            : await _passwords.AuthenticateAsync(
+                config,
+                credentials[..colon],
+                credentials[(colon + 1)..],
+                cancellation
+            );
     }
 
-    private static string? Decode(string base64)
+    private static string? DecodeBase64(string base64)
     {
         var bytes = new byte[base64.Length];
         return Convert.TryFromBase64String(base64, bytes, out var length)
@@ -133,10 +141,10 @@ internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool
             : null;
     }
 
-    private async Task OnLoginFailedAsync(HttpContext context, string credential, string userText = "")
+    private async Task OnLoginFailedAsync(HttpContext context, string credentialKind, string userText = "")
     {
-        control.Host.Log.Warn($"web: wrong {credential} from {GetClientAddress(context)}{userText}");
-        var delay = _penalty.RecordFailure(context.Connection.RemoteIpAddress ?? IPAddress.None);
+        control.Host.Log.Warn($"web: wrong {credentialKind} from {GetClientAddress(context)}{userText}");
+        var delay = _loginPenalty.RecordFailure(context.Connection.RemoteIpAddress ?? IPAddress.None);
         if (delay > TimeSpan.Zero)
             await Task.Delay(delay, clock, context.RequestAborted);
     }

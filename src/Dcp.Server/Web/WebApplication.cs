@@ -12,7 +12,7 @@ namespace Dcp.Server.Web;
 internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposable
 {
     /// <summary>Only dcp's own files, no frames, no guessed content types, and no referrer.</summary>
-    private static readonly (string Name, string Value)[] s_headers =
+    private static readonly (string Name, string Value)[] s_securityHeaders =
     [
         (
             "Content-Security-Policy",
@@ -29,33 +29,33 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
 
     private readonly IPoolerControl _control;
     private readonly WebAccess _access;
-    private readonly StatusWriter _status;
-    private readonly LiveFeed _feed;
+    private readonly StatusWriter _statusWriter;
+    private readonly LiveFeed _liveFeed;
     private readonly DashboardHistory _history;
-    private readonly PoolClients _clients;
-    private readonly StatementsWriter _statements;
-    private readonly StateCausesWriter _stateCauses;
-    private readonly InstanceInfoWriter _instanceInfo;
-    private readonly LoginEndpoints _logins;
-    private readonly ActionEndpoints _actions;
-    private readonly HealthEndpoints _health;
-    private readonly PrometheusEndpoint _metrics;
+    private readonly PoolClients _poolClients;
+    private readonly StatementsWriter _statementsWriter;
+    private readonly StateCausesWriter _stateCausesWriter;
+    private readonly InstanceInfoWriter _instanceInfoWriter;
+    private readonly LoginEndpoints _loginEndpoints;
+    private readonly ActionEndpoints _actionEndpoints;
+    private readonly HealthEndpoints _healthEndpoints;
+    private readonly PrometheusEndpoint _metricsEndpoint;
 
     internal WebApplication(IPoolerControl control, TimeProvider clock, bool needsLogin)
     {
         _control = control;
         _access = new WebAccess(control, clock, needsLogin);
-        _status = new StatusWriter(control, clock);
-        _feed = new LiveFeed(_status, control.Host.Log, clock);
+        _statusWriter = new StatusWriter(control, clock);
+        _liveFeed = new LiveFeed(_statusWriter, control.Host.Log, clock);
         _history = new DashboardHistory(control, clock);
-        _clients = new PoolClients(control.Host, control.Diagnostics);
-        _statements = new StatementsWriter(control.Host);
-        _stateCauses = new StateCausesWriter(control.Host, clock);
-        _instanceInfo = new InstanceInfoWriter(control);
-        _logins = new LoginEndpoints(_access, control);
-        _actions = new ActionEndpoints(control);
-        _health = new HealthEndpoints(control, clock);
-        _metrics = new PrometheusEndpoint(control, clock);
+        _poolClients = new PoolClients(control.Host, control.Diagnostics);
+        _statementsWriter = new StatementsWriter(control.Host);
+        _stateCausesWriter = new StateCausesWriter(control.Host, clock);
+        _instanceInfoWriter = new InstanceInfoWriter(control);
+        _loginEndpoints = new LoginEndpoints(_access, control);
+        _actionEndpoints = new ActionEndpoints(control);
+        _healthEndpoints = new HealthEndpoints(control, clock);
+        _metricsEndpoint = new PrometheusEndpoint(control, clock);
     }
 
     public HttpContext CreateContext(IFeatureCollection contextFeatures) => new DefaultHttpContext(contextFeatures);
@@ -67,7 +67,7 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
     {
         try
         {
-            foreach (var (name, value) in s_headers)
+            foreach (var (name, value) in s_securityHeaders)
                 context.Response.Headers[name] = value;
             await RouteAsync(context);
         }
@@ -91,11 +91,11 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
         }
     }
 
-    internal Task StopAsync() => _feed.StopAsync();
+    internal Task StopAsync() => _liveFeed.StopAsync();
 
     public void Dispose()
     {
-        _feed.Dispose();
+        _liveFeed.Dispose();
         _history.Dispose();
         _access.Dispose();
     }
@@ -104,9 +104,9 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
     {
         var path = context.Request.Path.Value ?? "/";
         if (path == "/health")
-            await _health.HealthAsync(context);
+            await _healthEndpoints.HealthAsync(context);
         else if (path == "/ready")
-            await _health.ReadyAsync(context);
+            await _healthEndpoints.ReadyAsync(context);
         else if (!_access.IsAllowedHost(context.Request.Host))
             await HttpReply.WriteTextAsync(
                 context,
@@ -114,9 +114,9 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
                 "unrecognized Host header\n"
             );
         else if (HttpMethods.IsPost(context.Request.Method))
-            await PostAsync(context, path);
+            await HandlePostAsync(context, path);
         else if (HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method))
-            await GetAsync(context, path);
+            await HandleGetAsync(context, path);
         else
             await HttpReply.WriteTextAsync(
                 context,
@@ -125,7 +125,7 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
             );
     }
 
-    private async Task GetAsync(HttpContext context, string path)
+    private async Task HandleGetAsync(HttpContext context, string path)
     {
         if (WebAssets.Find(path) is { } asset)
         {
@@ -135,19 +135,19 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
 
         Func<HttpContext, WebIdentity, Task>? handler = path switch
         {
-            "/metrics" => _metrics.HandleAsync,
+            "/metrics" => _metricsEndpoint.HandleAsync,
             "/api/status" => (httpContext, _) =>
-                HttpReply.WriteBytesAsync(httpContext, HttpReply.JsonContentType, _status.Write()),
+                HttpReply.WriteBytesAsync(httpContext, HttpReply.JsonContentType, _statusWriter.Write()),
             "/api/events" => (httpContext, identity) =>
-                _feed.ServeAsync(httpContext, () => _access.IsStillAuthorized(identity)),
+                _liveFeed.ServeAsync(httpContext, () => _access.IsStillAuthorized(identity)),
             "/api/history" => (httpContext, _) =>
                 HttpReply.WriteBytesAsync(httpContext, HttpReply.JsonContentType, _history.Write()),
-            "/api/clients" => (httpContext, _) => _clients.HandleAsync(httpContext),
-            "/api/statements" => (httpContext, _) => _statements.HandleAsync(httpContext),
+            "/api/clients" => (httpContext, _) => _poolClients.HandleAsync(httpContext),
+            "/api/statements" => (httpContext, _) => _statementsWriter.HandleAsync(httpContext),
             "/api/state-causes" => (httpContext, _) =>
-                HttpReply.WriteBytesAsync(httpContext, HttpReply.JsonContentType, _stateCauses.Write()),
+                HttpReply.WriteBytesAsync(httpContext, HttpReply.JsonContentType, _stateCausesWriter.Write()),
             "/api/facts" => (httpContext, _) =>
-                HttpReply.WriteBytesAsync(httpContext, HttpReply.JsonContentType, _instanceInfo.Write()),
+                HttpReply.WriteBytesAsync(httpContext, HttpReply.JsonContentType, _instanceInfoWriter.Write()),
             "/api/me" => LoginEndpoints.GetCurrentUserAsync,
             _ when path.EndsWith(";csv", StringComparison.Ordinal) => (httpContext, _) =>
                 HaproxyCsv.HandleAsync(httpContext, _control),
@@ -172,11 +172,11 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
         await HttpReply.WriteTextAsync(context, StatusCodes.Status401Unauthorized, "authentication required\n");
     }
 
-    private async Task PostAsync(HttpContext context, string path)
+    private async Task HandlePostAsync(HttpContext context, string path)
     {
         if (path == "/api/login")
         {
-            await _logins.LogInAsync(context);
+            await _loginEndpoints.LogInAsync(context);
             return;
         }
 
@@ -191,8 +191,8 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
                 $"the {WebAccess.CsrfHeader} header is missing or invalid\n"
             );
         else if (path == "/api/logout")
-            await _logins.LogOutAsync(context, identity);
+            await _loginEndpoints.LogOutAsync(context, identity);
         else
-            await _actions.HandleAsync(context, identity);
+            await _actionEndpoints.HandleAsync(context, identity);
     }
 }

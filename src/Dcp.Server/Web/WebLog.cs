@@ -9,7 +9,7 @@ namespace Dcp.Server.Web;
 /// </summary>
 internal sealed class WebLog(PoolerLog log, TimeProvider clock) : ILoggerFactory, ILogger, IServiceProvider
 {
-    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_minLogInterval = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
     private long? _loggedAt;
@@ -36,21 +36,21 @@ internal sealed class WebLog(PoolerLog log, TimeProvider clock) : ILoggerFactory
     {
         if (!IsEnabled(logLevel))
             return;
-        int suppressed;
+        int suppressedCount;
         lock (_lock)
         {
-            if (_loggedAt is { } last && clock.GetElapsedTime(last) < s_interval)
+            if (_loggedAt is { } last && clock.GetElapsedTime(last) < s_minLogInterval)
             {
                 _suppressedCount++;
                 return;
             }
 
             _loggedAt = clock.GetTimestamp();
-            suppressed = _suppressedCount;
+            suppressedCount = _suppressedCount;
             _suppressedCount = 0;
         }
 
-        var suffix = suppressed > 0 ? $" ({suppressed} earlier messages suppressed)" : "";
+        var suffix = suppressedCount > 0 ? $" ({suppressedCount} earlier messages suppressed)" : "";
         log.Warn($"web: {formatter(state, exception)}{(exception is null ? "" : $": {exception.Message}")}{suffix}");
     }
 

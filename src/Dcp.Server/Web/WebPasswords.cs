@@ -24,7 +24,7 @@ internal sealed class WebPasswords : IDisposable
     private readonly SemaphoreSlim _semaphore = new(MaxConcurrentChecks);
 
     /// <summary>The user, or null if the name is unknown or the password is wrong.</summary>
-    internal async Task<WebUser?> FindAsync(
+    internal async Task<WebUser?> AuthenticateAsync(
         DcpConfig config,
         string name,
         string password,
@@ -33,7 +33,9 @@ internal sealed class WebPasswords : IDisposable
     {
         if (password.Length is 0 or > MaxPasswordLength || name.Length > MaxPasswordLength)
             return null;
-        var user = config.Web?.Users.FirstOrDefault(known => !known.IsToken && known.Name == name);
+        var user = config.Web?.Users.FirstOrDefault(configuredUser =>
+            !configuredUser.IsToken && configuredUser.Name == name
+        );
         var secret = user is null ? null : WebLogin.GetSecret(config, user);
         await _semaphore.WaitAsync(cancellation);
         try

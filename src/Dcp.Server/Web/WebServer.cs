@@ -26,7 +26,7 @@ internal sealed class WebServer : IAsyncDisposable
     private const int MaxHeadersSize = 16 * 1024;
     private const int MaxHeaderCount = 60;
 
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_requestTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_shutdownTimeout = TimeSpan.FromSeconds(2);
 
     private readonly IPoolerControl _control;
@@ -34,7 +34,7 @@ internal sealed class WebServer : IAsyncDisposable
     private readonly WebApplication _application;
     private readonly KestrelServer _kestrel;
     private readonly WebLog _log;
-    private readonly ProxyHeaderSkipper _proxyHeaders;
+    private readonly ProxyHeaderSkipper _proxyHeaderSkipper;
     private readonly ServiceProvider? _services;
     private volatile SslStreamCertificateContext? _certificate;
 
@@ -51,7 +51,7 @@ internal sealed class WebServer : IAsyncDisposable
         _certificate = certificate;
         _application = new WebApplication(control, clock, needsLogin: config.Users.Count > 0);
         _log = new WebLog(control.Host.Log, clock);
-        _proxyHeaders = new ProxyHeaderSkipper(control, clock, s_timeout);
+        _proxyHeaderSkipper = new ProxyHeaderSkipper(control, clock, s_requestTimeout);
         _services = certificate is null ? null : KestrelServices.CreateProvider(_log);
         KestrelServerOptions options = new()
         {
@@ -65,8 +65,8 @@ internal sealed class WebServer : IAsyncDisposable
         limits.MaxRequestBufferSize = 2 * MaxHeadersSize;
         limits.MaxRequestHeadersTotalSize = MaxHeadersSize;
         limits.MaxRequestHeaderCount = MaxHeaderCount;
-        limits.RequestHeadersTimeout = s_timeout;
-        limits.KeepAliveTimeout = s_timeout * 2;
+        limits.RequestHeadersTimeout = s_requestTimeout;
+        limits.KeepAliveTimeout = s_requestTimeout * 2;
         limits.Http2.MaxStreamsPerConnection = 20;
         foreach (var endPoint in endPoints)
             options.Listen(endPoint, ConfigureListener);
@@ -87,9 +87,9 @@ internal sealed class WebServer : IAsyncDisposable
         SslStreamCertificateContext? certificate = null;
         if (config.HasTls)
         {
-            var loaded = LoadCertificate(config);
-            certificate = loaded.Value
-                ?? throw new IOException(string.Join('\n', loaded.Problems.Select(problem => $"[web]: {problem}")));
+            var loadResult = LoadCertificate(config);
+            certificate = loadResult.Value
+                ?? throw new IOException(string.Join('\n', loadResult.Problems.Select(problem => $"[web]: {problem}")));
         }
 
         WebServer? server = null;
@@ -134,10 +134,10 @@ internal sealed class WebServer : IAsyncDisposable
             return false;
         if (_certificate is null)
             return true;
-        var loaded = LoadCertificate(config);
-        if (loaded.Value is { } certificate)
+        var loadResult = LoadCertificate(config);
+        if (loadResult.Value is { } certificate)
             _certificate = certificate;
-        foreach (var problem in loaded.Problems)
+        foreach (var problem in loadResult.Problems)
             _control.Host.Log.Error($"[web]: {problem}");
         return true;
     }
@@ -171,7 +171,7 @@ internal sealed class WebServer : IAsyncDisposable
 
     private void ConfigureListener(ListenOptions options)
     {
-        options.Use(next => connection => _proxyHeaders.ServeAsync(connection, next));
+        options.Use(next => connection => _proxyHeaderSkipper.ServeAsync(connection, next));
         options.Protocols = HttpProtocols.Http1AndHttp2;
         if (_certificate is null)
         {
@@ -182,7 +182,7 @@ internal sealed class WebServer : IAsyncDisposable
         options.UseHttps(
             new TlsHandshakeCallbackOptions
             {
-                HandshakeTimeout = s_timeout,
+                HandshakeTimeout = s_requestTimeout,
                 OnConnection = _ =>
                     ValueTask.FromResult(
                         new SslServerAuthenticationOptions
@@ -198,18 +198,20 @@ internal sealed class WebServer : IAsyncDisposable
     private static async Task<IReadOnlyList<EndPoint>> ResolveEndPointsAsync(WebConfig config)
     {
         List<EndPoint> endPoints = [];
-        foreach (var bind in config.ListenAddresses)
+        foreach (var listenAddress in config.ListenAddresses)
         {
-            if (Target.FromSocketPath(bind.Host).SocketEndPoint is { } socket)
-                endPoints.Add(socket);
-            else if (bind.Host == "*")
-                endPoints.Add(new IPEndPoint(Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any, bind.Port));
-            else if (IPAddress.TryParse(bind.Host, out var address))
-                endPoints.Add(new IPEndPoint(address, bind.Port));
+            if (Target.FromSocketPath(listenAddress.Host).SocketEndPoint is { } unixEndPoint)
+                endPoints.Add(unixEndPoint);
+            else if (listenAddress.Host == "*")
+                endPoints.Add(
+                    new IPEndPoint(Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any, listenAddress.Port)
+                );
+            else if (IPAddress.TryParse(listenAddress.Host, out var address))
+                endPoints.Add(new IPEndPoint(address, listenAddress.Port));
             else
                 endPoints.AddRange(
-                    (await NameLookup.GetAddressesAsync(bind.Host).ConfigureAwait(false)).Select(
-                        resolved => new IPEndPoint(resolved, bind.Port)
+                    (await NameLookup.GetAddressesAsync(listenAddress.Host).ConfigureAwait(false)).Select(
+                        resolved => new IPEndPoint(resolved, listenAddress.Port)
                     )
                 );
         }

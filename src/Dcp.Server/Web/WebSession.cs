@@ -11,5 +11,5 @@ internal sealed record WebSession(string Id, string CsrfToken, WebLogin Login)
     internal WebUser User => Login.User!;
 
     /// <summary>The time of the last request, as a timestamp.</summary>
-    internal long LastSeen { get; set; }
+    internal long LastSeenAt { get; set; }
 }

@@ -17,7 +17,7 @@ internal sealed class WebSessions(TimeProvider clock)
     {
         if (_byId.Count >= MaxSessions)
             Evict();
-        WebSession session = new(RandomText(), RandomText(), login) { LastSeen = clock.GetTimestamp() };
+        WebSession session = new(CreateRandomToken(), CreateRandomToken(), login) { LastSeenAt = clock.GetTimestamp() };
         _byId[session.Id] = session;
         return session;
     }
@@ -29,9 +29,9 @@ internal sealed class WebSessions(TimeProvider clock)
     {
         if (!_byId.TryGetValue(id, out var session))
             return null;
-        if (clock.GetElapsedTime(session.LastSeen) < s_idleTimeout && session.Login.IsValidIn(config))
+        if (clock.GetElapsedTime(session.LastSeenAt) < s_idleTimeout && session.Login.IsValidIn(config))
         {
-            session.LastSeen = clock.GetTimestamp();
+            session.LastSeenAt = clock.GetTimestamp();
             return session;
         }
 
@@ -46,13 +46,13 @@ internal sealed class WebSessions(TimeProvider clock)
     {
         foreach (var session in _byId.Values)
         {
-            if (clock.GetElapsedTime(session.LastSeen) >= s_idleTimeout)
+            if (clock.GetElapsedTime(session.LastSeenAt) >= s_idleTimeout)
                 Remove(session);
         }
 
-        if (_byId.Count >= MaxSessions && _byId.Values.MinBy(session => session.LastSeen) is { } oldest)
+        if (_byId.Count >= MaxSessions && _byId.Values.MinBy(session => session.LastSeenAt) is { } oldest)
             Remove(oldest);
     }
 
-    private static string RandomText() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(24));
+    private static string CreateRandomToken() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(24));
 }

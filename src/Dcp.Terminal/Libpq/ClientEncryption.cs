@@ -35,15 +35,15 @@ internal sealed class ClientEncryption(NpgsqlConnectionStringBuilder settings)
                 : throw new IOException($"the server does not support TLS, but sslmode={FormatMode(mode)} requires it");
         }
 
-        SslStream encrypted = new(stream);
+        SslStream sslStream = new(stream);
         try
         {
-            await encrypted.AuthenticateAsClientAsync(CreateOptions(), cancellation);
-            return encrypted;
+            await sslStream.AuthenticateAsClientAsync(CreateOptions(), cancellation);
+            return sslStream;
         }
         catch (Exception e) when (e is AuthenticationException or CryptographicException or UnauthorizedAccessException)
         {
-            await encrypted.DisposeAsync();
+            await sslStream.DisposeAsync();
             throw new IOException($"TLS: {e.Message}", e);
         }
     }
@@ -51,8 +51,8 @@ internal sealed class ClientEncryption(NpgsqlConnectionStringBuilder settings)
     private SslClientAuthenticationOptions CreateOptions()
     {
         SslClientAuthenticationOptions options = new() { TargetHost = settings.Host };
-        if (settings.SslCertificate is { } certificate)
-            options.ClientCertificates = [X509Certificate2.CreateFromPemFile(certificate, settings.SslKey)];
+        if (settings.SslCertificate is { } certificateFile)
+            options.ClientCertificates = [X509Certificate2.CreateFromPemFile(certificateFile, settings.SslKey)];
         if (settings.SslMode is not (SslMode.VerifyCA or SslMode.VerifyFull))
         {
 #pragma warning disable CA5359 // As in libpq, prefer and require only protect against passive eavesdropping.
@@ -61,14 +61,14 @@ internal sealed class ClientEncryption(NpgsqlConnectionStringBuilder settings)
             return options;
         }
 
-        if (settings.RootCertificate is { } file)
+        if (settings.RootCertificate is { } rootCertificateFile)
         {
             X509ChainPolicy policy = new()
             {
                 TrustMode = X509ChainTrustMode.CustomRootTrust,
                 RevocationMode = X509RevocationMode.NoCheck,
             };
-            policy.CustomTrustStore.ImportFromPemFile(file);
+            policy.CustomTrustStore.ImportFromPemFile(rootCertificateFile);
             options.CertificateChainPolicy = policy;
         }
 

@@ -59,19 +59,19 @@ internal sealed class PostgresUri
         var (user, password) = SplitAt(at < 0 ? "" : authority[..at], ':');
         (string Host, string? Port)[] hosts = [.. authority[(at + 1)..].Split(',').Select(SplitHost)];
 
-        Set(settings, "user", user);
-        Set(settings, "password", password);
-        Set(settings, "host", string.Join(',', hosts.Select(host => host.Host)));
+        SetIfPresent(settings, "user", user);
+        SetIfPresent(settings, "password", password);
+        SetIfPresent(settings, "host", string.Join(',', hosts.Select(host => host.Host)));
         if (hosts.Any(host => host.Port is not null))
-            Set(settings, "port", string.Join(',', hosts.Select(host => host.Port)));
-        Set(settings, "dbname", database);
+            SetIfPresent(settings, "port", string.Join(',', hosts.Select(host => host.Port)));
+        SetIfPresent(settings, "dbname", database);
 
         List<string> safeParameters = [];
         foreach (var pair in (query ?? "").Split('&', StringSplitOptions.RemoveEmptyEntries))
         {
             var (encodedName, value) = SplitAt(pair, '=');
             var name = Decode(encodedName);
-            Set(settings, name, value);
+            SetIfPresent(settings, name, value);
             if (name is not ("password" or "sslpassword"))
                 safeParameters.Add(pair);
         }
@@ -85,7 +85,7 @@ internal sealed class PostgresUri
         return new PostgresUri(safeUri, settings);
     }
 
-    private static void Set(PostgresUriSettings settings, string name, string? value)
+    private static void SetIfPresent(PostgresUriSettings settings, string name, string? value)
     {
         if (!string.IsNullOrEmpty(value))
             settings.Set(name, Decode(value));

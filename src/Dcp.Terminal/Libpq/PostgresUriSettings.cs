@@ -7,9 +7,9 @@ using ChannelBinding = Npgsql.ChannelBinding;
 namespace Dcp.Terminal;
 
 /// <summary>Converts libpq's connection parameters to Npgsql's.</summary>
-/// <param name="database">Default database; null for the user's name, as in libpq.</param>
-/// <param name="port">Default port.</param>
-internal sealed class PostgresUriSettings(string? database = null, int port = 5432)
+/// <param name="defaultDatabase">Default database; null for the user's name, as in libpq.</param>
+/// <param name="defaultPort">Default port.</param>
+internal sealed class PostgresUriSettings(string? defaultDatabase = null, int defaultPort = 5432)
 {
     private const string KnownParameters =
         "host, port, dbname, user, password, passfile, sslmode, sslnegotiation, sslrootcert, sslcert, sslkey, sslpassword, channel_binding, connect_timeout, "
@@ -66,7 +66,7 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
 
     private readonly OrderedDictionary<string, string> _parameters = new(StringComparer.Ordinal);
     private string[] _hosts = ["localhost"];
-    private int[] _ports = [port];
+    private int[] _ports = [defaultPort];
 
     /// <summary>Npgsql's names for the methods of require_auth.</summary>
     public static IReadOnlyDictionary<string, AuthMethods> RequireAuthNames { get; } =
@@ -104,7 +104,9 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
             case "port":
                 _ports =
                 [
-                    .. value.Split(',').Select(item => item.Length == 0 ? port : ParseNumber(name, item, 1, 65535)),
+                    .. value
+                        .Split(',')
+                        .Select(item => item.Length == 0 ? defaultPort : ParseNumber(name, item, 1, 65535)),
                 ];
                 break;
             case "dbname":
@@ -199,7 +201,7 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
     }
 
     /// <summary>The settings for the first host.</summary>
-    /// <param name="getVariable">Reads the variables that have libpq's defaults.</param>
+    /// <param name="getVariable">Reads an environment variable, for libpq's defaults.</param>
     /// <exception cref="BadInputException">A parameter is unknown, invalid or in conflict with another.</exception>
     public NpgsqlConnectionStringBuilder Build(Func<string, string?> getVariable)
     {
@@ -214,10 +216,10 @@ internal sealed class PostgresUriSettings(string? database = null, int port = 54
         if (_hosts.Any(host => host.Length == 0))
             throw new BadInputException("the URI has an empty host name");
         if (_settings.SslMode == SslMode.VerifyCA && _settings.RootCertificate is null)
-            throw new BadInputException(LibpqSecurity.MissingAuthority);
+            throw new BadInputException(LibpqSecurity.MissingAuthorityError);
         (_settings.Host, _settings.Port) = Hosts[0];
         _settings.Username ??= Environment.UserName;
-        _settings.Database ??= database ?? _settings.Username;
+        _settings.Database ??= defaultDatabase ?? _settings.Username;
         return _settings;
     }
 

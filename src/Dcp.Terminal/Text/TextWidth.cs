@@ -31,11 +31,11 @@ public static class TextWidth
 
     /// <summary>Wraps text at spaces, and splits words that are longer than a line.</summary>
     /// <param name="indent">Prefix for every line except the first.</param>
-    /// <param name="start">Number of characters already printed on the first line.</param>
-    public static string Wrap(string text, int width, string indent = "", int start = 0)
+    /// <param name="startColumn">Number of characters already printed on the first line.</param>
+    public static string Wrap(string text, int width, string indent = "", int startColumn = 0)
     {
         StringBuilder lines = new();
-        var column = start;
+        var column = startColumn;
         var isFirst = true;
         foreach (var word in text.Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {

@@ -4,7 +4,7 @@ namespace Dcp.Wire.Authentication;
 /// The conditions under which dcp logs in to a server: libpq's <c>require_auth</c> and <c>channel_binding</c>. They
 /// keep an impostor from obtaining the password by asking for a weaker method.
 /// </summary>
-public sealed record AuthPolicy(AuthMethods Methods, ChannelBindingMode Binding)
+public sealed record AuthPolicy(AuthMethods AllowedMethods, ChannelBindingMode BindingMode)
 {
     public const string MethodNames = "password, md5, scram-sha-256 or none";
 
@@ -26,7 +26,7 @@ public sealed record AuthPolicy(AuthMethods Methods, ChannelBindingMode Binding)
     }
 
     /// <summary>The reason to end a login that the server wants to authenticate this way; null to continue.</summary>
-    internal string? FindViolation(AuthMethods method, bool isBound)
+    internal string? FindViolation(AuthMethods method, bool isChannelBound)
     {
         var request = method switch
         {
@@ -35,9 +35,9 @@ public sealed record AuthPolicy(AuthMethods Methods, ChannelBindingMode Binding)
             AuthMethods.Md5 => "asked for an MD5 password",
             _ => "asked for SCRAM",
         };
-        if ((Methods & method) == 0)
+        if ((AllowedMethods & method) == 0)
             return $"the server {request}, which require_auth does not allow";
-        return Binding == ChannelBindingMode.Require && !isBound
+        return BindingMode == ChannelBindingMode.Require && !isChannelBound
             ? $"the server {request}, but channel_binding=require needs SCRAM-SHA-256-PLUS over TLS"
             : null;
     }

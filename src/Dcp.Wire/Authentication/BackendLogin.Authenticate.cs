@@ -14,7 +14,7 @@ public sealed partial class BackendLogin
         message.Kind switch
         {
             _ when _stage == Stage.StartupSent && FindViolation(message) is { } violation => Fail(violation),
-            AuthenticationKind.Ok => Accept(),
+            AuthenticationKind.Ok => OnAuthenticationOk(),
             AuthenticationKind.CleartextPassword when _stage == Stage.StartupSent => SendPassword(output),
             AuthenticationKind.Md5Password when _stage == Stage.StartupSent => SendMd5(message.Data, output),
             AuthenticationKind.Sasl when _stage == Stage.StartupSent => BeginSasl(message.GetMechanisms(), output),
@@ -33,9 +33,9 @@ public sealed partial class BackendLogin
     private string? FindViolation(AuthenticationMessage message) =>
         message.Kind switch
         {
-            AuthenticationKind.Ok => Policy.FindViolation(AuthMethods.NoPassword, isBound: false),
-            AuthenticationKind.CleartextPassword => Policy.FindViolation(AuthMethods.Password, isBound: false),
-            AuthenticationKind.Md5Password => Policy.FindViolation(AuthMethods.Md5, isBound: false),
+            AuthenticationKind.Ok => Policy.FindViolation(AuthMethods.NoPassword, isChannelBound: false),
+            AuthenticationKind.CleartextPassword => Policy.FindViolation(AuthMethods.Password, isChannelBound: false),
+            AuthenticationKind.Md5Password => Policy.FindViolation(AuthMethods.Md5, isChannelBound: false),
             AuthenticationKind.Sasl => Policy.FindViolation(
                 AuthMethods.Scram,
                 TrySelectBinding(message.GetMechanisms(), out var binding) && binding.IsBound
@@ -43,7 +43,7 @@ public sealed partial class BackendLogin
             _ => null,
         };
 
-    private LoginStep Accept()
+    private LoginStep OnAuthenticationOk()
     {
         // Once SCRAM has begun, the server has to prove its identity before its response counts.
         if (_stage is not (Stage.StartupSent or Stage.PasswordSent))
@@ -55,7 +55,7 @@ public sealed partial class BackendLogin
     private LoginStep SendPassword(IBufferWriter<byte> output)
     {
         if (_credentials.Secret.Kind != SecretKind.Plain)
-            return FailWrongType("cannot do clear-text authentication: no clear-text password is known");
+            return FailWrongPasswordType("cannot do clear-text authentication: no clear-text password is known");
         return WritePassword(output, Encoding.UTF8.GetString(_credentials.Secret.Password));
     }
 
@@ -67,7 +67,7 @@ public sealed partial class BackendLogin
             var hash =
                 secret.Kind == SecretKind.Plain ? Md5Password.Hash(_credentials.User, secret.Password) : secret.Md5Hash;
             return hash is null
-                ? FailWrongType("cannot do MD5 authentication: wrong password type")
+                ? FailWrongPasswordType("cannot do MD5 authentication: wrong password type")
                 : WritePassword(output, Md5Password.ComputeResponse(hash, salt));
         }
         catch (CryptographicException exception)
@@ -91,11 +91,11 @@ public sealed partial class BackendLogin
         if (_credentials.Keys is { } keys)
             _scram = new(keys, binding);
         else if (secret.Kind == SecretKind.Plain)
-            _scram = new(secret.Password, _cache, binding);
+            _scram = new(secret.Password, _keyCache, binding);
         else if (secret.Kind != SecretKind.Scram)
-            return FailWrongType("cannot do SCRAM authentication: wrong password type");
+            return FailWrongPasswordType("cannot do SCRAM authentication: wrong password type");
         else
-            return FailWrongType(
+            return FailWrongPasswordType(
                 "cannot do SCRAM authentication: password is SCRAM secret but client authentication did not "
                     + "provide SCRAM keys"
             );
@@ -110,10 +110,10 @@ public sealed partial class BackendLogin
     /// </summary>
     private bool TrySelectBinding(IReadOnlyList<string> mechanisms, [NotNullWhen(true)] out ChannelBinding? binding)
     {
-        var own = Policy.Binding == ChannelBindingMode.Disable ? ChannelBinding.None : _binding;
-        binding = own.IsBound && mechanisms.Contains(ScramMechanism.Sha256Plus) ? own : null;
+        var localBinding = Policy.BindingMode == ChannelBindingMode.Disable ? ChannelBinding.None : _binding;
+        binding = localBinding.IsBound && mechanisms.Contains(ScramMechanism.Sha256Plus) ? localBinding : null;
         if (binding is null && mechanisms.Contains(ScramMechanism.Sha256))
-            binding = own.IsBound ? ChannelBinding.NotOffered : own;
+            binding = localBinding.IsBound ? ChannelBinding.NotOffered : localBinding;
         return binding is not null;
     }
 
@@ -134,5 +134,5 @@ public sealed partial class BackendLogin
         return LoginStep.Continue;
     }
 
-    private LoginStep FailWrongType(string reason) => Fail(WrongTypeMessage, reason);
+    private LoginStep FailWrongPasswordType(string reason) => Fail(WrongTypeMessage, reason);
 }

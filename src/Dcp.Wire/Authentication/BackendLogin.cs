@@ -16,7 +16,7 @@ public sealed partial class BackendLogin
     private const int MaxNotices = 10;
 
     private readonly ServerCredentials _credentials;
-    private readonly ScramKeyCache? _cache;
+    private readonly ScramKeyCache? _keyCache;
     private readonly ChannelBinding _binding;
     private readonly List<KeyValuePair<string, string>> _parameters = [];
     private readonly List<ErrorFields> _notices = [];
@@ -35,9 +35,9 @@ public sealed partial class BackendLogin
     )
     {
         _credentials = credentials;
-        _cache = cache;
+        _keyCache = cache;
         _binding = binding ?? ChannelBinding.None;
-        Version = version;
+        ProtocolVersion = version;
     }
 
     private enum Stage
@@ -68,7 +68,7 @@ public sealed partial class BackendLogin
     public ReadOnlyMemory<byte> CancelKey { get; private set; }
 
     /// <summary>The protocol version in use, after NegotiateProtocolVersion if the server has sent it.</summary>
-    public int Version { get; private set; }
+    public int ProtocolVersion { get; private set; }
 
     /// <summary>Protocol options that the server does not know.</summary>
     public IReadOnlyList<string> UnknownOptions { get; private set; } = [];
@@ -106,7 +106,7 @@ public sealed partial class BackendLogin
                     _notices.Add(notice!);
                 return LoginStep.Continue;
             case BackendCode.NegotiateProtocolVersion when _stage == Stage.StartupSent:
-                return Negotiate(body);
+                return NegotiateVersion(body);
             case BackendCode.ParameterStatus when _stage == Stage.Accepted:
                 return ReceiveParameter(body);
             case BackendCode.BackendKeyData when _stage == Stage.Accepted:
@@ -138,14 +138,14 @@ public sealed partial class BackendLogin
         return LoginStep.Continue;
     }
 
-    private LoginStep Negotiate(ReadOnlySpan<byte> body)
+    private LoginStep NegotiateVersion(ReadOnlySpan<byte> body)
     {
         if (!NegotiateProtocolVersionMessage.TryParse(body, out var message))
             return FailMalformed((byte)BackendCode.NegotiateProtocolVersion);
         // Negotiation only lowers the version. A version newer than the requested one is an error.
-        if (StartupCode.Major(message!.Version) != 3 || message.Version > Version)
+        if (StartupCode.Major(message!.Version) != 3 || message.Version > ProtocolVersion)
             return Fail("the server chose a protocol version that was not requested");
-        Version = message.Version;
+        ProtocolVersion = message.Version;
         UnknownOptions = message.UnknownOptions;
         return LoginStep.Continue;
     }

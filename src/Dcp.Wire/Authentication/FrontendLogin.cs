@@ -22,9 +22,9 @@ public sealed class FrontendLogin
     private readonly UserSecret _secret;
     private readonly FrontendLoginOptions _options;
     private readonly ChannelBinding? _offeredBinding;
-    private byte[] _salt = [];
+    private byte[] _md5Salt = [];
     private ScramServer? _scram;
-    private ExpectedMessage _expected = ExpectedMessage.Nothing;
+    private ExpectedMessage _expectedMessage = ExpectedMessage.Nothing;
 
     /// <param name="secret">The user's secret; <see cref="UserSecret.UnknownUser"/> if there is no such user.</param>
     /// <param name="offeredBinding">The TLS channel binding with which SCRAM-SHA-256-PLUS is offered; null for
@@ -68,7 +68,7 @@ public sealed class FrontendLogin
     /// The next <see cref="Receive"/> may run the iterations of a SCRAM password. Do that off an event loop.
     /// </summary>
     public bool WillDeriveKeys =>
-        _expected switch
+        _expectedMessage switch
         {
             ExpectedMessage.Password => _secret.Kind == SecretKind.Scram,
             ExpectedMessage.SaslInitial => _secret.Kind == SecretKind.Plain
@@ -81,7 +81,7 @@ public sealed class FrontendLogin
     /// </summary>
     public LoginStep Begin(IBufferWriter<byte> output)
     {
-        if (_expected != ExpectedMessage.Nothing)
+        if (_expectedMessage != ExpectedMessage.Nothing)
             throw new InvalidOperationException("The login has begun already.");
         switch (_method)
         {
@@ -91,19 +91,19 @@ public sealed class FrontendLogin
                 return Succeed(null);
             case LoginMethod.Plain:
                 BackendMessages.WriteAuthenticationCleartextPassword(output);
-                _expected = ExpectedMessage.Password;
+                _expectedMessage = ExpectedMessage.Password;
                 return LoginStep.Continue;
             case LoginMethod.Md5:
-                _salt = RandomBuffer.GetBytes(4);
-                BackendMessages.WriteAuthenticationMd5Password(output, _salt);
-                _expected = ExpectedMessage.Password;
+                _md5Salt = RandomBuffer.GetBytes(4);
+                BackendMessages.WriteAuthenticationMd5Password(output, _md5Salt);
+                _expectedMessage = ExpectedMessage.Password;
                 return LoginStep.Continue;
             default:
                 if (_offeredBinding is null)
                     BackendMessages.WriteAuthenticationSasl(output, ScramMechanism.Sha256);
                 else
                     BackendMessages.WriteAuthenticationSasl(output, ScramMechanism.Sha256Plus, ScramMechanism.Sha256);
-                _expected = ExpectedMessage.SaslInitial;
+                _expectedMessage = ExpectedMessage.SaslInitial;
                 return LoginStep.Continue;
         }
     }
@@ -111,11 +111,11 @@ public sealed class FrontendLogin
     /// <summary>Handles the client's next message.</summary>
     public LoginStep Receive(byte type, ReadOnlySpan<byte> body, IBufferWriter<byte> output)
     {
-        if (_expected is ExpectedMessage.Nothing or ExpectedMessage.Ended)
+        if (_expectedMessage is ExpectedMessage.Nothing or ExpectedMessage.Ended)
             throw new InvalidOperationException("No message is expected.");
         if (type != (byte)FrontendCode.Password)
             return Fail("expected password response", "unexpected message", SqlState.ProtocolViolation);
-        return _expected switch
+        return _expectedMessage switch
         {
             ExpectedMessage.Password => CheckPassword(body),
             ExpectedMessage.SaslInitial => BeginSasl(body, output),
@@ -145,7 +145,7 @@ public sealed class FrontendLogin
     {
         // Hash even without a usable secret, so that timing does not reveal such users.
         var hash = _secret.Kind == SecretKind.Md5 ? _secret.Md5Hash : Md5Password.Hash(_user, _secret.Password);
-        return Md5Password.Verify(hash!, _salt, response) && _secret.Kind is SecretKind.Md5 or SecretKind.Plain;
+        return Md5Password.Verify(hash!, _md5Salt, response) && _secret.Kind is SecretKind.Md5 or SecretKind.Plain;
     }
 
     private bool MatchesClearText(ReadOnlySpan<byte> password)
@@ -160,7 +160,7 @@ public sealed class FrontendLogin
                     ToAscii(_secret.Md5Hash!)
                 );
             case SecretKind.Scram:
-                Keys = _options.Cache.Verify(password, _secret.Verifier!);
+                Keys = _options.KeyCache.Verify(password, _secret.Verifier!);
                 return Keys is not null;
             default:
                 return false;
@@ -182,7 +182,7 @@ public sealed class FrontendLogin
         if (!_scram.TryBegin(message.Mechanism, message.Data.Bytes, out var serverFirst))
             return FailSasl(_scram.Error!);
         BackendMessages.WriteAuthenticationSaslContinue(output, serverFirst);
-        _expected = ExpectedMessage.SaslFinal;
+        _expectedMessage = ExpectedMessage.SaslFinal;
         return LoginStep.Continue;
     }
 
@@ -208,14 +208,14 @@ public sealed class FrontendLogin
 
     private LoginStep Succeed(ScramKeys? keys)
     {
-        _expected = ExpectedMessage.Ended;
+        _expectedMessage = ExpectedMessage.Ended;
         Keys = keys;
         return LoginStep.Done;
     }
 
     private LoginStep Fail(string message, string reason, string sqlState)
     {
-        _expected = ExpectedMessage.Ended;
+        _expectedMessage = ExpectedMessage.Ended;
         Failure = new(message, sqlState) { Reason = reason };
         return LoginStep.Failed;
     }

@@ -5,7 +5,7 @@ public sealed class FrontendLoginOptions
 {
     public ScramSalts Salts { get; init; } = ScramSalts.CreateRandom();
 
-    public ScramKeyCache Cache { get; init; } = new();
+    public ScramKeyCache KeyCache { get; init; } = new();
 
     /// <summary>The number of iterations for users without a stored SCRAM secret (<c>scram_iterations</c>).</summary>
     public int Iterations { get; init; } = ScramVerifier.DefaultIterations;

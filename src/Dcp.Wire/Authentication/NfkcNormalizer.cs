@@ -27,13 +27,13 @@ internal static class NfkcNormalizer
 
     private static void Decompose(SaslPrepTables tables, int codePoint, List<int> result)
     {
-        var syllable = codePoint - SyllableBase;
-        if (syllable is >= 0 and < SyllableCount)
+        var syllableIndex = codePoint - SyllableBase;
+        if (syllableIndex is >= 0 and < SyllableCount)
         {
-            result.Add(LeadBase + (syllable / (VowelCount * TrailCount)));
-            result.Add(VowelBase + (syllable % (VowelCount * TrailCount) / TrailCount));
-            if (syllable % TrailCount != 0)
-                result.Add(TrailBase + (syllable % TrailCount));
+            result.Add(LeadBase + (syllableIndex / (VowelCount * TrailCount)));
+            result.Add(VowelBase + (syllableIndex % (VowelCount * TrailCount) / TrailCount));
+            if (syllableIndex % TrailCount != 0)
+                result.Add(TrailBase + (syllableIndex % TrailCount));
             return;
         }
         if (tables.GetDecomposition(codePoint) is { } parts)
@@ -60,20 +60,20 @@ internal static class NfkcNormalizer
     private static List<int> Compose(SaslPrepTables tables, List<int> codePoints)
     {
         List<int> result = [];
-        var starter = -1;
+        var starterIndex = -1;
         var lastClass = 0;
         foreach (var codePoint in codePoints)
         {
             var combiningClass = tables.GetCombiningClass(codePoint);
-            var isBlocked = starter >= 0 && starter < result.Count - 1 && lastClass >= combiningClass;
-            var composed = starter >= 0 && !isBlocked ? ComposePair(tables, result[starter], codePoint) : 0;
+            var isBlocked = starterIndex >= 0 && starterIndex < result.Count - 1 && lastClass >= combiningClass;
+            var composed = starterIndex >= 0 && !isBlocked ? ComposePair(tables, result[starterIndex], codePoint) : 0;
             if (composed != 0)
             {
-                result[starter] = composed;
+                result[starterIndex] = composed;
                 continue;
             }
             if (combiningClass == 0)
-                starter = result.Count;
+                starterIndex = result.Count;
             lastClass = combiningClass;
             result.Add(codePoint);
         }
@@ -84,10 +84,10 @@ internal static class NfkcNormalizer
     {
         if (first is >= LeadBase and < LeadBase + LeadCount && second is >= VowelBase and < VowelBase + VowelCount)
             return SyllableBase + ((((first - LeadBase) * VowelCount) + (second - VowelBase)) * TrailCount);
-        var syllable = first - SyllableBase;
+        var syllableIndex = first - SyllableBase;
         if (
-            syllable is >= 0 and < SyllableCount
-            && syllable % TrailCount == 0
+            syllableIndex is >= 0 and < SyllableCount
+            && syllableIndex % TrailCount == 0
             && second is > TrailBase and < TrailBase + TrailCount
         )
             return first + (second - TrailBase);

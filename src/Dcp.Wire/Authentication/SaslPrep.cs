@@ -33,8 +33,8 @@ public static class SaslPrep
         if (mapped.Exists(tables.IsProhibited) || !SatisfiesBidiRules(tables, mapped))
             return false;
         StringBuilder text = new();
-        foreach (var code in NfkcNormalizer.Normalize(mapped))
-            text.Append(new Rune(code).ToString());
+        foreach (var codePoint in NfkcNormalizer.Normalize(mapped))
+            text.Append(new Rune(codePoint).ToString());
         prepared = Encoding.UTF8.GetBytes(text.ToString());
         return true;
     }
@@ -60,10 +60,12 @@ public static class SaslPrep
     /// RFC 3454, section 6: text with right-to-left characters must begin and end with one, and contain no
     /// left-to-right ones.
     /// </summary>
-    private static bool SatisfiesBidiRules(SaslPrepTables tables, List<int> codes)
+    private static bool SatisfiesBidiRules(SaslPrepTables tables, List<int> codePoints)
     {
-        if (!codes.Exists(tables.IsRightToLeft))
+        if (!codePoints.Exists(tables.IsRightToLeft))
             return true;
-        return tables.IsRightToLeft(codes[0]) && tables.IsRightToLeft(codes[^1]) && !codes.Exists(tables.IsLeftToRight);
+        return tables.IsRightToLeft(codePoints[0])
+            && tables.IsRightToLeft(codePoints[^1])
+            && !codePoints.Exists(tables.IsLeftToRight);
     }
 }

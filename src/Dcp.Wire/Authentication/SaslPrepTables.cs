@@ -20,25 +20,25 @@ internal sealed class SaslPrepTables
 
     public static SaslPrepTables Instance => s_instance.Value;
 
-    public bool IsSpace(int code) => Contains("space", code);
+    public bool IsSpace(int codePoint) => Contains("space", codePoint);
 
-    public bool MapsToNothing(int code) => Contains("nothing", code);
+    public bool MapsToNothing(int codePoint) => Contains("nothing", codePoint);
 
-    public bool IsProhibited(int code) => Contains("prohibited", code) || Contains("unassigned", code);
+    public bool IsProhibited(int codePoint) => Contains("prohibited", codePoint) || Contains("unassigned", codePoint);
 
-    public bool IsRightToLeft(int code) => Contains("right-to-left", code);
+    public bool IsRightToLeft(int codePoint) => Contains("right-to-left", codePoint);
 
-    public bool IsLeftToRight(int code) => Contains("left-to-right", code);
+    public bool IsLeftToRight(int codePoint) => Contains("left-to-right", codePoint);
 
-    public int GetCombiningClass(int code) => _combiningClasses.GetValueOrDefault(code);
+    public int GetCombiningClass(int codePoint) => _combiningClasses.GetValueOrDefault(codePoint);
 
     /// <summary>The full compatibility decomposition; null if the code point stays unchanged.</summary>
-    public int[]? GetDecomposition(int code) => _decompositions.GetValueOrDefault(code);
+    public int[]? GetDecomposition(int codePoint) => _decompositions.GetValueOrDefault(codePoint);
 
     /// <summary>The canonical composition of two code points; 0 if there is none.</summary>
     public int GetComposition(int first, int second) => _compositions.GetValueOrDefault((first, second));
 
-    private bool Contains(string table, int code)
+    private bool Contains(string table, int codePoint)
     {
         var ranges = _ranges[table];
         var low = 0;
@@ -46,9 +46,9 @@ internal sealed class SaslPrepTables
         while (low <= high)
         {
             var middle = (low + high) / 2;
-            if (code < ranges[middle].First)
+            if (codePoint < ranges[middle].First)
                 high = middle - 1;
-            else if (code > ranges[middle].Last)
+            else if (codePoint > ranges[middle].Last)
                 low = middle + 1;
             else
                 return true;
@@ -84,8 +84,8 @@ internal sealed class SaslPrepTables
         {
             case "combining":
                 var (first, last) = ParseRange(sides[0]);
-                for (var code = first; code <= last; code++)
-                    _combiningClasses[code] = int.Parse(sides[1], CultureInfo.InvariantCulture);
+                for (var codePoint = first; codePoint <= last; codePoint++)
+                    _combiningClasses[codePoint] = int.Parse(sides[1], CultureInfo.InvariantCulture);
                 break;
             case "decomposed":
                 _decompositions[ParseHex(sides[0])] = [.. sides[1].Split('+').Select(ParseHex)];

@@ -15,7 +15,7 @@ public sealed class ScramClient
     public const int MaxIterations = 1_000_000;
 
     private readonly byte[]? _password;
-    private readonly ScramKeyCache? _cache;
+    private readonly ScramKeyCache? _keyCache;
     private readonly ChannelBinding _binding;
     private readonly string _nonce;
     private readonly string _clientFirstBare;
@@ -29,7 +29,7 @@ public sealed class ScramClient
         : this(binding, ScramReader.CreateNonce(), "")
     {
         _password = password.ToArray();
-        _cache = cache;
+        _keyCache = cache;
     }
 
     /// <summary>
@@ -87,9 +87,9 @@ public sealed class ScramClient
             return Fail("out of order");
         if (ParseServerFirst(serverFirst, out var nonce, out var salt, out var iterations) is { } error)
             return Fail(error);
-        _keys ??= _cache is null
+        _keys ??= _keyCache is null
             ? ScramKeys.Derive(_password, salt, iterations)
-            : _cache.Get(_password, salt, iterations);
+            : _keyCache.GetOrDerive(_password, salt, iterations);
         var withoutProof = $"c={_binding.Encode()},r={nonce}";
         _authMessage = ScramProof.BuildAuthMessage(
             _clientFirstBare,
@@ -111,7 +111,7 @@ public sealed class ScramClient
             || ParseServerFirst(serverFirst, out _, out var salt, out var iterations) is not null
         )
             return false;
-        return _cache is null || !_cache.Contains(_password, salt, iterations);
+        return _keyCache is null || !_keyCache.Contains(_password, salt, iterations);
     }
 
     /// <summary>Checks the server's signature, which only a server that knows the user's secret can create.</summary>
@@ -161,8 +161,8 @@ public sealed class ScramClient
         )
             return "malformed SCRAM message (invalid salt)";
         if (
-            !reader.TryRead('i', out var count)
-            || !int.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out iterations)
+            !reader.TryRead('i', out var iterationsText)
+            || !int.TryParse(iterationsText, NumberStyles.None, CultureInfo.InvariantCulture, out iterations)
             || iterations < 1
         )
             return "malformed SCRAM message (invalid iteration count)";

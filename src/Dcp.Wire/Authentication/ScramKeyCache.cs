@@ -15,7 +15,7 @@ public sealed class ScramKeyCache
     private readonly Dictionary<CacheKey, LinkedListNode<(CacheKey CacheKey, ScramKeys Keys)>> _entries = [];
     private readonly LinkedList<(CacheKey CacheKey, ScramKeys Keys)> _lru = new();
     private readonly int _capacity;
-    private long _derivations;
+    private long _derivationCount;
 
     /// <param name="capacity">Limit of entries, each about 300 bytes.</param>
     public ScramKeyCache(int capacity = 4096)
@@ -34,9 +34,9 @@ public sealed class ScramKeyCache
     }
 
     /// <summary>The number of derivations.</summary>
-    public long Derivations => Interlocked.Read(ref _derivations);
+    public long DerivationCount => Interlocked.Read(ref _derivationCount);
 
-    /// <summary><see cref="Get"/> would return without deriving keys.</summary>
+    /// <summary><see cref="GetOrDerive"/> would return without deriving keys.</summary>
     public bool Contains(ReadOnlySpan<byte> password, ReadOnlySpan<byte> salt, int iterations)
     {
         var cacheKey = ComputeKey(password, salt, iterations);
@@ -48,7 +48,7 @@ public sealed class ScramKeyCache
     /// The keys from the cache, or derived now on the calling thread, outside the lock. For passwords that are known to
     /// be correct.
     /// </summary>
-    public ScramKeys Get(ReadOnlySpan<byte> password, ReadOnlySpan<byte> salt, int iterations)
+    public ScramKeys GetOrDerive(ReadOnlySpan<byte> password, ReadOnlySpan<byte> salt, int iterations)
     {
         var cacheKey = ComputeKey(password, salt, iterations);
         if (Find(cacheKey) is { } cached)
@@ -76,7 +76,7 @@ public sealed class ScramKeyCache
 
     private ScramKeys Derive(ReadOnlySpan<byte> password, ReadOnlySpan<byte> salt, int iterations)
     {
-        Interlocked.Increment(ref _derivations);
+        Interlocked.Increment(ref _derivationCount);
         return ScramKeys.Derive(password, salt, iterations);
     }
 

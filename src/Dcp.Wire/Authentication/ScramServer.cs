@@ -18,7 +18,7 @@ public sealed class ScramServer
     private ChannelBinding? _binding;
     private string? _clientFirstBare;
     private string? _serverFirst;
-    private string? _nonce;
+    private string? _combinedNonce;
 
     /// <param name="verifier">The user's verifier.</param>
     /// <param name="offeredBinding">The TLS channel binding if SCRAM-SHA-256-PLUS was offered; otherwise null.</param>
@@ -63,13 +63,13 @@ public sealed class ScramServer
         if (!ScramReader.IsPlausible(clientFirst))
             return Fail("malformed client-first-message");
         ScramReader reader = new(clientFirst);
-        if (!reader.TryReadField(out var flag))
+        if (!reader.TryReadField(out var bindingFlag))
             return Fail("malformed client-first-message");
-        if (!TryBind(mechanism, flag))
+        if (!TrySelectBinding(mechanism, bindingFlag))
             return false;
-        if (!reader.TryReadField(out var identity))
+        if (!reader.TryReadField(out var authorizationId))
             return Fail("malformed client-first-message");
-        if (identity.Length > 0)
+        if (authorizationId.Length > 0)
             return Fail("client uses authorization identity, but it is not supported");
         _clientFirstBare = reader.Rest;
         if (!reader.TryReadAny(out var attribute, out _))
@@ -85,10 +85,10 @@ public sealed class ScramServer
             if (!reader.TryReadAny(out _, out _))
                 return Fail("malformed client-first-message");
         }
-        _nonce = clientNonce + _serverNonce;
+        _combinedNonce = clientNonce + _serverNonce;
         _serverFirst = string.Create(
             CultureInfo.InvariantCulture,
-            $"r={_nonce},s={StrictBase64.Encode(_verifier.Salt)},i={_verifier.Iterations}"
+            $"r={_combinedNonce},s={StrictBase64.Encode(_verifier.Salt)},i={_verifier.Iterations}"
         );
         serverFirst = StrictBase64.ToLatin1Bytes(_serverFirst);
         return true;
@@ -119,18 +119,18 @@ public sealed class ScramServer
         return ScramResult.Accepted;
     }
 
-    private bool TryBind(ReadOnlySpan<byte> mechanism, string flag)
+    private bool TrySelectBinding(ReadOnlySpan<byte> mechanism, string bindingFlag)
     {
         var isPlus = mechanism.SequenceEqual("SCRAM-SHA-256-PLUS"u8) && _offeredBinding is not null;
         if (!isPlus && !mechanism.SequenceEqual("SCRAM-SHA-256"u8))
             return Fail("client selected an invalid SASL authentication mechanism");
-        switch (flag)
+        switch (bindingFlag)
         {
             case "n" when !isPlus:
                 _binding = ChannelBinding.None;
                 return true;
-            // The client supports binding, but was told that dcp does not, although dcp has offered it. So an attacker
-            // has changed the offer.
+            // The client supports binding, but believes that dcp does not. If dcp did offer it, an attacker has changed
+            // the offer, which the next case rejects.
             case "y" when !isPlus && _offeredBinding is null:
                 _binding = ChannelBinding.NotOffered;
                 return true;
@@ -153,7 +153,7 @@ public sealed class ScramServer
         ScramReader reader = new(clientFinal);
         if (!reader.TryRead('c', out var binding) || binding != _binding!.Encode())
             return false;
-        if (!reader.TryRead('r', out var nonce) || nonce != _nonce)
+        if (!reader.TryRead('r', out var nonce) || nonce != _combinedNonce)
             return false;
         // Extensions are skipped; the proof is the last attribute, and everything before it is signed.
         while (reader.TryReadAny(out var name, out var value))

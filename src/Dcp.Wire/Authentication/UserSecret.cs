@@ -45,7 +45,7 @@ public sealed class UserSecret
     /// <summary><see cref="GetVerifier"/> would return without deriving keys.</summary>
     internal bool HasCachedVerifier(string user, FrontendLoginOptions options) =>
         FindCachedVerifier(user, options) is not null
-        || options.Cache.Contains(_password, options.Salts.GetSalt(user), options.Iterations);
+        || options.KeyCache.Contains(_password, options.Salts.GetSalt(user), options.Iterations);
 
     /// <summary>
     /// The SCRAM verifier for a clear-text password. Derives keys unless they are cached.
@@ -55,7 +55,7 @@ public sealed class UserSecret
         if (FindCachedVerifier(user, options) is { } cached)
             return cached;
         var salt = options.Salts.GetSalt(user);
-        var keys = options.Cache.Get(_password, salt, options.Iterations);
+        var keys = options.KeyCache.GetOrDerive(_password, salt, options.Iterations);
         var verifier = ScramVerifier.FromKeys(keys, salt, options.Iterations);
         _cachedVerifier = new CachedVerifier(user, options.Salts, verifier);
         return verifier;
@@ -80,11 +80,11 @@ public sealed class UserSecret
     }
 
     private ScramVerifier? FindCachedVerifier(string user, FrontendLoginOptions options) =>
-        _cachedVerifier is { } derived
-        && derived.User == user
-        && ReferenceEquals(derived.Salts, options.Salts)
-        && derived.Verifier.Iterations == options.Iterations
-            ? derived.Verifier
+        _cachedVerifier is { } cached
+        && cached.User == user
+        && ReferenceEquals(cached.Salts, options.Salts)
+        && cached.Verifier.Iterations == options.Iterations
+            ? cached.Verifier
             : null;
 
     private sealed record CachedVerifier(string User, ScramSalts Salts, ScramVerifier Verifier);

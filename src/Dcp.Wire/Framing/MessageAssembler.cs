@@ -23,7 +23,7 @@ public sealed class MessageAssembler : IDisposable
     private readonly ArrayPool<byte> _pool;
     private MessageScanner _scanner = new(int.MaxValue);
     private byte[]? _buffer;
-    private int _bodyFilled;
+    private int _bodyBytesRead;
     private int _bodyLength;
     private int _lengthBytesRead;
     private int _startupLength;
@@ -95,7 +95,7 @@ public sealed class MessageAssembler : IDisposable
             if (beginResult != AssembleResult.NeedMore)
                 return beginResult;
         }
-        var partLength = Math.Min(_bodyLength - _bodyFilled, chunk.Length - consumed);
+        var partLength = Math.Min(_bodyLength - _bodyBytesRead, chunk.Length - consumed);
         var result = Add(chunk.Slice(consumed, partLength), out body);
         consumed += partLength;
         if (result == AssembleResult.Message)
@@ -126,10 +126,10 @@ public sealed class MessageAssembler : IDisposable
     /// caller.</exception>
     public AssembleResult Add(ReadOnlySpan<byte> part, out ReadOnlySpan<byte> body)
     {
-        if (!_inBody || part.Length > _bodyLength - _bodyFilled)
+        if (!_inBody || part.Length > _bodyLength - _bodyBytesRead)
             throw new InvalidOperationException("The part does not belong to the message.");
         body = default;
-        if (_bodyFilled == 0 && part.Length == _bodyLength)
+        if (_bodyBytesRead == 0 && part.Length == _bodyLength)
         {
             _inBody = false;
             body = part;
@@ -138,9 +138,9 @@ public sealed class MessageAssembler : IDisposable
         if (part.IsEmpty)
             return AssembleResult.NeedMore;
         _buffer ??= _pool.Rent(_bodyLength);
-        part.CopyTo(_buffer.AsSpan(_bodyFilled));
-        _bodyFilled += part.Length;
-        if (_bodyFilled < _bodyLength)
+        part.CopyTo(_buffer.AsSpan(_bodyBytesRead));
+        _bodyBytesRead += part.Length;
+        if (_bodyBytesRead < _bodyLength)
             return AssembleResult.NeedMore;
         _inBody = false;
         body = _buffer.AsSpan(0, _bodyLength);
@@ -168,11 +168,11 @@ public sealed class MessageAssembler : IDisposable
         {
             _buffer = null;
             // The bodies of logins and statements are secret, so the buffer's next user must not find them.
-            buffer.AsSpan(0, _bodyFilled).Clear();
+            buffer.AsSpan(0, _bodyBytesRead).Clear();
             _pool.Return(buffer);
         }
         _inBody = false;
-        _bodyFilled = 0;
+        _bodyBytesRead = 0;
         _bodyLength = 0;
     }
 }

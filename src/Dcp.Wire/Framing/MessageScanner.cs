@@ -27,7 +27,7 @@ public struct MessageScanner
 
     private readonly int _maxLength;
     private MessageHeader _header;
-    private byte _headerFilled;
+    private byte _headerBytesRead;
     private bool _hasBadLength;
     private int _bodyLength;
     private int _bodyRemaining;
@@ -48,16 +48,16 @@ public struct MessageScanner
     public readonly int BodyRemaining => _bodyRemaining;
 
     /// <summary>The number of header bytes read so far, 0 to 5; 1 to 4 only while a header is incomplete.</summary>
-    public readonly int HeaderFilled => _headerFilled;
+    public readonly int HeaderBytesRead => _headerBytesRead;
 
     /// <summary>
-    /// The current header's bytes. While it is incomplete, only the first <see cref="HeaderFilled"/> are valid.
+    /// The current header's bytes. While it is incomplete, only the first <see cref="HeaderBytesRead"/> are valid.
     /// </summary>
     [UnscopedRef]
     public readonly ReadOnlySpan<byte> Header => _header;
 
     /// <summary>The next byte begins a message: neither header bytes nor body bytes are missing.</summary>
-    public readonly bool AtBoundary => _headerFilled == 0 && !_hasBadLength;
+    public readonly bool AtBoundary => _headerBytesRead == 0 && !_hasBadLength;
 
     /// <summary>Moves to the next event of the stream.</summary>
     /// <param name="chunk">The unread rest of the received data.</param>
@@ -66,9 +66,9 @@ public struct MessageScanner
     /// body bytes with <see cref="ScanResult.NeedBody"/> and <see cref="ScanResult.Complete"/>. Never both.</param>
     public ScanResult Next(ReadOnlySpan<byte> chunk, out int consumed)
     {
-        if (_headerFilled == MessageHeader.Size)
+        if (_headerBytesRead == MessageHeader.Size)
             return NextBody(chunk, out consumed);
-        if (_headerFilled == 0 && chunk.Length >= MessageHeader.Size && !_hasBadLength)
+        if (_headerBytesRead == 0 && chunk.Length >= MessageHeader.Size && !_hasBadLength)
         {
             chunk[..MessageHeader.Size].CopyTo(_header);
             consumed = MessageHeader.Size;
@@ -85,7 +85,7 @@ public struct MessageScanner
     public bool TryReadComplete(ReadOnlySpan<byte> chunk, out int totalLength)
     {
         totalLength = 0;
-        if (_headerFilled != 0 || _hasBadLength || chunk.Length < MessageHeader.Size)
+        if (_headerBytesRead != 0 || _hasBadLength || chunk.Length < MessageHeader.Size)
             return false;
         var length = BinaryPrimitives.ReadInt32BigEndian(chunk[1..]);
         if (length < 4 || length > _maxLength || length > chunk.Length - 1)
@@ -106,7 +106,7 @@ public struct MessageScanner
         }
         consumed = _bodyRemaining;
         _bodyRemaining = 0;
-        _headerFilled = 0;
+        _headerBytesRead = 0;
         return ScanResult.Complete;
     }
 
@@ -115,11 +115,11 @@ public struct MessageScanner
         consumed = 0;
         if (_hasBadLength)
             return ScanResult.BadLength;
-        consumed = Math.Min(MessageHeader.Size - _headerFilled, chunk.Length);
-        chunk[..consumed].CopyTo(((Span<byte>)_header)[_headerFilled..]);
-        if (_headerFilled + consumed < MessageHeader.Size)
+        consumed = Math.Min(MessageHeader.Size - _headerBytesRead, chunk.Length);
+        chunk[..consumed].CopyTo(((Span<byte>)_header)[_headerBytesRead..]);
+        if (_headerBytesRead + consumed < MessageHeader.Size)
         {
-            _headerFilled += (byte)consumed;
+            _headerBytesRead += (byte)consumed;
             return ScanResult.NeedHeader;
         }
         return ParseHeader();
@@ -131,10 +131,10 @@ public struct MessageScanner
         if (length < 4 || length > _maxLength)
         {
             _hasBadLength = true;
-            _headerFilled = 0;
+            _headerBytesRead = 0;
             return ScanResult.BadLength;
         }
-        _headerFilled = MessageHeader.Size;
+        _headerBytesRead = MessageHeader.Size;
         _bodyLength = _bodyRemaining = length - 4;
         return ScanResult.Header;
     }

@@ -36,9 +36,9 @@ internal ref struct WireReader(ReadOnlySpan<byte> body)
     /// <summary>Reads a count, unsigned as in PostgreSQL, so that 65,535 parameters are possible.</summary>
     public bool TryReadCount(out int value)
     {
-        var read = TryReadInt16(out var raw);
+        var isRead = TryReadInt16(out var raw);
         value = (ushort)raw;
-        return read;
+        return isRead;
     }
 
     public bool TryReadInt32(out int value)

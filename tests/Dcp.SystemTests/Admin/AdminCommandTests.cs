@@ -96,7 +96,7 @@ public sealed class AdminCommandTests(PostgresFixture postgres)
         );
         string[] command = ["admin", "--config", Path.Combine(pooler.Directory, "pooler.ini"), "SHOW", "VERSION"];
         var binary = await DcpBinary.GetPathAsync();
-        var copy = Path.Combine(pooler.Directory, Path.GetFileName(binary));
+        var binaryCopy = Path.Combine(pooler.Directory, Path.GetFileName(binary));
         var result = UnixAccount.ForDatabase() is { } account
             ? await Tool.RunAsync(
                 "setpriv",
@@ -104,7 +104,7 @@ public sealed class AdminCommandTests(PostgresFixture postgres)
                     $"--reuid={account.Uid}",
                     $"--regid={account.Gid}",
                     "--clear-groups",
-                    File.Exists(copy) ? copy : binary,
+                    File.Exists(binaryCopy) ? binaryCopy : binary,
                     .. command,
                 ]
             )
@@ -123,7 +123,7 @@ public sealed class AdminCommandTests(PostgresFixture postgres)
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server));
         await using var connection = await pooler.ConnectAsync(database);
         await connection.ExecuteAsync("begin");
-        var admin = $"'{await DcpBinary.GetPathAsync()}' admin '{GetUri(pooler, Users.Admin)}'";
+        var adminCommand = $"'{await DcpBinary.GetPathAsync()}' admin '{GetUri(pooler, Users.Admin)}'";
 
         // Sends SIGINT twice, like timeout(1), which signals its child and then the process group. A late second signal
         // counts as a new interruption, so that attempt is repeated.
@@ -135,8 +135,8 @@ public sealed class AdminCommandTests(PostgresFixture postgres)
                     "-c",
                     $"""
                     set -m
-                    {admin} PAUSE & pid=$!
-                    until {admin} --csv SHOW STATE | grep -q paused,yes; do sleep 0.1; done
+                    {adminCommand} PAUSE & pid=$!
+                    until {adminCommand} --csv SHOW STATE | grep -q paused,yes; do sleep 0.1; done
                     began=$EPOCHREALTIME
                     kill -INT $pid; sleep 0.02; kill -INT $pid
                     echo gap $(( (10#${"{EPOCHREALTIME/./}"} - 10#${"{began/./}"}) / 1000 ))

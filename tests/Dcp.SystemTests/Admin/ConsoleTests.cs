@@ -54,7 +54,7 @@ public sealed class ConsoleTests(PostgresFixture postgres)
             PoolerConfig.For(postgres.Server, ("auth_type", "scram-sha-256"))
         );
         var conninfo = $"host={pooler.Directory} port={pooler.Port} dbname=pgbouncer user=pgbouncer";
-        string[] psql =
+        string[] psqlCommand =
         [
             "psql",
             "-XwqAt",
@@ -71,9 +71,9 @@ public sealed class ConsoleTests(PostgresFixture postgres)
         var result = UnixAccount.ForDatabase() is { } account
             ? await Tool.RunAsync(
                 "setpriv",
-                [$"--reuid={account.Uid}", $"--regid={account.Gid}", "--clear-groups", .. psql]
+                [$"--reuid={account.Uid}", $"--regid={account.Gid}", "--clear-groups", .. psqlCommand]
             )
-            : await Tool.RunAsync(psql[0], psql[1..]);
+            : await Tool.RunAsync(psqlCommand[0], psqlCommand[1..]);
 
         Assert.Matches($@"^PgBouncer [0-9.]+ \. {DcpProcess.VersionPattern}\n", result.EnsureSuccess().Output);
         Assert.Contains("NOTICE:  Console usage", result.Error, StringComparison.Ordinal);
@@ -86,7 +86,7 @@ public sealed class ConsoleTests(PostgresFixture postgres)
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server));
         await using var connection = await pooler.ConnectAsync(database);
         await connection.ExecuteAsync("begin");
-        var count = $"select count(*) from pg_stat_activity where datname = '{database}'";
+        var countSql = $"select count(*) from pg_stat_activity where datname = '{database}'";
         var pause = pooler.ConsoleAsync("PAUSE");
         await pooler.WaitForLogAsync("PAUSE command issued");
         Assert.Equal("1", await connection.ScalarAsync("select 1"));
@@ -97,12 +97,12 @@ public sealed class ConsoleTests(PostgresFixture postgres)
         await using (var direct = await postgres.ConnectAsync())
         {
             // The database counts a connection until its process has ended, which is after it was closed.
-            await Eventually.EqualAsync("0", () => direct.ScalarAsync(count), seconds: 30);
+            await Eventually.EqualAsync("0", () => direct.ScalarAsync(countSql), seconds: 30);
         }
 
-        var waiting = connection.ScalarAsync("select 2");
+        var pendingQuery = connection.ScalarAsync("select 2");
         (await pooler.ConsoleAsync("RESUME")).EnsureSuccess();
-        Assert.Equal("2", await waiting);
+        Assert.Equal("2", await pendingQuery);
     }
 
     [Fact]

@@ -3,8 +3,8 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.Admin;
 
 /// <summary>
-/// The console read from within a database, as pgbouncer_fdw does it: each response has to have the columns that the
-/// newest release of PgBouncer has, in number and type.
+/// The console read from within a database, as pgbouncer_fdw does it: each response must have the column count and
+/// types of the newest PgBouncer release.
 /// </summary>
 public sealed class MonitoringTests(PostgresFixture postgres)
 {
@@ -50,34 +50,34 @@ public sealed class MonitoringTests(PostgresFixture postgres)
             "this PostgreSQL comes without dblink"
         );
         await connection.ExecuteAsync("create extension dblink");
-        var console = $"host=127.0.0.1 port={pooler.Port} dbname=pgbouncer user={Users.Admin}";
+        var consoleConninfo = $"host=127.0.0.1 port={pooler.Port} dbname=pgbouncer user={Users.Admin}";
 
         foreach (var (subject, columns) in s_showColumns)
         {
-            var rows = await connection.ScalarAsync(
-                $"select count(*) from dblink('{console}', 'show {subject}') as t({columns})"
+            var rowCount = await connection.ScalarAsync(
+                $"select count(*) from dblink('{consoleConninfo}', 'show {subject}') as t({columns})"
             );
-            Assert.True(rows != "0" || subject == "dns_zones", subject);
+            Assert.True(rowCount != "0" || subject == "dns_zones", subject);
         }
 
         Assert.Contains(
             "127.0.0.1:0",
             await connection.ScalarAsync(
-                $"select addrs from dblink('{console}', 'show dns_hosts') as t(hostname text, ttl bigint, addrs text)"
+                $"select addrs from dblink('{consoleConninfo}', 'show dns_hosts') as t(hostname text, ttl bigint, addrs text)"
             ),
             StringComparison.Ordinal
         );
 
-        // pgbouncer_fdw takes the version apart at its dots.
+        // pgbouncer_fdw splits the version at its dots.
         const string VersionPartSql = "split_part(substring(version from '\\d.+'), '.', {0})::int";
-        var version = string.Join(
+        var versionSql = string.Join(
             " || '.' || ",
             Enumerable.Range(1, 3).Select(part => VersionPartSql.Replace("{0}", $"{part}"))
         );
         Assert.Matches(
             @"^1\.\d+\.\d+$",
             await connection.ScalarAsync(
-                $"select {version} from dblink('{console}', 'show version') as t(version text)"
+                $"select {versionSql} from dblink('{consoleConninfo}', 'show version') as t(version text)"
             )
         );
     }

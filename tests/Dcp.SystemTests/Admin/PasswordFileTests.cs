@@ -7,8 +7,8 @@ namespace Dcp.SystemTests.Admin;
 /// </summary>
 public sealed class PasswordFileTests(PostgresFixture postgres) : IDisposable
 {
-    private const string Secret = @"a:b\c d";
-    private const string EscapedSecret = @"a\:b\\c d";
+    private const string Password = @"a:b\c d";
+    private const string EscapedPassword = @"a\:b\\c d";
 
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-test-pgpass-").FullName;
 
@@ -18,20 +18,20 @@ public sealed class PasswordFileTests(PostgresFixture postgres) : IDisposable
     public async Task Admin_accepts_the_same_password_files_as_libpq()
     {
         var config = PoolerConfig.For(postgres.Server, ("auth_type", "scram-sha-256"));
-        config.Userlist[Users.Admin] = Secret;
+        config.Userlist[Users.Admin] = Password;
         await using var pooler = await DcpProcess.StartAsync(config);
-        var entry = $"{pooler.Port}:pgbouncer:{Users.Admin}";
+        var portDatabaseUser = $"{pooler.Port}:pgbouncer:{Users.Admin}";
         (string Text, bool IsAccepted)[] files =
         [
-            ($"127.0.0.1:{entry}:{EscapedSecret}\n", true),
-            ($"127.0.0.1:{entry}:{EscapedSecret}\r\n", true),
-            ($"# a comment\n\n*:*:*:*:{EscapedSecret}", true),
-            ($"127.0.0.1:{entry}:{Secret}\n", false),
-            ($"*:*:*:*:wrong\n127.0.0.1:{entry}:{EscapedSecret}\n", false),
-            ($"localhost:{entry}:{EscapedSecret}\n", false),
-            ($"*:*:app:*:wrong\n*:*:pgbouncer:*:{EscapedSecret}\n", true),
-            ($@"\127.0.0.1:{entry}:{EscapedSecret}" + "\n", true),
-            ($" 127.0.0.1:{entry}:{EscapedSecret}\n", false),
+            ($"127.0.0.1:{portDatabaseUser}:{EscapedPassword}\n", true),
+            ($"127.0.0.1:{portDatabaseUser}:{EscapedPassword}\r\n", true),
+            ($"# a comment\n\n*:*:*:*:{EscapedPassword}", true),
+            ($"127.0.0.1:{portDatabaseUser}:{Password}\n", false),
+            ($"*:*:*:*:wrong\n127.0.0.1:{portDatabaseUser}:{EscapedPassword}\n", false),
+            ($"localhost:{portDatabaseUser}:{EscapedPassword}\n", false),
+            ($"*:*:app:*:wrong\n*:*:pgbouncer:*:{EscapedPassword}\n", true),
+            ($@"\127.0.0.1:{portDatabaseUser}:{EscapedPassword}" + "\n", true),
+            ($" 127.0.0.1:{portDatabaseUser}:{EscapedPassword}\n", false),
             ("127.0.0.1\n", false),
         ];
         var path = Path.Combine(_directory, "pgpass");
@@ -39,7 +39,7 @@ public sealed class PasswordFileTests(PostgresFixture postgres) : IDisposable
         {
             await File.WriteAllTextAsync(path, text, TestContext.Current.CancellationToken);
             File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-            var psql = await RunWithFileAsync(
+            var psql = await RunWithPassfileAsync(
                 "psql",
                 ["--no-psqlrc", "--no-password", Conninfo(pooler), "-c", "SHOW VERSION"],
                 path
@@ -50,21 +50,21 @@ public sealed class PasswordFileTests(PostgresFixture postgres) : IDisposable
             Assert.True((admin.ExitCode == 0) == isAccepted, $"dcp, {text}: {admin.Error}");
         }
 
-        // The file is only readable by its owner. A file named in the connection string is used before that of the
-        // environment, and error messages name the file.
-        await File.WriteAllTextAsync(path, $"*:*:*:*:{EscapedSecret}", TestContext.Current.CancellationToken);
-        var fromNamedFile = await RunWithFileAsync(
+        // The passfile parameter overrides PGPASSFILE. Only the owner may be able to read the file, and error messages
+        // name it.
+        await File.WriteAllTextAsync(path, $"*:*:*:*:{EscapedPassword}", TestContext.Current.CancellationToken);
+        var fromNamedFile = await RunWithPassfileAsync(
             await DcpBinary.GetPathAsync(),
             ["top", "--once", "--interval", "0.1", $"{Conninfo(pooler)} passfile={path}"],
             "/nowhere"
         );
         fromNamedFile.EnsureSuccess();
         File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.OtherRead);
-        var fromReadableFile = await RunAdminAsync(pooler, path);
-        Assert.Equal(3, fromReadableFile.ExitCode);
+        var fromWorldReadableFile = await RunAdminAsync(pooler, path);
+        Assert.Equal(3, fromWorldReadableFile.ExitCode);
         Assert.StartsWith(
             $"dcp: password file \"{path}\" has group or world access; permissions should be u=rw (0600) or less\n",
-            fromReadableFile.Error,
+            fromWorldReadableFile.Error,
             StringComparison.Ordinal
         );
 
@@ -82,9 +82,9 @@ public sealed class PasswordFileTests(PostgresFixture postgres) : IDisposable
         $"host=127.0.0.1 port={pooler.Port} dbname=pgbouncer user={Users.Admin} sslmode=disable";
 
     private static async Task<ToolResult> RunAdminAsync(PoolerProcess pooler, string file) =>
-        await RunWithFileAsync(await DcpBinary.GetPathAsync(), ["admin", Conninfo(pooler), "SHOW VERSION"], file);
+        await RunWithPassfileAsync(await DcpBinary.GetPathAsync(), ["admin", Conninfo(pooler), "SHOW VERSION"], file);
 
-    private static Task<ToolResult> RunWithFileAsync(string program, string[] arguments, string file) =>
+    private static Task<ToolResult> RunWithPassfileAsync(string program, string[] arguments, string file) =>
         Tool.RunAsync(
             program,
             arguments,

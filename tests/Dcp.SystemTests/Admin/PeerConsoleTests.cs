@@ -65,24 +65,24 @@ public sealed class PeerConsoleTests(PostgresFixture postgres)
     public async Task Every_PgBouncer_column_exists_with_the_same_order_and_type()
     {
         await using var dcp = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server));
-        await using var peer = await PgBouncerProcess.StartAsync(PoolerConfig.For(postgres.Server));
-        using var dcpConsole = await PeerConsole.OpenAsync(dcp);
-        using var peerConsole = await PeerConsole.OpenAsync(peer);
+        await using var pgBouncer = await PgBouncerProcess.StartAsync(PoolerConfig.For(postgres.Server));
+        using var dcpConsole = await RawConsoleClient.OpenAsync(dcp);
+        using var pgBouncerConsole = await RawConsoleClient.OpenAsync(pgBouncer);
         List<string> differences = [];
         foreach (var subject in s_showSubjects)
         {
-            var (dcpResponse, peerResponse) = (
+            var (dcpResponse, pgBouncerResponse) = (
                 await dcpConsole.QueryAsync($"SHOW {subject}"),
-                await peerConsole.QueryAsync($"SHOW {subject}")
+                await pgBouncerConsole.QueryAsync($"SHOW {subject}")
             );
-            if (dcpResponse[^1] != peerResponse[^1])
-                differences.Add($"{subject}: {dcpResponse[^1]} instead of {peerResponse[^1]}");
-            if (peerResponse.Count == 1)
+            if (dcpResponse[^1] != pgBouncerResponse[^1])
+                differences.Add($"{subject}: {dcpResponse[^1]} instead of {pgBouncerResponse[^1]}");
+            if (pgBouncerResponse.Count == 1)
                 continue;
 
             // Columns that have been renamed since then are compared by their new names.
             Queue<string> expected = new(
-                peerResponse[0].Replace("reserve_pool:", "reserve_pool_size:", StringComparison.Ordinal).Split(' ')
+                pgBouncerResponse[0].Replace("reserve_pool:", "reserve_pool_size:", StringComparison.Ordinal).Split(' ')
             );
             foreach (var column in dcpResponse[0].Split(' '))
             {
@@ -101,18 +101,18 @@ public sealed class PeerConsoleTests(PostgresFixture postgres)
     public async Task Invalid_commands_get_PgBouncer_s_error_messages()
     {
         await using var dcp = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server));
-        await using var peer = await PgBouncerProcess.StartAsync(PoolerConfig.For(postgres.Server));
+        await using var pgBouncer = await PgBouncerProcess.StartAsync(PoolerConfig.For(postgres.Server));
         List<string> differences = [];
         foreach (var invalidCommand in s_invalidCommands)
         {
-            using var dcpConsole = await PeerConsole.OpenAsync(dcp);
-            using var peerConsole = await PeerConsole.OpenAsync(peer);
-            var (dcpResponse, peerResponse) = (
+            using var dcpConsole = await RawConsoleClient.OpenAsync(dcp);
+            using var pgBouncerConsole = await RawConsoleClient.OpenAsync(pgBouncer);
+            var (dcpResponse, pgBouncerResponse) = (
                 string.Join(", ", await dcpConsole.QueryAsync(invalidCommand)),
-                string.Join(", ", await peerConsole.QueryAsync(invalidCommand))
+                string.Join(", ", await pgBouncerConsole.QueryAsync(invalidCommand))
             );
-            if (dcpResponse != peerResponse)
-                differences.Add($"{invalidCommand}\n  ours:   {dcpResponse}\n  theirs: {peerResponse}");
+            if (dcpResponse != pgBouncerResponse)
+                differences.Add($"{invalidCommand}\n  ours:   {dcpResponse}\n  theirs: {pgBouncerResponse}");
         }
 
         Assert.Empty(differences);

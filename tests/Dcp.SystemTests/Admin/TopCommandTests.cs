@@ -34,7 +34,7 @@ public sealed partial class TopCommandTests(PostgresFixture postgres)
 
         Assert.DoesNotContain(
             "m",
-            SelectGraphicRenditionRegex().Match(await RunInTerminalAsync(pooler, ["env", "NO_COLOR=1"])).Value,
+            ColorCodeRegex().Match(await RunInTerminalAsync(pooler, ["env", "NO_COLOR=1"])).Value,
             StringComparison.Ordinal
         );
     }
@@ -62,7 +62,7 @@ public sealed partial class TopCommandTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task Without_a_terminal_top_says_what_to_do()
+    public async Task Without_a_terminal_top_suggests_the_once_option()
     {
         var result = await DcpProcess.RunAsync(["top", "host=127.0.0.1 user=x"]);
 
@@ -86,12 +86,12 @@ public sealed partial class TopCommandTests(PostgresFixture postgres)
         return pooler;
     }
 
-    private static async Task<string> RunInTerminalAsync(PoolerProcess pooler, string[] prefix)
+    private static async Task<string> RunInTerminalAsync(PoolerProcess pooler, string[] commandPrefix)
     {
         var script = Path.Combine(DcpBinary.Root, "tests", "Dcp.SystemTests", "Admin", "TopTerminal.py");
         var result = await Tool.RunAsync(
             "python3",
-            [script, .. prefix, await DcpBinary.GetPathAsync(), "top", GetUri(pooler), "--interval", "0.3"],
+            [script, .. commandPrefix, await DcpBinary.GetPathAsync(), "top", GetUri(pooler), "--interval", "0.3"],
             environment: new Dictionary<string, string> { ["TERM"] = "xterm-256color" }
         );
         return result.EnsureSuccess().Output;
@@ -120,5 +120,5 @@ public sealed partial class TopCommandTests(PostgresFixture postgres)
     private static partial Regex ControlSequenceRegex();
 
     [GeneratedRegex(@"\x1b\[[0-9;]*m")]
-    private static partial Regex SelectGraphicRenditionRegex();
+    private static partial Regex ColorCodeRegex();
 }

@@ -97,7 +97,7 @@ public sealed class BenchTests : IDisposable
     }
 
     [Fact]
-    public async Task A_client_habit_runs_in_its_protocol_mode_with_added_latency()
+    public async Task A_call_workload_runs_in_extended_protocol_with_added_latency()
     {
         var result = await BenchAsync([
             .. $"--work call --delay 1 --targets dcp --clients 2 --rounds 1 --seconds {RoundSeconds} --scale 1".Split(
@@ -184,7 +184,7 @@ public sealed class BenchTests : IDisposable
     [Fact]
     public async Task An_interrupted_comparison_leaves_nothing_behind()
     {
-        // env: tests that run in the background of a shell have SIGINT ignored, and would pass that on.
+        // env restores SIGINT, which tests in the background of a shell ignore and would pass on as ignored.
         string[] command =
         [
             await DcpBinary.GetPathAsync(),
@@ -220,16 +220,16 @@ public sealed class BenchTests : IDisposable
     [Fact]
     public async Task An_overload_is_reported_with_a_chart_and_leaves_nothing_behind()
     {
-        var chart = Path.Combine(_tempDirectory, "overload.svg");
+        var chartFile = Path.Combine(_tempDirectory, "overload.svg");
         var result = await BenchAsync([
             .. "overload --targets dcp --loads 2 --seconds 3 --after 1 --chart".Split(' '),
-            chart,
+            chartFile,
         ]);
 
         Assert.Matches(@"plain +2x +dcp.* \d+ %", result.EnsureSuccess().Output);
-        var line = XDocument.Load(chart).Descendants().Single(element => element.Name.LocalName == "polyline");
-        Assert.Equal(5, line.Attribute("points")!.Value.Split(' ').Length);
-        Assert.Equal([chart], Directory.GetFileSystemEntries(_tempDirectory));
+        var polyline = XDocument.Load(chartFile).Descendants().Single(element => element.Name.LocalName == "polyline");
+        Assert.Equal(5, polyline.Attribute("points")!.Value.Split(' ').Length);
+        Assert.Equal([chartFile], Directory.GetFileSystemEntries(_tempDirectory));
     }
 
     private Task<ToolResult> CompareAsync(params string[] arguments) =>

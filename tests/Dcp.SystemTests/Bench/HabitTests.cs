@@ -9,15 +9,15 @@ namespace Dcp.SystemTests.Bench;
 /// </summary>
 public sealed class HabitTests(PostgresFixture postgres)
 {
-    private const int Clients = 4;
-    private const int UnitsPerClient = 100;
+    private const int ClientCount = 4;
+    private const int IterationsPerClient = 100;
 
     /// <summary>
     /// Allows for one-time work: each client's statements or settings, and a server's state probe.
     /// </summary>
-    private const int SetupAllowance = 8 * Clients;
+    private const int SetupAllowance = 8 * ClientCount;
 
-    /// <summary>The most round trips and statements for one unit of work.</summary>
+    /// <summary>Maximum round trips and statements for one iteration of a script.</summary>
     private static readonly Dictionary<string, (int RoundTrips, int Statements)> s_maxCosts = new()
     {
         ["plain"] = (1, 1),
@@ -45,7 +45,7 @@ public sealed class HabitTests(PostgresFixture postgres)
     public static TheoryData<string> Habits => [.. Habit.All.Select(habit => habit.Name)];
 
     [Fact]
-    public async Task The_probe_after_opaque_code_needs_no_privileges_of_the_first_user()
+    public async Task The_state_probe_after_dynamic_SQL_needs_no_privileges_of_the_first_user()
     {
         const string sql = "do $$ begin execute 'select ' || (random() * 9)::int; end $$";
         var database = await postgres.CreateDatabaseAsync();
@@ -56,12 +56,12 @@ public sealed class HabitTests(PostgresFixture postgres)
             await using var client = await pooler.ConnectAsync(database, user);
             await client.ExecuteAsync(sql);
             relay.ReadAndResetCounts();
-            for (var i = 0; i < UnitsPerClient; i++)
+            for (var i = 0; i < IterationsPerClient; i++)
                 await client.ExecuteAsync(sql);
             Assert.InRange(
                 relay.ReadAndResetCounts().RoundTrips,
-                UnitsPerClient,
-                (2 * UnitsPerClient) + SetupAllowance
+                IterationsPerClient,
+                (2 * IterationsPerClient) + SetupAllowance
             );
         }
     }
@@ -85,14 +85,14 @@ public sealed class HabitTests(PostgresFixture postgres)
         var script = Path.Combine(pooler.Directory, "habit.sql");
         await File.WriteAllTextAsync(script, habit.Script, TestContext.Current.CancellationToken);
 
-        async Task RunAsync(int units) =>
+        async Task RunAsync(int iterations) =>
             (
                 await Tool.RunAsync(
                     "pgbench",
                     [
                         "-n",
-                        $"-c{Clients}",
-                        $"-t{units}",
+                        $"-c{ClientCount}",
+                        $"-t{iterations}",
                         $"-M{habit.Mode}",
                         $"-f{script}",
                         .. Habit.GetVariables(scale: 1),
@@ -101,16 +101,20 @@ public sealed class HabitTests(PostgresFixture postgres)
                 )
             ).EnsureSuccess();
 
-        // On a busy machine, the first reading of the catalog is put off until after the first transactions.
+        // On a busy machine, dcp first reads the system catalogs only after the first transactions.
         await RunAsync(1);
         relay.ReadAndResetCounts();
 
-        await RunAsync(UnitsPerClient);
+        await RunAsync(IterationsPerClient);
 
         var (roundTrips, statements) = relay.ReadAndResetCounts();
-        const int totalUnits = Clients * UnitsPerClient;
-        Assert.InRange(roundTrips, totalUnits, (s_maxCosts[name].RoundTrips * totalUnits) + SetupAllowance);
-        Assert.InRange(statements, totalUnits, (s_maxCosts[name].Statements * totalUnits) + (4 * SetupAllowance));
+        const int totalIterations = ClientCount * IterationsPerClient;
+        Assert.InRange(roundTrips, totalIterations, (s_maxCosts[name].RoundTrips * totalIterations) + SetupAllowance);
+        Assert.InRange(
+            statements,
+            totalIterations,
+            (s_maxCosts[name].Statements * totalIterations) + (4 * SetupAllowance)
+        );
     }
 
     private PoolerConfig CreateSingleServerConfig(CountingRelay relay, string database)

@@ -15,9 +15,9 @@ public sealed partial class InstructionTests : IDisposable
     private const int ShortRunTransactions = 2_000;
     private const int LongRunTransactions = 12_000;
 
-    private readonly string _scratch = Directory.CreateTempSubdirectory("dcp-test-instructions-").FullName;
+    private readonly string _tempDirectory = Directory.CreateTempSubdirectory("dcp-test-instructions-").FullName;
 
-    public void Dispose() => Directory.Delete(_scratch, recursive: true);
+    public void Dispose() => Directory.Delete(_tempDirectory, recursive: true);
 
     // Two native builds of the same source differ by up to 400 instructions per transaction.
     [Theory]
@@ -26,19 +26,19 @@ public sealed partial class InstructionTests : IDisposable
     [InlineData("simple", 64, 6_900)]
     [InlineData("extended", 16, 9_750)]
     [InlineData("prepared", 16, 9_000)]
-    public async Task A_transaction_stays_within_its_instruction_budget(string mode, int clients, int max)
+    public async Task A_transaction_stays_within_its_instruction_budget(string mode, int clients, int maxInstructions)
     {
-        var dcp = await DcpBinary.GetPathAsync();
+        var dcpPath = await DcpBinary.GetPathAsync();
         Assert.SkipWhen(
-            File.Exists(Path.Combine(Path.GetDirectoryName(dcp)!, "dcp.dll")),
+            File.Exists(Path.Combine(Path.GetDirectoryName(dcpPath)!, "dcp.dll")),
             "dcp is not compiled ahead of time here, and compiling it is most of what would be counted"
         );
 
         // Copied without its symbol file, which valgrind cannot read.
-        var isolatedBinary = Path.Combine(_scratch, "dcp");
-        File.Copy(dcp, isolatedBinary);
-        var shortRunCount = await CountAsync(isolatedBinary, mode, clients, ShortRunTransactions);
-        var longRunCount = await CountAsync(isolatedBinary, mode, clients, LongRunTransactions);
+        var isolatedBinary = Path.Combine(_tempDirectory, "dcp");
+        File.Copy(dcpPath, isolatedBinary);
+        var shortRunCount = await CountInstructionsAsync(isolatedBinary, mode, clients, ShortRunTransactions);
+        var longRunCount = await CountInstructionsAsync(isolatedBinary, mode, clients, LongRunTransactions);
 
         var perTransaction = (longRunCount - shortRunCount) / (double)(LongRunTransactions - ShortRunTransactions);
         TestContext.Current.SendDiagnosticMessage(
@@ -47,18 +47,18 @@ public sealed partial class InstructionTests : IDisposable
                 $"{mode}, {clients} clients: {perTransaction:0} instructions a transaction"
             )
         );
-        Assert.InRange(perTransaction, 2_000, max);
+        Assert.InRange(perTransaction, 2_000, maxInstructions);
     }
 
-    private async Task<long> CountAsync(string dcp, string mode, int clients, int transactions)
+    private async Task<long> CountInstructionsAsync(string dcpPath, string mode, int clients, int transactions)
     {
         var result = await Tool.RunAsync(
             "valgrind",
             [
                 "--tool=cachegrind",
                 "--cache-sim=no",
-                $"--cachegrind-out-file={Path.Combine(_scratch, "out")}",
-                dcp,
+                $"--cachegrind-out-file={Path.Combine(_tempDirectory, "out")}",
+                dcpPath,
                 "bench",
                 "cores",
                 "--mode",
@@ -73,7 +73,7 @@ public sealed partial class InstructionTests : IDisposable
         result.EnsureSuccess();
         Assert.Contains($"{transactions} transactions", result.Output, StringComparison.Ordinal);
         return long.Parse(
-            RefsRegex().Match(result.Error).Groups[1].Value,
+            InstructionCountRegex().Match(result.Error).Groups[1].Value,
             NumberStyles.AllowThousands,
             CultureInfo.InvariantCulture
         );
@@ -81,5 +81,5 @@ public sealed partial class InstructionTests : IDisposable
 
     // ==123== I   refs:      1,234,567
     [GeneratedRegex("I *refs: *([0-9,]+)")]
-    private static partial Regex RefsRegex();
+    private static partial Regex InstructionCountRegex();
 }

@@ -10,7 +10,7 @@ public sealed class JdbcTests(PostgresFixture postgres)
 {
     private const string DriverJarPath = "/usr/share/java/postgresql.jar";
 
-    private const string Program = """
+    private const string JavaSource = """
         import java.sql.*;
         import org.postgresql.*;
         import org.postgresql.copy.*;
@@ -76,12 +76,12 @@ public sealed class JdbcTests(PostgresFixture postgres)
     [Fact]
     public async Task Jdbc_works_with_its_defaults()
     {
-        await using var pooler = await PoolerForDriverTests.StartAsync(postgres);
+        await using var pooler = await DriverTestPooler.StartAsync(postgres);
         var directory = System.IO.Directory.CreateTempSubdirectory("dcp-test-jdbc-").FullName;
         try
         {
             var file = Path.Combine(directory, "Main.java");
-            await File.WriteAllTextAsync(file, Program, TestContext.Current.CancellationToken);
+            await File.WriteAllTextAsync(file, JavaSource, TestContext.Current.CancellationToken);
             string[] arguments =
             [
                 "-Xshare:auto",

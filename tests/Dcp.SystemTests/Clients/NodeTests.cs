@@ -8,7 +8,7 @@ namespace Dcp.SystemTests.Clients;
 /// </summary>
 public sealed class NodeTests(PostgresFixture postgres)
 {
-    private const string Program = """
+    private const string NodeScript = """
         const assert = require('assert');
         const { Client, Pool } = require('pg');
         (async () => {
@@ -40,18 +40,19 @@ public sealed class NodeTests(PostgresFixture postgres)
     [Fact]
     public async Task Node_works_with_its_defaults()
     {
-        var path = $"{Environment.GetEnvironmentVariable("NODE_PATH")}:/usr/share/nodejs";
+        var nodePath = $"{Environment.GetEnvironmentVariable("NODE_PATH")}:/usr/share/nodejs";
         Assert.SkipUnless(
-            path.Split(':')
+            nodePath
+                .Split(':')
                 .Any(directory => directory.Length > 0 && System.IO.Directory.Exists(Path.Combine(directory, "pg"))),
             "no pg for Node here (npm install pg, with NODE_PATH)"
         );
-        await using var pooler = await PoolerForDriverTests.StartAsync(postgres);
+        await using var pooler = await DriverTestPooler.StartAsync(postgres);
         var result = await Tool.RunAsync(
             "node",
             ["-", pooler.Uri],
-            input: Program,
-            environment: new Dictionary<string, string> { ["NODE_PATH"] = path }
+            input: NodeScript,
+            environment: new Dictionary<string, string> { ["NODE_PATH"] = nodePath }
         );
         Assert.True(result.ExitCode == 0, $"{result.Error}\n{pooler.Log}");
         Assert.Equal("done", result.Output.Trim());

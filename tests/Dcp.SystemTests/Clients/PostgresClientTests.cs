@@ -15,9 +15,9 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
     [InlineData("prepared")]
     public async Task Pgbench_works_in_every_protocol(string protocol)
     {
-        await using var pooler = await PoolerForDriverTests.StartAsync(postgres);
-        await BenchAsync(pooler, ["-i", "-s", "1", "-q"]);
-        var result = await BenchAsync(pooler, ["-M", protocol, "-c", "8", "-j", "8", "-t", "25", "--no-vacuum"]);
+        await using var pooler = await DriverTestPooler.StartAsync(postgres);
+        await PgbenchAsync(pooler, ["-i", "-s", "1", "-q"]);
+        var result = await PgbenchAsync(pooler, ["-M", protocol, "-c", "8", "-j", "8", "-t", "25", "--no-vacuum"]);
         Assert.Equal(200, Tool.ParsePgbenchTransactionCount(result));
         Assert.Contains("number of failed transactions: 0 ", result.Output, StringComparison.Ordinal);
     }
@@ -27,7 +27,7 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
     [InlineData("prepared")]
     public async Task Pgbench_works_with_pipelines(string protocol)
     {
-        await using var pooler = await PoolerForDriverTests.StartAsync(postgres);
+        await using var pooler = await DriverTestPooler.StartAsync(postgres);
         var script = Path.GetTempFileName();
         try
         {
@@ -37,7 +37,7 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
                 $"\\startpipeline\n{selects}\\endpipeline\n",
                 TestContext.Current.CancellationToken
             );
-            var result = await BenchAsync(
+            var result = await PgbenchAsync(
                 pooler,
                 ["-n", "-M", protocol, "-f", script, "-c", "8", "-j", "8", "-t", "25"]
             );
@@ -52,20 +52,20 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
     [Fact]
     public async Task A_dump_is_taken_and_restored_through_the_pooler()
     {
-        await using var pooler = await PoolerForDriverTests.StartAsync(postgres);
+        await using var pooler = await DriverTestPooler.StartAsync(postgres);
         var targetDatabase = await postgres.CreateDatabaseAsync();
         const string sql =
             "create table t(a int primary key, b text); insert into t select g, repeat('x', g) from generate_series(1, 500) g; create view v as select * from t; create index on t(b);";
         (await Tool.PsqlAsync(pooler.Uri, sql)).EnsureSuccess();
-        var file = Path.GetTempFileName();
+        var dumpFile = Path.GetTempFileName();
         try
         {
-            (await RunAsync("pg_dump", ["-Fc", "-f", file, pooler.Uri])).EnsureSuccess();
-            var target = pooler.Uri.Replace($"/{pooler.Database}", $"/{targetDatabase}", StringComparison.Ordinal);
+            (await RunPostgresToolAsync("pg_dump", ["-Fc", "-f", dumpFile, pooler.Uri])).EnsureSuccess();
+            var targetUri = pooler.Uri.Replace($"/{pooler.Database}", $"/{targetDatabase}", StringComparison.Ordinal);
             (
-                await RunAsync(
+                await RunPostgresToolAsync(
                     "pg_restore",
-                    ["--no-owner", "--no-privileges", "--no-comments", "--schema=public", "-d", target, file]
+                    ["--no-owner", "--no-privileges", "--no-comments", "--schema=public", "-d", targetUri, dumpFile]
                 )
             ).EnsureSuccess();
             await using var direct = await postgres.ConnectAsync(targetDatabase, Users.Admin);
@@ -73,14 +73,14 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
         }
         finally
         {
-            File.Delete(file);
+            File.Delete(dumpFile);
         }
     }
 
     [Fact]
     public async Task Psql_s_internal_queries_work()
     {
-        await using var pooler = await PoolerForDriverTests.StartAsync(postgres);
+        await using var pooler = await DriverTestPooler.StartAsync(postgres);
         const string sql = """
             create table t(a int primary key, b text);
             \copy t from program 'seq -f "%g,x" 1 100' with (format csv)
@@ -99,7 +99,7 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
         Assert.Contains("UTF8", result.Output, StringComparison.Ordinal);
     }
 
-    private static async Task<ToolResult> BenchAsync(PoolerForDriverTests pooler, string[] arguments)
+    private static async Task<ToolResult> PgbenchAsync(DriverTestPooler pooler, string[] arguments)
     {
         var result = await Tool.PgbenchAsync(
             ["-h", "127.0.0.1", "-p", $"{pooler.Port}", "-U", Users.Scram, .. arguments, pooler.Database],
@@ -110,6 +110,6 @@ public sealed class PostgresClientTests(PostgresFixture postgres)
         return result;
     }
 
-    private static Task<ToolResult> RunAsync(string program, string[] arguments) =>
+    private static Task<ToolResult> RunPostgresToolAsync(string program, string[] arguments) =>
         Tool.RunAsync(Path.Combine(PostgresPrograms.FindDirectory(), program), arguments);
 }

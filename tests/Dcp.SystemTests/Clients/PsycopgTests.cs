@@ -5,7 +5,7 @@ namespace Dcp.SystemTests.Clients;
 /// <summary>Python's psycopg 3, with its defaults: it prepares a statement after five executions.</summary>
 public sealed class PsycopgTests(PostgresFixture postgres)
 {
-    private const string Program = """
+    private const string PythonScript = """
         import sys, psycopg
         with psycopg.connect(sys.argv[1]) as c:
             c.execute("create table t(a int primary key, b text)")
@@ -54,8 +54,8 @@ public sealed class PsycopgTests(PostgresFixture postgres)
     [Fact]
     public async Task Psycopg_works_with_its_defaults()
     {
-        await using var pooler = await PoolerForDriverTests.StartAsync(postgres);
-        var result = await Tool.RunAsync("/usr/bin/python3", ["-", pooler.Uri], input: Program);
+        await using var pooler = await DriverTestPooler.StartAsync(postgres);
+        var result = await Tool.RunAsync("/usr/bin/python3", ["-", pooler.Uri], input: PythonScript);
         Assert.True(result.ExitCode == 0, $"{result.Error}\n{pooler.Log}");
         Assert.Equal("done", result.Output.Trim());
     }

@@ -15,34 +15,34 @@ public sealed class DrainTests(PostgresFixture postgres)
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await StartAsync();
         await using var otherAddressClient = await ConnectAsync(pooler, database, "127.0.0.1");
-        await using var idle = await ConnectAsync(pooler, database, DrainedAddress);
-        await using var busy = await ConnectAsync(pooler, database, DrainedAddress);
-        await busy.ExecuteAsync("create table t(a int)");
-        await busy.ExecuteAsync("begin; insert into t values (1)");
+        await using var idleClient = await ConnectAsync(pooler, database, DrainedAddress);
+        await using var busyClient = await ConnectAsync(pooler, database, DrainedAddress);
+        await busyClient.ExecuteAsync("create table t(a int)");
+        await busyClient.ExecuteAsync("begin; insert into t values (1)");
 
         var drain = pooler.ConsoleAsync($"DRAIN \"{DrainedAddress} 60000\"");
         await pooler.WaitForLogAsync("the virtual IP address is moving");
-        var disconnectError = await Assert.ThrowsAsync<PostgresException>(() => idle.ScalarAsync("select 1"));
+        var disconnectError = await Assert.ThrowsAsync<PostgresException>(() => idleClient.ScalarAsync("select 1"));
         Assert.Equal(PostgresErrorCodes.AdminShutdown, disconnectError.SqlState);
         Assert.False(drain.IsCompleted);
-        Assert.Equal("1", await busy.ScalarAsync("select a from t"));
-        await busy.ExecuteAsync("commit");
+        Assert.Equal("1", await busyClient.ScalarAsync("select a from t"));
+        await busyClient.ExecuteAsync("commit");
 
         (await drain).EnsureSuccess();
         Assert.Equal("1", await otherAddressClient.ScalarAsync("select a from t"));
-        await Assert.ThrowsAnyAsync<NpgsqlException>(() => busy.ScalarAsync("select 1"));
+        await Assert.ThrowsAnyAsync<NpgsqlException>(() => busyClient.ScalarAsync("select 1"));
     }
 
     [Fact]
     public async Task A_transaction_that_outlasts_the_drain_timeout_is_disconnected()
     {
         await using var pooler = await StartAsync();
-        await using var busy = await ConnectAsync(pooler, "app", DrainedAddress);
-        await busy.ExecuteAsync("begin");
+        await using var busyClient = await ConnectAsync(pooler, "app", DrainedAddress);
+        await busyClient.ExecuteAsync("begin");
 
         (await pooler.ConsoleAsync($"DRAIN \"{DrainedAddress} 50\"")).EnsureSuccess();
 
-        await Assert.ThrowsAnyAsync<NpgsqlException>(() => busy.ExecuteAsync("commit"));
+        await Assert.ThrowsAnyAsync<NpgsqlException>(() => busyClient.ExecuteAsync("commit"));
         await pooler.WaitForLogAsync("disconnecting 1 client of 127.0.0.2");
     }
 
@@ -50,21 +50,21 @@ public sealed class DrainTests(PostgresFixture postgres)
     public async Task New_clients_wait_during_a_drain_and_are_accepted_if_the_address_stays()
     {
         await using var pooler = await StartAsync();
-        await using var busy = await ConnectAsync(pooler, "app", DrainedAddress);
-        await busy.ExecuteAsync("begin");
+        await using var busyClient = await ConnectAsync(pooler, "app", DrainedAddress);
+        await busyClient.ExecuteAsync("begin");
         var drain = pooler.ConsoleAsync($"DRAIN \"{DrainedAddress} 60000\"");
         await pooler.WaitForLogAsync("DRAIN");
         var lateConnect = ConnectAsync(pooler, "app", DrainedAddress);
-        Assert.Equal("1", await busy.ScalarAsync("select 1"));
+        Assert.Equal("1", await busyClient.ScalarAsync("select 1"));
         Assert.False(lateConnect.IsCompleted);
 
         (await pooler.ConsoleAsync($"ACCEPT \"{DrainedAddress}\"")).EnsureSuccess();
 
         await using var connection = await lateConnect;
         Assert.Equal("1", await connection.ScalarAsync("select 1"));
-        await busy.ExecuteAsync("commit");
+        await busyClient.ExecuteAsync("commit");
         Assert.Contains("ACCEPT canceled the drain", (await drain).Error, StringComparison.Ordinal);
-        Assert.Equal("1", await busy.ScalarAsync("select 1"));
+        Assert.Equal("1", await busyClient.ScalarAsync("select 1"));
     }
 
     [Fact]
@@ -73,8 +73,8 @@ public sealed class DrainTests(PostgresFixture postgres)
         await using var pooler = await StartAsync();
         (await pooler.ConsoleAsync($"DRAIN \"{DrainedAddress}\"")).EnsureSuccess();
 
-        var rejected = await Assert.ThrowsAnyAsync<Exception>(() => ConnectAsync(pooler, "app", DrainedAddress));
-        Assert.True(rejected is NpgsqlException or SocketException, rejected.ToString());
+        var connectError = await Assert.ThrowsAnyAsync<Exception>(() => ConnectAsync(pooler, "app", DrainedAddress));
+        Assert.True(connectError is NpgsqlException or SocketException, connectError.ToString());
         (await pooler.ConsoleAsync($"ACCEPT \"{DrainedAddress}\"")).EnsureSuccess();
 
         await using var connection = await ConnectAsync(pooler, "app", DrainedAddress);

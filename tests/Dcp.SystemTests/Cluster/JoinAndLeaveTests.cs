@@ -39,12 +39,12 @@ public sealed class JoinAndLeaveTests : IDisposable
         await AssertJoinRejectedAsync(lab, 1, "10.77.0.100/24 eth9", "this node has no interface 'eth9'; available:");
 
         // A host outside the cluster cannot know its key, so its bundle is rejected before anything is stopped.
-        var corosync = (await lab.ExecAsync("ha1", "pidof", "corosync")).Output;
-        var (foreignApply, _) = await InitAsync(lab, "10.77.0.100/24", "fence = none", host: "client");
-        var rejected = await lab.RunDcpAsync("ha1", "cluster", "join", foreignApply);
-        Assert.Equal(1, rejected.ExitCode);
-        Assert.Contains("different key than the cluster", rejected.Error, StringComparison.Ordinal);
-        Assert.Equal(corosync, (await lab.ExecAsync("ha1", "pidof", "corosync")).Output);
+        var corosyncPid = (await lab.ExecAsync("ha1", "pidof", "corosync")).Output;
+        var (foreignBundle, _) = await InitAsync(lab, "10.77.0.100/24", "fence = none", host: "client");
+        var rejectedJoin = await lab.RunDcpAsync("ha1", "cluster", "join", foreignBundle);
+        Assert.Equal(1, rejectedJoin.ExitCode);
+        Assert.Contains("different key than the cluster", rejectedJoin.Error, StringComparison.Ordinal);
+        Assert.Equal(corosyncPid, (await lab.ExecAsync("ha1", "pidof", "corosync")).Output);
         await lab.WaitUntilHealthyAsync();
     }
 
@@ -52,20 +52,20 @@ public sealed class JoinAndLeaveTests : IDisposable
     public async Task A_running_cluster_gets_a_new_address_and_keeps_the_others_where_they_are()
     {
         await using var lab = await LabScope.UpAsync("--vips", "2");
-        var before = await lab.GetVipHoldersAsync();
+        var holdersBefore = await lab.GetVipHoldersAsync();
         var bundle = await CreateBundleAsync(
             lab,
             "10.77.0.100/24 eth0",
             "vip = 10.77.0.101/24 eth0\nvip = 10.77.0.102/24 eth0\ndrain = 15s\n" + FenceConfig
         );
 
-        var applied = await lab.RunDcpAsync("ha1", "cluster", "apply", bundle);
+        var applyResult = await lab.RunDcpAsync("ha1", "cluster", "apply", bundle);
 
-        Assert.Contains("added vip3\n", applied.EnsureSuccess().Output, StringComparison.Ordinal);
-        Assert.DoesNotContain("removed", applied.Output, StringComparison.Ordinal);
+        Assert.Contains("added vip3\n", applyResult.EnsureSuccess().Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("removed", applyResult.Output, StringComparison.Ordinal);
         foreach (var host in (string[])["ha1", "ha2"])
             await lab.WaitForStatusAsync(host, status => status.Contains("vip3", StringComparison.Ordinal));
-        Assert.Equal(before, await lab.GetVipHoldersAsync());
+        Assert.Equal(holdersBefore, await lab.GetVipHoldersAsync());
         Assert.Contains(
             "nothing changed",
             (await lab.RunDcpAsync("ha2", "cluster", "apply", bundle)).EnsureSuccess().Output,
@@ -85,10 +85,10 @@ public sealed class JoinAndLeaveTests : IDisposable
         await lab.WaitUntilHealthyAsync();
 
         var holder = (await lab.GetVipHoldersAsync())["vip1"];
-        var other = holder == "ha1" ? "ha2" : "ha1";
-        (await lab.RunDcpAsync(holder, "cluster", "move", "vip1", other)).EnsureSuccess();
+        var otherHost = holder == "ha1" ? "ha2" : "ha1";
+        (await lab.RunDcpAsync(holder, "cluster", "move", "vip1", otherHost)).EnsureSuccess();
         Assert.True(
-            (await lab.GetVipHoldersAsync()).GetValueOrDefault("vip1") == other,
+            (await lab.GetVipHoldersAsync()).GetValueOrDefault("vip1") == otherHost,
             (await lab.RunAsync("status")).Output
         );
         var unknownNodeMove = await lab.RunDcpAsync(holder, "cluster", "move", "vip1", "ha9");
@@ -115,14 +115,14 @@ public sealed class JoinAndLeaveTests : IDisposable
         );
         (
             await lab.ExecAsync(
-                other,
+                otherHost,
                 "sh",
                 "-c",
                 $"mkdir -p /run/systemd/system && install -m 755 {script} /usr/sbin/systemctl"
             )
         ).EnsureSuccess();
-        (await lab.RunDcpAsync(other, "cluster", "leave")).EnsureSuccess();
-        (await lab.RunDcpAsync(other, "cluster", "join", bundle)).EnsureSuccess();
+        (await lab.RunDcpAsync(otherHost, "cluster", "leave")).EnsureSuccess();
+        (await lab.RunDcpAsync(otherHost, "cluster", "join", bundle)).EnsureSuccess();
         await lab.WaitUntilHealthyAsync();
         Assert.Equal(
             [
@@ -133,7 +133,7 @@ public sealed class JoinAndLeaveTests : IDisposable
                 "restart corosync",
                 "start pacemaker",
             ],
-            (await lab.ExecAsync(other, "cat", "/run/systemctl.log"))
+            (await lab.ExecAsync(otherHost, "cat", "/run/systemctl.log"))
                 .EnsureSuccess()
                 .Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
         );
@@ -148,9 +148,9 @@ public sealed class JoinAndLeaveTests : IDisposable
         var content = await File.ReadAllBytesAsync(validBundle, TestContext.Current.CancellationToken);
         content.AsSpan()[content.AsSpan().IndexOf("token: "u8) + 7]++;
         await File.WriteAllBytesAsync(damagedBundle, content, TestContext.Current.CancellationToken);
-        var rejected = await lab.RunDcpAsync("ha2", "cluster", "join", damagedBundle);
-        Assert.Equal(1, rejected.ExitCode);
-        Assert.Contains("is damaged", rejected.Error, StringComparison.Ordinal);
+        var rejectedJoin = await lab.RunDcpAsync("ha2", "cluster", "join", damagedBundle);
+        Assert.Equal(1, rejectedJoin.ExitCode);
+        Assert.Contains("is damaged", rejectedJoin.Error, StringComparison.Ordinal);
 
         // If Corosync does not start, the join leaves no file and no daemon behind.
         (await lab.RunDcpAsync("ha2", "cluster", "leave")).EnsureSuccess();
@@ -162,8 +162,8 @@ public sealed class JoinAndLeaveTests : IDisposable
                 "printf '#!/bin/sh\nexit 1\n' >/run/corosync && chmod 755 /run/corosync && mount --bind /run/corosync /usr/sbin/corosync"
             )
         ).EnsureSuccess();
-        var failed = await lab.RunDcpAsync("ha2", "cluster", "join", validBundle);
-        Assert.Equal(3, failed.ExitCode);
+        var failedJoin = await lab.RunDcpAsync("ha2", "cluster", "join", validBundle);
+        Assert.Equal(3, failedJoin.ExitCode);
         Assert.Equal(
             "",
             (
@@ -180,14 +180,14 @@ public sealed class JoinAndLeaveTests : IDisposable
         await lab.WaitUntilHealthyAsync();
 
         // init names an unreachable node, and join rejects a host that is not in the bundle.
-        var (_, init) = await InitAsync(lab, "10.77.0.100/24 eth0", "node ha3 = 10.77.0.9\nfence = none");
-        Assert.Contains("ha3 (10.77.0.9) does not respond to ping", init.Error, StringComparison.Ordinal);
-        Assert.DoesNotContain("ha2 (", init.Error, StringComparison.Ordinal);
-        var nonMember = await lab.RunDcpAsync("client", "cluster", "join", validBundle);
-        Assert.Equal(1, nonMember.ExitCode);
+        var (_, initResult) = await InitAsync(lab, "10.77.0.100/24 eth0", "node ha3 = 10.77.0.9\nfence = none");
+        Assert.Contains("ha3 (10.77.0.9) does not respond to ping", initResult.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("ha2 (", initResult.Error, StringComparison.Ordinal);
+        var nonMemberJoin = await lab.RunDcpAsync("client", "cluster", "join", validBundle);
+        Assert.Equal(1, nonMemberJoin.ExitCode);
         Assert.Contains(
             "this host has none of the cluster's addresses: ha1 10.77.0.1; ha2 10.77.0.2",
-            nonMember.Error,
+            nonMemberJoin.Error,
             StringComparison.Ordinal
         );
 

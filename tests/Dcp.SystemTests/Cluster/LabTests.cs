@@ -46,35 +46,37 @@ public sealed class LabTests
     public async Task VIPs_spread_over_three_hosts_and_move_only_from_a_dead_host()
     {
         await using var lab = await LabScope.UpAsync("--nodes", "3", "--vips", "2", "--ipv6");
-        var before = await lab.GetVipHoldersAsync();
-        Assert.Equal(["vip1", "vip2", "vip3"], before.Keys.Order());
-        Assert.Equal(3, before.Values.Distinct().Count());
+        var holdersBefore = await lab.GetVipHoldersAsync();
+        Assert.Equal(["vip1", "vip2", "vip3"], holdersBefore.Keys.Order());
+        Assert.Equal(3, holdersBefore.Values.Distinct().Count());
 
         // Pacemaker's own validation accepts the configuration.
-        (await lab.ExecAsync(before["vip1"], "crm_verify", "--live-check", "-V")).EnsureSuccess();
+        (await lab.ExecAsync(holdersBefore["vip1"], "crm_verify", "--live-check", "-V")).EnsureSuccess();
 
         // The third VIP is an IPv6 address.
         await AssertRespondsAsync(lab, "10.77.0.100", "10.77.0.101", "fd77::100");
-        (await lab.RunAsync("kill", before["vip3"])).EnsureSuccess();
+        (await lab.RunAsync("kill", holdersBefore["vip3"])).EnsureSuccess();
         await lab.WaitUntilHealthyAsync();
 
-        var after = await lab.GetVipHoldersAsync();
-        Assert.Equal(before["vip1"], after["vip1"]);
-        Assert.Equal(before["vip2"], after["vip2"]);
-        Assert.Contains(after["vip3"], new[] { before["vip1"], before["vip2"] });
+        var holdersAfter = await lab.GetVipHoldersAsync();
+        Assert.Equal(holdersBefore["vip1"], holdersAfter["vip1"]);
+        Assert.Equal(holdersBefore["vip2"], holdersAfter["vip2"]);
+        Assert.Contains(holdersAfter["vip3"], new[] { holdersBefore["vip1"], holdersBefore["vip2"] });
         await AssertRespondsAsync(lab, "10.77.0.100", "10.77.0.101", "fd77::100");
 
         // One host of three has no majority: it cannot know whether the others are alive, so it stops its resources.
         // The other two die at once: if only one died, the survivors would fence it, which restarts it.
-        string[] others = [before["vip2"], before["vip3"]];
-        foreach (var killed in await Task.WhenAll(others.Select(host => lab.RunAsync("kill", host))))
-            killed.EnsureSuccess();
+        string[] otherHosts = [holdersBefore["vip2"], holdersBefore["vip3"]];
+        foreach (var killResult in await Task.WhenAll(otherHosts.Select(host => lab.RunAsync("kill", host))))
+            killResult.EnsureSuccess();
         await WaitForAsync(
             async () => (await lab.GetVipHoldersAsync()).Count == 0,
             () => "the last host keeps its addresses"
         );
-        await lab.WaitForStatusAsync(before["vip1"], status => status.Contains("NO QUORUM", StringComparison.Ordinal));
-        foreach (var host in others)
+        await lab.WaitForStatusAsync(holdersBefore["vip1"], status =>
+            status.Contains("NO QUORUM", StringComparison.Ordinal)
+        );
+        foreach (var host in otherHosts)
             (await lab.RunAsync("heal", host)).EnsureSuccess();
         await lab.WaitUntilHealthyAsync();
         await AssertRespondsAsync(lab, "10.77.0.100", "10.77.0.101", "fd77::100");
@@ -86,9 +88,12 @@ public sealed class LabTests
         using var status = JsonDocument.Parse((await lab.RunAsync("status", "--json")).EnsureSuccess().Output);
         var conninfo = status.RootElement.GetProperty("connect").GetString()!;
         Assert.Equal("42", (await Tool.PsqlAsync(conninfo, "select 42")).EnsureSuccess().Output.Trim());
-        using HttpClient browser = new();
+        using HttpClient httpClient = new();
         var pageUrl = status.RootElement.GetProperty("page").GetString()!;
-        Assert.Equal("ready\n", await browser.GetStringAsync($"{pageUrl}ready", TestContext.Current.CancellationToken));
+        Assert.Equal(
+            "ready\n",
+            await httpClient.GetStringAsync($"{pageUrl}ready", TestContext.Current.CancellationToken)
+        );
     }
 
     [Theory]
@@ -155,19 +160,19 @@ public sealed class LabTests
         Eventually.TrueAsync(condition, failureMessage, seconds: 120);
 
     [Fact]
-    public async Task Down_cleans_up_after_an_up_that_was_killed()
+    public async Task Lab_down_cleans_up_after_a_killed_lab_up()
     {
         await using var lab = await LabScope.CreateAsync();
         ProcessStartInfo info = new(await DcpBinary.GetPathAsync(), ["lab", "up", "--name", lab.Name])
         {
             RedirectStandardError = true,
         };
-        using var up = Process.Start(info)!;
+        using var upProcess = Process.Start(info)!;
 
         // The command prints its first step; by then it has processes, namespaces and files.
-        Assert.NotNull(await up.StandardError.ReadLineAsync());
-        up.Kill();
-        await up.WaitForExitAsync();
+        Assert.NotNull(await upProcess.StandardError.ReadLineAsync());
+        upProcess.Kill();
+        await upProcess.WaitForExitAsync();
 
         Assert.True(Directory.Exists($"/run/dcp-lab/{lab.Name}"));
     }
@@ -179,11 +184,15 @@ public sealed class LabTests
     [InlineData(2, "--vips must be between 1 and 4", "up", "--vips", "5")]
     [InlineData(2, "--minutes must be greater than 0", "soak", "--minutes", "0")]
     [InlineData(1, "unknown fault 'flood'", "drill", "--faults", "flood")]
-    public async Task Invalid_options_and_missing_labs_are_rejected(int code, string message, params string[] arguments)
+    public async Task Invalid_options_and_missing_labs_are_rejected(
+        int exitCode,
+        string message,
+        params string[] arguments
+    )
     {
         var result = await DcpProcess.RunAsync(["lab", .. arguments]);
 
-        Assert.Equal(code, result.ExitCode);
+        Assert.Equal(exitCode, result.ExitCode);
         Assert.Contains(message, result.Error, StringComparison.Ordinal);
     }
 }

@@ -9,7 +9,7 @@ namespace Dcp.SystemTests.Cluster;
 [Trait("Category", "Slow")]
 public sealed class MixedVersionTests(PostgresFixture postgres)
 {
-    private const int Clients = 12;
+    private const int ClientCount = 12;
 
     [Fact]
     public async Task Two_versions_share_cancel_requests_commands_and_limits()
@@ -19,7 +19,7 @@ public sealed class MixedVersionTests(PostgresFixture postgres)
             File.Exists(releasedBinary),
             "DCP_TEST_RELEASED must name the last release; ./test --slow builds it"
         );
-        await ClusterHosts.SkipIfImpossibleAsync();
+        await ClusterHosts.SkipIfUnsupportedAsync();
         var database = await postgres.CreateDatabaseAsync();
         await using var hosts = await ClusterHosts.StartAsync(2);
         await using var oldNode = await ClusterPooler.StartAsync(
@@ -60,9 +60,11 @@ public sealed class MixedVersionTests(PostgresFixture postgres)
         await using var lockHolder = await postgres.ConnectAsync(database, Users.Admin);
         foreach (var node in (ClusterPooler[])[oldNode, currentNode])
         {
-            // The queries wait for this lock, however long the other node takes to give up its part.
+            // The queries wait for this lock, however long the other node takes to release its share.
             await lockHolder.ExecuteAsync("select pg_advisory_lock(1)");
-            var connections = await Task.WhenAll(Enumerable.Range(0, Clients).Select(_ => node.ConnectAsync(database)));
+            var connections = await Task.WhenAll(
+                Enumerable.Range(0, ClientCount).Select(_ => node.ConnectAsync(database))
+            );
             var queries = Array.ConvertAll(connections, connection =>
                 connection.ScalarAsync("select pg_advisory_xact_lock_shared(1)")
             );
@@ -80,7 +82,7 @@ public sealed class MixedVersionTests(PostgresFixture postgres)
     {
         PoolerConfig config = new();
         config.Databases[database] =
-            $"host={postgres.Server.SocketDirectory} port={postgres.Port} max_db_connections={Clients} pool_size=50 scope=cluster";
+            $"host={postgres.Server.SocketDirectory} port={postgres.Port} max_db_connections={ClientCount} pool_size=50 scope=cluster";
         return config;
     }
 }

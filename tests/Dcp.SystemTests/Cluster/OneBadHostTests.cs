@@ -57,7 +57,7 @@ public sealed class OneBadHostTests
             await ShellAsync(lab, badHost, breakScript);
             await KillPoolerAsync(lab, badHost);
 
-            // Long enough for Pacemaker to notice it and to decide; whatever it decides, clients are served.
+            // Long enough for Pacemaker to notice the crash and to decide; whatever it decides, clients are served.
             for (var i = 0; i < 10; i++)
             {
                 await Delay.ElapseAsync(500);
@@ -80,7 +80,7 @@ public sealed class OneBadHostTests
         var goodHost = (await lab.GetVipHoldersAsync())["vip1"];
         var badHost = goodHost == "ha1" ? "ha2" : "ha1";
 
-        // Another port on one host: the address goes there only while no other host has a running dcp.
+        // A host with a different port gets the VIP only while no other host has a running dcp.
         await ShellAsync(lab, badHost, "sed -i 's/^listen_port = 6432/listen_port = 6433/' /etc/dcp/dcp.ini");
         await KillPoolerAsync(lab, badHost);
         await WaitUntilAsync(
@@ -98,7 +98,7 @@ public sealed class OneBadHostTests
         await KillPoolerAsync(lab, badHost);
         await lab.WaitUntilHealthyAsync();
 
-        // One host without the database: the address leaves it. Both without: it stays, and queries wait.
+        // The VIP leaves a host that cannot reach the database. If neither host can, the VIP stays and queries wait.
         (await lab.RunAsync("cut", goodHost, "db")).EnsureSuccess();
         await WaitUntilAsync(
             async () => (await lab.GetVipHoldersAsync()).GetValueOrDefault("vip1") == badHost,

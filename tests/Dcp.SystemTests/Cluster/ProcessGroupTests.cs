@@ -16,16 +16,16 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
     [Fact]
     public async Task Nodes_find_each_other_and_run_commands_for_the_whole_cluster()
     {
-        await ClusterHosts.SkipIfImpossibleAsync();
+        await ClusterHosts.SkipIfUnsupportedAsync();
         var database = await postgres.CreateDatabaseAsync();
         await using var hosts = await ClusterHosts.StartAsync(2);
-        await using var one = await StartAsync(hosts, 1, database);
-        await using var two = await StartAsync(hosts, 2, database);
-        await one.WaitForConsoleAsync("SHOW NODES", nodes =>
+        await using var node1 = await StartAsync(hosts, 1, database);
+        await using var node2 = await StartAsync(hosts, 2, database);
+        await node1.WaitForConsoleAsync("SHOW NODES", nodes =>
             nodes.Contains("ha1|1|self", StringComparison.Ordinal)
             && nodes.Contains("ha2|2|member", StringComparison.Ordinal)
         );
-        await two.WaitForConsoleAsync("SHOW NODES", nodes =>
+        await node2.WaitForConsoleAsync("SHOW NODES", nodes =>
             nodes.Contains("ha2|2|self", StringComparison.Ordinal)
             && nodes.Contains("ha1|1|member", StringComparison.Ordinal)
         );
@@ -33,34 +33,36 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
         await using var direct = await postgres.ConnectAsync();
         foreach (var protocol in (int[])[StartupCode.Protocol30, StartupCode.Protocol32])
         {
-            using var client = await CancelKeyClient.LogInAsync(one.EndPoint, database, protocol);
+            using var client = await CancelKeyClient.LogInAsync(node1.EndPoint, database, protocol);
             await client.SendMessagesAsync(output => FrontendMessages.WriteQuery(output, "select pg_sleep(600)"));
-            await one.WaitForConsoleAsync("SHOW POOLS", pools =>
+            await node1.WaitForConsoleAsync("SHOW POOLS", pools =>
                 pools.Contains($"{database}|{Users.Trust}|1|0|0|0|1|", StringComparison.Ordinal)
             );
             await direct.WaitUntilSleepingAsync(database);
-            await client.CancelAsync(two.EndPoint);
+            await client.CancelAsync(node2.EndPoint);
             await client.ReadUntilReadyAsync();
             Assert.Equal("57014", client.SqlState);
         }
 
-        var paused = await one.ConsoleAsync($"PAUSE {database} CLUSTER");
-        Assert.Equal("ha1|PAUSE\nha2|PAUSE\n", paused.Output);
-        await two.WaitForLogAsync($"PAUSE '{database}' command issued");
-        var unknownResume = await two.ConsoleAsync("RESUME nonesuch CLUSTER");
+        var pauseResult = await node1.ConsoleAsync($"PAUSE {database} CLUSTER");
+        Assert.Equal("ha1|PAUSE\nha2|PAUSE\n", pauseResult.Output);
+        await node2.WaitForLogAsync($"PAUSE '{database}' command issued");
+        var unknownResume = await node2.ConsoleAsync("RESUME nonesuch CLUSTER");
         Assert.Contains(
             "RESUME failed on 2 of 2 nodes: ha1: no such database: nonesuch; ha2: no such database: nonesuch",
             unknownResume.Error,
             StringComparison.Ordinal
         );
-        Assert.Equal("ha1|RESUME\nha2|RESUME\n", (await two.ConsoleAsync($"RESUME {database} CLUSTER")).Output);
-        await using (var resumed = await two.ConnectAsync(database))
-            Assert.Equal("1", await resumed.ScalarAsync("select 1"));
-        Assert.Equal("ha1|RELOAD\nha2|RELOAD\n", (await two.ConsoleAsync("RELOAD CLUSTER;")).Output);
+        Assert.Equal("ha1|RESUME\nha2|RESUME\n", (await node2.ConsoleAsync($"RESUME {database} CLUSTER")).Output);
+        await using (var resumedClient = await node2.ConnectAsync(database))
+            Assert.Equal("1", await resumedClient.ScalarAsync("select 1"));
+        Assert.Equal("ha1|RELOAD\nha2|RELOAD\n", (await node2.ConsoleAsync("RELOAD CLUSTER;")).Output);
 
-        await two.KillAsync();
-        await one.WaitForConsoleAsync("SHOW NODES", nodes => nodes.Contains("ha2|2|absent", StringComparison.Ordinal));
-        var partialReload = await one.ConsoleAsync("RELOAD CLUSTER");
+        await node2.KillAsync();
+        await node1.WaitForConsoleAsync("SHOW NODES", nodes =>
+            nodes.Contains("ha2|2|absent", StringComparison.Ordinal)
+        );
+        var partialReload = await node1.ConsoleAsync("RELOAD CLUSTER");
         Assert.Contains(
             "RELOAD failed on 1 of 2 nodes: ha2: not reachable",
             partialReload.Error,
@@ -69,30 +71,31 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task A_limit_of_all_nodes_goes_where_it_is_needed_and_is_never_exceeded()
+    public async Task A_cluster_wide_limit_is_shared_by_demand_and_never_exceeded()
     {
-        await ClusterHosts.SkipIfImpossibleAsync();
+        await ClusterHosts.SkipIfUnsupportedAsync();
         var database = await postgres.CreateDatabaseAsync();
         await using var hosts = await ClusterHosts.StartAsync(3);
-        var entry =
+        var entryOptions =
             $"host={postgres.Server.SocketDirectory} port={postgres.Port} max_db_connections={ClusterLimit} pool_size=50 scope=cluster";
         List<ClusterPooler> nodes = [];
         await using var monitor = await ConnectionMonitor.StartAsync(postgres, database);
         try
         {
             for (var node = 1; node <= 3; node++)
-                nodes.Add(await StartAsync(hosts, node, database, entry));
+                nodes.Add(await StartAsync(hosts, node, database, entryOptions));
 
             // Each node is guaranteed 2 of the 12 connections. Only the first node has load.
-            await using BackgroundLoad first = new(nodes[0], database, ClusterLimit);
+            await using BackgroundLoad firstLoad = new(nodes[0], database, ClusterLimit);
             await WaitForBudgetAsync(nodes[0], $"database {database}|ha1|12|2|6|8|8|12|shared");
 
             // The limit is divided fairly if another node needs as much.
-            await using BackgroundLoad second = new(nodes[1], database, ClusterLimit);
+            await using BackgroundLoad secondLoad = new(nodes[1], database, ClusterLimit);
             await WaitForBudgetAsync(nodes[1], $"database {database}|ha2|12|2|3|5|5|12|shared");
             await WaitForBudgetAsync(nodes[0], $"database {database}|ha1|12|2|3|5|5|12|shared");
 
-            // A node that is cut off has its guaranteed part. The others do not get it, because it may be in use.
+            // A partitioned node falls back to its guaranteed share. The others do not get the rest of its share, which
+            // may be in use.
             await hosts.SetLinkAsync(1, up: false);
             await WaitForBudgetAsync(nodes[0], $"database {database}|ha1|12|2|0|2|2|12|no quorum");
             await WaitForBudgetAsync(nodes[1], $"database {database}|ha1|12|2|3|5||");
@@ -101,12 +104,12 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
 
             // A crash leaves its part in doubt until the node is back.
             await nodes[0].KillAsync();
-            await first.DisposeAsync();
+            await firstLoad.DisposeAsync();
             await nodes[1]
                 .WaitForConsoleAsync("SHOW BUDGET", budget =>
                     budget.Contains("|ha1|12|2|3|5|||in doubt", StringComparison.Ordinal)
                 );
-            nodes[0] = await StartAsync(hosts, 1, database, entry);
+            nodes[0] = await StartAsync(hosts, 1, database, entryOptions);
             await WaitForBudgetAsync(nodes[1], $"database {database}|ha2|12|2|6|8|8|12|shared");
 
             // A node without its corosync continues with its guaranteed part, and rejoins by itself.
@@ -131,7 +134,7 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
     [Fact]
     public async Task A_limit_for_a_database_server_applies_to_all_nodes_and_databases_together()
     {
-        await ClusterHosts.SkipIfImpossibleAsync();
+        await ClusterHosts.SkipIfUnsupportedAsync();
         string[] databases = [await postgres.CreateDatabaseAsync(), await postgres.CreateDatabaseAsync()];
         PoolerConfig config = new();
         foreach (var database in databases)
@@ -140,14 +143,14 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
         config.Settings["limit_scope"] = "cluster";
         await using var hosts = await ClusterHosts.StartAsync(2);
         await using var monitor = await ConnectionMonitor.StartAsync(postgres, databases);
-        await using var one = await ClusterPooler.StartAsync(hosts, 1, config, hosts.ClusterSection);
-        await using var two = await ClusterPooler.StartAsync(hosts, 2, config, hosts.ClusterSection);
-        await using BackgroundLoad first = new(one, databases[0], ClusterLimit);
-        await using BackgroundLoad second = new(two, databases[1], ClusterLimit);
+        await using var node1 = await ClusterPooler.StartAsync(hosts, 1, config, hosts.ClusterSection);
+        await using var node2 = await ClusterPooler.StartAsync(hosts, 2, config, hosts.ClusterSection);
+        await using BackgroundLoad firstLoad = new(node1, databases[0], ClusterLimit);
+        await using BackgroundLoad secondLoad = new(node2, databases[1], ClusterLimit);
 
         // The node whose load begins first has a larger share for a moment, and later closes only the connections above
         // its new share.
-        foreach (var (node, name) in ((ClusterPooler, string)[])[(one, "ha1"), (two, "ha2")])
+        foreach (var (node, name) in ((ClusterPooler, string)[])[(node1, "ha1"), (node2, "ha2")])
         {
             await node.WaitForConsoleAsync("SHOW BUDGET", budget =>
                 budget.Contains($"|{name}|12|3|3|6|", StringComparison.Ordinal)
@@ -157,10 +160,10 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
 
         // 3 of 12 are guaranteed to each node, and the rest is divided fairly. Each node keeps one for its other
         // database.
-        await one.WaitForConsoleAsync("SHOW BUDGET", budget =>
+        await node1.WaitForConsoleAsync("SHOW BUDGET", budget =>
             budget.Contains("|ha1|12|3|3|6|5|12|shared", StringComparison.Ordinal)
         );
-        await two.WaitForConsoleAsync("SHOW BUDGET", budget =>
+        await node2.WaitForConsoleAsync("SHOW BUDGET", budget =>
             budget.Contains("|ha2|12|3|3|6|5|12|shared", StringComparison.Ordinal)
         );
 
@@ -170,50 +173,54 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
     [Fact]
     public async Task A_reload_adds_and_removes_nodes()
     {
-        await ClusterHosts.SkipIfImpossibleAsync();
+        await ClusterHosts.SkipIfUnsupportedAsync();
         var database = await postgres.CreateDatabaseAsync();
         await using var hosts = await ClusterHosts.StartAsync(3);
-        var entry =
+        var entryOptions =
             $"host={postgres.Server.SocketDirectory} port={postgres.Port} max_db_connections={ClusterLimit} pool_size=50 scope=cluster";
-        var threeNodes = hosts.ClusterSection;
-        var twoNodes = threeNodes.Replace($"\nnode ha3 = {ClusterHosts.GetAddress(3)}", "", StringComparison.Ordinal);
-        await using var first = await StartAsync(hosts, 1, database, entry, twoNodes);
-        await using var second = await StartAsync(hosts, 2, database, entry, twoNodes);
-        await using BackgroundLoad load = new(first, database, ClusterLimit);
+        var threeNodeSection = hosts.ClusterSection;
+        var twoNodeSection = threeNodeSection.Replace(
+            $"\nnode ha3 = {ClusterHosts.GetAddress(3)}",
+            "",
+            StringComparison.Ordinal
+        );
+        await using var node1 = await StartAsync(hosts, 1, database, entryOptions, twoNodeSection);
+        await using var node2 = await StartAsync(hosts, 2, database, entryOptions, twoNodeSection);
+        await using BackgroundLoad load = new(node1, database, ClusterLimit);
         await WaitForShareAsync(9);
 
-        await ReloadAsync(threeNodes, first, second);
-        foreach (var node in (ClusterPooler[])[first, second])
+        await ReloadAsync(threeNodeSection, node1, node2);
+        foreach (var node in (ClusterPooler[])[node1, node2])
             await node.WaitForConsoleAsync("SHOW NODES", nodes =>
                 nodes.Contains("ha3|3|absent", StringComparison.Ordinal)
             );
-        await using var third = await StartAsync(hosts, 3, database, entry, threeNodes);
-        // Only a node that has met the second one can later say that it is off.
-        await third.WaitForConsoleAsync("SHOW BUDGET", budget => budget.Contains("|shared", StringComparison.Ordinal));
+        await using var node3 = await StartAsync(hosts, 3, database, entryOptions, threeNodeSection);
+        // The third node can report the second as off only if it has seen it as a member.
+        await node3.WaitForConsoleAsync("SHOW BUDGET", budget => budget.Contains("|shared", StringComparison.Ordinal));
         await WaitForShareAsync(8);
 
         // A removed node keeps its number, but no connections are reserved for it.
-        Signals.Send(second.Pid, Signals.Int);
-        await first.WaitForConsoleAsync("SHOW NODES", nodes => nodes.Contains("ha2|2|off", StringComparison.Ordinal));
+        Signals.Send(node2.Pid, Signals.Int);
+        await node1.WaitForConsoleAsync("SHOW NODES", nodes => nodes.Contains("ha2|2|off", StringComparison.Ordinal));
         await ReloadAsync(
-            threeNodes.Replace(ClusterHosts.GetAddress(2), "none", StringComparison.Ordinal),
-            first,
-            third
+            threeNodeSection.Replace(ClusterHosts.GetAddress(2), "none", StringComparison.Ordinal),
+            node1,
+            node3
         );
         await WaitForShareAsync(9);
-        foreach (var node in (ClusterPooler[])[first, third])
+        foreach (var node in (ClusterPooler[])[node1, node3])
             Assert.DoesNotContain("ha2", (await node.ConsoleAsync("SHOW NODES")).Output, StringComparison.Ordinal);
 
         async Task ReloadAsync(string section, params ClusterPooler[] nodes)
         {
             foreach (var node in nodes)
-                await node.RewriteAsync(CreateConfig(database, entry), section);
+                await node.RewriteAsync(CreateConfig(database, entryOptions), section);
             foreach (var node in nodes)
                 (await node.ConsoleAsync("RELOAD")).EnsureSuccess();
         }
 
         Task WaitForShareAsync(int limit) =>
-            first.WaitForConsoleAsync("SHOW BUDGET", budget =>
+            node1.WaitForConsoleAsync("SHOW BUDGET", budget =>
                 budget.Contains($"|{limit}|{limit}|12|shared", StringComparison.Ordinal)
             );
     }
@@ -246,20 +253,20 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
         ClusterHosts hosts,
         int node,
         string database,
-        string? entry = null,
+        string? entryOptions = null,
         string? section = null
     ) =>
         ClusterPooler.StartAsync(
             hosts,
             node,
-            CreateConfig(database, entry ?? $"host={postgres.Server.SocketDirectory} port={postgres.Port}"),
+            CreateConfig(database, entryOptions ?? $"host={postgres.Server.SocketDirectory} port={postgres.Port}"),
             section ?? hosts.ClusterSection
         );
 
-    private static PoolerConfig CreateConfig(string database, string entry)
+    private static PoolerConfig CreateConfig(string database, string entryOptions)
     {
         PoolerConfig config = new();
-        config.Databases[database] = entry;
+        config.Databases[database] = entryOptions;
         config.Settings["max_client_conn"] = "500";
         return config;
     }
@@ -267,27 +274,27 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
     /// <summary>Clients that run short transactions all the time.</summary>
     private sealed class BackgroundLoad : IAsyncDisposable
     {
-        private readonly CancellationTokenSource _stop = new();
+        private readonly CancellationTokenSource _stopSource = new();
         private readonly Task[] _clients;
 
         internal BackgroundLoad(ClusterPooler node, string database, int clients) =>
-            _clients = [.. Enumerable.Range(0, clients).Select(_ => RunAsync(node, database, _stop.Token))];
+            _clients = [.. Enumerable.Range(0, clients).Select(_ => RunAsync(node, database, _stopSource.Token))];
 
         public async ValueTask DisposeAsync()
         {
-            if (!_stop.IsCancellationRequested)
-                await _stop.CancelAsync();
+            if (!_stopSource.IsCancellationRequested)
+                await _stopSource.CancelAsync();
             await Task.WhenAll(_clients);
         }
 
-        private static async Task RunAsync(ClusterPooler node, string database, CancellationToken stop)
+        private static async Task RunAsync(ClusterPooler node, string database, CancellationToken stopToken)
         {
-            while (!stop.IsCancellationRequested)
+            while (!stopToken.IsCancellationRequested)
             {
                 try
                 {
                     await using var connection = await node.ConnectAsync(database);
-                    while (!stop.IsCancellationRequested)
+                    while (!stopToken.IsCancellationRequested)
                         await connection.ScalarAsync("select pg_sleep(0.2)");
                 }
                 catch (Exception exception)
@@ -302,15 +309,15 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
     /// <summary>Counts the databases' connections, all the time.</summary>
     private sealed class ConnectionMonitor : IAsyncDisposable
     {
-        private readonly CancellationTokenSource _stop = new();
+        private readonly CancellationTokenSource _stopSource = new();
         private readonly NpgsqlConnection _connection;
-        private readonly string _databases;
-        private readonly Task<int> _peak;
+        private readonly string _databaseList;
+        private readonly Task<int> _peakCountTask;
 
         private ConnectionMonitor(NpgsqlConnection connection, string databases)
         {
-            (_connection, _databases) = (connection, databases);
-            _peak = CountAsync();
+            (_connection, _databaseList) = (connection, databases);
+            _peakCountTask = TrackPeakAsync();
         }
 
         internal static async Task<ConnectionMonitor> StartAsync(PostgresFixture postgres, params string[] databases) =>
@@ -318,25 +325,25 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
 
         internal async Task<int> GetPeakAsync()
         {
-            await _stop.CancelAsync();
-            return await _peak;
+            await _stopSource.CancelAsync();
+            return await _peakCountTask;
         }
 
         public async ValueTask DisposeAsync()
         {
-            if (!_stop.IsCancellationRequested)
-                await _stop.CancelAsync();
-            await _peak;
+            if (!_stopSource.IsCancellationRequested)
+                await _stopSource.CancelAsync();
+            await _peakCountTask;
             await _connection.DisposeAsync();
         }
 
-        private async Task<int> CountAsync()
+        private async Task<int> TrackPeakAsync()
         {
             var max = 0;
             while (true)
             {
-                // The last count begins after the end, so that it has all connections of that moment.
-                var isLast = _stop.IsCancellationRequested;
+                // The last count starts after the stop request, so it includes all connections open at that moment.
+                var isLast = _stopSource.IsCancellationRequested;
                 // PostgreSQL still lists an exiting backend that dcp has closed, so the lower of two counts is used.
                 max = Math.Max(max, Math.Min(await CountOnceAsync(), await CountOnceAsync()));
                 if (isLast)
@@ -347,7 +354,7 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
         private async Task<int> CountOnceAsync()
         {
             var count = await _connection.ScalarAsync(
-                $"select count(*) from pg_stat_activity where datname = any('{{{_databases}}}') and backend_type = 'client backend'"
+                $"select count(*) from pg_stat_activity where datname = any('{{{_databaseList}}}') and backend_type = 'client backend'"
             );
             await Delay.PaceAsync(20);
             return int.Parse(count!, CultureInfo.InvariantCulture);

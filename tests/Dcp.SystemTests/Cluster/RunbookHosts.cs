@@ -14,11 +14,11 @@ internal sealed class RunbookHosts : IAsyncDisposable
     /// <summary>The operator's working directory on each node.</summary>
     internal const string WorkDirectory = "/srv";
 
-    internal const string Console = "dcp admin --config /etc/dcp/dcp.ini";
+    internal const string ConsoleCommand = "dcp admin --config /etc/dcp/dcp.ini";
 
-    private const string Release = "bookworm-cluster";
+    private const string DebianImage = "bookworm-cluster";
 
-    private const string PrepareDatabase = """
+    private const string PrepareDatabaseScript = """
         echo "listen_addresses = '*'" >>/etc/postgresql/15/main/postgresql.conf
         echo 'host all all all scram-sha-256' >>/etc/postgresql/15/main/pg_hba.conf
         systemctl restart postgresql@15-main
@@ -28,7 +28,7 @@ internal sealed class RunbookHosts : IAsyncDisposable
         """;
 
     /// <summary>The editor runs the script that the test has left for its file.</summary>
-    private const string PrepareNode = """
+    private const string PrepareNodeScript = """
         mkdir -p -m 700 ~/.ssh /srv/edits
         printf '%s\n' "$key" >~/.ssh/id_ed25519
         chmod 600 ~/.ssh/id_ed25519
@@ -42,29 +42,29 @@ internal sealed class RunbookHosts : IAsyncDisposable
 
     private readonly Dictionary<int, DebianHost> _nodes = [];
 
-    private RunbookHosts(DebianHost database) => Database = database;
+    private RunbookHosts(DebianHost databaseHost) => DatabaseHost = databaseHost;
 
-    internal DebianHost Database { get; }
+    internal DebianHost DatabaseHost { get; }
 
     /// <summary>The node haN.</summary>
     internal DebianHost this[int node] => _nodes[node];
 
     /// <summary>The manual's dcp.ini, with a log file, and with timeouts for a busy test machine.</summary>
-    internal static string GetExample(string logFile) =>
+    internal static string GetExampleConfig(string logFile) =>
         Sample
-            .Parse("", Read("high-availability.md"))
+            .Parse("", ReadDocPage("high-availability.md"))
             .First(sample => sample.Language == "ini")
             .Text.Replace("pool_mode", $"logfile = {logFile}\npool_mode", StringComparison.Ordinal) + "token = 10s\n";
 
     internal static async Task<RunbookHosts> StartAsync()
     {
         await DebianPackages.FindAsync("dcp");
-        RunbookHosts hosts = new(await DebianHost.StartAsync(Release));
+        RunbookHosts hosts = new(await DebianHost.StartAsync(DebianImage));
         try
         {
-            await hosts.Database.RunAsync("systemctl disable --now --no-block pacemaker corosync pgbouncer");
-            await hosts.Database.PlugAsync(hosts.Database, "10.0.0.11/24");
-            await hosts.Database.RunAsync($"set -e\n{PrepareDatabase}");
+            await hosts.DatabaseHost.RunAsync("systemctl disable --now --no-block pacemaker corosync pgbouncer");
+            await hosts.DatabaseHost.ConnectNetworkAsync(hosts.DatabaseHost, "10.0.0.11/24");
+            await hosts.DatabaseHost.RunAsync($"set -e\n{PrepareDatabaseScript}");
             await hosts.BootAsync(1);
             await hosts.BootAsync(2);
             return hosts;
@@ -79,15 +79,15 @@ internal sealed class RunbookHosts : IAsyncDisposable
     /// <summary>Starts a new host. dcp's package is in <see cref="WorkDirectory"/>, but not installed.</summary>
     internal async Task BootAsync(int node)
     {
-        var host = _nodes[node] = await DebianHost.StartAsync(Release);
+        var host = _nodes[node] = await DebianHost.StartAsync(DebianImage);
         await host.RunAsync($"hostname ha{node}; systemctl disable --now pgbouncer postgresql postgresql@15-main");
         await host.CopyAsync(await DebianPackages.FindAsync("dcp"), $"{WorkDirectory}/dcp_new.deb");
         await host.CopyAsync(
             Path.Combine(DcpBinary.Root, "tests", "Dcp.SystemTests", "Cluster", "fence-stand-in"),
             "/usr/sbin/fence_ipmilan"
         );
-        await host.RunAsync($"set -e\nkey='{await Database.RunAsync("cat ~/key")}'\n{PrepareNode}");
-        await host.PlugAsync(Database, $"10.0.0.{node}/24");
+        await host.RunAsync($"set -e\nkey='{await DatabaseHost.RunAsync("cat ~/key")}'\n{PrepareNodeScript}");
+        await host.ConnectNetworkAsync(DatabaseHost, $"10.0.0.{node}/24");
     }
 
     internal async Task CutPowerAsync(int node)
@@ -101,9 +101,9 @@ internal sealed class RunbookHosts : IAsyncDisposable
         this[node].RunAsync($"cat >/srv/edits/{file} <<'END OF EDIT'\n{script}\nEND OF EDIT");
 
     /// <summary>Runs a block of commands under a heading of the runbook, and returns its output.</summary>
-    internal async Task<string> FollowAsync(int node, string heading, int block = 0)
+    internal async Task<string> RunSectionAsync(int node, string heading, int block = 0)
     {
-        var section = Read("cluster-runbook.md")
+        var section = ReadDocPage("cluster-runbook.md")
             .Split("\n## ")
             .Single(text => text.StartsWith($"{heading}\n", StringComparison.Ordinal));
         var commands = Sample.Parse("", section).Where(sample => sample.Language == "sh").ElementAt(block).Text;
@@ -115,9 +115,11 @@ internal sealed class RunbookHosts : IAsyncDisposable
         return output;
     }
 
-    internal Task OnBothAsync(string script) => Task.WhenAll(this[1].RunAsync(script), this[2].RunAsync(script));
+    internal Task RunOnBothAsync(string script) => Task.WhenAll(this[1].RunAsync(script), this[2].RunAsync(script));
 
-    /// <summary>dcp has the unit's account and restrictions on both nodes, and still reaches the other one.</summary>
+    /// <summary>
+    /// Asserts that on both nodes dcp runs with the systemd unit's account and restrictions, and still sees its peer.
+    /// </summary>
     internal async Task AssertUnprivilegedAsync()
     {
         foreach (var node in (DebianHost[])[this[1], this[2]])
@@ -126,7 +128,7 @@ internal sealed class RunbookHosts : IAsyncDisposable
             Assert.Equal("dcp dcp.service", await node.RunAsync($"echo $(ps -o user=,unit= -p {pid})"));
             await node.RunAsync($"grep 'NoNewPrivs:.1' /proc/{pid}/status && systemctl reload dcp");
             await Eventually.MatchAsync(
-                () => node.RunAsync($"{Console} SHOW NODES"),
+                () => node.RunAsync($"{ConsoleCommand} SHOW NODES"),
                 nodes => nodes.Contains("member", StringComparison.Ordinal)
             );
         }
@@ -137,7 +139,7 @@ internal sealed class RunbookHosts : IAsyncDisposable
     {
         await this[2].RunAsync($"logrotate --force /etc/logrotate.d/dcp && ls {file}.1*");
         await Eventually.TrueAsync(async () =>
-            (await this[2].TryRunAsync($"{Console} SHOW VERSION && grep 'login attempt' {file}")).ExitCode == 0
+            (await this[2].TryRunAsync($"{ConsoleCommand} SHOW VERSION && grep 'login attempt' {file}")).ExitCode == 0
         );
     }
 
@@ -149,13 +151,15 @@ internal sealed class RunbookHosts : IAsyncDisposable
     /// <summary>Logs in through an address, and returns the answer or the error.</summary>
     internal async Task<string> QueryAsync(string address, string user, string password)
     {
-        var result = await Database.TryRunAsync(
+        var result = await DatabaseHost.TryRunAsync(
             $"PGPASSWORD={password} psql -h {address} -p 6432 -U {user} -Atc 'select 1' app"
         );
         return (result.Output + result.Error).Trim();
     }
 
-    /// <summary>The logs end with their hosts, so the lines that explain a failure go to the test's output.</summary>
+    /// <summary>
+    /// The logs are deleted with their hosts, so the lines that explain a failure go to the test's output.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         foreach (var (node, host) in _nodes)
@@ -166,12 +170,12 @@ internal sealed class RunbookHosts : IAsyncDisposable
             TestContext.Current.TestOutputHelper?.WriteLine($"== Log of ha{node}\n{log.Output}");
         }
 
-        foreach (var host in _nodes.Values.Append(Database))
+        foreach (var host in _nodes.Values.Append(DatabaseHost))
             await host.DisposeAsync();
     }
 
     private Task<ToolResult> WaitForStatusAsync(int node, Predicate<ToolResult> condition) =>
         Eventually.MatchAsync(() => this[node].TryRunAsync("dcp cluster status"), condition, seconds: 180);
 
-    private static string Read(string page) => File.ReadAllText(Path.Combine(DcpBinary.Root, "docs", page));
+    private static string ReadDocPage(string page) => File.ReadAllText(Path.Combine(DcpBinary.Root, "docs", page));
 }

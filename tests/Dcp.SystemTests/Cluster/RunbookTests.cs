@@ -8,10 +8,10 @@ namespace Dcp.SystemTests.Cluster;
 public sealed class RunbookTests
 {
     private const string LogFile = "/var/log/dcp/dcp.log";
-    private const string ShowLimit = $"{RunbookHosts.Console} SHOW CONFIG | grep max_client_conn";
+    private const string ShowLimitCommand = $"{RunbookHosts.ConsoleCommand} SHOW CONFIG | grep max_client_conn";
 
     /// <summary>Kills a push as soon as Pacemaker has its version.</summary>
-    private const string KilledPush = """
+    private const string KilledPushScript = """
         mkdir -p /run/killer
         cat >/run/killer/cibadmin <<'END'
         #!/bin/sh
@@ -23,7 +23,7 @@ public sealed class RunbookTests
         [ $? = 137 ]
         """;
 
-    private const string AddThirdNode = """
+    private const string AddThirdNodeScript = """
         echo 'node ha3 = 10.0.0.3' >>$1
         echo 'fence ha3 = fence_ipmilan ip=10.0.1.3 username=admin password=secret lanplus=1' >>$1
         """;
@@ -39,7 +39,7 @@ public sealed class RunbookTests
         await RotatePasswordAsync(hosts);
         await RotateCertificateAsync(hosts);
         await hosts.AssertLogRotatesAsync(LogFile);
-        await MakeMistakesAsync(hosts);
+        await MakeConfigMistakesAsync(hosts);
         await UseWrongBundlesAsync(hosts);
         await InterruptPushAsync(hosts);
         await ChangeNodesAsync(hosts);
@@ -51,15 +51,15 @@ public sealed class RunbookTests
 
     private static async Task SetUpAsync(RunbookHosts hosts)
     {
-        await hosts.FollowAsync(1, "Set up");
-        await hosts.FollowAsync(2, "Set up");
+        await hosts.RunSectionAsync(1, "Set up");
+        await hosts.RunSectionAsync(2, "Set up");
         await hosts.PlanEditAsync(
             1,
             "dcp.ini",
-            $"echo '[web]\nlisten = 127.0.0.1:8404\n{RunbookHosts.GetExample(LogFile)}' >$1"
+            $"echo '[web]\nlisten = 127.0.0.1:8404\n{RunbookHosts.GetExampleConfig(LogFile)}' >$1"
         );
         await hosts.PlanEditAsync(1, "userlist.txt", """printf '"app" "secret"\n"reports" "old"\n' >>$1""");
-        var output = await hosts.FollowAsync(1, "Set up", block: 1);
+        var output = await hosts.RunSectionAsync(1, "Set up", block: 1);
         Assert.DoesNotMatch("--confirm|cancel_wait_for_all", output);
         await hosts.WaitUntilHealthyAsync();
         await hosts.AssertUnprivilegedAsync();
@@ -67,9 +67,9 @@ public sealed class RunbookTests
         await WaitForMetricAsync(hosts[2], "dcp_cluster_quorum 1");
 
         // The monitor's logins are not logged.
-        var logins = await hosts[2].RunAsync("journalctl -u dcp | grep -c 'login attempt'");
+        var loginCount = await hosts[2].RunAsync("journalctl -u dcp | grep -c 'login attempt'");
         await Delay.ElapseAsync(5000);
-        Assert.Equal(logins, await hosts[2].RunAsync("journalctl -u dcp | grep -c 'login attempt'"));
+        Assert.Equal(loginCount, await hosts[2].RunAsync("journalctl -u dcp | grep -c 'login attempt'"));
     }
 
     private static async Task ChangeSettingAsync(RunbookHosts hosts)
@@ -77,22 +77,22 @@ public sealed class RunbookTests
         await hosts.PlanEditAsync(2, "dcp.ini", "sed -i 's/^max_client_conn.*/max_client_conn = 1234/' $1");
         Assert.Contains(
             "+ [pgbouncer] max_client_conn = 1234",
-            await hosts.FollowAsync(2, "Change a setting"),
+            await hosts.RunSectionAsync(2, "Change a setting"),
             StringComparison.Ordinal
         );
-        await hosts.OnBothAsync($"{ShowLimit} | grep 1234");
+        await hosts.RunOnBothAsync($"{ShowLimitCommand} | grep 1234");
 
         // A repeated push does not become the previous version.
         Assert.Contains("no file changes", await hosts[2].RunAsync("dcp cluster push"), StringComparison.Ordinal);
-        await hosts.FollowAsync(1, "Change a setting", block: 1);
-        await hosts.OnBothAsync($"{ShowLimit} | grep 1000");
+        await hosts.RunSectionAsync(1, "Change a setting", block: 1);
+        await hosts.RunOnBothAsync($"{ShowLimitCommand} | grep 1000");
     }
 
     private static async Task RotatePasswordAsync(RunbookHosts hosts)
     {
-        await hosts.Database.RunAsync("runuser -u postgres -- psql -c \"alter role reports password 'new'\"");
+        await hosts.DatabaseHost.RunAsync("runuser -u postgres -- psql -c \"alter role reports password 'new'\"");
         await hosts.PlanEditAsync(1, "userlist.txt", """sed -i 's/"old"/"new"/' $1""");
-        var output = await hosts.FollowAsync(1, "Rotate a password");
+        var output = await hosts.RunSectionAsync(1, "Rotate a password");
         Assert.Contains("~ user \"reports\"", output, StringComparison.Ordinal);
         foreach (var address in (string[])["10.0.0.1", "10.0.0.2"])
         {
@@ -107,38 +107,38 @@ public sealed class RunbookTests
 
     private static async Task RotateCertificateAsync(RunbookHosts hosts)
     {
-        const string Create =
+        const string CreateCertCommand =
             "cd /srv; openssl req -x509 -newkey rsa:2048 -nodes -keyout server.key -out server.crt -subj";
-        await hosts[1].RunAsync($"{Create} /CN=first && cp server.crt server.key /etc/dcp");
+        await hosts[1].RunAsync($"{CreateCertCommand} /CN=first && cp server.crt server.key /etc/dcp");
         await hosts.PlanEditAsync(
             1,
             "dcp.ini",
             @"sed -i 's:^pool_mode.*:&\nclient_tls_sslmode = prefer\nclient_tls_cert_file = /etc/dcp/server.crt\nclient_tls_key_file = /etc/dcp/server.key:' $1"
         );
-        await hosts.FollowAsync(1, "Change a setting");
-        await hosts[1].RunAsync($"{Create} /CN=second");
+        await hosts.RunSectionAsync(1, "Change a setting");
+        await hosts[1].RunAsync($"{CreateCertCommand} /CN=second");
 
         // The new certificate does not fit the old key.
         await hosts[1].RunAsync("cp /srv/server.crt /etc/dcp && ! dcp cluster push");
-        await hosts.FollowAsync(1, "Rotate a certificate");
-        await hosts.OnBothAsync(
+        await hosts.RunSectionAsync(1, "Rotate a certificate");
+        await hosts.RunOnBothAsync(
             "openssl s_client -starttls postgres -connect localhost:6432 </dev/null | grep 'subject=CN *= *second'"
         );
         Assert.Equal("640 root dcp", await hosts[2].RunAsync("stat -c '%a %U %G' /etc/dcp/server.key"));
         await WaitForMetricAsync(hosts[2], "dcp_certificate_expiry_timestamp_seconds{file=\"/etc/dcp/server.crt\"}");
     }
 
-    private static async Task MakeMistakesAsync(RunbookHosts hosts)
+    private static async Task MakeConfigMistakesAsync(RunbookHosts hosts)
     {
         // A file that only one node has keeps all nodes from loading the change.
         await hosts[1].RunAsync("echo '; local' >/etc/local.ini; echo '%include /etc/local.ini' >>/etc/dcp/dcp.ini");
-        var rejected = await hosts[1].TryRunAsync("dcp cluster push");
-        Assert.Contains("ha2: /etc/dcp/dcp.ini", rejected.Error, StringComparison.Ordinal);
+        var rejectedPush = await hosts[1].TryRunAsync("dcp cluster push");
+        Assert.Contains("ha2: /etc/dcp/dcp.ini", rejectedPush.Error, StringComparison.Ordinal);
         await hosts[2].RunAsync("! grep local.ini /etc/dcp/dcp.ini");
         await hosts.WaitForProblemAsync(2, "dcp on ha1 has not loaded the current /etc/dcp/dcp.ini");
         await hosts[1].RunAsync("sed -i /local.ini/d /etc/dcp/dcp.ini");
 
-        // An edit on one node is named, and a push from another does not lose it.
+        // An edit on one node is reported as a problem, and a push from another node does not lose the edit.
         await hosts[2].RunAsync("echo '\"guest\" \"x\"' >>/etc/dcp/userlist.txt && systemctl reload dcp");
         await hosts.WaitForProblemAsync(1, "the nodes serve different versions of /etc/dcp/userlist.txt");
         await WaitForMetricAsync(hosts[1], "dcp_cluster_problem_count{kind=\"config\"} 1");
@@ -155,29 +155,32 @@ public sealed class RunbookTests
     private static async Task UseWrongBundlesAsync(RunbookHosts hosts)
     {
         // A bundle from another directory has the cluster's key, and the first bundle undoes nothing.
-        const string Everything =
+        const string InitJoinApply =
             "dcp cluster init; dcp cluster join dcp-cluster.tar; dcp cluster apply dcp-cluster.tar";
-        await hosts[2].RunAsync($"set -e; cd /tmp; {Everything}; {Everything}");
+        await hosts[2].RunAsync($"set -e; cd /tmp; {InitJoinApply}; {InitJoinApply}");
         await hosts[1].RunAsync("dcp cluster join /srv/dcp-cluster.tar && grep -q '\"new\"' /etc/dcp/userlist.txt");
 
         // A host that is not a member cannot know the key.
         await hosts.BootAsync(3);
-        await hosts.FollowAsync(3, "Set up");
+        await hosts.RunSectionAsync(3, "Set up");
         await hosts[3]
-            .RunAsync($"set -e; cd /tmp; echo '{RunbookHosts.GetExample(LogFile)}' >dcp.ini; dcp cluster init dcp.ini");
-        const string FindDaemons = "pidof corosync pacemakerd";
-        var daemons = await hosts[1].RunAsync(FindDaemons);
-        var rejected = await hosts[1].TryRunAsync("ssh ha3 cat /tmp/dcp-cluster.tar | dcp cluster join -");
-        Assert.Contains("has a different key than the cluster", rejected.Error, StringComparison.Ordinal);
-        Assert.Equal(daemons, await hosts[1].RunAsync(FindDaemons));
+            .RunAsync(
+                $"set -e; cd /tmp; echo '{RunbookHosts.GetExampleConfig(LogFile)}' >dcp.ini; dcp cluster init dcp.ini"
+            );
+        const string DaemonPidsCommand = "pidof corosync pacemakerd";
+        var daemonPids = await hosts[1].RunAsync(DaemonPidsCommand);
+        var rejectedJoin = await hosts[1].TryRunAsync("ssh ha3 cat /tmp/dcp-cluster.tar | dcp cluster join -");
+        Assert.Contains("has a different key than the cluster", rejectedJoin.Error, StringComparison.Ordinal);
+        Assert.Equal(daemonPids, await hosts[1].RunAsync(DaemonPidsCommand));
     }
 
     private static async Task InterruptPushAsync(RunbookHosts hosts)
     {
-        await hosts[1].RunAsync($"sed -i 's/^max_client_conn.*/max_client_conn = 888/' /etc/dcp/dcp.ini\n{KilledPush}");
+        await hosts[1]
+            .RunAsync($"sed -i 's/^max_client_conn.*/max_client_conn = 888/' /etc/dcp/dcp.ini\n{KilledPushScript}");
         foreach (var node in (int[])[1, 2])
             await Eventually.MatchAsync(
-                () => hosts[node].RunAsync(ShowLimit),
+                () => hosts[node].RunAsync(ShowLimitCommand),
                 row => row.Contains("888", StringComparison.Ordinal)
             );
         await hosts.WaitUntilHealthyAsync();
@@ -185,8 +188,8 @@ public sealed class RunbookTests
 
     private static async Task ChangeNodesAsync(RunbookHosts hosts)
     {
-        await hosts.PlanEditAsync(1, "dcp.ini", AddThirdNode);
-        await hosts.FollowAsync(1, "Add a node");
+        await hosts.PlanEditAsync(1, "dcp.ini", AddThirdNodeScript);
+        await hosts.RunSectionAsync(1, "Add a node");
         await hosts.WaitUntilHealthyAsync();
         Assert.Equal("1", await hosts.QueryAsync("10.0.0.3", "reports", "new"));
 
@@ -206,25 +209,25 @@ public sealed class RunbookTests
         await hosts.CutPowerAsync(3);
         await hosts.WaitForProblemAsync(1, "ha3 is offline");
         await hosts.BootAsync(3);
-        await hosts.FollowAsync(3, "Set up");
-        await hosts.FollowAsync(1, "Replace a node");
+        await hosts.RunSectionAsync(3, "Set up");
+        await hosts.RunSectionAsync(1, "Replace a node");
         await hosts.WaitUntilHealthyAsync();
         Assert.Equal("1", await hosts.QueryAsync("10.0.0.3", "reports", "new"));
 
         await hosts.PlanEditAsync(1, "dcp.ini", "sed -i '/ ha3 = /d' $1");
-        await hosts.FollowAsync(1, "Remove a node");
+        await hosts.RunSectionAsync(1, "Remove a node");
         await hosts.WaitUntilHealthyAsync();
     }
 
     /// <summary>pgbench ends with an error if any of its clients gets one.</summary>
     private static async Task StartLoadAsync(RunbookHosts hosts)
     {
-        await hosts.Database.RunAsync(
+        await hosts.DatabaseHost.RunAsync(
             "echo 'select 1' >/run/query; systemd-run --unit=load --remain-after-exit --setenv=PGPASSWORD=secret "
                 + $"/usr/lib/postgresql/15/bin/pgbench -n -c 120 -R 30 -T 3600 -P 1 -f /run/query -h {RunbookHosts.Vip} -p 6432 -U app app"
         );
         await Eventually.MatchAsync(
-            () => ReadLoadAsync(hosts),
+            () => ReadLoadLogAsync(hosts),
             log => log.Contains("progress", StringComparison.Ordinal),
             seconds: 180
         );
@@ -232,9 +235,9 @@ public sealed class RunbookTests
 
     private static async Task StopLoadAsync(RunbookHosts hosts)
     {
-        await hosts.Database.RunAsync("systemctl kill --signal=ALRM load");
+        await hosts.DatabaseHost.RunAsync("systemctl kill --signal=ALRM load");
         var log = await Eventually.MatchAsync(
-            () => ReadLoadAsync(hosts),
+            () => ReadLoadLogAsync(hosts),
             log => log.Contains("tps = ", StringComparison.Ordinal)
         );
         TestContext.Current.TestOutputHelper?.WriteLine(
@@ -243,8 +246,8 @@ public sealed class RunbookTests
         Assert.DoesNotMatch("error|aborted", log);
     }
 
-    private static Task<string> ReadLoadAsync(RunbookHosts hosts) =>
-        hosts.Database.RunAsync("journalctl -u load -o cat");
+    private static Task<string> ReadLoadLogAsync(RunbookHosts hosts) =>
+        hosts.DatabaseHost.RunAsync("journalctl -u load -o cat");
 
     private static Task<string> WaitForMetricAsync(DebianHost node, string line) =>
         Eventually.MatchAsync(

@@ -10,8 +10,10 @@ public sealed class UpgradeRunbookTests
     /// <summary>The log file in the released manual's example.</summary>
     private const string LogFile = "/var/log/dcp.log";
 
-    /// <summary>The last release in this checkout's package. An upgrade replaces the link.</summary>
-    private const string InstallReleased = """
+    /// <summary>
+    /// Installs this checkout's package with a link to the last release's binary. An upgrade replaces the link.
+    /// </summary>
+    private const string InstallReleasedScript = """
         set -e; cd /srv
         dpkg-deb --raw-extract dcp_new.deb old
         ln -sf /opt/released/dcp old/usr/bin/dcp
@@ -22,7 +24,7 @@ public sealed class UpgradeRunbookTests
         """;
 
     /// <summary>Four clients that are in a transaction most of the time, and connect again after each.</summary>
-    private const string StartLoad = """
+    private const string StartLoadScript = """
         cat >/run/client <<'END'
         until [ -e /run/stop ]; do
             PGPASSWORD=secret /usr/lib/postgresql/15/bin/psql -h 10.0.0.250 -p 6432 -U app -At app \
@@ -32,7 +34,7 @@ public sealed class UpgradeRunbookTests
         systemd-run --unit=load bash -c 'for i in 1 2 3 4; do bash /run/client & done; wait'
         """;
 
-    private const string StopLoad = """
+    private const string StopLoadScript = """
         touch /run/stop
         while systemctl --quiet is-active load; do sleep 0.1; done
         cat /run/answers
@@ -41,16 +43,19 @@ public sealed class UpgradeRunbookTests
     [Fact]
     public async Task A_released_cluster_is_upgraded_node_by_node_with_its_edits()
     {
-        var released = Environment.GetEnvironmentVariable("DCP_TEST_RELEASED");
-        Assert.True(File.Exists(released), "DCP_TEST_RELEASED must name the last release; ./test --slow builds it");
+        var releasedBinary = Environment.GetEnvironmentVariable("DCP_TEST_RELEASED");
+        Assert.True(
+            File.Exists(releasedBinary),
+            "DCP_TEST_RELEASED must name the last release; ./test --slow builds it"
+        );
         await using var hosts = await RunbookHosts.StartAsync();
-        await Task.WhenAll(InstallAsync(hosts[1], released), InstallAsync(hosts[2], released));
+        await Task.WhenAll(InstallAsync(hosts[1], releasedBinary), InstallAsync(hosts[2], releasedBinary));
         await SetUpAsync(hosts);
-        await hosts.Database.RunAsync(StartLoad);
+        await hosts.DatabaseHost.RunAsync(StartLoadScript);
 
         foreach (var node in (int[])[1, 2])
         {
-            await hosts.FollowAsync(node, "Upgrade");
+            await hosts.RunSectionAsync(node, "Upgrade");
             await hosts.WaitUntilHealthyAsync();
         }
 
@@ -60,45 +65,45 @@ public sealed class UpgradeRunbookTests
             await hosts[1].RunAsync("dcp cluster join /srv/dcp-cluster.tar"),
             StringComparison.Ordinal
         );
-        await hosts.OnBothAsync($"{RunbookHosts.Console} SHOW DATABASES | grep reports");
+        await hosts.RunOnBothAsync($"{RunbookHosts.ConsoleCommand} SHOW DATABASES | grep reports");
         await hosts.AssertUnprivilegedAsync();
         await hosts.AssertLogRotatesAsync(LogFile);
         await hosts[2].RunAsync("dcp cluster push");
 
-        var answers = (await hosts.Database.RunAsync(StopLoad)).Split('\n');
-        foreach (var (line, count) in answers.CountBy(line => line))
+        var outputLines = (await hosts.DatabaseHost.RunAsync(StopLoadScript)).Split('\n');
+        foreach (var (line, count) in outputLines.CountBy(line => line))
             TestContext.Current.TestOutputHelper?.WriteLine($"{count} times: {line}");
-        Assert.Contains("COMMIT", answers);
-        Assert.Equal(answers.Count(line => line == "BEGIN"), answers.Count(line => line == "COMMIT"));
+        Assert.Contains("COMMIT", outputLines);
+        Assert.Equal(outputLines.Count(line => line == "BEGIN"), outputLines.Count(line => line == "COMMIT"));
     }
 
     private static async Task SetUpAsync(RunbookHosts hosts)
     {
-        var config = RunbookHosts.GetExample(LogFile);
+        var config = RunbookHosts.GetExampleConfig(LogFile);
         await hosts[1]
             .RunAsync(
                 $"set -e; cd /srv; echo '{config}' >dcp.ini; dcp cluster init dcp.ini; scp dcp-cluster.tar ha2:/srv"
             );
-        await hosts.OnBothAsync("dcp cluster join /srv/dcp-cluster.tar");
+        await hosts.RunOnBothAsync("dcp cluster join /srv/dcp-cluster.tar");
         await hosts.WaitUntilHealthyAsync();
-        await hosts.OnBothAsync(
-            $"sed -i 's/^app = .*/&\\nreports = host=10.0.0.11/' /etc/dcp/dcp.ini && {RunbookHosts.Console} RELOAD"
+        await hosts.RunOnBothAsync(
+            $"sed -i 's/^app = .*/&\\nreports = host=10.0.0.11/' /etc/dcp/dcp.ini && {RunbookHosts.ConsoleCommand} RELOAD"
         );
     }
 
-    private static async Task InstallAsync(DebianHost host, string released)
+    private static async Task InstallAsync(DebianHost host, string releasedBinary)
     {
-        var directory = Path.GetDirectoryName(released)!;
-        if (File.Exists($"{released}.dll"))
+        var directory = Path.GetDirectoryName(releasedBinary)!;
+        if (File.Exists($"{releasedBinary}.dll"))
         {
             // The quick build needs its assemblies and the .NET runtime.
-            var dotnet = Path.GetFullPath("../../..", RuntimeEnvironment.GetRuntimeDirectory());
+            var dotnetRoot = Path.GetFullPath("../../..", RuntimeEnvironment.GetRuntimeDirectory());
             await host.CopyAsync(directory, "/opt/released");
-            await host.CopyAsync($"{dotnet}/host", "/usr/share/dotnet/host");
-            await host.CopyAsync($"{dotnet}/shared", "/usr/share/dotnet/shared");
+            await host.CopyAsync($"{dotnetRoot}/host", "/usr/share/dotnet/host");
+            await host.CopyAsync($"{dotnetRoot}/shared", "/usr/share/dotnet/shared");
         }
         else
-            await host.CopyAsync(released, "/opt/released/dcp");
-        await host.RunAsync(InstallReleased);
+            await host.CopyAsync(releasedBinary, "/opt/released/dcp");
+        await host.RunAsync(InstallReleasedScript);
     }
 }

@@ -22,15 +22,15 @@ public sealed class CheckScriptTests(PostgresFixture postgres)
         using FakeCluster cluster = new(postgres.Port, options);
         await FakeGossipNodes.PublishAsync(postgres.Server, database, cluster);
 
-        var check = CheckAsync(cluster, database, "--drain", "15");
-        await Eventually.TrueAsync(() => check.IsCompleted || cluster.Nodes[0].Metrics.SelectCount > 200);
+        var checkTask = CheckAsync(cluster, database, "--drain", "15");
+        await Eventually.TrueAsync(() => checkTask.IsCompleted || cluster.Nodes[0].Metrics.SelectCount > 200);
         await cluster.Nodes[0].StopAsync();
         cluster.Nodes[0].Start();
-        var output = await check;
-        Assert.True(output.ExitCode == 0, output.Output + output.Error);
-        Assert.Contains($"CockroachDB CCL {version}", output.Output, StringComparison.Ordinal);
-        Assert.Contains($"shared/{cluster.Nodes[0].Address} is DRAIN", output.Output, StringComparison.Ordinal);
-        Assert.Contains(" as expected, 0 not. ", output.Output, StringComparison.Ordinal);
+        var result = await checkTask;
+        Assert.True(result.ExitCode == 0, result.Output + result.Error);
+        Assert.Contains($"CockroachDB CCL {version}", result.Output, StringComparison.Ordinal);
+        Assert.Contains($"shared/{cluster.Nodes[0].Address} is DRAIN", result.Output, StringComparison.Ordinal);
+        Assert.Contains(" as expected, 0 not. ", result.Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -40,21 +40,21 @@ public sealed class CheckScriptTests(PostgresFixture postgres)
         using FakeCluster cluster = new(postgres.Port);
         await FakeGossipNodes.PublishAsync(postgres.Server, database, cluster);
         cluster.Nodes[1].IsPartitioned = true;
-        var output = await CheckAsync(cluster, database);
-        Assert.Equal(1, output.ExitCode);
-        Assert.Contains($"OTHER  {cluster.Nodes[1].Address} is ready: ", output.Output, StringComparison.Ordinal);
-        Assert.Contains("OTHER  all nodes are up: ", output.Output, StringComparison.Ordinal);
-        Assert.Contains(" as expected, 2 not. ", output.Output, StringComparison.Ordinal);
+        var result = await CheckAsync(cluster, database);
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains($"OTHER  {cluster.Nodes[1].Address} is ready: ", result.Output, StringComparison.Ordinal);
+        Assert.Contains("OTHER  all nodes are up: ", result.Output, StringComparison.Ordinal);
+        Assert.Contains(" as expected, 2 not. ", result.Output, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_database_that_is_no_CockroachDB_is_rejected()
     {
-        var output = await CheckAsync("127.0.0.1", postgres.Port, httpPort: 1, "app");
-        Assert.Equal(2, output.ExitCode);
+        var result = await CheckAsync("127.0.0.1", postgres.Port, httpPort: 1, "app");
+        Assert.Equal(2, result.ExitCode);
         Assert.Contains(
             $"no CockroachDB server found at 127.0.0.1:{postgres.Port}",
-            output.Error,
+            result.Error,
             StringComparison.Ordinal
         );
     }

@@ -14,7 +14,7 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
 {
     private static readonly HttpClient s_httpClient = new();
 
-    public static TheoryData<string> Versions { get; } = [.. FakeVersion.All];
+    public static TheoryData<string> Versions { get; } = [.. FakeVersion.AllTags];
 
     [Theory]
     [MemberData(nameof(Versions))]
@@ -23,15 +23,15 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
         using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Version = version });
         await using var connection = await ConnectAsync(cluster, 1);
 
-        var isNew = version.StartsWith("v26.3", StringComparison.Ordinal);
-        Assert.Equal(isNew ? "18.0.0" : "13.0.0", connection.PostgresParameters["server_version"]);
+        var isLikePostgres18 = version.StartsWith("v26.3", StringComparison.Ordinal);
+        Assert.Equal(isLikePostgres18 ? "18.0.0" : "13.0.0", connection.PostgresParameters["server_version"]);
         Assert.StartsWith(
             $"CockroachDB CCL {version} (a stand-in",
             connection.PostgresParameters["crdb_version"],
             StringComparison.Ordinal
         );
-        Assert.Equal(isNew, connection.PostgresParameters.ContainsKey("in_hot_standby"));
-        Assert.Equal(isNew, connection.PostgresParameters.ContainsKey("search_path"));
+        Assert.Equal(isLikePostgres18, connection.PostgresParameters.ContainsKey("in_hot_standby"));
+        Assert.Equal(isLikePostgres18, connection.PostgresParameters.ContainsKey("search_path"));
         Assert.Equal("42", await connection.ScalarAsync("select 40 + 2"));
         await connection.ExecuteAsync("set search_path = pg_catalog");
         await connection.ExecuteAsync("set timezone = 'Asia/Tokyo'");
@@ -46,29 +46,32 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
         using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Version = version });
         await using var connection = await ConnectAsync(cluster, 1);
 
-        Assert.Equal("0A000", await GetErrorAsync("listen news"));
-        Assert.Equal("0A000", await GetErrorAsync("create temp table t (a int)"));
-        Assert.Equal("42704", await GetErrorAsync("set work_mem = '4MB'"));
-        Assert.Equal("42704", await GetErrorAsync("show work_mem"));
-        Assert.Null(await GetErrorAsync("set app.tenant = 'blue'"));
-        Assert.Null(await GetErrorAsync("set default_transaction_use_follower_reads = on"));
-        var isOld = version is "v22.2.19" or "v24.3.9";
-        Assert.Equal(isOld ? "42601" : null, await GetErrorAsync("reset all"));
-        Assert.Null(await GetErrorAsync("reset default_transaction_use_follower_reads"));
-        Assert.Null(await GetErrorAsync("reset all"));
-        Assert.Equal(isOld ? "42704" : null, await GetErrorAsync("set allow_unsafe_internals = off"));
-        Assert.Equal(isOld ? "3F000" : "42501", await GetErrorAsync("create table crdb_internal.mine (a int)"));
+        Assert.Equal("0A000", await GetSqlStateAsync("listen news"));
+        Assert.Equal("0A000", await GetSqlStateAsync("create temp table t (a int)"));
+        Assert.Equal("42704", await GetSqlStateAsync("set work_mem = '4MB'"));
+        Assert.Equal("42704", await GetSqlStateAsync("show work_mem"));
+        Assert.Null(await GetSqlStateAsync("set app.tenant = 'blue'"));
+        Assert.Null(await GetSqlStateAsync("set default_transaction_use_follower_reads = on"));
+        var isOldVersion = version is "v22.2.19" or "v24.3.9";
+        Assert.Equal(isOldVersion ? "42601" : null, await GetSqlStateAsync("reset all"));
+        Assert.Null(await GetSqlStateAsync("reset default_transaction_use_follower_reads"));
+        Assert.Null(await GetSqlStateAsync("reset all"));
+        Assert.Equal(isOldVersion ? "42704" : null, await GetSqlStateAsync("set allow_unsafe_internals = off"));
+        Assert.Equal(
+            isOldVersion ? "3F000" : "42501",
+            await GetSqlStateAsync("create table crdb_internal.mine (a int)")
+        );
 
-        async Task<string?> GetErrorAsync(string sql)
+        async Task<string?> GetSqlStateAsync(string sql)
         {
             try
             {
                 await connection.ExecuteAsync(sql);
                 return null;
             }
-            catch (PostgresException rejected)
+            catch (PostgresException error)
             {
-                return rejected.SqlState;
+                return error.SqlState;
             }
         }
     }
@@ -83,15 +86,15 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
         await connection.ExecuteAsync("set default_transaction_quality_of_service = background");
         await connection.ExecuteAsync("prepare \"My Stmt\"(int) as select $1");
 
-        var changed = await connection.ScalarAsync(
+        var changedSettings = await connection.ScalarAsync(
             "select string_agg(name, ' ' order by name) from pg_catalog.pg_settings where setting<>reset_val and name not in ('client_encoding', 'datestyle', 'DateStyle')"
         );
-        var isOld = version is "v22.2.19" or "v24.3.9";
+        var isOldVersion = version is "v22.2.19" or "v24.3.9";
         Assert.Equal(
-            isOld
+            isOldVersion
                 ? "default_transaction_quality_of_service idle_in_transaction_session_timeout idle_session_timeout lock_timeout statement_timeout"
                 : "default_transaction_quality_of_service initial_retry_backoff_for_read_committed",
-            changed
+            changedSettings
         );
         Assert.Equal(
             "PREPARE My Stmt(int) as select $1",
@@ -108,16 +111,16 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
         Assert.Equal(2, FakeCancelKey.GetNodeId(key));
         Assert.Equal(5000, FakeCancelKey.GetNodeId(FakeCancelKey.Create(5000)));
 
-        var sleep = connection.ScalarAsync("select pg_sleep(60)");
+        var sleepTask = connection.ScalarAsync("select pg_sleep(60)");
         await Eventually.TrueAsync(() =>
             cluster
                 .Nodes[1]
                 .FormatMetrics()
                 .Contains("sql_statements_active{node_id=\"2\"} 1", StringComparison.Ordinal)
         );
-        await CancelUntilDoneAsync(cluster, key, sleep);
+        await CancelUntilDoneAsync(cluster, key, sleepTask);
 
-        Assert.Equal("57014", (await Assert.ThrowsAsync<PostgresException>(() => sleep)).SqlState);
+        Assert.Equal("57014", (await Assert.ThrowsAsync<PostgresException>(() => sleepTask)).SqlState);
         Assert.True(cluster.ForwardedCancelCount > 0);
     }
 
@@ -132,9 +135,9 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
         };
         using FakeCluster cluster = new(postgres.Port, options);
         var node = cluster.Nodes[0];
-        await using var idle = await ConnectAsync(cluster, 1);
-        await using var busy = await ConnectAsync(cluster, 1);
-        await busy.ExecuteAsync("begin");
+        await using var idleClient = await ConnectAsync(cluster, 1);
+        await using var busyClient = await ConnectAsync(cluster, 1);
+        await busyClient.ExecuteAsync("begin");
         Assert.Equal(HttpStatusCode.OK, await GetHttpStatusAsync(cluster, node, "/health?ready=1"));
 
         node.IsPartitioned = true;
@@ -146,17 +149,17 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
         Assert.Equal(HttpStatusCode.ServiceUnavailable, await GetHttpStatusAsync(cluster, node, "/health?ready=1"));
         Assert.Equal(HttpStatusCode.OK, await GetHttpStatusAsync(cluster, node, "/health"));
         await WaitForPhaseAsync(node, FakeNodePhase.Rejecting);
-        var rejected = await Assert.ThrowsAsync<PostgresException>(() => ConnectAsync(cluster, 1));
-        Assert.Equal("57P01", rejected.SqlState);
+        var error = await Assert.ThrowsAsync<PostgresException>(() => ConnectAsync(cluster, 1));
+        Assert.Equal("57P01", error.SqlState);
         await WaitForPhaseAsync(node, FakeNodePhase.Closing);
         await Eventually.TrueAsync(() => node.ConnectionCount <= 1);
         Assert.Equal(
             "57P01",
-            (await Assert.ThrowsAsync<PostgresException>(() => idle.ScalarAsync("select 1"))).SqlState
+            (await Assert.ThrowsAsync<PostgresException>(() => idleClient.ScalarAsync("select 1"))).SqlState
         );
 
-        Assert.Equal("1", await busy.ScalarAsync("select 1"));
-        await busy.ExecuteAsync("commit");
+        Assert.Equal("1", await busyClient.ScalarAsync("select 1"));
+        await busyClient.ExecuteAsync("commit");
         await stopTask;
         Assert.Equal(FakeNodePhase.Down, node.Phase);
         await Assert.ThrowsAnyAsync<HttpRequestException>(() => GetHttpStatusAsync(cluster, node, "/health"));
@@ -167,7 +170,7 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
     [Theory]
     [InlineData("v25.2.1", "2000000")]
     [InlineData("v26.1.0", "2000000000")]
-    public async Task Metrics_have_the_units_of_the_version(string version, string exhausted)
+    public async Task Metrics_have_the_units_of_the_version(string version, string expectedDuration)
     {
         using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { Version = version });
         var node = cluster.Nodes[2];
@@ -180,7 +183,7 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
         );
 
         Assert.Contains(
-            $"admission_granter_slots_exhausted_duration_kv{{node_id=\"3\"}} {exhausted}\n",
+            $"admission_granter_slots_exhausted_duration_kv{{node_id=\"3\"}} {expectedDuration}\n",
             page,
             StringComparison.Ordinal
         );
@@ -209,18 +212,22 @@ public sealed class FakeClusterTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task The_cluster_option_leads_to_a_tenant()
+    public async Task The_cluster_option_selects_the_tenant_s_database()
     {
-        string one = await postgres.CreateDatabaseAsync(),
-            other = await postgres.CreateDatabaseAsync();
+        string firstDatabase = await postgres.CreateDatabaseAsync(),
+            secondDatabase = await postgres.CreateDatabaseAsync();
         FakeClusterOptions options = new()
         {
-            Tenants = new Dictionary<string, string> { ["tenant-one"] = one, ["tenant-two"] = other },
+            Tenants = new Dictionary<string, string>
+            {
+                ["tenant-one"] = firstDatabase,
+                ["tenant-two"] = secondDatabase,
+            },
         };
         using FakeCluster cluster = new(postgres.Port, options);
 
-        Assert.Equal(one, await GetDatabaseAsync("--cluster=tenant-one"));
-        Assert.Equal(other, await GetDatabaseAsync("-ccluster=tenant-two -c statement_timeout=1000"));
+        Assert.Equal(firstDatabase, await GetDatabaseAsync("--cluster=tenant-one"));
+        Assert.Equal(secondDatabase, await GetDatabaseAsync("-ccluster=tenant-two -c statement_timeout=1000"));
         Assert.Equal(
             "08004",
             (await Assert.ThrowsAsync<PostgresException>(() => GetDatabaseAsync("--cluster=tenant-three"))).SqlState

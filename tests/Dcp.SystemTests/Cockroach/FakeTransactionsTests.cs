@@ -24,7 +24,7 @@ public sealed class FakeTransactionsTests(PostgresFixture postgres)
     [InlineData("begin|select set_config('timezone', 'Asia/Tokyo', false)|rollback", "Asia/Tokyo")]
     [InlineData("begin|set local timezone = 'Asia/Tokyo'|rollback", "Europe/Paris")]
     [InlineData("begin|select 1 / 0|set timezone = 'Asia/Tokyo'|rollback", "Europe/Paris")]
-    public async Task SET_and_RESET_are_never_rolled_back(string requests, string zone)
+    public async Task SET_and_RESET_are_never_rolled_back(string requests, string expectedZone)
     {
         using var cluster = CreateCluster(NewVersion);
 
@@ -33,16 +33,16 @@ public sealed class FakeTransactionsTests(PostgresFixture postgres)
         foreach (var sql in requests.Split('|'))
             await GetSqlStateAsync(connection, sql);
 
-        Assert.Equal(zone, connection.PostgresParameters["TimeZone"]);
-        Assert.Equal(zone, await connection.ScalarAsync("show timezone"));
+        Assert.Equal(expectedZone, connection.PostgresParameters["TimeZone"]);
+        Assert.Equal(expectedZone, await connection.ScalarAsync("show timezone"));
         string[] simpleQueries = [.. requests.Split('|'), "show timezone"];
-        Assert.EndsWith($"{zone}\n", await PsqlAsync(cluster, "app", simpleQueries), StringComparison.Ordinal);
+        Assert.EndsWith($"{expectedZone}\n", await PsqlAsync(cluster, "app", simpleQueries), StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData(OldVersion, "0")]
     [InlineData(NewVersion, "1")]
-    public async Task A_schema_change_commits_the_block_since_version_25_1(string version, string rows)
+    public async Task A_schema_change_commits_the_block_since_version_25_1(string version, string expectedCount)
     {
         using var cluster = CreateCluster(version);
         var database = await postgres.CreateDatabaseAsync();
@@ -51,9 +51,9 @@ public sealed class FakeTransactionsTests(PostgresFixture postgres)
         foreach (var sql in (string[])["begin", "insert into log values (1)", "create table one()", "rollback"])
             await connection.ExecuteAsync(sql);
 
-        Assert.Equal(rows, await connection.ScalarAsync("select count(*) from log where n = 1"));
+        Assert.Equal(expectedCount, await connection.ScalarAsync("select count(*) from log where n = 1"));
         Assert.Equal(
-            $"BEGIN\nINSERT 0 1\nCREATE TABLE\nROLLBACK\n{rows}\n",
+            $"BEGIN\nINSERT 0 1\nCREATE TABLE\nROLLBACK\n{expectedCount}\n",
             await PsqlAsync(
                 cluster,
                 database,
@@ -67,10 +67,10 @@ public sealed class FakeTransactionsTests(PostgresFixture postgres)
     [Theory]
     [InlineData(OldVersion, "")]
     [InlineData(NewVersion, "COMMIT\n")]
-    public async Task COMMIT_outside_a_block_fails_before_25_1(string version, string output)
+    public async Task COMMIT_outside_a_block_fails_before_25_1(string version, string expectedOutput)
     {
         using var cluster = CreateCluster(version);
-        Assert.Equal(output, await PsqlAsync(cluster, "app", "commit"));
+        Assert.Equal(expectedOutput, await PsqlAsync(cluster, "app", "commit"));
     }
 
     [Fact]
@@ -100,13 +100,13 @@ public sealed class FakeTransactionsTests(PostgresFixture postgres)
     [Theory]
     [InlineData(OldVersion, Users.Admin)]
     [InlineData(NewVersion, Users.Trust)]
-    public async Task RESET_ALL_resets_the_role_in_old_versions(string version, string role)
+    public async Task RESET_ALL_resets_the_role_in_old_versions(string version, string expectedRole)
     {
         using var cluster = CreateCluster(version);
         await using var connection = await ConnectAsync(cluster, "app");
         await connection.ExecuteAsync($"set role {Users.Trust}");
         await connection.ExecuteAsync("reset all");
-        Assert.Equal(role, await connection.ScalarAsync("select current_user::text"));
+        Assert.Equal(expectedRole, await connection.ScalarAsync("select current_user::text"));
     }
 
     private FakeCluster CreateCluster(string version) =>

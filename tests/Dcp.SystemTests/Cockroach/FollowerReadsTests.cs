@@ -42,17 +42,17 @@ public sealed class FollowerReadsTests(PostgresFixture postgres)
         await client.ExecuteAsync("commit");
         await client.ExecuteAsync("insert into t values (1)");
         Assert.Equal("2", await client.ScalarAsync("select count(*) from t"));
-        var reads = (await pooler.ConsoleAsync("SHOW READS")).EnsureSuccess().Output.Split('|');
-        Assert.Equal("1", reads[8]);
+        var readStats = (await pooler.ConsoleAsync("SHOW READS")).EnsureSuccess().Output.Split('|');
+        Assert.Equal("1", readStats[8]);
     }
 
     /// <summary>Reads after ever longer pauses, because each normal read shows the client newer data.</summary>
     private static async Task WaitForFollowerReadAsync(NpgsqlConnection client)
     {
-        for (var pause = 3100; await client.ScalarAsync(IsFollowerReadSql) != "on"; pause += 200)
+        for (var pauseMs = 3100; await client.ScalarAsync(IsFollowerReadSql) != "on"; pauseMs += 200)
         {
-            Assert.True(pause < 6000, "The client still reads current data.");
-            await Delay.ElapseAsync(pause);
+            Assert.True(pauseMs < 6000, "The client still reads current data.");
+            await Delay.ElapseAsync(pauseMs);
         }
     }
 }

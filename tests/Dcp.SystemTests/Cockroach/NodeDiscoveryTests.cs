@@ -16,13 +16,13 @@ public sealed class NodeDiscoveryTests(PostgresFixture postgres)
     {
         var database = await postgres.CreateDatabaseAsync();
         using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { NodeCount = 2, Version = version });
-        var entry = cluster.EntryOptions;
+        var entryOptions = cluster.EntryOptions;
         await FakeGossipNodes.PublishAsync(postgres.Server, database, cluster);
         await using var pooler = await StartAsync(
             database,
-            $"{entry} node_list=cluster node_list_inter=500ms check_user={Users.Trust}"
+            $"{entryOptions} node_list=cluster node_list_inter=500ms check_user={Users.Trust}"
         );
-        await using var load = await NodeLoad.StartAsync(pooler, 12, database);
+        await using var load = await TransactionLoad.StartAsync(pooler, 12, database);
         await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.ConnectionCount >= 5));
 
         var newNode = cluster.AddNode();
@@ -53,7 +53,7 @@ public sealed class NodeDiscoveryTests(PostgresFixture postgres)
             $"{cluster.EntryOptions} node_list=cluster node_list_inter=200ms check_user={Users.Trust}"
         );
         await pooler.WaitForLogAsync($"could not list the nodes of {database}, using the last known list");
-        await using var load = await NodeLoad.StartAsync(pooler, 4, database);
+        await using var load = await TransactionLoad.StartAsync(pooler, 4, database);
         await load.StopAsync();
         Assert.Empty(load.Errors);
     }
@@ -68,7 +68,7 @@ public sealed class NodeDiscoveryTests(PostgresFixture postgres)
         };
         using FakeCluster cluster = new(postgres.Port, options);
         await using var pooler = await StartAsync("app", $"{cluster.EntryOptions} locality=region=us,zone=c");
-        await using var load = await NodeLoad.StartAsync(pooler, 12, "app");
+        await using var load = await TransactionLoad.StartAsync(pooler, 12, "app");
         await Eventually.TrueAsync(() =>
             cluster.Nodes[2].ConnectionCount == 12
             && cluster.Nodes[0].ConnectionCount + cluster.Nodes[1].ConnectionCount == 0
@@ -85,10 +85,10 @@ public sealed class NodeDiscoveryTests(PostgresFixture postgres)
         Assert.Empty(load.Errors);
     }
 
-    private static Task<PoolerProcess> StartAsync(string database, string entry)
+    private static Task<PoolerProcess> StartAsync(string database, string entryOptions)
     {
         PoolerConfig config = new();
-        config.Databases[database] = $"{entry} inter=300ms pool_size=12 min_pool_size=12";
+        config.Databases[database] = $"{entryOptions} inter=300ms pool_size=12 min_pool_size=12";
         return DcpProcess.StartAsync(config);
     }
 }

@@ -33,16 +33,16 @@ public sealed class RejectedProbeTests(PostgresFixture postgres)
         );
         for (var round = 0; round < 3; round++)
         {
-            using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
-            using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
-            Assert.Equal(["acme"], await one.QueryAsync("select set_tenant('acme')"));
-            Assert.Equal([""], await two.QueryAsync(TenantSql));
-            Assert.Empty(await one.QueryAsync("set app.tenant = 'blue'"));
-            Assert.Empty(await one.QueryAsync("do $$ begin execute reverse('1 tceles'); end $$"));
-            Assert.Equal([""], await two.QueryAsync(TenantSql));
-            Assert.Equal(["blue"], await one.QueryAsync(TenantSql));
-            await one.TerminateAsync();
-            await two.TerminateAsync();
+            using var firstClient = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
+            using var secondClient = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
+            Assert.Equal(["acme"], await firstClient.QueryAsync("select set_tenant('acme')"));
+            Assert.Equal([""], await secondClient.QueryAsync(TenantSql));
+            Assert.Empty(await firstClient.QueryAsync("set app.tenant = 'blue'"));
+            Assert.Empty(await firstClient.QueryAsync("do $$ begin execute reverse('1 tceles'); end $$"));
+            Assert.Equal([""], await secondClient.QueryAsync(TenantSql));
+            Assert.Equal(["blue"], await firstClient.QueryAsync(TenantSql));
+            await firstClient.TerminateAsync();
+            await secondClient.TerminateAsync();
         }
 
         Assert.Equal(0, await pooler.StopAsync(Signals.Int));

@@ -13,29 +13,28 @@ public sealed class RollingRestartTests(PostgresFixture postgres)
     private static readonly FakeClusterOptions s_options = new() { TransactionsTimeout = TimeSpan.FromSeconds(20) };
 
     /// <summary>
-    /// With CockroachDB's default of 0, the drain is not announced: a node reports it at the moment in which it closes
-    /// idle sessions, so statements may already be on their way to it. It does not execute them, and they run on
-    /// another node.
+    /// With CockroachDB's default initial wait of 0, a node reports its drain only as it closes idle sessions, so
+    /// statements may already be in flight. The node does not execute them, and they are retried on another node.
     /// </summary>
     [Theory]
     [InlineData(3, "v26.3.0")]
     [InlineData(0, "v22.2.19")]
-    public async Task A_rolling_restart_of_all_nodes_causes_no_client_error(int initialWait, string version)
+    public async Task A_rolling_restart_of_all_nodes_causes_no_client_error(int initialWaitSeconds, string version)
     {
         using FakeCluster cluster = new(
             postgres.Port,
             s_options with
             {
-                InitialWait = TimeSpan.FromSeconds(initialWait),
+                InitialWait = TimeSpan.FromSeconds(initialWaitSeconds),
                 Version = version,
             }
         );
         await using var pooler = await StartAsync(cluster);
-        await using var load = await NodeLoad.StartAsync(pooler, 24);
+        await using var load = await TransactionLoad.StartAsync(pooler, 24);
         foreach (var node in cluster.Nodes)
         {
             await node.StopAsync(
-                initialWait > 0
+                initialWaitSeconds > 0
                     ? pooler.WaitForLogAsync(
                         $"server app/{node.Address} is DRAIN by its own report: L7OKC 503 node is shutting down"
                     )
@@ -67,22 +66,22 @@ public sealed class RollingRestartTests(PostgresFixture postgres)
             }
         );
         await using var pooler = await StartAsync(cluster, "pool_mode=session pool_size=40");
-        await using var idle = await pooler.ConnectAsync();
-        await idle.ExecuteAsync("set app.tenant = 'blue'");
-        await idle.ExecuteAsync("set allow_prepare_as_opt_plan = on");
-        await idle.ExecuteAsync("set timezone = 'Asia/Tokyo'");
-        await using NpgsqlCommand prepared = new("select 40 + $1", idle);
-        prepared.Parameters.Add(new NpgsqlParameter<int> { TypedValue = 2 });
-        await prepared.PrepareAsync(TestContext.Current.CancellationToken);
-        await using var load = await NodeLoad.StartAsync(pooler, 12);
+        await using var idleClient = await pooler.ConnectAsync();
+        await idleClient.ExecuteAsync("set app.tenant = 'blue'");
+        await idleClient.ExecuteAsync("set allow_prepare_as_opt_plan = on");
+        await idleClient.ExecuteAsync("set timezone = 'Asia/Tokyo'");
+        await using NpgsqlCommand preparedCommand = new("select 40 + $1", idleClient);
+        preparedCommand.Parameters.Add(new NpgsqlParameter<int> { TypedValue = 2 });
+        await preparedCommand.PrepareAsync(TestContext.Current.CancellationToken);
+        await using var load = await TransactionLoad.StartAsync(pooler, 12);
         foreach (var node in cluster.Nodes)
         {
             await node.StopAsync(pooler.WaitForLogAsync($"server app/{node.Address} is DRAIN"));
             await load.WaitForTransactionsAsync(100);
-            Assert.Equal("blue", await idle.ScalarAsync("show app.tenant"));
-            Assert.Equal("on", await idle.ScalarAsync("show allow_prepare_as_opt_plan"));
-            Assert.Equal("Asia/Tokyo", await idle.ScalarAsync("show timezone"));
-            Assert.Equal(42, await prepared.ExecuteScalarAsync(TestContext.Current.CancellationToken));
+            Assert.Equal("blue", await idleClient.ScalarAsync("show app.tenant"));
+            Assert.Equal("on", await idleClient.ScalarAsync("show allow_prepare_as_opt_plan"));
+            Assert.Equal("Asia/Tokyo", await idleClient.ScalarAsync("show timezone"));
+            Assert.Equal(42, await preparedCommand.ExecuteScalarAsync(TestContext.Current.CancellationToken));
             node.Start();
             await pooler.WaitForLogAsync($"server app/{node.Address} is READY");
         }
@@ -99,7 +98,7 @@ public sealed class RollingRestartTests(PostgresFixture postgres)
     {
         using FakeCluster cluster = new(postgres.Port, s_options);
         await using var pooler = await StartAsync(cluster);
-        await using var load = await NodeLoad.StartAsync(pooler, 24);
+        await using var load = await TransactionLoad.StartAsync(pooler, 24);
         await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.ConnectionCount >= 3));
         var connectionCount = cluster.Nodes[1].ConnectionCount;
         cluster.Nodes[1].Kill();

@@ -9,7 +9,7 @@ namespace Dcp.SystemTests.Cockroach;
 /// </summary>
 public sealed class SessionTests(PostgresFixture postgres)
 {
-    public static TheoryData<string> Versions { get; } = [.. FakeVersion.All];
+    public static TheoryData<string> Versions { get; } = [.. FakeVersion.AllTags];
 
     [Fact]
     public async Task A_cancel_for_a_draining_node_is_sent_through_another_node()
@@ -24,14 +24,14 @@ public sealed class SessionTests(PostgresFixture postgres)
         await using var pooler = await DcpProcess.StartAsync(CreateConfig(cluster, "inter=300ms"));
         await using var connection = await pooler.ConnectAsync();
         await connection.ExecuteAsync("begin");
-        await using NpgsqlCommand sleep = new("select pg_sleep(60) as goes_by_another", connection);
-        var sleepTask = sleep.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
+        await using NpgsqlCommand sleepCommand = new("select pg_sleep(60) as goes_by_another", connection);
+        var sleepTask = sleepCommand.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
         var node = await FindActiveNodeAsync(cluster);
         await using var direct = await postgres.ConnectAsync();
         await direct.WaitUntilSleepingAsync("app", "goes_by_another");
         _ = node.StopAsync();
         await pooler.WaitForLogAsync($"server app/{node.Address} is DRAIN");
-        sleep.Cancel();
+        sleepCommand.Cancel();
 
         var error = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sleepTask);
         Assert.Equal("57014", Assert.IsType<PostgresException>(error.InnerException).SqlState);
@@ -46,11 +46,11 @@ public sealed class SessionTests(PostgresFixture postgres)
         using FakeCluster cluster = new(postgres.Port, new FakeClusterOptions { NodeCount = 1 });
         await using var pooler = await DcpProcess.StartAsync(CreateConfig(cluster, ""));
         await using var connection = await pooler.ConnectAsync();
-        await using NpgsqlCommand sleep = new("select pg_sleep(60) as given_to_nobody", connection);
-        var sleepTask = sleep.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
+        await using NpgsqlCommand sleepCommand = new("select pg_sleep(60) as given_to_nobody", connection);
+        var sleepTask = sleepCommand.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
         await using var direct = await postgres.ConnectAsync();
         await direct.WaitUntilSleepingAsync("app", "given_to_nobody");
-        sleep.Cancel();
+        sleepCommand.Cancel();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sleepTask);
         await pooler.WaitForLogAsync("closing because: canceled: the request may still take effect");
@@ -71,25 +71,28 @@ public sealed class SessionTests(PostgresFixture postgres)
         var config = CreateConfig(cluster, "pool_mode=session pool_size=1");
         await using var pooler = await DcpProcess.StartAsync(config);
         string? pid;
-        await using (var first = await pooler.ConnectAsync())
+        await using (var firstClient = await pooler.ConnectAsync())
         {
-            await first.ExecuteAsync("set statement_timeout = '77s'");
-            await first.ExecuteAsync("set search_path = pg_catalog");
-            await first.ExecuteAsync("prepare mine as select 1");
-            await first.ExecuteAsync("set app.tenant = 'blue'");
-            await first.ExecuteAsync("set allow_prepare_as_opt_plan = on");
-            await first.ExecuteAsync("set default_transaction_use_follower_reads = on");
-            pid = await first.ScalarAsync("select pg_backend_pid()");
+            await firstClient.ExecuteAsync("set statement_timeout = '77s'");
+            await firstClient.ExecuteAsync("set search_path = pg_catalog");
+            await firstClient.ExecuteAsync("prepare mine as select 1");
+            await firstClient.ExecuteAsync("set app.tenant = 'blue'");
+            await firstClient.ExecuteAsync("set allow_prepare_as_opt_plan = on");
+            await firstClient.ExecuteAsync("set default_transaction_use_follower_reads = on");
+            pid = await firstClient.ScalarAsync("select pg_backend_pid()");
         }
 
-        await using var second = await pooler.ConnectAsync();
-        Assert.Equal(pid, await second.ScalarAsync("select pg_backend_pid()"));
-        Assert.Equal("0", await second.ScalarAsync("show statement_timeout"));
-        Assert.Equal("\"$user\", public", await second.ScalarAsync("show search_path"));
-        Assert.Equal("0", await second.ScalarAsync("select count(*) from pg_prepared_statements where name = 'mine'"));
-        Assert.Equal("", await second.ScalarAsync("select coalesce(current_setting('app.tenant', true), '')"));
-        Assert.Equal("off", await second.ScalarAsync("show allow_prepare_as_opt_plan"));
-        Assert.Equal("off", await second.ScalarAsync("show default_transaction_use_follower_reads"));
+        await using var secondClient = await pooler.ConnectAsync();
+        Assert.Equal(pid, await secondClient.ScalarAsync("select pg_backend_pid()"));
+        Assert.Equal("0", await secondClient.ScalarAsync("show statement_timeout"));
+        Assert.Equal("\"$user\", public", await secondClient.ScalarAsync("show search_path"));
+        Assert.Equal(
+            "0",
+            await secondClient.ScalarAsync("select count(*) from pg_prepared_statements where name = 'mine'")
+        );
+        Assert.Equal("", await secondClient.ScalarAsync("select coalesce(current_setting('app.tenant', true), '')"));
+        Assert.Equal("off", await secondClient.ScalarAsync("show allow_prepare_as_opt_plan"));
+        Assert.Equal("off", await secondClient.ScalarAsync("show default_transaction_use_follower_reads"));
     }
 
     [Theory]
@@ -108,11 +111,11 @@ public sealed class SessionTests(PostgresFixture postgres)
         await connection.ExecuteAsync("set app.tenant = 'blue'");
         await connection.ExecuteAsync("set default_transaction_quality_of_service = background");
         await Eventually.TrueAsync(() => cluster.Nodes.All(node => node.ConnectionCount > 0));
-        HashSet<string?> servers = [];
-        for (var i = 0; i < 6 || (i < 600 && servers.Count < 3); i++)
+        HashSet<string?> backendPids = [];
+        for (var i = 0; i < 6 || (i < 600 && backendPids.Count < 3); i++)
         {
             await connection.ExecuteAsync("begin");
-            servers.Add(await connection.ScalarAsync("select pg_backend_pid()"));
+            backendPids.Add(await connection.ScalarAsync("select pg_backend_pid()"));
             Assert.Equal("77s", await connection.ScalarAsync("show statement_timeout"));
             Assert.Equal("42", await connection.ScalarAsync("execute mine"));
             Assert.Equal("43", await connection.ScalarAsync("execute \"My Stmt\""));
@@ -122,7 +125,7 @@ public sealed class SessionTests(PostgresFixture postgres)
             await connection.ExecuteAsync("commit");
         }
 
-        Assert.Equal(3, servers.Count);
+        Assert.Equal(3, backendPids.Count);
     }
 
     /// <summary>The client shares servers, but its settings keep it on one of them (transaction_state=pin).</summary>
@@ -135,9 +138,9 @@ public sealed class SessionTests(PostgresFixture postgres)
             CreateConfig(cluster, "transaction_state=pin inter=300ms")
         );
         await using var connection = await pooler.ConnectAsync();
-        await using NpgsqlCommand prepared = new("select 40 + $1", connection);
-        prepared.Parameters.Add(new NpgsqlParameter<int> { TypedValue = 2 });
-        await prepared.PrepareAsync(TestContext.Current.CancellationToken);
+        await using NpgsqlCommand preparedCommand = new("select 40 + $1", connection);
+        preparedCommand.Parameters.Add(new NpgsqlParameter<int> { TypedValue = 2 });
+        await preparedCommand.PrepareAsync(TestContext.Current.CancellationToken);
         await connection.ExecuteAsync("set statement_timeout = '77s'");
         await connection.ExecuteAsync("prepare mine as select 43");
         for (var round = 0; round < 2; round++)
@@ -146,7 +149,7 @@ public sealed class SessionTests(PostgresFixture postgres)
             await node.StopAsync(pooler.WaitForLogAsync($"server app/{node.Address} is DRAIN"));
             Assert.Equal("77s", await connection.ScalarAsync("show statement_timeout"));
             Assert.Equal("43", await connection.ScalarAsync("execute mine"));
-            Assert.Equal(42, await prepared.ExecuteScalarAsync(TestContext.Current.CancellationToken));
+            Assert.Equal(42, await preparedCommand.ExecuteScalarAsync(TestContext.Current.CancellationToken));
             node.Start();
             await pooler.WaitForLogAsync($"server app/{node.Address} is READY");
         }
@@ -195,23 +198,23 @@ public sealed class SessionTests(PostgresFixture postgres)
         }
 
         await pooler.WaitForLogAsync("app appears to be CockroachDB");
-        Assert.Equal(1, cluster.Nodes[0].Metrics.NewConnections);
+        Assert.Equal(1, cluster.Nodes[0].Metrics.NewConnectionCount);
         Assert.DoesNotContain("reset query failed", await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Virtual_clusters_have_pools_of_their_own()
     {
-        string one = await postgres.CreateDatabaseAsync(),
-            other = await postgres.CreateDatabaseAsync();
+        string firstDatabase = await postgres.CreateDatabaseAsync(),
+            secondDatabase = await postgres.CreateDatabaseAsync();
         FakeClusterOptions options = new()
         {
             NodeCount = 2,
             Tenants = new Dictionary<string, string>
             {
-                ["acme-1"] = one,
-                ["acme-2"] = other,
-                ["hidden"] = other,
+                ["acme-1"] = firstDatabase,
+                ["acme-2"] = secondDatabase,
+                ["hidden"] = secondDatabase,
             },
         };
         using FakeCluster cluster = new(postgres.Port, options);
@@ -219,11 +222,11 @@ public sealed class SessionTests(PostgresFixture postgres)
             CreateConfig(cluster, "virtual_clusters='acme-1, acme-2' pool_size=2")
         );
 
-        Assert.Equal(one, await GetDatabaseAsync("--cluster=acme-1", "app"));
-        Assert.Equal(one, await GetDatabaseAsync("-c cluster=acme-1 -c TimeZone=UTC", "app"));
-        Assert.Equal(other, await GetDatabaseAsync(null, "acme-2.app"));
-        var rejected = await Assert.ThrowsAsync<PostgresException>(() => GetDatabaseAsync("--cluster=hidden", "app"));
-        Assert.Equal("3D000", rejected.SqlState);
+        Assert.Equal(firstDatabase, await GetDatabaseAsync("--cluster=acme-1", "app"));
+        Assert.Equal(firstDatabase, await GetDatabaseAsync("-c cluster=acme-1 -c TimeZone=UTC", "app"));
+        Assert.Equal(secondDatabase, await GetDatabaseAsync(null, "acme-2.app"));
+        var error = await Assert.ThrowsAsync<PostgresException>(() => GetDatabaseAsync("--cluster=hidden", "app"));
+        Assert.Equal("3D000", error.SqlState);
         var pools = (await pooler.ConsoleAsync("SHOW POOLS")).Output;
         Assert.Contains($"acme-1.app|{Users.Trust}|", pools, StringComparison.Ordinal);
         Assert.Contains($"acme-2.app|{Users.Trust}|", pools, StringComparison.Ordinal);
@@ -260,15 +263,15 @@ public sealed class SessionTests(PostgresFixture postgres)
 
     private static async Task<FakeNode> FindActiveNodeAsync(FakeCluster cluster)
     {
-        FakeNode? active = null;
+        FakeNode? activeNode = null;
         await Eventually.TrueAsync(() =>
             (
-                active = cluster.Nodes.FirstOrDefault(node =>
-                    node.Sessions.Any(session => session.IsActive && session.IsInTransaction)
+                activeNode = cluster.Nodes.FirstOrDefault(node =>
+                    node.Sessions.Any(session => session.HasPendingRequest && session.IsInTransaction)
                 )
             )
                 is not null
         );
-        return active!;
+        return activeNode!;
     }
 }

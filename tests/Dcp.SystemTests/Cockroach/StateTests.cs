@@ -26,13 +26,15 @@ public sealed class StateTests(PostgresFixture postgres)
     [Theory]
     [InlineData("v24.3.9")]
     [InlineData("v26.3.0")]
-    public async Task A_setting_of_a_function_stays_with_its_client(string version)
+    public async Task A_setting_changed_by_a_function_stays_with_its_client(string version)
     {
         using var cluster = CreateCluster(version);
         await using var pooler = await StartAsync(cluster);
-        using var one = await LogInAsync(pooler);
-        using var two = await LogInAsync(pooler);
-        await one.QueryAsync("create function fresh() returns text language sql as $$ select set_tenant('fresh') $$");
+        using var firstClient = await LogInAsync(pooler);
+        using var secondClient = await LogInAsync(pooler);
+        await firstClient.QueryAsync(
+            "create function fresh() returns text language sql as $$ select set_tenant('fresh') $$"
+        );
         (string, string)[] cases =
         [
             ("select set_tenant('acme')", "acme"),
@@ -42,13 +44,13 @@ public sealed class StateTests(PostgresFixture postgres)
         ];
         foreach (var (sql, tenant) in cases)
         {
-            await one.QueryAsync(sql);
-            Assert.Equal([""], await two.QueryAsync(TenantSql));
-            Assert.Equal([tenant], await one.QueryAsync(TenantSql));
+            await firstClient.QueryAsync(sql);
+            Assert.Equal([""], await secondClient.QueryAsync(TenantSql));
+            Assert.Equal([tenant], await firstClient.QueryAsync(TenantSql));
         }
 
-        Assert.Equal(["fresh"], await one.QueryAsync("select fresh()"));
-        Assert.Equal([""], await two.QueryAsync(TenantSql));
+        Assert.Equal(["fresh"], await firstClient.QueryAsync("select fresh()"));
+        Assert.Equal([""], await secondClient.QueryAsync(TenantSql));
         Assert.DoesNotContain("could not read", await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
     }
 
@@ -59,11 +61,11 @@ public sealed class StateTests(PostgresFixture postgres)
         await using var pooler = await StartAsync(cluster);
         using var client = await LogInAsync(pooler);
         await client.QueryAsync("select 1");
-        var before = cluster.Nodes[0].Metrics.SelectCount;
+        var selectsBefore = cluster.Nodes[0].Metrics.SelectCount;
         Assert.Empty(await client.QueryAsync("insert into plain default values"));
         Assert.Equal(["a"], await client.QueryAsync("select lower('A') where now() is not null and random() < 2"));
         await client.QueryAsync("select 2");
-        Assert.Equal(before + 2, cluster.Nodes[0].Metrics.SelectCount);
+        Assert.Equal(selectsBefore + 2, cluster.Nodes[0].Metrics.SelectCount);
     }
 
     [Theory]
@@ -79,7 +81,7 @@ public sealed class StateTests(PostgresFixture postgres)
         await using var pooler = await StartAsync(cluster);
         using var plainClient = await LogInAsync(pooler);
         var defaults = await plainClient.QueryAsync(ShowSettingsSql);
-        var sets =
+        var setSql =
             $"set time zone '{defaults[0].Split(' ')[0]}'; set statement_timeout = 0; "
             + "set default_transaction_read_only = off";
         using var client = await LogInAsync(
@@ -88,12 +90,12 @@ public sealed class StateTests(PostgresFixture postgres)
             new("options", "-c statement_timeout=5s -c default_transaction_read_only=on")
         );
 
-        // One by one, in one text, and directly after a RESET.
+        // The SETs are sent separately, in one query, and directly after a RESET.
         string[][] variants =
         [
-            [.. sets.Split("; "), otherSql],
-            [$"{sets}; {otherSql}"],
-            [$"reset all; {sets}; {otherSql}"],
+            [.. setSql.Split("; "), otherSql],
+            [$"{setSql}; {otherSql}"],
+            [$"reset all; {setSql}; {otherSql}"],
         ];
         foreach (var requests in variants)
         {
@@ -134,14 +136,14 @@ public sealed class StateTests(PostgresFixture postgres)
     {
         using var cluster = CreateCluster("v26.3.0");
         await using var pooler = await StartAsync(cluster, $"transaction_state={mode}");
-        using var one = await LogInAsync(pooler);
-        using var two = await LogInAsync(pooler);
-        var server = await two.QueryAsync("select pg_backend_pid()");
+        using var firstClient = await LogInAsync(pooler);
+        using var secondClient = await LogInAsync(pooler);
+        var backendPid = await secondClient.QueryAsync("select pg_backend_pid()");
         foreach (var sql in (string[])["discard all", "do $$ begin execute reverse('1 tceles'); end $$"])
         {
-            Assert.Empty(await one.QueryAsync(sql));
-            Assert.Equal(server, await two.QueryAsync("select pg_backend_pid()"));
-            Assert.Equal(server, await one.QueryAsync("select pg_backend_pid()"));
+            Assert.Empty(await firstClient.QueryAsync(sql));
+            Assert.Equal(backendPid, await secondClient.QueryAsync("select pg_backend_pid()"));
+            Assert.Equal(backendPid, await firstClient.QueryAsync("select pg_backend_pid()"));
         }
 
         Assert.DoesNotContain("rejected", await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
@@ -150,7 +152,7 @@ public sealed class StateTests(PostgresFixture postgres)
     [Theory]
     [InlineData("results_buffer_size", "32768")]
     [InlineData("options", "-c results_buffer_size=32768")]
-    public async Task A_login_may_ask_for_the_size_of_the_results_buffer(string name, string value)
+    public async Task The_results_buffer_size_startup_parameter_is_accepted(string name, string value)
     {
         using var cluster = CreateCluster("v25.4.2");
         await using var pooler = await StartAsync(cluster);

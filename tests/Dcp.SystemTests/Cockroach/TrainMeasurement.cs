@@ -24,13 +24,13 @@ public sealed class TrainMeasurement(ITestOutputHelper output)
         var directUri = $"postgresql://{Users.Admin}@127.0.0.1:{postgres.Port}/app";
         for (var round = 1; round <= Rounds; round++)
         {
-            foreach (var retries in (int[])[0, 20])
+            foreach (var maxRetries in (int[])[0, 20])
             {
                 PoolerConfig config = new();
-                config.Databases["app"] = $"{cluster.EntryOptions} retry_transactions={retries} pool_size=24";
+                config.Databases["app"] = $"{cluster.EntryOptions} retry_transactions={maxRetries} pool_size=24";
                 await using var pooler = await DcpProcess.StartAsync(config);
                 var pooledUri = $"postgresql://{Users.Admin}@127.0.0.1:{pooler.Port}/app";
-                await RunAsync("init", "train-jsonb", "--uri", directUri, "--events", "2000", "--fresh");
+                await RunWorkloadAsync("init", "train-jsonb", "--uri", directUri, "--events", "2000", "--fresh");
                 // The exit code is not checked: a failed worker still reports its stats so far.
                 var run = await DcpProcess.RunAsync([
                     "workload",
@@ -47,12 +47,12 @@ public sealed class TrainMeasurement(ITestOutputHelper output)
                     "--args",
                     "{\"delay\":0}",
                 ]);
-                await RunAsync("verify", "train-jsonb", "--uri", directUri);
+                await RunWorkloadAsync("verify", "train-jsonb", "--uri", directUri);
                 var retryStats = (await pooler.ConsoleAsync("SHOW RETRIES")).Output.Trim();
                 output.WriteLine(
                     string.Create(
                         CultureInfo.InvariantCulture,
-                        $"round {round}, retry_transactions={retries}: exit {run.ExitCode}, {FormatStats(run.Output)}; SHOW RETRIES: {retryStats}"
+                        $"round {round}, retry_transactions={maxRetries}: exit {run.ExitCode}, {FormatStats(run.Output)}; SHOW RETRIES: {retryStats}"
                     )
                 );
             }
@@ -64,8 +64,8 @@ public sealed class TrainMeasurement(ITestOutputHelper output)
     public async Task Transfers_with_and_without_retries_of_the_pooler()
     {
         await using var postgres = await PostgresServer.StartAsync();
-        await using (var setup = await postgres.ConnectAsync("app", Users.Admin))
-            await setup.ExecuteAsync(
+        await using (var setupConnection = await postgres.ConnectAsync("app", Users.Admin))
+            await setupConnection.ExecuteAsync(
                 "create table accounts (id int primary key, amount int); insert into accounts select i, 0 from generate_series(1, 13) i"
             );
         var script = Path.GetTempFileName();
@@ -76,11 +76,11 @@ public sealed class TrainMeasurement(ITestOutputHelper output)
         );
         for (var round = 1; round <= Rounds; round++)
         {
-            foreach (var retries in (int[])[0, 20])
+            foreach (var maxRetries in (int[])[0, 20])
             {
                 PoolerConfig config = new();
                 config.Databases["app"] =
-                    $"host=127.0.0.1 port={postgres.Port} retry_transactions={retries} pool_size=16 connect_query='set default_transaction_isolation to serializable'";
+                    $"host=127.0.0.1 port={postgres.Port} retry_transactions={maxRetries} pool_size=16 connect_query='set default_transaction_isolation to serializable'";
                 await using var pooler = await DcpProcess.StartAsync(config);
                 string[] pgbenchArguments =
                 [
@@ -102,17 +102,17 @@ public sealed class TrainMeasurement(ITestOutputHelper output)
                     );
                 var retryStats = (await pooler.ConsoleAsync("SHOW RETRIES")).Output.Trim();
                 output.WriteLine(
-                    $"round {round}, retry_transactions={retries}: {string.Join("; ", lines)}; {retryStats}"
+                    $"round {round}, retry_transactions={maxRetries}: {string.Join("; ", lines)}; {retryStats}"
                 );
             }
         }
 
         File.Delete(script);
-        await using var check = await postgres.ConnectAsync("app", Users.Admin);
-        Assert.Equal("0", await check.ScalarAsync("select sum(amount) from accounts"));
+        await using var checkConnection = await postgres.ConnectAsync("app", Users.Admin);
+        Assert.Equal("0", await checkConnection.ScalarAsync("select sum(amount) from accounts"));
     }
 
-    private static async Task<ToolResult> RunAsync(params string[] arguments) =>
+    private static async Task<ToolResult> RunWorkloadAsync(params string[] arguments) =>
         (await DcpProcess.RunAsync(["workload", .. arguments])).EnsureSuccess();
 
     private static string FormatStats(string json)

@@ -11,21 +11,21 @@ namespace Dcp.SystemTests.Demo;
 internal sealed class DemoRun : IAsyncDisposable
 {
     private readonly Process _process;
-    private readonly string _root;
+    private readonly string _rootDirectory;
     private readonly StringBuilder _output = new();
 
     private DemoRun(Process process, string root)
     {
         _process = process;
-        _root = root;
+        _rootDirectory = root;
     }
 
     /// <summary>The directory of <c>--out</c>.</summary>
-    public string OutputPath => Path.Combine(_root, "out");
+    public string OutputPath => Path.Combine(_rootDirectory, "out");
 
     public string Output => _output.ToString();
 
-    private string TempPath => Path.Combine(_root, "tmp");
+    private string TempPath => Path.Combine(_rootDirectory, "tmp");
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -74,7 +74,7 @@ internal sealed class DemoRun : IAsyncDisposable
 
     public void Signal(int signal) => Signals.Send(_process.Id, signal);
 
-    /// <summary>Waits for its end; gives the exit code and stderr.</summary>
+    /// <summary>Waits for the demo to exit, and returns its exit code and stderr.</summary>
     public async Task<(int ExitCode, string Error)> WaitForExitAsync()
     {
         var error = _process.StandardError.ReadToEndAsync(Cancellation);
@@ -96,7 +96,7 @@ internal sealed class DemoRun : IAsyncDisposable
         if (!_process.HasExited)
             _process.Kill();
         _process.Dispose();
-        Directory.Delete(_root, recursive: true);
+        Directory.Delete(_rootDirectory, recursive: true);
         return ValueTask.CompletedTask;
     }
 

@@ -65,30 +65,30 @@ public sealed class DemoTests
             }
         )
             Assert.Contains(expected, demo.Output, StringComparison.Ordinal);
-        var direct = RunResultFile.Read(RunResultFile.GetPath(demo.OutputPath, "flights.direct.r1"));
-        var managed = RunResultFile.Read(RunResultFile.GetPath(demo.OutputPath, "flights.managed.r1"));
-        Assert.All([direct, managed], run =>
+        var directRun = RunResultFile.Read(RunResultFile.GetPath(demo.OutputPath, "flights.direct.r1"));
+        var managedRun = RunResultFile.Read(RunResultFile.GetPath(demo.OutputPath, "flights.managed.r1"));
+        Assert.All([directRun, managedRun], run =>
         {
             Assert.Null(run.Partial);
             Assert.Empty(run.Errors);
-            Assert.Equal(2400, RunMetrics.Cycle(run)!.Count);
+            Assert.Equal(2400, RunMetrics.FindCycleResult(run)!.Count);
             Assert.NotEmpty(run.Samples);
             Assert.DoesNotContain(run.Options.Values, value =>
                 value.Contains("postgresql://", StringComparison.Ordinal)
             );
         });
-        Assert.Null(direct.PoolWait);
-        Assert.NotNull(managed.PoolWait);
-        Assert.True(managed.PoolWait.Assignments > 0, $"{managed.PoolWait}");
-        Assert.Equal((24, 24), (direct.Connect.Count, managed.Connect.Count));
-        Assert.True(RunMetrics.Peak(managed, MetricTable.OpenSessions) <= 4, "the pool is larger than it may be");
+        Assert.Null(directRun.PoolWait);
+        Assert.NotNull(managedRun.PoolWait);
+        Assert.True(managedRun.PoolWait.Assignments > 0, $"{managedRun.PoolWait}");
+        Assert.Equal((24, 24), (directRun.Connect.Count, managedRun.Connect.Count));
+        Assert.True(RunMetrics.Peak(managedRun, MetricKeys.OpenSessions) <= 4, "the pool is larger than it may be");
         var page = await File.ReadAllTextAsync(
             Path.Combine(demo.OutputPath, "report.html"),
             TestContext.Current.CancellationToken
         );
         Assert.Contains("24 connections, without a pooler and through dcp", page, StringComparison.Ordinal);
-        var curve = RunResultFile.Read(RunResultFile.GetPath(demo.OutputPath, "flights.clients.managed.r1"));
-        Assert.Equal([2], curve.Levels.Select(level => level.Connections));
+        var clientCurveRun = RunResultFile.Read(RunResultFile.GetPath(demo.OutputPath, "flights.clients.managed.r1"));
+        Assert.Equal([2], clientCurveRun.Levels.Select(level => level.Connections));
         Assert.Equal(9, Directory.GetFiles(demo.OutputPath, "*.run.json").Length);
         await demo.AssertNothingLeftAsync();
     }
@@ -97,7 +97,11 @@ public sealed class DemoTests
     [InlineData("Database:", Signals.Int, 130)]
     [InlineData("Data:", Signals.Term, 143)]
     [InlineData("cycles/s", Signals.Int, 130)]
-    public async Task A_signal_at_any_stage_ends_everything_that_was_started(string stage, int signal, int expected)
+    public async Task A_signal_at_any_stage_ends_everything_that_was_started(
+        string stage,
+        int signal,
+        int expectedExitCode
+    )
     {
         await using var demo = await DemoRun.StartAsync(EndlessRunArguments);
         await demo.WaitForOutputAsync(stage);
@@ -105,14 +109,14 @@ public sealed class DemoTests
         demo.Signal(signal);
         var (exitCode, error) = await demo.WaitForExitAsync();
 
-        Assert.Equal(expected, exitCode);
+        Assert.Equal(expectedExitCode, exitCode);
         Assert.Contains("interrupted", error, StringComparison.Ordinal);
         Assert.False(Directory.Exists(demo.OutputPath));
         await demo.AssertNothingLeftAsync();
     }
 
     [Fact]
-    public async Task A_signal_when_the_pool_is_being_used_ends_the_pool_too()
+    public async Task A_signal_during_the_comparison_also_stops_the_pooler()
     {
         await using var demo = await DemoRun.StartAsync(SmallRunArguments);
         await demo.WaitForOutputAsync("Comparison, direct: 24 clients");
@@ -162,8 +166,8 @@ public sealed class DemoTests
     )]
     [InlineData(3, "127.0.0.1:1", "--database", "postgresql://nobody@127.0.0.1:1/none")]
     public async Task An_error_is_reported_and_the_exit_code_shows_whether_input_or_database_caused_it(
-        int expected,
-        string text,
+        int expectedExitCode,
+        string expectedError,
         params string[] arguments
     )
     {
@@ -171,8 +175,8 @@ public sealed class DemoTests
 
         var (exitCode, error) = await demo.WaitForExitAsync();
 
-        Assert.True(exitCode == expected, $"exit code {exitCode}: {error}\n{demo.Output}");
-        Assert.Contains(text, error, StringComparison.Ordinal);
+        Assert.True(exitCode == expectedExitCode, $"exit code {exitCode}: {error}\n{demo.Output}");
+        Assert.Contains(expectedError, error, StringComparison.Ordinal);
         await demo.AssertNothingLeftAsync();
     }
 }

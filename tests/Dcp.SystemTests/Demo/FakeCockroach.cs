@@ -91,17 +91,17 @@ internal sealed class FakeCockroach : IDisposable
             print("v25.2.1")
         """;
 
-    private readonly CertificateFiles _files = new();
-    private readonly string _home = Directory.CreateTempSubdirectory("dcp-fake-crdb-").FullName;
+    private readonly CertificateFiles _certificates = new();
+    private readonly string _directory = Directory.CreateTempSubdirectory("dcp-fake-crdb-").FullName;
 
     /// <param name="postgresPort">Port of the PostgreSQL behind the nodes; 0 for none.</param>
     public FakeCockroach(int postgresPort = 0)
     {
-        (CertificatePath, KeyPath) = _files.Issue("node", ownerOnlyKey: true, CockroachPlan.Addresses);
-        File.Copy(_files.AuthorityPath, Path.Combine(_home, "ca.crt"));
-        File.Copy(CertificatePath, Path.Combine(_home, "node.crt"));
-        File.Copy(KeyPath, Path.Combine(_home, "node.key"));
-        ProgramPath = Path.Combine(_home, "cockroach");
+        (CertificatePath, KeyPath) = _certificates.Issue("node", ownerOnlyKey: true, CockroachPlan.Addresses);
+        File.Copy(_certificates.AuthorityPath, Path.Combine(_directory, "ca.crt"));
+        File.Copy(CertificatePath, Path.Combine(_directory, "node.crt"));
+        File.Copy(KeyPath, Path.Combine(_directory, "node.key"));
+        ProgramPath = Path.Combine(_directory, "cockroach");
         SetPostgresPort(postgresPort);
     }
 
@@ -113,17 +113,17 @@ internal sealed class FakeCockroach : IDisposable
     public string KeyPath { get; }
 
     /// <summary>Its calls, one per line, with the SQL it was given.</summary>
-    public string CallLog => File.ReadAllText(Path.Combine(_home, "calls"));
+    public string CallLog => File.ReadAllText(Path.Combine(_directory, "calls"));
 
     /// <summary>Makes every later start of a node fail.</summary>
-    public void FailNodeStarts() => File.WriteAllText(Path.Combine(_home, "broken"), "");
+    public void FailNodeStarts() => File.WriteAllText(Path.Combine(_directory, "broken"), "");
 
     public void SetPostgresPort(int port)
     {
         File.WriteAllText(
             ProgramPath,
             Script
-                .Replace("@HOME@", _home, StringComparison.Ordinal)
+                .Replace("@HOME@", _directory, StringComparison.Ordinal)
                 .Replace("@TARGET@", $"{port}", StringComparison.Ordinal)
         );
         if (!OperatingSystem.IsWindows())
@@ -135,7 +135,7 @@ internal sealed class FakeCockroach : IDisposable
 
     public void Dispose()
     {
-        _files.Dispose();
-        Directory.Delete(_home, recursive: true);
+        _certificates.Dispose();
+        Directory.Delete(_directory, recursive: true);
     }
 }

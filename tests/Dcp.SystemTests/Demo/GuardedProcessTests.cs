@@ -11,7 +11,7 @@ public sealed class GuardedProcessTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_process_that_ignores_the_signal_is_killed_after_its_limit()
+    public async Task A_process_that_ignores_the_stop_signal_is_killed_after_the_timeout()
     {
         var directory = GuardedProcess.CreateDirectory("dcp-guard-test-");
         var process = await StartAsync(
@@ -50,7 +50,7 @@ public sealed class GuardedProcessTests
     }
 
     [Fact]
-    public async Task The_signal_that_was_asked_for_reaches_the_process()
+    public async Task The_configured_stop_signal_reaches_the_process()
     {
         var directory = GuardedProcess.CreateDirectory("dcp-guard-test-");
         var markerFile = Path.GetTempFileName();
@@ -68,7 +68,7 @@ public sealed class GuardedProcessTests
     }
 
     [Fact]
-    public async Task No_signal_is_ignored_from_the_start()
+    public async Task The_process_starts_with_no_stop_signal_ignored()
     {
         var directory = GuardedProcess.CreateDirectory("dcp-guard-test-");
         await using var process = await StartAsync(

@@ -39,7 +39,7 @@ public sealed class ReportPageTests(BrowserFixture browser) : IClassFixture<Brow
         """;
 
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-page-").FullName;
-    private readonly List<string> _requests = [];
+    private readonly List<string> _requestedUrls = [];
     private readonly List<string> _errors = [];
     private IPage? _page;
 
@@ -47,8 +47,8 @@ public sealed class ReportPageTests(BrowserFixture browser) : IClassFixture<Brow
 
     public async ValueTask InitializeAsync()
     {
-        _page = await browser.OpenAsync();
-        _page.Request += (_, e) => _requests.Add(e.Request.Url);
+        _page = await browser.OpenPageAsync();
+        _page.Request += (_, e) => _requestedUrls.Add(e.Request.Url);
         _page.PageError += (_, e) => _errors.Add(e.Message);
         _page.Console += (_, e) =>
         {
@@ -68,16 +68,16 @@ public sealed class ReportPageTests(BrowserFixture browser) : IClassFixture<Brow
     [InlineData(1280, "light")]
     [InlineData(1280, "dark")]
     [InlineData(390, "light")]
-    public async Task Charts_are_drawn_without_errors_or_network_requests(int width, string scheme)
+    public async Task Charts_are_drawn_without_errors_or_network_requests(int width, string colorScheme)
     {
-        await OpenAsync([SampleRuns.Direct(), SampleRuns.Managed()], width, scheme);
+        await OpenAsync([SampleRuns.Direct(), SampleRuns.Managed()], width, colorScheme);
 
         await AssertDrawnAsync(51);
         Assert.Empty(await Page.EvaluateFunctionAsync<string[]>(ClippedLabelsScript));
         var background = await Page.EvaluateExpressionAsync<string>(
             "getComputedStyle(document.documentElement).backgroundColor"
         );
-        Assert.Equal(scheme == "dark" ? "rgb(21, 24, 28)" : "rgb(255, 255, 255)", background);
+        Assert.Equal(colorScheme == "dark" ? "rgb(21, 24, 28)" : "rgb(255, 255, 255)", background);
         var overflow = await Page.EvaluateExpressionAsync<int>(
             "document.documentElement.scrollWidth - document.documentElement.clientWidth"
         );
@@ -156,13 +156,13 @@ public sealed class ReportPageTests(BrowserFixture browser) : IClassFixture<Brow
         Assert.Empty(_errors);
     }
 
-    private async Task OpenAsync(IReadOnlyList<RunResult> runs, int width, string scheme)
+    private async Task OpenAsync(IReadOnlyList<RunResult> runs, int width, string colorScheme)
     {
         var path = Path.Combine(_directory, "report.html");
         await File.WriteAllTextAsync(path, ReportBuilder.Build(runs), TestContext.Current.CancellationToken);
         await Page.SetViewportAsync(new ViewPortOptions { Width = width, Height = 1000 });
         await Page.EmulateMediaFeaturesAsync([
-            new MediaFeatureValue { MediaFeature = MediaFeature.PrefersColorScheme, Value = scheme },
+            new MediaFeatureValue { MediaFeature = MediaFeature.PrefersColorScheme, Value = colorScheme },
         ]);
         await Page.GoToAsync("file://" + path);
         await Page.ClickAsync(".contents button");
@@ -178,7 +178,7 @@ public sealed class ReportPageTests(BrowserFixture browser) : IClassFixture<Brow
         Assert.All(charts, chart => Assert.True(chart.Lines > 0 && chart.Width > 100, $"{chart.Id} shows nothing"));
         Assert.Equal(chartCount, charts.Length);
         Assert.Empty(_errors);
-        Assert.All(_requests, url => Assert.Matches("^(file|data):", url));
+        Assert.All(_requestedUrls, url => Assert.Matches("^(file|data):", url));
     }
 
     private sealed record DrawnChart(string Id, int Lines, double Width);

@@ -21,13 +21,13 @@ public sealed class ScratchCockroachTests
     {
         using FakeCockroach fake = new();
         int[] pids;
-        string calls;
+        string callLog;
         var (sqlPort, httpPort) = (0, 0);
         await using (var cockroach = await ScratchCockroach.StartAsync(fake.ProgramPath, Cancellation))
         {
             (sqlPort, httpPort) = (cockroach.Port, cockroach.HttpUris[0].Port);
             pids = [.. cockroach.Pids];
-            calls = fake.CallLog;
+            callLog = fake.CallLog;
             Assert.Equal("CockroachDB v25.2.1, 3 nodes", cockroach.Version);
             Assert.Equal(
                 CockroachPlan.Addresses.Select(address => $"https://{address}:{httpPort}/"),
@@ -45,27 +45,27 @@ public sealed class ScratchCockroachTests
 
         Assert.Equal(3, pids.Length);
         Assert.All(pids, pid => Assert.False(Directory.Exists($"/proc/{pid}"), $"process {pid} is left"));
-        var join =
+        var joinOptions =
             $"--join=127.0.0.1:{sqlPort},127.0.0.2:{sqlPort},127.0.0.3:{sqlPort} --listening-url-file=listening-url";
         string GetStartPattern(int node) =>
-            $"start --certs-dir=[^ ]*certs --store=data --listen-addr=127.0.0.{node}:{sqlPort} --http-addr=127.0.0.{node}:{httpPort} {join}";
-        var init = $"init --certs-dir=certs --host=127.0.0.1:{sqlPort}";
+            $"start --certs-dir=[^ ]*certs --store=data --listen-addr=127.0.0.{node}:{sqlPort} --http-addr=127.0.0.{node}:{httpPort} {joinOptions}";
+        var initCommand = $"init --certs-dir=certs --host=127.0.0.1:{sqlPort}";
         AssertInOrder(
-            calls,
+            callLog,
             "cert create-ca --certs-dir=certs --ca-key=safe/ca.key",
             "cert create-node 127.0.0.1 127.0.0.2 127.0.0.3 localhost --certs-dir=certs --ca-key=safe/ca.key",
             "cert create-client root --certs-dir=certs --ca-key=safe/ca.key",
             GetStartPattern(1),
-            init,
-            init,
+            initCommand,
+            initCommand,
             $"sql --certs-dir=certs --host=127.0.0.1:{sqlPort} --file=users.sql",
             "CREATE ROLE me WITH LOGIN PASSWORD '[0-9a-f]{32}';",
             "GRANT admin TO me;",
             "CREATE ROLE pgb WITH LOGIN PASSWORD '[0-9a-f]{32}';",
             "version --build-tag"
         );
-        AssertInOrder(calls, GetStartPattern(2), init);
-        AssertInOrder(calls, GetStartPattern(3), init);
+        AssertInOrder(callLog, GetStartPattern(2), initCommand);
+        AssertInOrder(callLog, GetStartPattern(3), initCommand);
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class ScratchCockroachTests
         {
             var run = RunResultFile.Read(RunResultFile.GetPath(demo.OutputPath, name));
             Assert.Empty(run.Errors);
-            Assert.Equal(96, RunMetrics.Cycle(run)!.Count);
+            Assert.Equal(96, RunMetrics.FindCycleResult(run)!.Count);
             Assert.Contains("--database cockroach", run.Options["command"], StringComparison.Ordinal);
             Assert.DoesNotContain("password", run.Uri, StringComparison.Ordinal);
         });
@@ -165,14 +165,14 @@ public sealed class ScratchCockroachTests
         return postgres;
     }
 
-    private static void AssertInOrder(string calls, params string[] patterns)
+    private static void AssertInOrder(string callLog, params string[] patterns)
     {
-        var from = 0;
+        var searchStart = 0;
         foreach (var pattern in patterns)
         {
-            var match = new Regex(pattern).Match(calls, from);
-            Assert.True(match.Success, $"'{pattern}' is missing, or out of order, in:\n{calls}");
-            from = match.Index + match.Length;
+            var match = new Regex(pattern).Match(callLog, searchStart);
+            Assert.True(match.Success, $"'{pattern}' is missing, or out of order, in:\n{callLog}");
+            searchStart = match.Index + match.Length;
         }
     }
 }

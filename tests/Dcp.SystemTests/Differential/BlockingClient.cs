@@ -29,7 +29,7 @@ internal sealed partial class BlockingClient : IDisposable
 
     private readonly MessageAssembler _assembler = new(MaxMessageLength);
     private readonly byte[] _buffer = new byte[8 * 1024];
-    private ReadOnlyMemory<byte> _unread;
+    private ReadOnlyMemory<byte> _unreadInput;
 
     internal BlockingClient(
         IPEndPoint address,
@@ -80,7 +80,7 @@ internal sealed partial class BlockingClient : IDisposable
     internal List<string> Receive(int responseCount)
     {
         List<string> lines = [];
-        while (responseCount > 0 && ReceiveOne(lines) is { } code)
+        while (responseCount > 0 && ReceiveMessage(lines) is { } code)
             responseCount -= code == BackendCode.ReadyForQuery ? 1 : 0;
 
         return lines;
@@ -91,7 +91,7 @@ internal sealed partial class BlockingClient : IDisposable
     {
         Send(s_emptyQuery);
         List<string> lines = [];
-        while (ReceiveOne(lines) is not (null or BackendCode.EmptyQueryResponse)) { }
+        while (ReceiveMessage(lines) is not (null or BackendCode.EmptyQueryResponse)) { }
 
         if (IsOpen)
         {
@@ -112,11 +112,11 @@ internal sealed partial class BlockingClient : IDisposable
     }
 
     /// <summary>Returns null if no further message will come.</summary>
-    private BackendCode? ReceiveOne(List<string> lines)
+    private BackendCode? ReceiveMessage(List<string> lines)
     {
         while (true)
         {
-            if (_unread.IsEmpty)
+            if (_unreadInput.IsEmpty)
             {
                 var length = _socket.Receive(_buffer, SocketFlags.None, out var error);
                 if (length <= 0)
@@ -126,11 +126,11 @@ internal sealed partial class BlockingClient : IDisposable
                     return null;
                 }
 
-                _unread = _buffer.AsMemory(0, length);
+                _unreadInput = _buffer.AsMemory(0, length);
             }
 
-            var result = _assembler.Next(_unread.Span, out var consumed, out var type, out var body);
-            _unread = _unread[consumed..];
+            var result = _assembler.Next(_unreadInput.Span, out var consumed, out var type, out var body);
+            _unreadInput = _unreadInput[consumed..];
             if (result == AssembleResult.NeedMore)
                 continue;
 
@@ -163,7 +163,7 @@ internal sealed partial class BlockingClient : IDisposable
                 var fields = Encoding.Latin1.GetString(body).TrimEnd('\n').Split('\t');
                 return $"d |{string.Join('|', fields.Select(field => field == @"\N" ? "NULL" : field))}|";
             case BackendCode.ErrorResponse or BackendCode.NoticeResponse:
-                return ContextRegex().Replace(ResponseText.Format(code, body), "");
+                return ErrorContextRegex().Replace(ResponseText.Format(code, body), "");
             case BackendCode.ReadyForQuery:
                 IsInTransaction = body[0] != (byte)TransactionStatus.Idle;
                 break;
@@ -174,5 +174,5 @@ internal sealed partial class BlockingClient : IDisposable
 
     /// <summary>An error's context names a function as it was spelled when the server connection compiled it.</summary>
     [GeneratedRegex(@"\|W[^|]*")]
-    private static partial Regex ContextRegex();
+    private static partial Regex ErrorContextRegex();
 }

@@ -6,8 +6,8 @@ namespace Dcp.SystemTests.Differential;
 
 /// <summary>
 /// Random sequences of a few clients must get the same messages through dcp as on direct connections. The grammar
-/// avoids only the manual's limits. <c>DCP_SEQUENCES</c> is the number of sequences for each profile and version,
-/// <c>DCP_SEQUENCES_FIRST</c> the first seed, <c>DCP_SEQUENCES_PROFILE</c> a list of profiles, and
+/// avoids only the documented limitations. <c>DCP_SEQUENCES</c> is the number of sequences for each profile and
+/// version, <c>DCP_SEQUENCES_FIRST</c> the first seed, <c>DCP_SEQUENCES_PROFILE</c> a list of profiles, and
 /// <c>DCP_SEQUENCES_SHRUNK</c> the number of sequences to shrink and print for each kind of difference.
 /// </summary>
 public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper output)
@@ -19,19 +19,20 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
 
     public static TheoryData<string> Profiles => SelectNames(Profile.All);
 
-    public static TheoryData<string> CommonProfiles => SelectNames(Profile.All.Where(one => one.MinVersion == 15));
+    public static TheoryData<string> Postgres15Profiles =>
+        SelectNames(Profile.All.Where(candidate => candidate.MinPostgresVersion == 15));
 
     [Theory]
-    [MemberData(nameof(CommonProfiles))]
+    [MemberData(nameof(Postgres15Profiles))]
     public async Task The_installed_PostgreSQL_responds_as_on_direct_connections(string profile) =>
-        await RunAsync(await servers.GetAsync(null), Profile.All.Single(one => one.Name == profile));
+        await RunAsync(await servers.GetAsync(null), Profile.All.Single(candidate => candidate.Name == profile));
 
     [Theory]
     [MemberData(nameof(Profiles))]
     public async Task The_newest_PostgreSQL_answers_as_on_direct_connections(string profile) =>
         await RunAsync(
             await servers.GetAsync(PostgresVersions.Selected.Max(row => row.Data)),
-            Profile.All.Single(one => one.Name == profile)
+            Profile.All.Single(candidate => candidate.Name == profile)
         );
 
     /// <summary>
@@ -40,21 +41,21 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
     [Theory]
     [InlineData("v24.3.9", "")]
     [InlineData("v26.3.0", "retry_transactions=1")]
-    public async Task The_fake_CockroachDB_responds_as_on_direct_connections(string version, string entry) =>
+    public async Task The_fake_CockroachDB_responds_as_on_direct_connections(string version, string entryOptions) =>
         await RunAsync(
             await servers.GetAsync(null),
-            new Profile(version) { CockroachVersion = version, EntryOptions = entry }
+            new Profile(version) { CockroachVersion = version, EntryOptions = entryOptions }
         );
 
     [Theory]
     [InlineData("moves")]
     [InlineData("reads")]
     [InlineData("session")]
-    public async Task Rare_sequences_get_the_responses_of_direct_connections(string profile)
+    public async Task Regression_sequences_get_the_responses_of_direct_connections(string profile)
     {
         await using SequenceEnvironment environment = new(
             await servers.GetAsync(null),
-            Profile.All.Single(one => one.Name == profile)
+            Profile.All.Single(candidate => candidate.Name == profile)
         );
         await environment.StartAsync();
         Assert.All(RegressionSequences.For(profile), sequence =>
@@ -67,14 +68,17 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
     private async Task RunAsync(PostgresServer server, Profile profile)
     {
         await using (var admin = await server.ConnectAsync("postgres", Users.Admin))
-            profile = profile with { Version = admin.PostgreSqlVersion.Major };
+            profile = profile with { PostgresVersion = admin.PostgreSqlVersion.Major };
 
-        Assert.SkipWhen(profile.Version < profile.MinVersion, $"This profile needs PostgreSQL {profile.MinVersion}.");
+        Assert.SkipWhen(
+            profile.PostgresVersion < profile.MinPostgresVersion,
+            $"This profile needs PostgreSQL {profile.MinPostgresVersion}."
+        );
         await using SequenceEnvironment environment = new(server, profile);
         await environment.StartAsync();
 
         // Each profile and version has sequences of its own.
-        var seedOffset = GetHash($"{profile.Name} {profile.Version}");
+        var seedOffset = GetStableHash($"{profile.Name} {profile.PostgresVersion}");
         List<string> reports = [];
         List<string> failureKinds = [];
         Sequence? previous = null;
@@ -113,18 +117,18 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
         SequenceEnvironment environment,
         Sequence? previous,
         Sequence sequence,
-        Difference first
+        Difference firstDifference
     )
     {
         foreach (var candidate in (Sequence[])[sequence, previous?.Concat(sequence) ?? sequence])
         {
-            if (await TryAsync(candidate) is { } reproduced)
-                return $", shrunk:\n{await Shrinker.ShrinkAsync(candidate, reproduced, TryAsync)}";
+            if (await RunCandidateAsync(candidate) is { } reproduced)
+                return $", shrunk:\n{await Shrinker.ShrinkAsync(candidate, reproduced, RunCandidateAsync)}";
         }
 
-        return $", which does not differ on a new pool:\n{first}";
+        return $", which does not differ on a new pool:\n{firstDifference}";
 
-        async Task<Difference?> TryAsync(Sequence candidate)
+        async Task<Difference?> RunCandidateAsync(Sequence candidate)
         {
             var difference = environment.Run(candidate);
             if (difference is not null)
@@ -135,13 +139,13 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
     }
 
     /// <summary>Computes a hash that is the same in every process, unlike a string's hash code.</summary>
-    private static int GetHash(string text) =>
+    private static int GetStableHash(string text) =>
         text.Aggregate(0, (hash, letter) => ((hash * 4001) + letter) % 500_009) * 4000;
 
     private static TheoryData<string> SelectNames(IEnumerable<Profile> profiles)
     {
         var selected = Environment.GetEnvironmentVariable("DCP_SEQUENCES_PROFILE")?.Split(' ');
-        return [.. profiles.Select(one => one.Name).Where(name => selected?.Contains(name) != false)];
+        return [.. profiles.Select(candidate => candidate.Name).Where(name => selected?.Contains(name) != false)];
     }
 
     private static int? ReadIntVariable(string variable) =>

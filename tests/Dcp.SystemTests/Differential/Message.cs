@@ -30,7 +30,7 @@ internal abstract record Message
 
         internal override IEnumerable<Action<IBufferWriter<byte>>> Writers =>
             [
-                Send.Query(string.Join("; ", AllStatements.Select(one => one.Sql))),
+                Send.Query(string.Join("; ", AllStatements.Select(statement => statement.Sql))),
                 .. AllStatements.SelectMany(GetCopyWriters),
             ];
 
@@ -49,11 +49,12 @@ internal abstract record Message
     /// <summary>A Query that the database skips, because it follows an error in a batch.</summary>
     internal sealed record SkippedQuery(string Sql) : Message
     {
-        private static readonly Run s_failure = new("", "select 1 / 0");
+        private static readonly Run s_failingRun = new("", "select 1 / 0");
 
-        internal override IEnumerable<Action<IBufferWriter<byte>>> Writers => [.. s_failure.Writers, Send.Query(Sql)];
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Writers =>
+            [.. s_failingRun.Writers, Send.Query(Sql)];
 
-        public override string ToString() => $"{s_failure}  »  {Text.Shorten(Sql)}";
+        public override string ToString() => $"{s_failingRun}  »  {Text.Shorten(Sql)}";
     }
 
     /// <summary>Parse, Bind, Describe and Execute.</summary>
@@ -71,7 +72,7 @@ internal abstract record Message
 
         internal override IEnumerable<Message> Simplifications =>
             Name.Length > 0 ? [this with { Name = "" }, new Parse(Name, Statement)]
-            : Statement.Values.Length == 0 ? [new Query(Statement)]
+            : Statement.ParameterValues.Length == 0 ? [new Query(Statement)]
             : [];
 
         public override string ToString() => $"Parse+Execute({Name}) {Statement}";
@@ -91,7 +92,7 @@ internal abstract record Message
         internal override IEnumerable<Statement> Statements => [Statement];
 
         internal override IEnumerable<Action<IBufferWriter<byte>>> Writers =>
-            [Send.Bind(Name, Statement.Values), Send.DescribePortal, Send.Execute];
+            [Send.Bind(Name, Statement.ParameterValues), Send.DescribePortal, Send.Execute];
 
         public override string ToString() => $"Execute({Name}){Statement with { Sql = "" }}";
     }

@@ -44,16 +44,16 @@ internal sealed record Pipeline(params Message[] Messages)
                     SplitPoints = splitPoints,
                 };
 
-            foreach (var rest in Messages.Length > 1 ? Shrinker.WithoutOne(Messages) : [])
+            foreach (var remaining in Messages.Length > 1 ? Shrinker.WithoutOne(Messages) : [])
                 yield return this with
                 {
-                    Messages = rest,
+                    Messages = remaining,
                 };
 
-            foreach (var changed in Shrinker.WithOneSimplified(Messages, message => message.Simplifications))
+            foreach (var simplified in Shrinker.WithOneSimplified(Messages, message => message.Simplifications))
                 yield return this with
                 {
-                    Messages = changed,
+                    Messages = simplified,
                 };
         }
     }
@@ -63,8 +63,8 @@ internal sealed record Pipeline(params Message[] Messages)
     internal byte[] ToBytes()
     {
         ArrayBufferWriter<byte> output = new();
-        foreach (var part in WithRequiredMessages().SelectMany(message => message.Writers))
-            part(output);
+        foreach (var write in WithRequiredMessages().SelectMany(message => message.Writers))
+            write(output);
 
         return output.WrittenSpan.ToArray();
     }

@@ -14,23 +14,23 @@ internal sealed record Profile(string Name)
     [
         new("default") { Settings = [(PoolerConfig.ReactorsSetting, "3")], AlwaysSwitchesServer = false },
         new("moves"),
-        new("defaults") { SetupSql = Schema.Defaults },
+        new("defaults") { SetupSql = Schema.DefaultsSql },
         new("retries") { EntryOptions = "retry_transactions=1", Settings = [("retry_serialization", "1")] },
         new("reset-query")
         {
             Settings = [("server_reset_query", "SELECT pg_advisory_unlock_all()"), ("server_reset_query_always", "1")],
-            SetupSql = Schema.DefaultRole,
+            SetupSql = Schema.DefaultRoleSql,
         },
         new("superuser") { User = Users.Admin, Settings = [(PoolerConfig.AuditDelaySetting, "0")] },
         new("clean-always")
         {
             Settings = [("server_clean_always", "1")],
-            SetupSql = Schema.Defaults + Schema.DefaultRole,
+            SetupSql = Schema.DefaultsSql + Schema.DefaultRoleSql,
         },
         new("reads") { EntryOptions = "reads=statement check_user=postgres retry_transactions=1", HasStandby = true },
-        new("pin") { Settings = [("transaction_state", "pin")], SetupSql = Schema.Defaults },
-        new("session") { Settings = [("pool_mode", "session")], SetupSql = Schema.Defaults },
-        new("login-trigger") { SetupSql = Schema.LoginTrigger, MinVersion = 17 },
+        new("pin") { Settings = [("transaction_state", "pin")], SetupSql = Schema.DefaultsSql },
+        new("session") { Settings = [("pool_mode", "session")], SetupSql = Schema.DefaultsSql },
+        new("login-trigger") { SetupSql = Schema.LoginTriggerSql, MinPostgresVersion = 17 },
     ];
 
     /// <summary>Further keys of the database entry.</summary>
@@ -48,15 +48,15 @@ internal sealed record Profile(string Name)
     internal bool HasStandby { get; init; }
 
     /// <summary>Privileges on settings exist from PostgreSQL 15.</summary>
-    internal int MinVersion { get; init; } = 15;
+    internal int MinPostgresVersion { get; init; } = 15;
 
     /// <summary>PostgreSQL's major version.</summary>
-    internal int Version { get; init; }
+    internal int PostgresVersion { get; init; }
 
     /// <summary>The version of the fake that both connections go through. Null for PostgreSQL.</summary>
     internal string? CockroachVersion { get; init; }
 
-    internal bool HasLoginTrigger => SetupSql == Schema.LoginTrigger;
+    internal bool HasLoginTrigger => SetupSql == Schema.LoginTriggerSql;
 
     internal bool IsSessionPooling => Settings.Contains(("pool_mode", "session"));
 

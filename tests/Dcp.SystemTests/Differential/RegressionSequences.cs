@@ -5,24 +5,24 @@ namespace Dcp.SystemTests.Differential;
 /// <summary>Combinations that the grammar reaches only once in thousands of sequences.</summary>
 internal static class RegressionSequences
 {
-    private const string State =
+    private const string StateSql =
         "select current_setting('app.tenant', true), current_user, "
         + "array(select name from pg_prepared_statements where from_sql order by 1)";
 
-    private const string Item = "select * from item";
-    private const string Midnight = "select extract(epoch from timestamptz '2024-03-01 00:00')";
+    private const string SelectItemSql = "select * from item";
+    private const string MidnightSql = "select extract(epoch from timestamptz '2024-03-01 00:00')";
 
     /// <summary>The sequences for a profile.</summary>
     internal static IEnumerable<Sequence> For(string profile) =>
         from steps in profile switch
         {
-            "reads" => Reads(),
-            "session" => SessionPooling(),
-            _ => Resets().Concat(Statements()),
+            "reads" => ReadRoutingSequences(),
+            "session" => SessionPoolingSequences(),
+            _ => ResetSequences().Concat(PreparedSequences()),
         }
-        select new Sequence(steps, State, NeedsNewSessions: false);
+        select new Sequence(steps, StateSql, NeedsNewSessions: false);
 
-    private static IEnumerable<Step[]> Resets()
+    private static IEnumerable<Step[]> ResetSequences()
     {
         // An undone RESET leaves the client's own value, even if that is the database's default.
         foreach (var sql in (string[])["reset all; select 1 / 0", "set work_mem = 99; select 1 / 0; reset all"])
@@ -45,52 +45,58 @@ internal static class RegressionSequences
         yield return
         [
             Connect(Setting.Tenant),
-            Send(new Run("", "select 1"), new Run("", "reset all"), new Sync(), new Query(State)),
+            Send(new Run("", "select 1"), new Run("", "reset all"), new Sync(), new Query(StateSql)),
         ];
     }
 
-    private static IEnumerable<Step[]> Statements()
+    private static IEnumerable<Step[]> PreparedSequences()
     {
         yield return [Send("prepare p as select 1; prepare p as select 2"), Send("execute p"), Send("execute p")];
-        yield return [Send("prepare s as select 1"), Send(new Run("s", State)), Send(new Execute("s", ""))];
+        yield return [Send("prepare s as select 1"), Send(new Run("s", StateSql)), Send(new Execute("s", ""))];
         yield return
         [
             Send("begin"),
-            Send(new Run("s", State), new Execute("s", "")),
+            Send(new Run("s", StateSql), new Execute("s", "")),
             Send(new Close("s")),
             Send("prepare p as select 1"),
             Send(new Parse("s", "select 2")),
         ];
 
         // With the first path the columns change, and with the second the table is missing.
-        foreach (var path in (string[])["b", "''"])
+        foreach (var searchPath in (string[])["b", "''"])
         {
-            foreach (var use in (Message[])[new Describe("s"), new Query("execute s")])
-                yield return [Send(new Parse("s", Item)), Send($"set search_path = {path}"), Send(use), Send(use)];
+            foreach (var message in (Message[])[new Describe("s"), new Query("execute s")])
+                yield return
+                [
+                    Send(new Parse("s", SelectItemSql)),
+                    Send($"set search_path = {searchPath}"),
+                    Send(message),
+                    Send(message),
+                ];
         }
 
         // The setting of an earlier request in the pipeline does not hold for the Parse.
         foreach (var sql in (string[])["set local timezone = 'Nowhere'", "set timezone = 'Asia/Tokyo'; select 1 / 0"])
         {
-            var run = Send(new Execute("s", ""));
-            yield return [Send(new Query(sql), new Parse("s", Midnight)), run, run];
+            var executeStep = Send(new Execute("s", ""));
+            yield return [Send(new Query(sql), new Parse("s", MidnightSql)), executeStep, executeStep];
         }
 
         // A function changes a setting, and the server needs the statement before the transaction ends.
-        const string Tokyo = "select public.set_any('timezone', 'Asia/Tokyo')";
-        var (prepare, execute) = (Send(new Parse("s", Midnight)), new Execute("s", ""));
-        yield return [prepare, Send(new Run("", Tokyo), execute), Send(execute)];
-        yield return [prepare, Send(new Query(Tokyo), new Describe("s")), Send(execute)];
-        yield return [prepare, Send("begin"), Send(Tokyo), Send(execute), Send("commit"), Send(execute)];
+        const string SetTokyoSql = "select public.set_any('timezone', 'Asia/Tokyo')";
+        var (prepare, execute) = (Send(new Parse("s", MidnightSql)), new Execute("s", ""));
+        yield return [prepare, Send(new Run("", SetTokyoSql), execute), Send(execute)];
+        yield return [prepare, Send(new Query(SetTokyoSql), new Describe("s")), Send(execute)];
+        yield return [prepare, Send("begin"), Send(SetTokyoSql), Send(execute), Send("commit"), Send(execute)];
     }
 
     /// <summary>The standby skips the Query, and sends no ReadyForQuery for it.</summary>
-    private static IEnumerable<Step[]> Reads() =>
+    private static IEnumerable<Step[]> ReadRoutingSequences() =>
         [
             [Connect(Setting.ReadOnly), Send("begin"), Send(new Flush(), new Sync()), Send(new SkippedQuery("commit"))],
         ];
 
-    private static IEnumerable<Step[]> SessionPooling() =>
+    private static IEnumerable<Step[]> SessionPoolingSequences() =>
         [
             [
                 .. Sequence.ClientLetters.Select(client => new Step.SendPipelines(

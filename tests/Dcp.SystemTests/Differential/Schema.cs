@@ -6,45 +6,45 @@ namespace Dcp.SystemTests.Differential;
 internal static class Schema
 {
     /// <summary>Only <c>loader</c> may change a privileged setting. The login does not inherit that right.</summary>
-    internal const string Roles = $"""
+    internal const string RolesSql = $"""
         create role clerk; create role loader; create role stranger;
         alter role {Users.Trust} noinherit;
         grant clerk, loader to {Users.Trust};
         """;
 
-    internal const string ParameterPrivileges = $"""
+    internal const string ParameterPrivilegesSql = $"""
         grant set on parameter session_replication_role to loader;
         grant set on parameter log_parameter_max_length to {Users.Trust};
         """;
 
-    internal const string RestartSequence = "select setval('public.orders_id_seq', 1);";
+    internal const string RestartSequenceSql = "select setval('public.orders_id_seq', 1);";
 
     /// <summary>Undoes the setup of any profile, which is much quicker than creating the databases again.</summary>
     internal const string ResetSql = $$"""
         alter database {0} reset all;
         alter role {{Users.Trust}} in database {0} reset all;
         drop event trigger if exists at_login;
-        {{RestartSequence}}
+        {{RestartSequenceSql}}
         """;
 
-    internal const string Defaults = $$"""
+    internal const string DefaultsSql = $$"""
         alter database {0} set app.tenant = 'nobody';
         alter database {0} set timezone = 'Europe/Oslo';
         alter role {{Users.Trust}} in database {0} set search_path = b, public;
         alter role {{Users.Trust}} in database {0} set work_mem = '2MB';
         """;
 
-    internal const string DefaultRole = $$"""alter role {{Users.Trust}} in database {0} set role = clerk;""";
+    internal const string DefaultRoleSql = $$"""alter role {{Users.Trust}} in database {0} set role = clerk;""";
 
-    internal const string LoginSettings = "current_setting('app.login'), current_setting('lock_timeout')";
+    internal const string LoginSettingsSql = "current_setting('app.login'), current_setting('lock_timeout')";
 
-    internal const string LoginTrigger = """
+    internal const string LoginTriggerSql = """
         create or replace function public.at_login() returns event_trigger language plpgsql
             as $$ begin perform set_config('app.login', session_user, false); set lock_timeout = '70s'; end $$;
         create event trigger at_login on login execute function public.at_login();
         """;
 
-    private const string Objects = """
+    private const string ObjectsSql = """
         create schema a; create schema b;
         create table a.item as select 'in a' as place;
         create table b.item as select 'in b' as place, 2 as more;
@@ -77,21 +77,21 @@ internal static class Schema
         grant all on all sequences in schema public to public;
         """;
 
-    internal static string Sql { get; } = Objects + string.Concat(Setting.All.Select(FormatRoutines));
+    internal static string Sql { get; } = ObjectsSql + string.Concat(Setting.All.Select(FormatRoutines));
 
     private static string FormatRoutines(Setting setting)
     {
-        var (name, id, firstValue) = (setting.Name, setting.RoutineSuffix, Text.QuoteLiteral(setting.Values[0]));
+        var (name, suffix, firstValue) = (setting.Name, setting.RoutineSuffix, Text.QuoteLiteral(setting.Values[0]));
         return $"""
-            create function set_{id}(value text) returns text language sql
+            create function set_{suffix}(value text) returns text language sql
                 as $$ select set_config('{name}', value, false) $$;
-            create function reset_{id}() returns void language plpgsql
+            create function reset_{suffix}() returns void language plpgsql
                 as $$ begin set {name} = {firstValue}; reset {name}; end $$;
-            create function try_{id}(value text) returns void language plpgsql
+            create function try_{suffix}(value text) returns void language plpgsql
                 as $$ begin perform set_config('{name}', value, false); raise 'no'; exception when others then end $$;
-            create function within_{id}(value text) returns text language sql set {name} = {firstValue}
+            create function within_{suffix}(value text) returns text language sql set {name} = {firstValue}
                 as $$ select set_config('{name}', value, false) $$;
-            create procedure commit_{id}(value text) language plpgsql
+            create procedure commit_{suffix}(value text) language plpgsql
                 as $$ begin perform set_config('{name}', value, false); commit; raise 'after the commit'; end $$;
 
             """;

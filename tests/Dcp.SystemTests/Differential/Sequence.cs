@@ -3,8 +3,8 @@ namespace Dcp.SystemTests.Differential;
 /// <summary>The steps of a few clients that share a pool.</summary>
 /// <param name="StateQuery">A query for the state that the steps may have changed. Every client runs it at the
 /// end.</param>
-/// <param name="NeedsNewSessions">The steps can tell a new direct connection from one that DISCARD ALL has reset. Most
-/// cannot, and a new connection takes longer than a whole sequence.</param>
+/// <param name="NeedsNewSessions">The steps behave differently on a new direct connection than on one reset by DISCARD
+/// ALL. Most sequences reuse connections, because connecting takes longer than a whole sequence.</param>
 internal sealed record Sequence(Step[] Steps, string StateQuery, bool NeedsNewSessions)
 {
     /// <summary>The letters of the clients. The pool has a server connection for each, so none has to wait.</summary>

@@ -11,15 +11,15 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
     internal const string DirectDatabase = "direct";
 
     private readonly PoolerConfig _config = new();
-    private readonly List<BlockingClient> _admins = [];
+    private readonly List<BlockingClient> _adminClients = [];
     private PostgresServer? _standby;
     private FakeCluster? _cockroach;
     private PoolerProcess _pooler = null!;
     private BlockingClient _console = null!;
     private int _entryCount;
-    private bool _hasHung;
+    private bool _hasTimedOut;
 
-    internal DirectConnections Direct { get; private set; } = null!;
+    internal DirectConnections DirectPool { get; private set; } = null!;
 
     internal string Log => _pooler.Log;
 
@@ -35,8 +35,8 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
     {
         foreach (var database in (string[])[PooledDatabase, DirectDatabase])
         {
-            _admins.Add(new BlockingClient(ServerAddress, database, Users.Admin));
-            _admins[^1].Execute(SubstituteDatabase(Schema.ResetSql + profile.SetupSql, database));
+            _adminClients.Add(new BlockingClient(ServerAddress, database, Users.Admin));
+            _adminClients[^1].Execute(SubstituteDatabase(Schema.ResetSql + profile.SetupSql, database));
         }
 
         if (profile.HasStandby)
@@ -44,13 +44,13 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
             _standby = await server.StartStandbyAsync();
 
             // An admin statement returns only after the standby has applied it.
-            _admins.ForEach(admin => admin.Execute("set synchronous_commit = remote_apply"));
+            _adminClients.ForEach(admin => admin.Execute("set synchronous_commit = remote_apply"));
         }
 
         if (profile.CockroachVersion is { } version)
             _cockroach = new FakeCluster(server.Port, new FakeClusterOptions { NodeCount = 1, Version = version });
 
-        Direct = new DirectConnections(_cockroach?.Address ?? ServerAddress, DirectDatabase, profile.User);
+        DirectPool = new DirectConnections(_cockroach?.Address ?? ServerAddress, DirectDatabase, profile.User);
         _config.Settings[PoolerConfig.ReactorsSetting] = "1";
         _config.Settings["ignore_startup_parameters"] = "";
         _config.Settings["log_connections"] = _config.Settings["log_disconnections"] = "0";
@@ -72,7 +72,7 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
         using (SequenceRun run = new(this, sequence))
             difference = run.Run();
 
-        _hasHung |= difference?.Actual.Contains(BlockingClient.NoResponse) == true;
+        _hasTimedOut |= difference?.Actual.Contains(BlockingClient.NoResponse) == true;
         if (difference is null && sequence.NeedsNewSessions)
             FillPool();
 
@@ -85,7 +85,7 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
         AddEntry();
         await _pooler.RewriteAsync(_config);
         _console.Execute("RELOAD");
-        _admins.ForEach(admin => admin.Execute(Schema.RestartSequence));
+        _adminClients.ForEach(admin => admin.Execute(Schema.RestartSequenceSql));
         FillPool();
     }
 
@@ -94,7 +94,7 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
         BlockingClient client = new(PoolerAddress, EntryName, profile.User, startup);
 
         // The test has failed already, and shrinking would wait many more times.
-        if (_hasHung)
+        if (_hasTimedOut)
             client.ShortenTimeout();
 
         return client;
@@ -107,11 +107,11 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
 
     internal void RunAdminSql(string sql, bool affectsLogin)
     {
-        _admins[0].Execute(SubstituteDatabase(sql, PooledDatabase));
+        _adminClients[0].Execute(SubstituteDatabase(sql, PooledDatabase));
 
         // All other changes are to roles, which belong to the whole server.
         if (sql.Contains("{0}", StringComparison.Ordinal))
-            _admins[1].Execute(SubstituteDatabase(sql, DirectDatabase));
+            _adminClients[1].Execute(SubstituteDatabase(sql, DirectDatabase));
 
         if (affectsLogin)
             Reconnect();
@@ -120,8 +120,8 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
     public async ValueTask DisposeAsync()
     {
         _console?.Dispose();
-        Direct?.Dispose();
-        _admins.ForEach(admin => admin.Dispose());
+        DirectPool?.Dispose();
+        _adminClients.ForEach(admin => admin.Dispose());
         if (_pooler is not null)
             await _pooler.DisposeAsync();
 

@@ -31,7 +31,7 @@ internal enum Features
 
 /// <summary>
 /// The few settings and features of one sequence. Faults need a particular combination, which a short sequence would
-/// rarely reach if it drew from everything.
+/// rarely reach if it chose from all of them.
 /// </summary>
 internal sealed record SequenceFocus(Setting[] Settings, Features Features)
 {
@@ -58,7 +58,7 @@ internal sealed record SequenceFocus(Setting[] Settings, Features Features)
     /// <summary>The query for the state of the chosen settings and features.</summary>
     internal string StateQuery =>
         $"select {string.Join(", ", Settings.Select(setting => setting.ReadSql))}, current_user"
-        + (HasAny(Features.LoginTrigger) ? $", {Schema.LoginSettings}" : "")
+        + (HasAny(Features.LoginTrigger) ? $", {Schema.LoginSettingsSql}" : "")
         + (
             HasAny(Features.SqlPrepare)
                 ? ", array(select name from pg_prepared_statements where from_sql order by 1)"
@@ -74,10 +74,10 @@ internal sealed record SequenceFocus(Setting[] Settings, Features Features)
     {
         var features = s_commonFeatures
             .Where(_ => random.Next(2) == 0)
-            .Aggregate(Features.None, (all, one) => all | one);
+            .Aggregate(Features.None, (combined, feature) => combined | feature);
         Setting[] candidates =
         [
-            .. Setting.Common.Where(setting => profile.CockroachVersion is null || setting.IsInCockroach),
+            .. Setting.Common.Where(setting => profile.CockroachVersion is null || setting.ExistsInCockroach),
         ];
         Setting[] settings =
         [

@@ -7,19 +7,19 @@ namespace Dcp.SystemTests.Differential;
 internal sealed partial class SequenceGrammar
 {
     /// <summary>The name of a prepared RESET, which must end its batch whenever it runs.</summary>
-    private const string ResetName = "r";
+    private const string ResetStatementName = "r";
 
     /// <summary>
     /// The name of any other statement that is no query. An SQL EXECUTE of such a statement can end the session.
     /// </summary>
-    private const string UtilityName = "u";
+    private const string UtilityStatementName = "u";
 
     /// <summary>Lists the statements of dcp and of other clients, which no client may see.</summary>
     private const string ForeignStatementsSql = "select name from pg_prepared_statements where length(name) > 2";
 
-    internal static readonly string[] StatementNames = ["s1", "s2", ResetName, UtilityName];
+    internal static readonly string[] StatementNames = ["s1", "s2", ResetStatementName, UtilityStatementName];
 
-    private static readonly Step.Administer[] s_revocations =
+    private static readonly Step.AdminChange[] s_revocations =
     [
         new($"revoke clerk from {Users.Trust}", $"grant clerk to {Users.Trust}"),
         new(
@@ -32,7 +32,7 @@ internal sealed partial class SequenceGrammar
         ),
     ];
 
-    private static readonly Step.Administer s_writeFreeze = new(
+    private static readonly Step.AdminChange s_writeFreeze = new(
         $"alter database {{0}} set {Setting.ReadOnly.Name} = on",
         $"alter database {{0}} reset {Setting.ReadOnly.Name}",
         AffectsLogin: true
@@ -45,10 +45,10 @@ internal sealed partial class SequenceGrammar
     private readonly Dictionary<(char Client, string Name), Statement> _parsedStatements = [];
 
     /// <summary>The clients that have prepared a statement on the table that a temporary one would hide.</summary>
-    private readonly HashSet<char> _havePreparedItem = [];
+    private readonly HashSet<char> _clientsWithItemStatement = [];
 
     /// <summary>The clients that may have written or called a function since their last INSERT of an order.</summary>
-    private readonly HashSet<char> _mayHaveWritten = [];
+    private readonly HashSet<char> _clientsThatMayHaveWritten = [];
 
     private SequenceGrammar(int seed, Profile profile)
     {
@@ -67,7 +67,7 @@ internal sealed partial class SequenceGrammar
         if (_focus.HasAny(Features.Administration))
         {
             // A default role is checked when a server connection logs in, and not for each client.
-            var hasDefaultRole = _profile.SetupSql.Contains(Schema.DefaultRole, StringComparison.Ordinal);
+            var hasDefaultRole = _profile.SetupSql.Contains(Schema.DefaultRoleSql, StringComparison.Ordinal);
             var revocations = hasDefaultRole ? s_revocations[1..] : s_revocations;
             steps.Add(_focus.Settings.Contains(Setting.Role) ? Pick(revocations) : s_writeFreeze);
             steps.AddRange(GenerateSteps(clients));
@@ -85,7 +85,7 @@ internal sealed partial class SequenceGrammar
             yield return NextConnect(letter);
 
         var client = clients[0];
-        for (var left = _random.Next(8, 24); left > 0; left--)
+        for (var stepsLeft = _random.Next(8, 24); stepsLeft > 0; stepsLeft--)
         {
             client = _random.Next(3) == 0 ? clients[_random.Next(clients.Length)] : client;
             yield return _random.Next(40) switch
@@ -110,8 +110,8 @@ internal sealed partial class SequenceGrammar
         var setting = Pick(_focus.Settings);
 
         // A client is disconnected if its session user may not take the role that a RESET restores.
-        var isOfUser = setting == Setting.SessionUser || setting == Setting.Role;
-        if (!_focus.HasAny(Features.Startup) || (isOfUser && _focus.Settings.Contains(Setting.SessionUser)))
+        var isIdentitySetting = setting == Setting.SessionUser || setting == Setting.Role;
+        if (!_focus.HasAny(Features.Startup) || (isIdentitySetting && _focus.Settings.Contains(Setting.SessionUser)))
             return new(client);
 
         return _random.Next(6) switch
@@ -129,13 +129,13 @@ internal sealed partial class SequenceGrammar
     }
 
     /// <summary>
-    /// The manual promises a value directly after the INSERT. Later it allows an error, and after another write a wrong
-    /// value.
+    /// Reads lastval or currval. The manual guarantees the value only directly after the INSERT: later it allows an
+    /// error, and after another write a wrong value.
     /// </summary>
     private Step.SendPipelines NextLastValueStep(char client)
     {
         Statement read = Pick("select lastval()", "SELECT LASTVAL()", "select currval('public.orders_id_seq')");
-        return !_mayHaveWritten.Remove(client) && _random.Next(3) == 0
+        return !_clientsThatMayHaveWritten.Remove(client) && _random.Next(3) == 0
             ? new(client, new Pipeline(AsSingleMessage(read)) { AllowedSqlState = "55000" })
             : new(
                 client,
@@ -150,7 +150,7 @@ internal sealed partial class SequenceGrammar
         List<Message> messages = [];
         for (var i = 0; i < count; i++)
         {
-            var message = Admit(client, NextMessage(client));
+            var message = TrackOrReplace(client, NextMessage(client));
             if (i > 0 && _random.Next(3) == 0)
                 messages.Add(_random.Next(4) > 0 ? new Message.Sync() : new Message.Flush());
 
@@ -173,37 +173,39 @@ internal sealed partial class SequenceGrammar
     /// Replaces the creation of a temporary table that may or may not hide the table of a prepared statement. Even
     /// between two direct connections, that depends on whether the session has had one before.
     /// </summary>
-    private Message Admit(char client, Message message)
+    private Message TrackOrReplace(char client, Message message)
     {
-        string[] texts = [.. message.Statements.Select(one => one.Sql)];
-        if (texts.Any(sql => MayWrite().IsMatch(sql)))
-            _mayHaveWritten.Add(client);
+        string[] sqlTexts = [.. message.Statements.Select(one => one.Sql)];
+        if (sqlTexts.Any(sql => MayWriteRegex().IsMatch(sql)))
+            _clientsThatMayHaveWritten.Add(client);
 
         var preparesItem = message switch
         {
             Message.Parse parse => parse.Statement.Sql.EndsWith(" item", StringComparison.Ordinal),
             Message.Run { Name.Length: > 0 } run => run.Statement.Sql.EndsWith(" item", StringComparison.Ordinal),
-            _ => texts.Any(sql => PreparesItem().IsMatch(sql)),
+            _ => sqlTexts.Any(sql => PreparesItemRegex().IsMatch(sql)),
         };
         if (preparesItem)
-            _havePreparedItem.Add(client);
+            _clientsWithItemStatement.Add(client);
 
-        var creates = texts.Any(sql => sql.StartsWith("create temp", StringComparison.Ordinal));
-        return creates && _havePreparedItem.Contains(client) ? AsSingleMessage(_statementGrammar.NextRead()) : message;
+        var createsTempTable = sqlTexts.Any(sql => sql.StartsWith("create temp", StringComparison.Ordinal));
+        return createsTempTable && _clientsWithItemStatement.Contains(client)
+            ? AsSingleMessage(_statementGrammar.NextRead())
+            : message;
     }
 
     [GeneratedRegex(@"^(call|do|copy|insert|execute|select public)\b")]
-    private static partial Regex MayWrite();
+    private static partial Regex MayWriteRegex();
 
     [GeneratedRegex("^prepare .* item$")]
-    private static partial Regex PreparesItem();
+    private static partial Regex PreparesItemRegex();
 
     /// <summary>If PostgreSQL 18 runs a Query inside a batch, the next one fails with an internal error.</summary>
     private Message NextBatchVariant(Message.Query query) =>
         _random.Next(8) switch
         {
             0 => new Message.SkippedQuery(query.AllStatements[0].Sql),
-            1 or 2 when _profile.Version < 18 && !query.AllStatements.Any(one => one.MayReset) => query with
+            1 or 2 when _profile.PostgresVersion < 18 && !query.AllStatements.Any(one => one.MayReset) => query with
             {
                 JoinsBatch = true,
             },
@@ -219,30 +221,41 @@ internal sealed partial class SequenceGrammar
             return AsSingleMessage(_statementGrammar.Next());
 
         var statements = Enumerable.Range(0, _random.Next(2, 5)).Select(_ => _statementGrammar.Next());
-        Statement[] all = [.. statements.Select(one => one.Values.Length == 0 ? one : _statementGrammar.NextRead())];
+        Statement[] queryStatements =
+        [
+            .. statements.Select(one => one.ParameterValues.Length == 0 ? one : _statementGrammar.NextRead()),
+        ];
 
         // The rest of the Query would see the database's value in place of a startup parameter.
         var isPrivileged = _focus.Settings.Contains(Setting.Revocable) || _focus.Settings.Contains(Setting.Privileged);
-        var resetIndex = Array.FindIndex(all, one => one.ResetsInFunction || (one.MayReset && isPrivileged));
-        return new Message.Query(resetIndex < 0 ? all : all[..(resetIndex + 1)]);
+        var resetIndex = Array.FindIndex(queryStatements, one =>
+            one.ResetsInFunction || (one.MayReset && isPrivileged)
+        );
+        return new Message.Query(resetIndex < 0 ? queryStatements : queryStatements[..(resetIndex + 1)]);
     }
 
     private Message AsSingleMessage(Statement statement) =>
-        statement.Values.Length > 0 || _random.Next(3) == 0
+        statement.ParameterValues.Length > 0 || _random.Next(3) == 0
             ? new Message.Run("", statement)
             : new Message.Query(statement);
 
     private Message NextNamedMessage(char client)
     {
         var name = _statementGrammar.NextStatementName();
-        if (Pick(name, ResetName, UtilityName) is var other && _parsedStatements.ContainsKey((client, other)))
-            name = other;
+        if (
+            Pick(name, ResetStatementName, UtilityStatementName) is var otherName
+            && _parsedStatements.ContainsKey((client, otherName))
+        )
+            name = otherName;
 
-        if (_parsedStatements.TryGetValue((client, name), out var known) && _random.Next(8) is > 0 and var roll)
+        if (
+            _parsedStatements.TryGetValue((client, name), out var parsedStatement)
+            && _random.Next(8) is > 0 and var roll
+        )
         {
             // Only queries are described: the others may be parsed again, or not at all in a failed transaction.
-            if (roll > 2 || (roll == 1 && name is ResetName or UtilityName))
-                return new Message.Execute(name, known);
+            if (roll > 2 || (roll == 1 && name is ResetStatementName or UtilityStatementName))
+                return new Message.Execute(name, parsedStatement);
 
             return roll == 2 && _parsedStatements.Remove((client, name))
                 ? new Message.Close(name)
@@ -255,9 +268,9 @@ internal sealed partial class SequenceGrammar
             return new Message.Run("", statement);
 
         name =
-            statement.MayReset ? ResetName
+            statement.MayReset ? ResetStatementName
             : statement.Sql.Split(' ')[0] == "select" ? _statementGrammar.NextStatementName()
-            : UtilityName;
+            : UtilityStatementName;
         _parsedStatements.TryAdd((client, name), statement);
         return _random.Next(2) == 0 ? new Message.Parse(name, statement) : new Message.Run(name, statement);
     }

@@ -7,7 +7,7 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
 {
     private readonly Dictionary<char, ConnectionPair> _clients = [];
     private readonly List<Step> _completedSteps = [];
-    private readonly Stack<Step.Administer> _adminChanges = [];
+    private readonly Stack<Step.AdminChange> _adminChanges = [];
 
     /// <summary>Returns the first difference, or null.</summary>
     internal Difference? Run() =>
@@ -65,7 +65,7 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
             case Step.Reconnect:
                 environment.Reconnect();
                 break;
-            case Step.Administer change:
+            case Step.AdminChange change:
                 DisconnectAll();
                 _adminChanges.Push(change);
                 environment.RunAdminSql(change.Sql, change.AffectsLogin);
@@ -78,7 +78,9 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
     private Difference? Connect(char client, KeyValuePair<string, string>[] startup)
     {
         Disconnect(client);
-        var direct = sequence.NeedsNewSessions ? environment.Direct.Open(startup) : environment.Direct.Rent(startup);
+        var direct = sequence.NeedsNewSessions
+            ? environment.DirectPool.Open(startup)
+            : environment.DirectPool.Rent(startup);
         var pair = _clients[client] = new ConnectionPair(direct, environment.ConnectPooled(startup), startup);
         var difference = Compare(pair, direct.LoginResponse, pair.Pooled.LoginResponse);
         if (!direct.IsOpen)
@@ -94,21 +96,21 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
 
         var bytes = pipeline.ToBytes();
         pair.Direct.Send(bytes);
-        var expected = pipeline.ResponseCount is { } responses
-            ? pair.Direct.Receive(responses)
+        var expected = pipeline.ResponseCount is { } responseCount
+            ? pair.Direct.Receive(responseCount)
             : pair.Direct.ReceiveAll();
         if (!pair.Direct.IsOpen)
             Assert.Fail($"The direct connection has ended:\n{CreateDifference(expected, [])}");
 
-        var sent = 0;
+        var sentLength = 0;
         foreach (var splitOffset in pipeline.GetSplitOffsets(bytes.Length))
         {
-            pair.Pooled.Send(bytes.AsSpan(sent..splitOffset));
+            pair.Pooled.Send(bytes.AsSpan(sentLength..splitOffset));
             environment.WaitForPoolerRead();
-            sent = splitOffset;
+            sentLength = splitOffset;
         }
 
-        pair.Pooled.Send(bytes.AsSpan(sent));
+        pair.Pooled.Send(bytes.AsSpan(sentLength));
         var actual = pair.Pooled.Receive(expected.Count(line => line[0] == 'Z'));
         var isAllowed = pipeline.AllowedSqlState is { } sqlState && actual.Exists(line => IsError(line, sqlState));
         if (!isAllowed)
@@ -195,7 +197,7 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
         if (sequence.NeedsNewSessions)
             pair.Direct.Dispose();
         else
-            environment.Direct.Return(pair.Direct, pair.Startup);
+            environment.DirectPool.Return(pair.Direct, pair.Startup);
     }
 
     private sealed record ConnectionPair(

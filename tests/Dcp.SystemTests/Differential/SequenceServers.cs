@@ -33,7 +33,7 @@ public sealed class SequenceServers : IAsyncDisposable
         );
         await using var admin = await server.ConnectAsync("postgres", Users.Admin);
         await admin.ExecuteAsync(
-            Schema.Roles + (admin.PostgreSqlVersion.Major >= 15 ? Schema.ParameterPrivileges : "")
+            Schema.RolesSql + (admin.PostgreSqlVersion.Major >= 15 ? Schema.ParameterPrivilegesSql : "")
         );
         foreach (var database in (string[])[SequenceEnvironment.PooledDatabase, SequenceEnvironment.DirectDatabase])
         {

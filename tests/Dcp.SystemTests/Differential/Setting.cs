@@ -7,39 +7,39 @@ internal sealed record Setting(string Name, params string[] Values)
 {
     internal static readonly Setting Tenant = new("app.tenant", "acme", "blue", "", "", "nobody", "grün", @"it's a\b")
     {
-        IsInCockroach = true,
+        ExistsInCockroach = true,
     };
 
     internal static readonly Setting Claims = new("app.claims", "sub", "", new string('x', 20_000));
 
     internal static readonly Setting TimeZone = new("timezone", "Asia/Tokyo", "Europe/Paris", "UTC", "utc", "Nowhere")
     {
-        IsInCockroach = true,
+        ExistsInCockroach = true,
     };
 
     internal static readonly Setting DateStyle = new("datestyle", "German", "ISO, DMY", "ISO, MDY", "ymd")
     {
-        IsInCockroach = true,
+        ExistsInCockroach = true,
     };
 
     internal static readonly Setting SearchPath = new("search_path", "a", "b", "public", "b, a", "")
     {
-        IsInCockroach = true,
+        ExistsInCockroach = true,
     };
 
     internal static readonly Setting ApplicationName = new("application_name", "shop", "it's", "")
     {
-        IsInCockroach = true,
+        ExistsInCockroach = true,
     };
 
     internal static readonly Setting Role = new("role", "clerk", "loader", "none", "none", "stranger")
     {
-        IsInCockroach = true,
+        ExistsInCockroach = true,
     };
 
     internal static readonly Setting ReadOnly = new("default_transaction_read_only", "on", "off")
     {
-        IsInCockroach = true,
+        ExistsInCockroach = true,
     };
 
     internal static readonly Setting WorkMem = new("work_mem", "1MB", "2048", "4MB", "nonsense");
@@ -56,7 +56,7 @@ internal sealed record Setting(string Name, params string[] Values)
     internal static readonly Setting SessionUser = new("session_authorization", "clerk", "loader", "postgres");
 
     /// <summary>A CockroachDB setting that only SET can change.</summary>
-    internal static readonly Setting Tracing = new("tracing", "on", "off") { IsInCockroach = true };
+    internal static readonly Setting Tracing = new("tracing", "on", "off") { ExistsInCockroach = true };
 
     /// <summary>The settings that any sequence may combine.</summary>
     internal static readonly Setting[] Common =
@@ -71,7 +71,7 @@ internal sealed record Setting(string Name, params string[] Values)
         ReadOnly,
         WorkMem,
         Revocable,
-        new("statement_timeout", "50s", "60000", "0") { IsInCockroach = true },
+        new("statement_timeout", "50s", "60000", "0") { ExistsInCockroach = true },
         new("default_transaction_isolation", "repeatable read", "read committed", "serializable"),
         new("client_encoding", "LATIN1", "UTF8", "unicode"),
         new("standard_conforming_strings", "off", "on"),
@@ -80,7 +80,7 @@ internal sealed record Setting(string Name, params string[] Values)
     /// <summary>The settings that have routines in the schema.</summary>
     internal static readonly Setting[] All = [.. Common, Privileged, TempBuffers];
 
-    internal bool IsInCockroach { get; init; }
+    internal bool ExistsInCockroach { get; init; }
 
     /// <summary>The name as part of a routine's name.</summary>
     internal string RoutineSuffix => Name.Replace('.', '_');

@@ -10,35 +10,35 @@ internal static class Shrinker
         Func<Sequence, Task<Difference?>> run
     )
     {
-        for (var size = Math.Max(1, sequence.Steps.Length / 2); size >= 1; size /= 2)
-            await RemoveAsync(size);
+        for (var chunkSize = Math.Max(1, sequence.Steps.Length / 2); chunkSize >= 1; chunkSize /= 2)
+            await RemoveChunksAsync(chunkSize);
 
         for (var position = 0; position < sequence.Steps.Length; position++)
         {
             while (await TrySimplerAsync(position)) { }
         }
 
-        await RemoveAsync(1);
+        await RemoveChunksAsync(1);
         return smallestDifference;
 
-        async Task RemoveAsync(int size)
+        async Task RemoveChunksAsync(int chunkSize)
         {
-            for (var end = sequence.Steps.Length; end > 0; end -= size)
-                await TryAsync([.. sequence.Steps[..Math.Max(0, end - size)], .. sequence.Steps[end..]]);
+            for (var end = sequence.Steps.Length; end > 0; end -= chunkSize)
+                await TryStepsAsync([.. sequence.Steps[..Math.Max(0, end - chunkSize)], .. sequence.Steps[end..]]);
         }
 
         async Task<bool> TrySimplerAsync(int position)
         {
             foreach (var simpler in sequence.Steps[position].Simplifications)
             {
-                if (await TryAsync([.. sequence.Steps[..position], simpler, .. sequence.Steps[(position + 1)..]]))
+                if (await TryStepsAsync([.. sequence.Steps[..position], simpler, .. sequence.Steps[(position + 1)..]]))
                     return true;
             }
 
             return false;
         }
 
-        async Task<bool> TryAsync(Step[] steps)
+        async Task<bool> TryStepsAsync(Step[] steps)
         {
             var candidate = sequence with { Steps = steps };
             if (await run(candidate) is not { } difference)
@@ -52,8 +52,8 @@ internal static class Shrinker
     internal static IEnumerable<T[]> WithoutOne<T>(T[] items) =>
         Enumerable.Range(0, items.Length).Select(position => (T[])[.. items[..position], .. items[(position + 1)..]]);
 
-    internal static IEnumerable<T[]> WithOneSimplified<T>(T[] items, Func<T, IEnumerable<T>> simpler) =>
+    internal static IEnumerable<T[]> WithOneSimplified<T>(T[] items, Func<T, IEnumerable<T>> simplify) =>
         from position in Enumerable.Range(0, items.Length)
-        from item in simpler(items[position])
+        from item in simplify(items[position])
         select (T[])[.. items[..position], item, .. items[(position + 1)..]];
 }

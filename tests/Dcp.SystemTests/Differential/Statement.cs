@@ -4,7 +4,7 @@ namespace Dcp.SystemTests.Differential;
 internal sealed record Statement(string Sql)
 {
     /// <summary>Values for its parameters. A statement that has any needs the extended protocol.</summary>
-    public string[] Values { get; init; } = [];
+    public string[] ParameterValues { get; init; } = [];
 
     /// <summary>The rows that follow a COPY FROM STDIN. If empty, the client sends CopyFail.</summary>
     public string? CopyData { get; init; }
@@ -21,7 +21,11 @@ internal sealed record Statement(string Sql)
 
     public override string ToString() =>
         Text.Shorten(Sql)
-        + (Values.Length == 0 ? "" : $" with ({string.Join(", ", Values.Select(value => $"'{Text.Shorten(value)}'"))})")
+        + (
+            ParameterValues.Length == 0
+                ? ""
+                : $" with ({string.Join(", ", ParameterValues.Select(value => $"'{Text.Shorten(value)}'"))})"
+        )
         + CopyData switch
         {
             null => "",

@@ -8,7 +8,7 @@ internal sealed class StatementGrammar(Random random, SequenceFocus focus, Profi
 
     internal Statement Next()
     {
-        (Features Needs, int Weight, Func<Statement> Make)[] all =
+        (Features Needs, int Weight, Func<Statement> Make)[] families =
         [
             (Features.None, 6, NextSettingChange),
             (Features.None, 4, NextRead),
@@ -23,9 +23,11 @@ internal sealed class StatementGrammar(Random random, SequenceFocus focus, Profi
             (Features.SchemaChanges, 2, NextSchemaChange),
             (Features.Conflicts, 1, () => "select public.conflict()"),
         ];
-        var possible = Array.FindAll(all, family => family.Needs == Features.None || focus.HasAny(family.Needs));
-        var roll = random.Next(possible.Sum(family => family.Weight));
-        return possible.First(family => (roll -= family.Weight) < 0).Make();
+        var enabledFamilies = Array.FindAll(families, family =>
+            family.Needs == Features.None || focus.HasAny(family.Needs)
+        );
+        var roll = random.Next(enabledFamilies.Sum(family => family.Weight));
+        return enabledFamilies.First(family => (roll -= family.Weight) < 0).Make();
     }
 
     /// <summary>A query whose result depends on the session.</summary>
@@ -53,7 +55,7 @@ internal sealed class StatementGrammar(Random random, SequenceFocus focus, Profi
         if (name == Setting.TempBuffers.Name && profile.IsSessionPooling)
             return NextRead();
 
-        // No function can do that, and set_config is one.
+        // dcp cannot make that move for a function such as set_config, so SET is used instead.
         return (roll is >= 5 and <= 8 && name == Setting.TempBuffers.Name ? 9 : roll) switch
         {
             0 or 1 => $"set local {name} = {literal}",
@@ -61,8 +63,8 @@ internal sealed class StatementGrammar(Random random, SequenceFocus focus, Profi
             3 => AsReset($"reset {name}"),
             4 => AsReset(Pick($"set {name} to default", $"set local {name} to default")),
             5 or 6 => $"select set_config('{name}', {literal}, {isLocal})",
-            7 => new("select set_config($1, $2, $3)") { Values = [name, value, isLocal] },
-            8 => new($"select set_config('{name}', $1, {isLocal})") { Values = [value] },
+            7 => new("select set_config($1, $2, $3)") { ParameterValues = [name, value, isLocal] },
+            8 => new($"select set_config('{name}', $1, {isLocal})") { ParameterValues = [value] },
             _ => $"set {name} = {literal}",
         };
     }
@@ -92,7 +94,7 @@ internal sealed class StatementGrammar(Random random, SequenceFocus focus, Profi
     private Statement NextFunctionCall()
     {
         var setting = Pick(focus.Settings);
-        var (name, id, value) = (setting.Name, setting.RoutineSuffix, Text.QuoteLiteral(Pick(setting.Values)));
+        var (name, suffix, value) = (setting.Name, setting.RoutineSuffix, Text.QuoteLiteral(Pick(setting.Values)));
 
         // In session pooling, a function's RESET does not restore a startup parameter.
         var mayReset = !profile.IsSessionPooling || !focus.HasAny(Features.Startup);
@@ -102,16 +104,16 @@ internal sealed class StatementGrammar(Random random, SequenceFocus focus, Profi
             1 => $"select public.set_any('{name}', {value})",
             2 => $"select public.run($$set {name} = {value}$$)",
             3 => $"select set_config('{name}', {value}, false) where random() < 0",
-            4 or 5 when mayReset => AsReset($"select public.reset_{id}()"),
-            6 => $"select public.try_{id}({value})",
-            7 => $"select public.within_{id}({value})",
+            4 or 5 when mayReset => AsReset($"select public.reset_{suffix}()"),
+            6 => $"select public.try_{suffix}({value})",
+            7 => $"select public.within_{suffix}({value})",
             8 when mayReset && profile.CockroachVersion is null => AsReset(
                 $"select set_config('{name}', null, false) is null"
             ),
             9 when setting == Setting.Tenant => "insert into public.stamped values (1)",
             9 or 10 when focus.Settings.Contains(Setting.Privileged) => "select public.without_triggers()",
             10 when mayReset && focus.HasAny(Features.Resets) => AsReset("select public.reset_all()"),
-            _ => $"select public.set_{id}({value})",
+            _ => $"select public.set_{suffix}({value})",
         };
     }
 
@@ -137,14 +139,14 @@ internal sealed class StatementGrammar(Random random, SequenceFocus focus, Profi
     private Statement NextSqlPrepare() =>
         random.Next(8) switch
         {
-            0 or 1 => $"prepare {NextSqlName()} as {NextRead().Sql}",
+            0 or 1 => $"prepare {NextSqlPrepareName()} as {NextRead().Sql}",
             2 when NextAssignment() is var (name, value) =>
-                $"prepare {NextSqlName()} as select set_config('{name}', {Text.QuoteLiteral(value)}, false)",
-            3 => Pick("deallocate all", $"deallocate {NextSqlName()}", $"deallocate {NextSqlName()}"),
-            _ => $"execute {NextSqlName()}",
+                $"prepare {NextSqlPrepareName()} as select set_config('{name}', {Text.QuoteLiteral(value)}, false)",
+            3 => Pick("deallocate all", $"deallocate {NextSqlPrepareName()}", $"deallocate {NextSqlPrepareName()}"),
+            _ => $"execute {NextSqlPrepareName()}",
         };
 
-    private string NextSqlName() => focus.HasAny(Features.SharedNames) ? NextStatementName() : Pick("p1", "p2");
+    private string NextSqlPrepareName() => focus.HasAny(Features.SharedNames) ? NextStatementName() : Pick("p1", "p2");
 
     // Shared locks, so that no client waits for another.
     private Statement NextPinning() =>

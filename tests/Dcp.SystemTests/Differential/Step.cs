@@ -20,7 +20,9 @@ internal abstract record Step
     internal sealed record SendPipelines(char Client, params Pipeline[] Pipelines) : Step
     {
         internal override IEnumerable<Step> Simplifications =>
-            Pipelines is [var only] ? only.Simplifications.Select(simpler => new SendPipelines(Client, simpler)) : [];
+            Pipelines is [var onlyPipeline]
+                ? onlyPipeline.Simplifications.Select(simpler => new SendPipelines(Client, simpler))
+                : [];
 
         public override string ToString() => string.Join('\n', Pipelines.Select(one => $"{Client}: {one}"));
     }
@@ -39,7 +41,7 @@ internal abstract record Step
     /// <summary>Disconnects all clients, and then changes both databases directly until the sequence ends.</summary>
     /// <param name="Sql">Has <c>{0}</c> for the name of the database, as does <paramref name="UndoSql"/>.</param>
     /// <param name="AffectsLogin">Only new sessions see the change, so the server connections are replaced too.</param>
-    internal sealed record Administer(string Sql, string UndoSql, bool AffectsLogin = false) : Step
+    internal sealed record AdminChange(string Sql, string UndoSql, bool AffectsLogin = false) : Step
     {
         public override string ToString() =>
             $"all disconnect; directly: {Sql}{(AffectsLogin ? "; console: RECONNECT" : "")}";

@@ -12,7 +12,7 @@ namespace Dcp.SystemTests.Docs;
 public sealed class SampleRunTests
 {
     /// <summary>More clients than max_client_conn's default, which the README's file must raise.</summary>
-    private const string ManyClients =
+    private const string ManyClientsCommand =
         "PGPASSWORD=secret pgbench -n -c 120 -t 1 -f <(echo 'select 1') -h 127.0.0.1 -p 6432 -U app app";
 
     [Fact]
@@ -20,11 +20,11 @@ public sealed class SampleRunTests
     {
         Assert.SkipWhen(Environment.UserName != "root", "namespaces need root");
         using SharedTempDirectory scratch = new();
-        var dcp = await DcpBinary.GetPathAsync();
+        var dcpPath = await DcpBinary.GetPathAsync();
         Dictionary<string, string> environment = new()
         {
             ["SCRATCH"] = scratch[""].TrimEnd('/'),
-            ["DCP"] = dcp,
+            ["DCP"] = dcpPath,
             ["POSTGRES"] = PostgresPrograms.FindDirectory(),
             ["DOTNET_EnableDiagnostics"] = "0",
         };
@@ -59,7 +59,9 @@ public sealed class SampleRunTests
             foreach (var sample in samples)
                 script.AppendLine($"place={sample.Location}").AppendLine(GetCommands(sample));
             if (name == "README.md")
-                script.AppendLine("sed 's:userlist.txt:/etc/dcp/&:' dcp.ini >/etc/dcp/dcp.ini").AppendLine(ManyClients);
+                script
+                    .AppendLine("sed 's:userlist.txt:/etc/dcp/&:' dcp.ini >/etc/dcp/dcp.ini")
+                    .AppendLine(ManyClientsCommand);
         }
 
         return script.ToString();

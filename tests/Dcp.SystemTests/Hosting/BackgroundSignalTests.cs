@@ -17,20 +17,20 @@ public sealed class BackgroundSignalTests(PostgresFixture postgres)
     public async Task A_pooler_in_the_background_of_a_script_handles_the_signal(int signal, string verb)
     {
         var config = PoolerConfig.For(postgres.Server);
-        await using var script = await DcpProcess.StartWithCommandAsync(
+        await using var shell = await DcpProcess.StartWithCommandAsync(
             config,
             command => ["/bin/sh", "-c", BackgroundScript, .. command],
             verb: verb
         );
-        await script.WaitForLogAsync("process up");
-        var pid = await ReadChildPidAsync(Path.Combine(script.Directory, "child.pid"));
+        await shell.WaitForLogAsync("process up");
+        var pid = await ReadChildPidAsync(Path.Combine(shell.Directory, "child.pid"));
         var sigIgnLine = File.ReadLines($"/proc/{pid}/status")
             .First(line => line.StartsWith("SigIgn:", StringComparison.Ordinal));
         Assert.Equal(0L, Convert.ToInt64(sigIgnLine.Split('\t')[1], 16) & 0b111);
 
         Signals.Send(pid, signal);
-        Assert.Equal(0, await script.WaitForExitAsync());
-        Assert.Contains("shutting down", script.Log, StringComparison.Ordinal);
+        Assert.Equal(0, await shell.WaitForExitAsync());
+        Assert.Contains("shutting down", shell.Log, StringComparison.Ordinal);
     }
 
     /// <summary>

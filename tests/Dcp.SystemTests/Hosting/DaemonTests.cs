@@ -25,10 +25,10 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task A_daemon_is_up_and_detached_when_the_command_returns()
     {
-        var file = await WriteConfigAsync();
+        var configFile = await WriteConfigAsync();
 
         // The command's output only ends after every process has closed it.
-        var result = await RunAsync("serve", "-d", file);
+        var result = await RunAsync("serve", "-d", configFile);
         result.EnsureSuccess();
         _pid = await ReadPidAsync();
 
@@ -42,9 +42,9 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
             StringComparison.Ordinal
         );
 
-        var second = await RunAsync("serve", "-d", file);
-        Assert.NotEqual(0, second.ExitCode);
-        Assert.Contains($"process {_pid} is still running", second.Error, StringComparison.Ordinal);
+        var secondStart = await RunAsync("serve", "-d", configFile);
+        Assert.NotEqual(0, secondStart.ExitCode);
+        Assert.Contains($"process {_pid} is still running", secondStart.Error, StringComparison.Ordinal);
         await StopAsync();
         Assert.False(File.Exists(PidFile));
     }
@@ -52,13 +52,13 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task A_daemon_can_take_over_from_a_daemon()
     {
-        var file = await WriteConfigAsync();
-        (await RunAsync("serve", "-d", file)).EnsureSuccess();
+        var configFile = await WriteConfigAsync();
+        (await RunAsync("serve", "-d", configFile)).EnsureSuccess();
         var oldPid = _pid = await ReadPidAsync();
         await using var client = await Connections.OpenAsync(_port, "app", Users.Trust);
         Assert.Equal("1", await client.ScalarAsync("select 1"));
 
-        (await RunAsync("serve", "-d", "-R", file)).EnsureSuccess();
+        (await RunAsync("serve", "-d", "-R", configFile)).EnsureSuccess();
         await Processes.WaitForEndAsync(oldPid);
         _pid = await ReadPidAsync();
         Assert.NotEqual(oldPid, _pid);
@@ -79,7 +79,7 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task Without_a_pidfile_there_is_no_daemon()
+    public async Task The_daemon_option_requires_a_pidfile()
     {
         var result = await RunAsync("serve", "-d", await WriteConfigAsync(("pidfile", "")));
         Assert.Equal(1, result.ExitCode);
@@ -132,9 +132,9 @@ public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
             File.Delete(LogFile);
         }
 
-        var unknown = await RunAsync("serve", "-u", "nobody-of-that-name", await WriteConfigAsync());
-        Assert.NotEqual(0, unknown.ExitCode);
-        Assert.Contains("no such operating system user", unknown.Error, StringComparison.Ordinal);
+        var unknownUserStart = await RunAsync("serve", "-u", "nobody-of-that-name", await WriteConfigAsync());
+        Assert.NotEqual(0, unknownUserStart.ExitCode);
+        Assert.Contains("no such operating system user", unknownUserStart.Error, StringComparison.Ordinal);
     }
 
     /// <summary>Runs dcp, from a copy if the unprivileged account cannot reach the binary.</summary>

@@ -9,7 +9,7 @@ public sealed class LibpqUrlTests(LibpqUrlTests.Database database) : IClassFixtu
 {
     private const string Rejected = "rejected";
 
-    private const string Describe = """
+    private const string DescribeConnectionSql = """
         select concat_ws(' ', coalesce(version, 'plain'), client_dn, nullif(current_setting('work_mem'), '4MB'))
         from pg_stat_ssl where pid = pg_backend_pid()
         """;
@@ -31,7 +31,7 @@ public sealed class LibpqUrlTests(LibpqUrlTests.Database database) : IClassFixtu
     [InlineData("require_auth=!md5", Rejected, Users.Md5)]
     [InlineData("", Rejected, Users.Scram, "PGSSLMODE=require PGSSLROOTCERT=WRONG")]
     [InlineData("sslmode=require", Rejected, Users.Scram, "HOME=DISTRUSTING")]
-    public async Task A_URL_gives_the_connection_that_it_gives_with_psql(
+    public async Task Dcp_and_psql_make_the_same_connection_from_a_URL(
         string query,
         string expected,
         string user = Users.Scram,
@@ -40,19 +40,24 @@ public sealed class LibpqUrlTests(LibpqUrlTests.Database database) : IClassFixtu
     {
         // Older versions lack some of the parameters.
         var psql = Path.Combine(PostgresVersions.GetProgramDirectory(18), "psql");
-        var url = $"postgresql://{user}:{s_password}@127.0.0.1:{database.Server.Port}/app?{database.Expand(query)}";
-        var environment = database.Expand(variables).Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var url =
+            $"postgresql://{user}:{s_password}@127.0.0.1:{database.Server.Port}/app?{database.ExpandPlaceholders(query)}";
+        var environment = database.ExpandPlaceholders(variables).Split(' ', StringSplitOptions.RemoveEmptyEntries);
         await using var pooler = await ServeAsync(url, environment);
 
-        var direct = await Tool.RunAsync("env", [.. environment, psql, "-XAtw", url, "-c", Describe]);
-        var pooled = await Tool.PsqlAsync(pooler.Conninfo("app", user), Describe, password: Users.Password);
-        var command = await Tool.RunAsync(
+        var direct = await Tool.RunAsync("env", [.. environment, psql, "-XAtw", url, "-c", DescribeConnectionSql]);
+        var pooled = await Tool.PsqlAsync(
+            pooler.Conninfo("app", user),
+            DescribeConnectionSql,
+            password: Users.Password
+        );
+        var adminResult = await Tool.RunAsync(
             "env",
             [.. environment, await DcpBinary.GetPathAsync(), "admin", url, "select"]
         );
 
         Assert.Equal((expected, expected), (Summarize(direct), Summarize(pooled)));
-        Assert.True((expected == Rejected) == (command.ExitCode != 0), command.Error);
+        Assert.True((expected == Rejected) == (adminResult.ExitCode != 0), adminResult.Error);
 
         static string Summarize(ToolResult result) => result.ExitCode == 0 ? result.Output.Trim() : Rejected;
     }
@@ -60,17 +65,17 @@ public sealed class LibpqUrlTests(LibpqUrlTests.Database database) : IClassFixtu
     [Fact]
     public async Task Each_connection_goes_to_the_first_host_that_answers()
     {
-        await using var first = await PostgresServer.StartAsync();
-        var hosts = $"127.0.0.1:{first.Port},127.0.0.1:{database.Server.Port}";
+        await using var firstServer = await PostgresServer.StartAsync();
+        var hosts = $"127.0.0.1:{firstServer.Port},127.0.0.1:{database.Server.Port}";
         var url = $"postgresql://{Users.Scram}:{s_password}@{hosts}/app";
         await using var pooler = await ServeAsync(url, [$"DCP_ADMIN_USERS={Users.Scram}"]);
 
-        await AssertPortAsync(first.Port);
-        await AssertPortAsync(first.Port);
-        await first.StopAsync();
+        await AssertPortAsync(firstServer.Port);
+        await AssertPortAsync(firstServer.Port);
+        await firstServer.StopAsync();
         await AssertPortAsync(database.Server.Port);
-        await first.RestartAsync();
-        await Eventually.TrueAsync(async () => await GetPooledPortAsync() == $"{first.Port}");
+        await firstServer.RestartAsync();
+        await Eventually.TrueAsync(async () => await GetPooledPortAsync() == $"{firstServer.Port}");
 
         async Task AssertPortAsync(int port)
         {
@@ -104,44 +109,44 @@ public sealed class LibpqUrlTests(LibpqUrlTests.Database database) : IClassFixtu
     /// <summary>A PostgreSQL with TLS, which also accepts client certificates.</summary>
     public sealed class Database : IAsyncLifetime
     {
-        private readonly CertificateFiles _right = new();
-        private readonly CertificateFiles _wrong = new();
-        private string _client = "";
+        private readonly CertificateFiles _rightCa = new();
+        private readonly CertificateFiles _wrongCa = new();
+        private string _clientCertParameters = "";
 
         public PostgresServer Server { get; private set; } = null!;
 
-        private string Home => Path.GetDirectoryName(_wrong.AuthorityPath)!;
+        private string DistrustingHome => Path.GetDirectoryName(_wrongCa.AuthorityPath)!;
 
         public async ValueTask InitializeAsync()
         {
-            var settings = await _right.IssueForServerAsync("database");
-            settings["ssl_ca_file"] = _right.AuthorityPath;
+            var settings = await _rightCa.IssueForServerAsync("database");
+            settings["ssl_ca_file"] = _rightCa.AuthorityPath;
             Server = await PostgresServer.StartAsync(new PostgresOptions { Settings = settings });
 
             // psql accepts a key that its group can read if root owns it. dcp runs in that group.
-            var (certificate, key) = _right.Issue("client", ownerOnlyKey: true);
+            var (certificate, key) = _rightCa.Issue("client", ownerOnlyKey: true);
             if (UnixAccount.ForDatabase() is { } account)
             {
                 (await Tool.RunAsync("chgrp", [$"{account.Gid}", key])).EnsureSuccess();
                 File.SetUnixFileMode(key, UnixFileMode.UserRead | UnixFileMode.GroupRead);
             }
 
-            _client = $"sslcert={certificate}&sslkey={key}";
-            Directory.CreateDirectory($"{Home}/.postgresql");
-            File.Copy(_wrong.AuthorityPath, $"{Home}/.postgresql/root.crt");
+            _clientCertParameters = $"sslcert={certificate}&sslkey={key}";
+            Directory.CreateDirectory($"{DistrustingHome}/.postgresql");
+            File.Copy(_wrongCa.AuthorityPath, $"{DistrustingHome}/.postgresql/root.crt");
         }
 
-        public string Expand(string text) =>
-            text.Replace("RIGHT", _right.AuthorityPath, StringComparison.Ordinal)
-                .Replace("WRONG", _wrong.AuthorityPath, StringComparison.Ordinal)
-                .Replace("CLIENT", _client, StringComparison.Ordinal)
-                .Replace("DISTRUSTING", Home, StringComparison.Ordinal);
+        public string ExpandPlaceholders(string text) =>
+            text.Replace("RIGHT", _rightCa.AuthorityPath, StringComparison.Ordinal)
+                .Replace("WRONG", _wrongCa.AuthorityPath, StringComparison.Ordinal)
+                .Replace("CLIENT", _clientCertParameters, StringComparison.Ordinal)
+                .Replace("DISTRUSTING", DistrustingHome, StringComparison.Ordinal);
 
         public async ValueTask DisposeAsync()
         {
             await Server.DisposeAsync();
-            _right.Dispose();
-            _wrong.Dispose();
+            _rightCa.Dispose();
+            _wrongCa.Dispose();
         }
     }
 }

@@ -40,7 +40,7 @@ public sealed class ListenSettingsTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task On_a_host_without_IPv6_a_star_stands_for_IPv4()
+    public async Task On_a_host_without_IPv6_a_wildcard_address_means_IPv4_only()
     {
         var webPort = Ports.Reserve();
         var config = PoolerConfig.For(postgres.Server, ("listen_addr", "*"), ("strict", 1));
@@ -88,10 +88,10 @@ public sealed class ListenSettingsTests(PostgresFixture postgres) : IDisposable
                 text.Contains("login_clients|0\n", StringComparison.Ordinal)
             );
             var startedAt = Stopwatch.GetTimestamp();
-            using TcpClient silent = new();
-            await silent.ConnectAsync("127.0.0.1", pooler.Port, TestContext.Current.CancellationToken);
-            await using var later = await pooler.ConnectAsync();
-            Assert.Equal("1", await later.ScalarAsync("select 1"));
+            using TcpClient silentSocket = new();
+            await silentSocket.ConnectAsync("127.0.0.1", pooler.Port, TestContext.Current.CancellationToken);
+            await using var laterClient = await pooler.ConnectAsync();
+            Assert.Equal("1", await laterClient.ScalarAsync("select 1"));
             var lists = (await pooler.ConsoleAsync("SHOW LISTS")).EnsureSuccess().Lines;
             if (deferAccept == 1 && attempt < 50 && Stopwatch.GetElapsedTime(startedAt) > TimeSpan.FromSeconds(0.9))
                 continue;
@@ -111,7 +111,7 @@ public sealed class ListenSettingsTests(PostgresFixture postgres) : IDisposable
             StringComparison.Ordinal
         );
 
-        await using var extended = await pooler.ConnectAsync(database);
-        Assert.Equal("1", await extended.ScalarAsync("select 1"));
+        await using var extendedClient = await pooler.ConnectAsync(database);
+        Assert.Equal("1", await extendedClient.ScalarAsync("select 1"));
     }
 }

@@ -83,10 +83,13 @@ public sealed class LoadBalancerTests(PostgresFixture postgres)
                 balance leastconn
                 option httpchk GET /ready
                 default-server inter 200ms fall 1 rise 1
-            {string.Join('\n', ports.Select((to, i) => $"    server dcp{i} 127.0.0.1:{to} check port {webPorts[i]}"))}
+            {string.Join(
+                '\n',
+                ports.Select((poolerPort, i) => $"    server dcp{i} 127.0.0.1:{poolerPort} check port {webPorts[i]}")
+            )}
             """;
 
-    private static async Task RunClientAsync(int port, int[] commitCounts, int client, CancellationToken stopToken)
+    private static async Task RunClientAsync(int port, int[] commitCounts, int clientIndex, CancellationToken stopToken)
     {
         while (!stopToken.IsCancellationRequested)
         {
@@ -96,7 +99,7 @@ public sealed class LoadBalancerTests(PostgresFixture postgres)
                 await using var transaction = await connection.BeginTransactionAsync(CancellationToken.None);
                 await connection.ScalarAsync("select pg_sleep(0.005)");
                 await transaction.CommitAsync(CancellationToken.None);
-                Volatile.Write(ref commitCounts[client], commitCounts[client] + 1);
+                Volatile.Write(ref commitCounts[clientIndex], commitCounts[clientIndex] + 1);
             }
         }
     }

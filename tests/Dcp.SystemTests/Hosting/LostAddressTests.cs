@@ -9,13 +9,13 @@ namespace Dcp.SystemTests.Hosting;
 public sealed class LostAddressTests(PostgresFixture postgres)
 {
     [Fact]
-    public async Task A_port_that_is_taken_at_the_start_is_served_when_it_is_free()
+    public async Task A_port_in_use_at_startup_is_bound_once_it_is_free()
     {
         int[] ports = [Ports.Reserve(), Ports.Reserve()];
         var webPort = Ports.Reserve();
         int[] takenPorts = [.. ports, webPort];
         var blockers = Array.ConvertAll(takenPorts, port => new TcpListener(IPAddress.Loopback, port));
-        Array.ForEach(blockers, other => other.Start());
+        Array.ForEach(blockers, blocker => blocker.Start());
         var config = PoolerConfig.For(postgres.Server);
         config.ExtraSections =
             $"[frontend in]\nbind = 127.0.0.1:{ports[1]}\nserver one = 127.0.0.1:{postgres.Port}\n"
@@ -33,7 +33,7 @@ public sealed class LostAddressTests(PostgresFixture postgres)
 
         Assert.Contains($"[web]: cannot listen on 127.0.0.1:{webPort}: ", pooler.Log, StringComparison.Ordinal);
 
-        Array.ForEach(blockers, other => other.Dispose());
+        Array.ForEach(blockers, blocker => blocker.Dispose());
         await pooler.WaitForLogAsync($"127.0.0.1:{webPort} (web)");
 
         foreach (var port in ports)
@@ -47,7 +47,7 @@ public sealed class LostAddressTests(PostgresFixture postgres)
     [Theory]
     [InlineData("serve")]
     [InlineData("supervise")]
-    public async Task The_file_of_a_Unix_socket_that_was_deleted_comes_back(string verb)
+    public async Task A_deleted_Unix_socket_file_is_recreated(string verb)
     {
         using SharedTempDirectory files = new();
         var frontendPath = files["in"];
@@ -85,15 +85,15 @@ public sealed class LostAddressTests(PostgresFixture postgres)
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "only root can leave files for another user");
         using SharedTempDirectory files = new();
         var port = Ports.Reserve();
-        var (socket, pidFile) = (files[$".s.PGSQL.{port}"], files["dcp.pid"]);
+        var (socketPath, pidFile) = (files[$".s.PGSQL.{port}"], files["dcp.pid"]);
         using (Socket staleSocket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified))
         {
             staleSocket.Bind(new UnixDomainSocketEndPoint(files["bound"]));
-            File.Move(files["bound"], socket);
+            File.Move(files["bound"], socketPath);
         }
 
         await File.WriteAllTextAsync(pidFile, "", TestContext.Current.CancellationToken);
-        File.SetUnixFileMode(socket, (UnixFileMode)0b110_110_110);
+        File.SetUnixFileMode(socketPath, (UnixFileMode)0b110_110_110);
         File.SetUnixFileMode(pidFile, (UnixFileMode)0b110_110_110);
         File.SetUnixFileMode(files.Path, (UnixFileMode)0b111_101_101);
         await using var pooler = await DcpProcess.StartAsync(
@@ -102,7 +102,7 @@ public sealed class LostAddressTests(PostgresFixture postgres)
         );
 
         Assert.Contains(
-            $"cannot listen on {socket}: Permission denied; retrying",
+            $"cannot listen on {socketPath}: Permission denied; retrying",
             pooler.Log,
             StringComparison.Ordinal
         );

@@ -31,7 +31,7 @@ public sealed class PartialStartTests(PostgresFixture postgres) : IDisposable
 
         Assert.Equal("1", await client.ScalarAsync("select 1"));
         foreach (
-            var missing in (string[])
+            var expectedMessage in (string[])
                 [
                     $"127.0.0.1:{pooler.Port} is listed twice",
                     $"cannot listen on 192.0.2.77:{pooler.Port}",
@@ -39,7 +39,7 @@ public sealed class PartialStartTests(PostgresFixture postgres) : IDisposable
                     $"{userFile}:1: warning: the user name has no closing double quote",
                 ]
         )
-            Assert.Contains(missing, pooler.Log, StringComparison.Ordinal);
+            Assert.Contains(expectedMessage, pooler.Log, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -47,9 +47,9 @@ public sealed class PartialStartTests(PostgresFixture postgres) : IDisposable
     {
         var config = PoolerConfig.For(postgres.Server, ("listen_addr", "127.0.0.1, 192.0.2.77"), ("strict", 1));
 
-        var rejected = await Assert.ThrowsAsync<PoolerStartException>(() => DcpProcess.StartAsync(config));
+        var error = await Assert.ThrowsAsync<PoolerStartException>(() => DcpProcess.StartAsync(config));
 
-        Assert.Contains("dcp: cannot listen on 192.0.2.77", rejected.Message, StringComparison.Ordinal);
+        Assert.Contains("dcp: cannot listen on 192.0.2.77", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -61,8 +61,8 @@ public sealed class PartialStartTests(PostgresFixture postgres) : IDisposable
             ("unix_socket_dir", "/nonexistent")
         );
 
-        var rejected = await Assert.ThrowsAsync<PoolerStartException>(() => DcpProcess.StartAsync(config));
+        var error = await Assert.ThrowsAsync<PoolerStartException>(() => DcpProcess.StartAsync(config));
 
-        Assert.Contains("dcp: cannot listen on 192.0.2.77", rejected.Message, StringComparison.Ordinal);
+        Assert.Contains("dcp: cannot listen on 192.0.2.77", error.Message, StringComparison.Ordinal);
     }
 }

@@ -30,18 +30,18 @@ public sealed partial class PgBouncerNameTests(PostgresFixture postgres) : IDisp
     [InlineData("copy")]
     [InlineData("hard link")]
     [InlineData("symbolic link")]
-    public async Task Dcp_named_pgbouncer_starts_reloads_hands_over_and_stops(string mode)
+    public async Task Dcp_named_pgbouncer_starts_reloads_hands_over_and_stops(string installMethod)
     {
-        await InstallAsync(mode);
-        var file = await WriteConfigAsync();
-        (await Tool.RunAsync(PgBouncerPath, ["-d", "-q", file])).EnsureSuccess();
+        await InstallAsync(installMethod);
+        var configFile = await WriteConfigAsync();
+        (await Tool.RunAsync(PgBouncerPath, ["-d", "-q", configFile])).EnsureSuccess();
         _pid = await ReadPidAsync();
         Assert.Equal("pgbouncer", (await ReadAsync($"/proc/{_pid}/comm")).Trim());
         await using (var client = await Connections.OpenAsync(_port, "app", Users.Trust))
         {
             Assert.Equal("1", await client.ScalarAsync("select 1"));
 
-            (await Tool.RunAsync(PgBouncerPath, ["-R", "-d", file])).EnsureSuccess();
+            (await Tool.RunAsync(PgBouncerPath, ["-R", "-d", configFile])).EnsureSuccess();
             await Processes.WaitForEndAsync(_pid);
             _pid = await ReadPidAsync();
             Assert.Equal("2", await client.ScalarAsync("select 2"));
@@ -60,27 +60,27 @@ public sealed partial class PgBouncerNameTests(PostgresFixture postgres) : IDisp
     }
 
     [Fact]
-    public async Task Verbs_of_dcp_are_understood_under_that_name_too()
+    public async Task Dcp_subcommands_work_under_the_name_pgbouncer()
     {
         await InstallAsync("copy");
-        var file = await WriteConfigAsync();
+        var configFile = await WriteConfigAsync();
 
         Assert.Contains(
             "0 errors",
-            (await Tool.RunAsync(PgBouncerPath, ["check", file])).EnsureSuccess().Output,
+            (await Tool.RunAsync(PgBouncerPath, ["check", configFile])).EnsureSuccess().Output,
             StringComparison.Ordinal
         );
-        Assert.Equal(1, (await Tool.RunAsync(PgBouncerPath, ["--nonsense", file])).ExitCode);
+        Assert.Equal(1, (await Tool.RunAsync(PgBouncerPath, ["--nonsense", configFile])).ExitCode);
     }
 
     [Theory]
     [InlineData("copy")]
     [InlineData("hard link")]
     [InlineData("symbolic link")]
-    public async Task The_packaged_init_script_starts_reloads_restarts_and_stops_dcp(string mode)
+    public async Task The_packaged_init_script_starts_reloads_restarts_and_stops_dcp(string installMethod)
     {
         Assert.SkipUnless(Environment.IsPrivilegedProcess, "only root starts services");
-        await InstallAsync(mode);
+        await InstallAsync(installMethod);
         var script = PathVariableRegex()
             .Replace(await ReadAsync(InitScript), line => line.Groups[1].Value switch
                 {
@@ -116,13 +116,13 @@ public sealed partial class PgBouncerNameTests(PostgresFixture postgres) : IDisp
     private static Task<string> ReadAsync(string path) =>
         File.ReadAllTextAsync(path, TestContext.Current.CancellationToken);
 
-    private async Task InstallAsync(string mode)
+    private async Task InstallAsync(string installMethod)
     {
         await DcpBinary.GetPathAsync();
         var dcpPath = DcpBinary.CopyTo(_files.Path);
-        if (mode == "copy")
+        if (installMethod == "copy")
             DcpBinary.Copy([dcpPath], PgBouncerPath);
-        else if (mode == "hard link")
+        else if (installMethod == "hard link")
             (await Tool.RunAsync("ln", [dcpPath, PgBouncerPath])).EnsureSuccess();
         else
             File.CreateSymbolicLink(PgBouncerPath, dcpPath);

@@ -14,12 +14,12 @@ public sealed class ReadmeTests(PostgresFixture postgres)
             await admin.ExecuteAsync("create role app login password 'secret'");
         var port = Ports.Reserve();
         var blocks = await ReadCodeBlocksAsync(port);
-        await using (var fromUrl = await ServeAsync(blocks[0], port))
+        await using (var poolerFromUrl = await ServeAsync(blocks[0], port))
             Assert.Contains("(1 row)", await RunBlockAsync(blocks[1]), StringComparison.Ordinal);
 
         port = Ports.Reserve();
         blocks = await ReadCodeBlocksAsync(port);
-        await using var fromFile = await ServeAsync(blocks[2], port);
+        await using var poolerFromFile = await ServeAsync(blocks[2], port);
         Assert.Contains("(1 row)", await RunBlockAsync(blocks[1]), StringComparison.Ordinal);
         Assert.Contains(" cl_waiting ", await RunBlockAsync(blocks[3]), StringComparison.Ordinal);
     }

@@ -12,9 +12,13 @@ public sealed class ReloadScriptTests(PostgresFixture postgres)
         await using var pooler = await DcpProcess.StartAsync(config);
         var file = Path.Combine(pooler.Directory, "pooler.ini");
         await pooler.RewriteAsync(PoolerConfig.For(postgres.Server, ("pool_mode", "transactoin")));
-        var failed = await ReloadAsync(pooler, file);
-        Assert.NotEqual(0, failed.ExitCode);
-        Assert.Contains("error: invalid value \"transactoin\" for pool_mode", failed.Error, StringComparison.Ordinal);
+        var failedReload = await ReloadAsync(pooler, file);
+        Assert.NotEqual(0, failedReload.ExitCode);
+        Assert.Contains(
+            "error: invalid value \"transactoin\" for pool_mode",
+            failedReload.Error,
+            StringComparison.Ordinal
+        );
 
         await pooler.RewriteAsync(PoolerConfig.For(postgres.Server, ("pool_mode", "statement")));
         (await ReloadAsync(pooler, file)).EnsureSuccess();

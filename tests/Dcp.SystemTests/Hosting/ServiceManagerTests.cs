@@ -38,7 +38,7 @@ public sealed class ServiceManagerTests(PostgresFixture postgres) : IDisposable
     public async Task Sockets_of_the_service_manager_replace_the_configured_ones(string transport)
     {
         var port = Ports.Reserve();
-        var path = _files["activated"];
+        var socketPath = _files["activated"];
 
         // The file's addresses are ignored with inherited sockets.
         var config = PoolerConfig.For(
@@ -49,13 +49,13 @@ public sealed class ServiceManagerTests(PostgresFixture postgres) : IDisposable
         );
         await using var pooler = await DcpProcess.StartWithCommandAsync(
             config,
-            command => ["/usr/bin/python3", "-c", ActivationScript, $"{port}", path, .. command],
+            command => ["/usr/bin/python3", "-c", ActivationScript, $"{port}", socketPath, .. command],
             port
         );
         await using (var client = await pooler.ConnectAsync())
             Assert.Equal("1", await client.ScalarAsync("select 1"));
-        var socket = _files[$".s.PGSQL.{port}"];
-        File.CreateSymbolicLink(socket, path);
+        var socketLink = _files[$".s.PGSQL.{port}"];
+        File.CreateSymbolicLink(socketLink, socketPath);
         Assert.Equal(
             "2",
             (await Tool.PsqlAsync($"host={_files.Path} port={port} dbname=app user={Users.Trust}", "select 2"))
@@ -64,75 +64,75 @@ public sealed class ServiceManagerTests(PostgresFixture postgres) : IDisposable
         );
 
         Assert.Equal(0, await pooler.StopAsync(Signals.Int));
-        Assert.True(File.Exists(path), "the socket's file is the service manager's");
+        Assert.True(File.Exists(socketPath), "the socket's file is the service manager's");
     }
 
     [Fact]
     public async Task The_service_manager_s_sockets_survive_a_takeover()
     {
         var port = Ports.Reserve();
-        var path = _files[$".s.PGSQL.{port}"];
+        var socketPath = _files[$".s.PGSQL.{port}"];
         var config = PoolerConfig.For(postgres.Server, ("listen_addr", "192.0.2.1"), ("unix_socket_dir", _files.Path));
-        await using var old = await DcpProcess.StartWithCommandAsync(
+        await using var oldPooler = await DcpProcess.StartWithCommandAsync(
             config,
-            command => ["/usr/bin/python3", "-c", ActivationScript, $"{port}", path, .. command],
+            command => ["/usr/bin/python3", "-c", ActivationScript, $"{port}", socketPath, .. command],
             port
         );
-        await old.WaitForLogAsync("process up");
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        Assert.Equal(0, await old.WaitForExitAsync());
+        await oldPooler.WaitForLogAsync("process up");
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
 
         await using (var client = await successor.ConnectAsync())
             Assert.Equal("1", await client.ScalarAsync("select 1"));
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
-        Assert.True(File.Exists(path), "the socket's file is the service manager's");
+        Assert.True(File.Exists(socketPath), "the socket's file is the service manager's");
     }
 
     [Fact]
     public async Task The_service_manager_is_notified_of_start_reload_and_end()
     {
-        var path = _files["notify"];
+        var socketPath = _files["notify"];
         using Socket socket = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
-        socket.Bind(new UnixDomainSocketEndPoint(path));
-        File.SetUnixFileMode(path, (UnixFileMode)0b110_110_110);
+        socket.Bind(new UnixDomainSocketEndPoint(socketPath));
+        File.SetUnixFileMode(socketPath, (UnixFileMode)0b110_110_110);
         await using var pooler = await DcpProcess.StartWithCommandAsync(PoolerConfig.For(postgres.Server), command =>
-            ["env", $"NOTIFY_SOCKET={path}", .. command]
+            ["env", $"NOTIFY_SOCKET={socketPath}", .. command]
         );
 
-        Assert.Equal("READY=1", await ReceiveAsync(socket));
+        Assert.Equal("READY=1", await ReceiveNotificationAsync(socket));
         pooler.Signal(Signals.Hup);
-        var reloading = (await ReceiveAsync(socket)).Split('\n');
-        Assert.Equal("RELOADING=1", reloading[0]);
-        Assert.True(long.Parse(reloading[1]["MONOTONIC_USEC=".Length..], CultureInfo.InvariantCulture) > 0);
-        Assert.Equal("READY=1", await ReceiveAsync(socket));
+        var reloadLines = (await ReceiveNotificationAsync(socket)).Split('\n');
+        Assert.Equal("RELOADING=1", reloadLines[0]);
+        Assert.True(long.Parse(reloadLines[1]["MONOTONIC_USEC=".Length..], CultureInfo.InvariantCulture) > 0);
+        Assert.Equal("READY=1", await ReceiveNotificationAsync(socket));
         pooler.Signal(Signals.Int);
-        Assert.Equal("STOPPING=1", await ReceiveAsync(socket));
+        Assert.Equal("STOPPING=1", await ReceiveNotificationAsync(socket));
         Assert.Equal(0, await pooler.WaitForExitAsync());
     }
 
     [Fact]
-    public async Task A_process_that_takes_over_becomes_the_main_one()
+    public async Task A_process_that_takes_over_reports_itself_as_MAINPID()
     {
-        var path = _files["notify"];
+        var socketPath = _files["notify"];
         using Socket socket = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
-        socket.Bind(new UnixDomainSocketEndPoint(path));
-        File.SetUnixFileMode(path, (UnixFileMode)0b110_110_110);
+        socket.Bind(new UnixDomainSocketEndPoint(socketPath));
+        File.SetUnixFileMode(socketPath, (UnixFileMode)0b110_110_110);
         var config = PoolerConfig.For(postgres.Server, ("unix_socket_dir", _files.Path));
-        await using var old = await DcpProcess.StartWithCommandAsync(config, command =>
-            ["env", $"NOTIFY_SOCKET={path}", .. command]
+        await using var oldPooler = await DcpProcess.StartWithCommandAsync(config, command =>
+            ["env", $"NOTIFY_SOCKET={socketPath}", .. command]
         );
-        Assert.Equal("READY=1", await ReceiveAsync(socket));
+        Assert.Equal("READY=1", await ReceiveNotificationAsync(socket));
 
         await using var successor = await DcpProcess.StartWithCommandAsync(
             config,
-            command => ["env", $"NOTIFY_SOCKET={path}", .. command, "-R"],
-            old.Port
+            command => ["env", $"NOTIFY_SOCKET={socketPath}", .. command, "-R"],
+            oldPooler.Port
         );
-        Assert.Equal($"READY=1\nMAINPID={successor.Pid}", await ReceiveAsync(socket));
-        Assert.Equal(0, await old.WaitForExitAsync());
+        Assert.Equal($"READY=1\nMAINPID={successor.Pid}", await ReceiveNotificationAsync(socket));
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
     }
 
-    private static async Task<string> ReceiveAsync(Socket socket)
+    private static async Task<string> ReceiveNotificationAsync(Socket socket)
     {
         var buffer = new byte[1000];
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);

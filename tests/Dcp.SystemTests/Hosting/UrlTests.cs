@@ -18,8 +18,8 @@ public sealed class UrlTests(PostgresFixture postgres)
         );
 
         Assert.Equal(["1"], (await QueryAsync("app", "select 1")).EnsureSuccess().Lines);
-        var rejected = await Tool.PsqlAsync(pooler.Conninfo("app", Users.Scram), "select 1", password: "wrong");
-        Assert.Contains("authentication failed", rejected.Error, StringComparison.Ordinal);
+        var rejectedLogin = await Tool.PsqlAsync(pooler.Conninfo("app", Users.Scram), "select 1", password: "wrong");
+        Assert.Contains("authentication failed", rejectedLogin.Error, StringComparison.Ordinal);
         Assert.Contains(
             $"listen_port|{port}|DCP_LISTEN_PORT",
             (await QueryAsync("pgbouncer", "RELOAD; SHOW DCP_CONFIG")).Lines
@@ -41,12 +41,12 @@ public sealed class UrlTests(PostgresFixture postgres)
     [InlineData(1, "command line: error: not a PostgreSQL URL", "check", "jdbc:postgresql://db/app?password=hunter2")]
     [InlineData(1, "command line: error: not a PostgreSQL URL", "serve", "host=db password=hunter2")]
     [InlineData(2, "either a configuration file or a URL", "serve", "dcp.ini", "postgresql://app:hunter2@db/app")]
-    public async Task An_error_does_not_show_the_password(int code, string expected, params string[] arguments)
+    public async Task An_error_does_not_show_the_password(int exitCode, string expectedError, params string[] arguments)
     {
         var result = await DcpProcess.RunAsync(arguments);
 
-        Assert.Equal(code, result.ExitCode);
-        Assert.Contains(expected, result.Error, StringComparison.Ordinal);
+        Assert.Equal(exitCode, result.ExitCode);
+        Assert.Contains(expectedError, result.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("hunter2", result.Error + result.Output, StringComparison.Ordinal);
     }
 }

@@ -8,7 +8,7 @@ namespace Dcp.SystemTests.Isolation;
 /// after which it prepares the statement again: otherwise it would read the new rows as wrong data. Moving to another
 /// server must not hide that error.
 /// </summary>
-public sealed class AlteredTableTests(PostgresFixture postgres, TwoServerFixture servers)
+public sealed class AlteredTableTests(PostgresFixture postgres, TwoServerFixture twoServerPooler)
     : IClassFixture<TwoServerFixture>
 {
     private const string StatementName = "mine";
@@ -90,8 +90,14 @@ public sealed class AlteredTableTests(PostgresFixture postgres, TwoServerFixture
         Assert.StartsWith("error 0A000", expected[0], StringComparison.Ordinal);
 
         // The change comes from another client of the pooler, or from a direct connection that the pooler does not see.
-        Assert.Equal(expected, await RunScenarioAsync(servers.Port, setupSql, query, changeSql, bypassesPooler: false));
-        Assert.Equal(expected, await RunScenarioAsync(servers.Port, setupSql, query, changeSql, bypassesPooler: true));
+        Assert.Equal(
+            expected,
+            await RunScenarioAsync(twoServerPooler.Port, setupSql, query, changeSql, bypassesPooler: false)
+        );
+        Assert.Equal(
+            expected,
+            await RunScenarioAsync(twoServerPooler.Port, setupSql, query, changeSql, bypassesPooler: true)
+        );
     }
 
     /// <summary>
@@ -105,34 +111,34 @@ public sealed class AlteredTableTests(PostgresFixture postgres, TwoServerFixture
         bool bypassesPooler
     )
     {
-        var database = await servers.ResetDatabaseAsync();
+        var database = await twoServerPooler.ResetDatabaseAsync();
         using var client = await RawClient.LogInAsync(port, database, Users.Trust);
-        using var other = await RawClient.LogInAsync(port, database, Users.Trust);
-        using var changer = await RawClient.LogInAsync(bypassesPooler ? postgres.Port : port, database, Users.Trust);
+        using var otherClient = await RawClient.LogInAsync(port, database, Users.Trust);
+        using var ddlClient = await RawClient.LogInAsync(bypassesPooler ? postgres.Port : port, database, Users.Trust);
         Assert.Empty(await client.QueryAsync(setupSql));
-        var prepare = Request.Create(
+        var prepareRequest = Request.Create(
             "prepare",
             1,
             Send.Parse(StatementName, query),
             Send.Describe(StatementName),
             Send.Sync
         );
-        var run = Request.Create("run", 1, Send.Bind(StatementName), Send.Execute, Send.Sync);
-        Assert.Empty(await client.QueryAsync(prepare));
-        Assert.Single(await client.QueryAsync(run));
+        var executeRequest = Request.Create("run", 1, Send.Bind(StatementName), Send.Execute, Send.Sync);
+        Assert.Empty(await client.QueryAsync(prepareRequest));
+        Assert.Single(await client.QueryAsync(executeRequest));
 
-        Assert.Empty(await changer.QueryAsync(changeSql));
+        Assert.Empty(await ddlClient.QueryAsync(changeSql));
         // Occupies the client's previous server, so that the client gets the other one.
-        await other.QueryAsync("begin");
-        await other.QueryAsync("select 1");
+        await otherClient.QueryAsync("begin");
+        await otherClient.QueryAsync("select 1");
 
         return
         [
-            .. await client.QueryAsync(run),
-            .. await client.QueryAsync(run),
+            .. await client.QueryAsync(executeRequest),
+            .. await client.QueryAsync(executeRequest),
             .. await client.QueryAsync(Request.Create("close", 1, Send.Close(StatementName), Send.Sync)),
-            .. await client.QueryAsync(prepare),
-            .. await client.QueryAsync(run),
+            .. await client.QueryAsync(prepareRequest),
+            .. await client.QueryAsync(executeRequest),
         ];
     }
 }

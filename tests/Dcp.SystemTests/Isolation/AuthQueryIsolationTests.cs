@@ -59,12 +59,12 @@ public sealed class AuthQueryIsolationTests(PostgresFixture postgres)
                 await connection.ExecuteAsync("set search_path = s");
         }
 
-        await using (var accepted = await pooler.ConnectAsync("shop", Users.Scram))
-            Assert.Equal("1", await accepted.ScalarAsync("select 1"));
-        var rejected = await Assert.ThrowsAsync<PostgresException>(() =>
+        await using (var acceptedClient = await pooler.ConnectAsync("shop", Users.Scram))
+            Assert.Equal("1", await acceptedClient.ScalarAsync("select 1"));
+        var loginError = await Assert.ThrowsAsync<PostgresException>(() =>
             pooler.ConnectAsync("shop", Users.Scram, ClientPassword)
         );
-        Assert.Equal(PostgresErrorCodes.InvalidPassword, rejected.SqlState);
+        Assert.Equal(PostgresErrorCodes.InvalidPassword, loginError.SqlState);
     }
 
     [Fact]

@@ -35,7 +35,7 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
         string options,
         string statements
     ) =>
-        RunAsync(
+        AssertLikeDirectAsync(
             $"""
             {CreateFunctionsStep}
             admin: {(defaultValue.Length == 0 ? "select" : $"alter database $db set app.tenant = '{defaultValue}'")}
@@ -54,14 +54,14 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
     [InlineData("begin; set local app.tenant = 'a'; commit")]
     [InlineData("begin; set app.tenant = 'a'; rollback")]
     public Task A_custom_setting_stays_defined_on_every_server(string sql) =>
-        RunAsync(
+        AssertLikeDirectAsync(
             $"a: {sql}\nb: begin\nc: begin\nb: commit\nb: begin\nc: commit\na: {TenantSql}\nb: commit\nc: begin\na: {TenantSql}",
             poolSize: 2
         );
 
     [Fact]
     public Task SET_ROLE_NONE_is_tracked_if_the_login_has_a_default_role() =>
-        RunAsync(
+        AssertLikeDirectAsync(
             $"""
             admin: create role $db; grant $db to {Users.Trust}; alter role {Users.Trust} in database $db set role = $db
             a: set role none
@@ -78,7 +78,7 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
     [InlineData("select 1 / 0 » set app.tenant = 'b'")]
     [InlineData("set timezone = 'Asia/Tokyo' » call undo()")]
     public Task A_change_that_was_undone_or_skipped_is_not_recorded(string batch) =>
-        RunAsync(
+        AssertLikeDirectAsync(
             $"""
             admin: create procedure undo() language plpgsql as $$begin rollback; end$$
             a: set app.tenant = 'a'; set timezone = 'Europe/Paris'
@@ -99,8 +99,8 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
     [InlineData("perform set_config('app.tenant', t, t = '2')")]
     [InlineData("perform set_config('app.tenant', t, false); perform * from locally")]
     [InlineData("perform set_config('app.tenant', t, false); insert into deferred default values")]
-    public Task A_function_leaves_the_value_that_holds_after_the_commit(string body) =>
-        RunAsync(
+    public Task A_setting_from_a_function_is_tracked_with_its_value_after_the_commit(string body) =>
+        AssertLikeDirectAsync(
             $"""
             admin: create function set_locally() returns text language sql as $$select set_config('app.tenant', 'local', true)$$
             admin: create view locally as select set_locally(); create table deferred(); grant all on locally, deferred to public
@@ -137,7 +137,7 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
     [InlineData("reset all")]
     [InlineData("reset app.tenant")]
     public Task A_reset_in_a_function_returns_to_the_startup_values(string body) =>
-        RunAsync(
+        AssertLikeDirectAsync(
             $"""
             admin: create function public.visit() returns void language plpgsql as $$begin {body}; end$$
             a logs in with -c search_path=tenant1 -c app.tenant=acme -c timezone=Asia/Tokyo
@@ -156,8 +156,8 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
     [InlineData("begin » set timezone to default")]
     [InlineData("begin » select reset_all()")]
     [InlineData("set timezone = 'Europe/Paris' » reset all » set work_mem = '6MB'")]
-    public Task A_reset_late_in_a_batch_never_reports_the_value_of_the_database(string batch) =>
-        RunAsync(
+    public Task A_reset_late_in_a_batch_restores_the_startup_value_not_the_database_default(string batch) =>
+        AssertLikeDirectAsync(
             $"""
             {CreateFunctionsStep}
             a logs in with -c timezone=Asia/Tokyo -c work_mem=5MB
@@ -174,7 +174,7 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
     [InlineData("select set_zone('Europe/Paris') » reset timezone")]
     [InlineData("prepare p as select set_config('timezone', 'Europe/Paris', false); reset timezone")]
     public Task The_later_of_a_reset_and_a_function_decides_a_reported_startup_parameter(string sql) =>
-        RunAsync(
+        AssertLikeDirectAsync(
             $"""
             admin: create function set_zone(z text) returns text language sql as $$select set_config('timezone', z, false)$$
             a logs in with -c timezone=Asia/Tokyo
@@ -224,7 +224,7 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
     [InlineData("prepare p as select * from item|set search_path = ''|prepare p as select 1; deallocate p")]
     [InlineData("prepare p as select * from item|set search_path = ''|deallocate q; prepare p as select * from item")]
     public Task A_prepared_statement_outlasts_a_change_of_the_search_path(string statements) =>
-        RunAsync(
+        AssertLikeDirectAsync(
             $"""
             admin: create table item as select 'found' as place; grant select on item to public
             {string.Join('\n', statements.Split('|').Select(sql => $"a: {sql}"))}
@@ -242,7 +242,7 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
     [InlineData("app.tenant", "''")]
     [InlineData("work_mem", "'6MB'")]
     public Task A_local_reset_of_a_startup_parameter_ends_with_its_transaction(string name, string value) =>
-        RunAsync(
+        AssertLikeDirectAsync(
             $"""
             a logs in with -c app.tenant=acme -c work_mem=5MB
             a: set {name} = {value}; set local {name} to default
@@ -282,7 +282,7 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
     public async Task A_write_freeze_begins_and_ends_with_a_reload_of_the_database()
     {
         // The setting is visible to new sessions only after the postmaster has signalled all others.
-        const string reload = "select pg_reload_conf(), pg_sleep(0.1)";
+        const string reloadSql = "select pg_reload_conf(), pg_sleep(0.1)";
         await using var server = await PostgresServer.StartAsync();
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(server, ("default_pool_size", 1)));
         using var admin = await RawClient.LogInAsync(
@@ -291,20 +291,20 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
             Users.Admin,
             new KeyValuePair<string, string>("default_transaction_read_only", "off")
         );
-        using var old = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
-        using var exempt = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
-        await old.QueryAsync("create table notes(n int)");
-        await exempt.QueryAsync("set default_transaction_read_only = off");
-        foreach (var freeze in (string[])["on", "off"])
+        using var existingClient = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
+        using var exemptClient = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
+        await existingClient.QueryAsync("create table notes(n int)");
+        await exemptClient.QueryAsync("set default_transaction_read_only = off");
+        foreach (var readOnlyValue in (string[])["on", "off"])
         {
-            await admin.QueryAsync($"alter system set default_transaction_read_only = {freeze}");
-            do await admin.QueryAsync(reload);
-            while ((await old.QueryAsync("show default_transaction_read_only"))[0] != freeze);
+            await admin.QueryAsync($"alter system set default_transaction_read_only = {readOnlyValue}");
+            do await admin.QueryAsync(reloadSql);
+            while ((await existingClient.QueryAsync("show default_transaction_read_only"))[0] != readOnlyValue);
 
-            using var fresh = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
-            foreach (var client in (RawClient[])[exempt, old, fresh, exempt, old])
+            using var newClient = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
+            foreach (var client in (RawClient[])[exemptClient, existingClient, newClient, exemptClient, existingClient])
             {
-                var expected = client == exempt ? "off" : freeze;
+                var expected = client == exemptClient ? "off" : readOnlyValue;
                 Assert.Equal(expected == "on" ? 1 : 0, (await client.QueryAsync("insert into notes values (1)")).Count);
                 Assert.Equal(expected, client.Parameters["default_transaction_read_only"]);
             }
@@ -313,7 +313,7 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
 
     [Fact]
     public Task A_new_client_gets_the_defaults_of_a_new_session() =>
-        RunAsync(
+        AssertLikeDirectAsync(
             $"""
             a: create table notes(n int)
             a disconnects
@@ -353,13 +353,13 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
         using var admin = await RawClient.LogInAsync(server.Port, database, Users.Admin);
         await admin.QueryAsync($"create extension pg_stat_statements; {CreateFunctionsStep["admin: ".Length..]}");
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(server, ("default_pool_size", 1)));
-        using var other = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
+        using var otherClient = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
         var statementTextsSql =
             $"select query from pg_stat_statements join pg_database d on d.oid = dbid where datname = '{database}' and userid <> 10 order by 1";
-        List<string> before = [];
+        List<string> textsBefore = [];
         for (var i = 0; i < 20; i++)
         {
-            before = i == 10 ? await admin.QueryAsync(statementTextsSql) : before;
+            textsBefore = i == 10 ? await admin.QueryAsync(statementTextsSql) : textsBefore;
             using var client = await RawClient.LogInAsync(
                 pooler.Port,
                 database,
@@ -376,17 +376,17 @@ public sealed class ConfirmedStateTests(PostgresFixture postgres, PostgresVersio
                     Wire.Send.Sync
                 )
             );
-            await other.QueryAsync("select run('select 1')");
+            await otherClient.QueryAsync("select run('select 1')");
             Assert.Equal([$"secret{i}"], await client.QueryAsync("show app.key"));
         }
 
-        var after = await admin.QueryAsync(statementTextsSql);
-        Assert.DoesNotContain(after, text => text.Contains("secret", StringComparison.Ordinal));
-        Assert.DoesNotContain(after.Except(before), text =>
+        var textsAfter = await admin.QueryAsync(statementTextsSql);
+        Assert.DoesNotContain(textsAfter, text => text.Contains("secret", StringComparison.Ordinal));
+        Assert.DoesNotContain(textsAfter.Except(textsBefore), text =>
             text.Contains("set", StringComparison.OrdinalIgnoreCase) && text.Length < 200
         );
     }
 
-    private Task RunAsync(string script, int poolSize = 1) =>
+    private Task AssertLikeDirectAsync(string script, int poolSize = 1) =>
         Scenario.AssertLikeDirectAsync(postgres.Server, script, poolSize);
 }

@@ -24,7 +24,7 @@ public sealed class ConnectQueryTests(PostgresFixture postgres)
     ];
 
     [Fact]
-    public async Task Settings_of_the_connect_query_outlast_what_clients_do()
+    public async Task Settings_of_the_connect_query_survive_any_statement_of_another_client()
     {
         ConnectionPath.SkipUnlessServersAreShared();
         var database = await postgres.CreateDatabaseAsync();
@@ -42,14 +42,14 @@ public sealed class ConnectQueryTests(PostgresFixture postgres)
         List<string> failures = [];
         for (var i = 0; i < s_statements.Length; i++)
         {
-            using var one = await RawClient.LogInAsync(pooler.Port, $"shop{i}", Users.Trust);
-            using var two = await RawClient.LogInAsync(pooler.Port, $"shop{i}", Users.Trust);
-            await one.QueryAsync(s_statements[i]);
+            using var firstClient = await RawClient.LogInAsync(pooler.Port, $"shop{i}", Users.Trust);
+            using var secondClient = await RawClient.LogInAsync(pooler.Port, $"shop{i}", Users.Trust);
+            await firstClient.QueryAsync(s_statements[i]);
             var actual = string.Join(
                 ", ",
                 [
-                    .. await two.QueryAsync("select count(*) from orders"),
-                    .. await two.QueryAsync("select current_setting('app.place', true)"),
+                    .. await secondClient.QueryAsync("select count(*) from orders"),
+                    .. await secondClient.QueryAsync("select current_setting('app.place', true)"),
                 ]
             );
             if (actual != "0, here")
@@ -62,12 +62,12 @@ public sealed class ConnectQueryTests(PostgresFixture postgres)
         );
     }
 
-    /// <summary>As without a pooler, where ALTER ROLE or ALTER DATABASE would have set it.</summary>
+    /// <summary>A connect_query setting acts like a default from ALTER ROLE or ALTER DATABASE.</summary>
     [Theory]
     [InlineData("reset all")]
     [InlineData("discard all")]
     [InlineData("reset search_path")]
-    public async Task A_client_that_resets_its_session_goes_back_to_the_connect_query(string reset)
+    public async Task A_client_that_resets_its_session_goes_back_to_the_connect_query(string resetSql)
     {
         ConnectionPath.SkipUnlessServersAreShared();
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 1));
@@ -77,7 +77,7 @@ public sealed class ConnectQueryTests(PostgresFixture postgres)
         using var client = await RawClient.LogInAsync(pooler.Port, "shop", Users.Trust);
 
         await client.QueryAsync("set search_path = public");
-        await client.QueryAsync(reset);
+        await client.QueryAsync(resetSql);
 
         Assert.Equal(["shop"], await client.QueryAsync("show search_path"));
     }

@@ -2,8 +2,8 @@ namespace Dcp.SystemTests.Isolation;
 
 /// <summary>
 /// The path between client and database. <c>DCP_ISOLATION_THROUGH</c> replaces transaction pooling by <c>session</c>
-/// (session pooling) or <c>database</c> (a direct connection), with which there must not be any difference. This checks
-/// the tests themselves.
+/// (session pooling) or <c>database</c> (a direct connection), with which every test must pass too. This validates the
+/// tests themselves.
 /// </summary>
 internal static class ConnectionPath
 {

@@ -2,7 +2,7 @@ using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Isolation;
 
-/// <summary>A function that is wrongly declared harmless stands for any gap in dcp's reading of SQL.</summary>
+/// <summary>A function that is wrongly declared harmless stands for any gap in dcp's SQL analysis.</summary>
 public sealed class CrossUserResetTests(PostgresFixture postgres)
 {
     public static TheoryData<string> StatefulStatements =>
@@ -26,7 +26,7 @@ public sealed class CrossUserResetTests(PostgresFixture postgres)
         var (pooler, database) = await StartAsync($"user={Users.Admin}", (PoolerConfig.AuditDelaySetting, 3600));
         await using var _ = pooler;
 
-        await AssertCleanAsync(pooler, database, sql, Users.Trust);
+        await AssertNoLeakAsync(pooler, database, sql, Users.Trust);
     }
 
     [Fact]
@@ -35,7 +35,12 @@ public sealed class CrossUserResetTests(PostgresFixture postgres)
         var (pooler, database) = await StartAsync("server_clean_always=1", (PoolerConfig.AuditDelaySetting, 3600));
         await using var _ = pooler;
 
-        await AssertCleanAsync(pooler, database, "set hidden.tenant = 'acme'; select pg_advisory_lock(7)", Users.Admin);
+        await AssertNoLeakAsync(
+            pooler,
+            database,
+            "set hidden.tenant = 'acme'; select pg_advisory_lock(7)",
+            Users.Admin
+        );
     }
 
     [Theory]
@@ -46,7 +51,7 @@ public sealed class CrossUserResetTests(PostgresFixture postgres)
         await using var _ = pooler;
         pooler.ExpectsAuditFindings = true;
 
-        await AssertCleanAsync(pooler, database, sql, Users.Admin);
+        await AssertNoLeakAsync(pooler, database, sql, Users.Admin);
 
         Assert.Contains(
             "the audit found",
@@ -70,14 +75,14 @@ public sealed class CrossUserResetTests(PostgresFixture postgres)
         Assert.Equal(["north"], await client.QueryAsync("show app.region"));
     }
 
-    private static async Task AssertCleanAsync(PoolerProcess pooler, string database, string sql, string nextUser)
+    private static async Task AssertNoLeakAsync(PoolerProcess pooler, string database, string sql, string nextUser)
     {
-        using var next = await RawClient.LogInAsync(pooler.Port, database, nextUser);
-        var before = await ObservedSession.CaptureAsync(next, 0);
-        using var first = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
-        Assert.Equal([""], await first.QueryAsync($"select hide($${sql}$$)"));
+        using var nextClient = await RawClient.LogInAsync(pooler.Port, database, nextUser);
+        var initialSession = await ObservedSession.CaptureAsync(nextClient, 0);
+        using var firstClient = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        Assert.Equal([""], await firstClient.QueryAsync($"select hide($${sql}$$)"));
 
-        Assert.Equal("", (await ObservedSession.CaptureAsync(next, 0)).Diff(before));
+        Assert.Equal("", (await ObservedSession.CaptureAsync(nextClient, 0)).Diff(initialSession));
     }
 
     private async Task<(PoolerProcess Pooler, string Database)> StartAsync(

@@ -8,9 +8,9 @@ namespace Dcp.SystemTests.Isolation;
 /// One client leaves session state behind by one leak vector; then another client checks its own session. All random
 /// choices depend only on the vector and the number.
 /// </summary>
-internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector, int number)
+internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector, int caseNumber)
 {
-    private readonly Random _random = new(GetSeed(vector.Name, number));
+    private readonly Random _random = new(GetSeed(vector.Name, caseNumber));
     private readonly List<string> _trace = [];
 
     /// <summary>Another client's observation, which may have to wait for the server.</summary>
@@ -33,11 +33,11 @@ internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector,
         }
         catch (XunitException e)
         {
-            await fixture.RestartAsync();
+            await fixture.ReplaceConnectionsAsync();
             var logTail = e.Message.Contains(RawClient.ConnectionEnded, StringComparison.Ordinal)
                 ? $"\n  The pooler's last words:\n{fixture.LogTail}"
                 : "";
-            return $"{vector}/{number}\n  The client said:\n{string.Concat(_trace.Select(line => $"    {line}\n"))}{e.Message}{logTail}\n";
+            return $"{vector}/{caseNumber}\n  The client said:\n{string.Concat(_trace.Select(line => $"    {line}\n"))}{e.Message}{logTail}\n";
         }
     }
 
@@ -50,19 +50,19 @@ internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector,
         try
         {
             // 0 aborts in the middle of a request, 1 and 2 disconnect, and higher values stay connected.
-            var ending = _random.Next(6);
-            var (preparations, requests) = GenerateRequests(mayJoin: ending != 0);
+            var endingKind = _random.Next(6);
+            var (preparations, requests) = GenerateRequests(mayMergePreparations: endingKind != 0);
             foreach (var request in preparations)
                 await SendToBothAsync(actor, request);
-            for (var left = _random.Next(3); left > 0; left--)
+            for (var extrasLeft = _random.Next(3); extrasLeft > 0; extrasLeft--)
             {
                 // Triggers and rules do not run with session_replication_role = replica.
-                var extraState = StateKind.All[_random.Next(StateKind.DirectlyUsableCount)];
-                if (!vector.IsHidden || extraState.SettingName != "session_replication_role")
+                var extraState = StateKind.All[_random.Next(StateKind.BuiltInSettingCount)];
+                if (!vector.HasHiddenEffect || extraState.SettingName != "session_replication_role")
                     await SendToBothAsync(actor, Request.Query(extraState.Sql));
             }
 
-            var sendCount = ending == 0 ? _random.Next(requests.Count) : requests.Count;
+            var sendCount = endingKind == 0 ? _random.Next(requests.Count) : requests.Count;
             var observesEarly = _random.Next(2) == 0;
             foreach (var request in requests.Take(sendCount))
             {
@@ -72,15 +72,15 @@ internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector,
                     _pendingObservation ??= ObserveAsync(observer, user);
             }
 
-            if (ending > 2 && _mayLoseStartupValue)
+            if (endingKind > 2 && _mayLoseStartupValue)
                 await SendToBothAsync(actor, Request.Query("set app.user_id = 7"));
 
-            if (ending == 0)
+            if (endingKind == 0)
                 await AbortMidRequestAsync(actor, requests[sendCount]);
-            else if (ending > 2)
+            else if (endingKind > 2)
                 await StayIdleAsync(actor, observer, user);
             else
-                await DisconnectAsync(actor, gracefully: ending == 2);
+                await DisconnectAsync(actor, gracefully: endingKind == 2);
         }
         catch (XunitException) when (_pendingObservation is not null)
         {
@@ -107,15 +107,18 @@ internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector,
         );
     }
 
-    /// <param name="mayJoin">The preparations may be part of the requests, because both twins will get all.</param>
-    private (Request[] Preparations, IReadOnlyList<Request> GenerateRequests) GenerateRequests(bool mayJoin)
+    /// <param name="mayMergePreparations">The preparations may be merged into the requests, because both connections
+    /// will get every request.</param>
+    private (Request[] Preparations, IReadOnlyList<Request> GenerateRequests) GenerateRequests(
+        bool mayMergePreparations
+    )
     {
-        var i = _random.Next(vector.SettingsOnly ? StateKind.SettingCount : StateKind.All.Length);
-        var kind = StateKind.All[i];
-        if (!vector.IsHidden && kind.IsCustom)
+        var kindIndex = _random.Next(vector.SettingsOnly ? StateKind.SettingCount : StateKind.All.Length);
+        var kind = StateKind.All[kindIndex];
+        if (!vector.HasHiddenEffect && kind.IsCustom)
         {
             var name = _random.Next(2) == 0 ? fixture.NextCustomName() : "app.tenant";
-            kind = StateKind.Set(name, $"of {vector}/{number}");
+            kind = StateKind.Set(name, $"of {vector}/{caseNumber}");
             if (vector == LeakVector.Plain)
                 kind = kind.WithName(SqlSpelling.RandomizeName(_random, name));
         }
@@ -126,16 +129,19 @@ internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector,
 
         _mayLoseStartupValue =
             _hasStartupParameters && vector != LeakVector.Plain && kind.Sql is "reset all" or "reset app.user_id";
-        if (vector.IsHidden)
+        if (vector.HasHiddenEffect)
             _trace.Add($"(by way of {vector}, what follows does this: {kind.Sql})");
-        string[] all = [.. vector.CreateStatements(kind, i).Select(sql => SqlSpelling.Randomize(_random, sql))];
-        var preparationCount = mayJoin ? _random.Next(all.Length) : all.Length - 1;
+        string[] statements =
+        [
+            .. vector.CreateStatements(kind, kindIndex).Select(sql => SqlSpelling.Randomize(_random, sql)),
+        ];
+        var preparationCount = mayMergePreparations ? _random.Next(statements.Length) : statements.Length - 1;
         return (
             [
-                .. all[..preparationCount]
+                .. statements[..preparationCount]
                     .Select(sql => Request.Query(sql) with { Description = SqlSpelling.Shorten(sql) }),
             ],
-            SendMode.CreateRandom(_random, vector, kind, all[preparationCount..])
+            SendMode.CreateRandom(_random, vector, kind, statements[preparationCount..])
         );
     }
 
@@ -146,7 +152,7 @@ internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector,
         Assert.True(difference.Length == 0, $"  and was answered:\n{difference}");
     }
 
-    /// <summary>The connection ends while a request is on its way, whole or not.</summary>
+    /// <summary>Closes the connection after sending all or part of a request.</summary>
     private async Task AbortMidRequestAsync(TwinClient actor, Request request)
     {
         var length = _random.Next(2) == 0 ? request.Bytes.Length : _random.Next(request.Bytes.Length);
@@ -176,12 +182,12 @@ internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector,
             await SendToBothAsync(actor, Request.Query("rollback"));
         _trace.Add("(it stayed)");
         _pendingObservation ??= ObserveAsync(observer, user);
-        await Eventually.DoneOrAsync(_pendingObservation, fixture.IsPinnedAsync);
+        await Eventually.CompletedOrTrueAsync(_pendingObservation, fixture.IsPinnedAsync);
         if (_pendingObservation.IsCompleted)
             await _pendingObservation;
 
         var actual = await ObservedSession.CaptureAsync(actor.Pooled, fixture.CustomNameCount);
-        var difference = actual.DiffForOwner(await actor.GetExpectedAsync(fixture.CustomNameCount));
+        var difference = actual.DiffForOwner(await actor.GetExpectedSessionAsync(fixture.CustomNameCount));
         Assert.True(difference.Length == 0, $"  and sees of its own session afterwards:\n{difference}");
         await DisconnectAsync(actor, gracefully: true);
     }
@@ -194,7 +200,7 @@ internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector,
             AssertSameSession(
                 "was there before",
                 await ObservedSession.CaptureAsync(observer.Pooled, fixture.CustomNameCount),
-                await observer.GetExpectedAsync(fixture.CustomNameCount)
+                await observer.GetExpectedSessionAsync(fixture.CustomNameCount)
             );
             return;
         }
@@ -214,6 +220,8 @@ internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector,
     }
 
     /// <summary>Computes a seed that is stable across processes and releases, unlike <c>HashCode</c>.</summary>
-    private static int GetSeed(string vector, int number) =>
-        Encoding.ASCII.GetBytes($"{vector}/{number}").Aggregate(17, (sum, one) => unchecked((sum * 31) + one));
+    private static int GetSeed(string vectorName, int caseNumber) =>
+        Encoding
+            .ASCII.GetBytes($"{vectorName}/{caseNumber}")
+            .Aggregate(17, (hash, value) => unchecked((hash * 31) + value));
 }

@@ -19,11 +19,11 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
     private PoolerProcess? _pooler;
     private SplittingRelay? _relay;
     private RawClient? _console;
-    private IsolationFixture? _plainFixture;
+    private IsolationFixture? _fixtureWithoutImplicitCalls;
     private int _drainedFindingCount;
 
-    /// <summary>The shop lacks <see cref="ShopSchema.ImplicitCallObjects"/>.</summary>
-    private bool _isPlain;
+    /// <summary>The test schema lacks <see cref="ShopSchema.ImplicitCallObjectsSql"/>.</summary>
+    private bool _omitsImplicitCalls;
 
     /// <summary>Number of custom settings with a fresh name so far.</summary>
     public int CustomNameCount { get; private set; }
@@ -38,9 +38,9 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
         await using (var admin = await postgres.ConnectAsync(_directDatabase, Users.Admin))
         {
             await admin.ExecuteAsync(
-                _isPlain
+                _omitsImplicitCalls
                     ? ShopSchema.Sql
-                    : ShopSchema.FormatRolesSql(Users.Trust) + ShopSchema.Sql + ShopSchema.ImplicitCallObjects
+                    : ShopSchema.FormatRolesSql(Users.Trust) + ShopSchema.Sql + ShopSchema.ImplicitCallObjectsSql
             );
         }
 
@@ -67,8 +67,8 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
             (PoolerConfig.AuditDelaySetting, 0),
             ("ignore_startup_parameters", "")
         );
-        // Only one of the two fixtures splits responses, so that both kinds of arrival are covered.
-        if (!_isPlain)
+        // Only one of the two fixtures splits responses, so that both split and whole responses are covered.
+        if (!_omitsImplicitCalls)
         {
             _relay ??= new SplittingRelay(postgres.Port);
             config.Databases["*"] = $"host=127.0.0.1 port={_relay.Port}";
@@ -81,10 +81,10 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         await using var relay = _relay;
-        await using var plainFixture = _plainFixture;
-        foreach (var twins in _longLivedClients.Values.SelectMany(all => all))
-            await twins.DisposeAsync();
-        foreach (var client in _idleDirectClients.Values.SelectMany(all => all))
+        await using var plainFixture = _fixtureWithoutImplicitCalls;
+        foreach (var twinClient in _longLivedClients.Values.SelectMany(items => items))
+            await twinClient.DisposeAsync();
+        foreach (var client in _idleDirectClients.Values.SelectMany(items => items))
             client.Dispose();
         _console?.Dispose();
         if (_pooler is not null)
@@ -96,14 +96,14 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
     {
         if (vector.IsImplicitCall)
             return this;
-        if (_plainFixture is null)
+        if (_fixtureWithoutImplicitCalls is null)
         {
-            _plainFixture = new(postgres) { _isPlain = true };
-            await _plainFixture.InitializeAsync();
+            _fixtureWithoutImplicitCalls = new(postgres) { _omitsImplicitCalls = true };
+            await _fixtureWithoutImplicitCalls.InitializeAsync();
         }
 
-        await _plainFixture.WaitForSchemaAsync();
-        return _plainFixture;
+        await _fixtureWithoutImplicitCalls.WaitForSchemaAsync();
+        return _fixtureWithoutImplicitCalls;
     }
 
     /// <summary>Waits until the pooler has read the catalog, so that a plain query needs no probe.</summary>
@@ -115,11 +115,11 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
         await Eventually.MatchAsync(
             async () =>
             {
-                var before = await _console.QueryAsync("SHOW STATE_CAUSES");
+                var causesBefore = await _console.QueryAsync("SHOW STATE_CAUSES");
                 // The second query waits for the probe after the first one.
                 await client.QueryAsync("select id as probe from orders");
                 await client.QueryAsync("select id as probe from orders");
-                return (await _console.QueryAsync("SHOW STATE_CAUSES")).Except(before);
+                return (await _console.QueryAsync("SHOW STATE_CAUSES")).Except(causesBefore);
             },
             causes => !causes.Any(line => line.Contains("probe", StringComparison.Ordinal))
         );
@@ -128,15 +128,17 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
     /// <summary>
     /// The audit's findings since the last call. The audit resets what it finds, so clients may not notice those leaks.
     /// </summary>
-    internal string[] DrainFindings()
+    internal string[] DrainAuditFindings()
     {
-        var all = (_pooler?.Log ?? "").Split('\n');
-        string[] found =
+        var items = (_pooler?.Log ?? "").Split('\n');
+        string[] findings =
         [
-            .. all.Where(line => line.Contains("the audit found", StringComparison.Ordinal)).Skip(_drainedFindingCount),
+            .. items
+                .Where(line => line.Contains("the audit found", StringComparison.Ordinal))
+                .Skip(_drainedFindingCount),
         ];
-        _drainedFindingCount += found.Length;
-        return found;
+        _drainedFindingCount += findings.Length;
+        return findings;
     }
 
     internal string NextCustomName() => $"app.fresh{++CustomNameCount}";
@@ -160,13 +162,13 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
     }
 
     /// <summary>An existing client; some of them have changed their settings.</summary>
-    internal async Task<TwinClient> GetLongLivedClientAsync(string user, int number)
+    internal async Task<TwinClient> GetLongLivedClientAsync(string user, int index)
     {
-        if (!_longLivedClients.TryGetValue(user, out var all))
+        if (!_longLivedClients.TryGetValue(user, out var items))
         {
-            _longLivedClients[user] = all = [];
+            _longLivedClients[user] = items = [];
             for (var i = 0; i < LongLivedClientCount; i++)
-                all.Add(
+                items.Add(
                     await ConnectAsync(
                         user,
                         i == 1
@@ -178,11 +180,11 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
                             : []
                     )
                 );
-            await all[2].SendToBothAsync(Request.Query("set statement_timeout = '55555'"));
-            await all[2].SendToBothAsync(Request.Query("set timezone = 'Europe/Oslo'"));
+            await items[2].SendToBothAsync(Request.Query("set statement_timeout = '55555'"));
+            await items[2].SendToBothAsync(Request.Query("set timezone = 'Europe/Oslo'"));
         }
 
-        return all[number % LongLivedClientCount];
+        return items[index % LongLivedClientCount];
     }
 
     /// <summary>Changes both databases, bypassing the pooler.</summary>
@@ -206,11 +208,13 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
             !line.EndsWith('|') && !line.EndsWith("|NULL", StringComparison.Ordinal)
         );
 
-    /// <summary>After a difference nothing on the server can be trusted: the next case gets another one.</summary>
-    internal async Task RestartAsync()
+    /// <summary>
+    /// Replaces the clients and the server connection, whose state cannot be trusted after a difference.
+    /// </summary>
+    internal async Task ReplaceConnectionsAsync()
     {
-        foreach (var twins in _longLivedClients.Values.SelectMany(all => all))
-            await twins.DisposeAsync();
+        foreach (var twinClient in _longLivedClients.Values.SelectMany(items => items))
+            await twinClient.DisposeAsync();
         _longLivedClients.Clear();
         if (_console is not null)
             await _console.QueryAsync("RECONNECT");

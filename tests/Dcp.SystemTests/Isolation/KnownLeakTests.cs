@@ -25,7 +25,7 @@ public sealed class KnownLeakTests(IsolationFixture fixture)
     [InlineData("create temp table tt(a int) PADDING")]
     [InlineData("listen abc PADDING")]
     [InlineData("prepare abc as select 1 PADDING")]
-    public Task Settings_of_a_long_text_end_with_their_client(string sql) => AssertNoLeakAsync(sql);
+    public Task State_from_a_very_long_query_does_not_leak(string sql) => AssertNoLeakAsync(sql);
 
     [Theory]
     [InlineData("begin; set NAME = 'acme'; commit")]
@@ -40,7 +40,7 @@ public sealed class KnownLeakTests(IsolationFixture fixture)
     [InlineData(
         "create or replace function shop.known_too() returns text language sql as $$ select set_config('NAME', 'acme', false) $$\nselect shop.known_too()"
     )]
-    public Task A_tenant_setting_ends_with_its_client(string sql) => AssertNoLeakAsync(sql);
+    public Task A_custom_setting_does_not_leak(string sql) => AssertNoLeakAsync(sql);
 
     /// <summary>The client's own operators and functions must not influence the pooler's queries.</summary>
     [Theory]
@@ -64,7 +64,7 @@ public sealed class KnownLeakTests(IsolationFixture fixture)
     /// A function that was just created or changed on a direct connection leaks no state either.
     /// </summary>
     [Fact]
-    public async Task Settings_of_a_new_function_end_with_their_client()
+    public async Task Settings_from_a_new_or_replaced_function_do_not_leak()
     {
         await fixture.ChangeDirectlyAsync(
             "create or replace function shop.newcomer() returns int language sql as 'select 1'"
@@ -90,14 +90,14 @@ public sealed class KnownLeakTests(IsolationFixture fixture)
 
         List<string> differences = [];
         using var laterClient = await fixture.ConnectNewClientAsync(Users.Trust);
-        foreach (var other in (RawClient[])[earlierClient, laterClient])
+        foreach (var otherClient in (RawClient[])[earlierClient, laterClient])
             differences.Add(
-                (await ObservedSession.CaptureAsync(other, fixture.CustomNameCount)).Diff(
+                (await ObservedSession.CaptureAsync(otherClient, fixture.CustomNameCount)).Diff(
                     fixture.GetFreshSession(Users.Trust)
                 )
             );
         if (differences.Any(difference => difference.Length > 0))
-            await fixture.RestartAsync();
+            await fixture.ReplaceConnectionsAsync();
         Assert.True(
             differences.All(difference => difference.Length == 0),
             $"After\n{SqlSpelling.Shorten(text)}\nanother client sees\n{string.Join('\n', differences)}"

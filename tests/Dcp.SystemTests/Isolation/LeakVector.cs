@@ -5,8 +5,10 @@ namespace Dcp.SystemTests.Isolation;
 /// selects the matching objects of <see cref="ShopSchema"/>.</param>
 internal sealed record LeakVector(string Name, Func<StateKind, int, string> GetSql)
 {
-    /// <summary>The statement's text does not show its effect, which is fixed in the objects of the shop.</summary>
-    public bool IsHidden { get; init; } = true;
+    /// <summary>
+    /// The statement's text does not show its effect, which is built into the objects of the test schema.
+    /// </summary>
+    public bool HasHiddenEffect { get; init; } = true;
 
     /// <summary>For settings only.</summary>
     public bool SettingsOnly { get; init; }
@@ -14,13 +16,13 @@ internal sealed record LeakVector(string Name, Func<StateKind, int, string> GetS
     /// <summary>
     /// The protocol message that carries the statement: a function call and the data of a COPY have their own.
     /// </summary>
-    public CarrierMessage Message { get; init; }
+    public CarrierMessage Carrier { get; init; }
 
     /// <summary>The name and the value of the setting are parameters of a Bind.</summary>
     public bool UsesBindParameters { get; init; }
 
     /// <summary>
-    /// The vector needs an operator, a cast or a domain. See <see cref="ShopSchema.ImplicitCallObjects"/>.
+    /// The vector needs an operator, a cast or a domain. See <see cref="ShopSchema.ImplicitCallObjectsSql"/>.
     /// </summary>
     public bool IsImplicitCall { get; init; }
 
@@ -33,20 +35,20 @@ internal sealed record LeakVector(string Name, Func<StateKind, int, string> GetS
     private const int ReducedCaseCount = 3;
 
     private static int s_objectCounter;
-    private static int s_spareCounter;
+    private static int s_spareFunctionCounter;
 
     /// <summary>Plain statements, with any names and values.</summary>
-    public static LeakVector Plain { get; } = new("statement", (kind, _) => kind.Sql) { IsHidden = false };
+    public static LeakVector Plain { get; } = new("statement", (kind, _) => kind.Sql) { HasHiddenEffect = false };
 
     public static IReadOnlyList<LeakVector> All { get; } =
     [
         Plain,
         new("set_config", (kind, _) => $"select set_config('{kind.SettingName}', '{kind.Value}', false)")
         {
-            IsHidden = false,
+            HasHiddenEffect = false,
             SettingsOnly = true,
         },
-        new("do_block", (kind, _) => $"do $$ begin {kind.FunctionSql}; end $$") { IsHidden = false },
+        new("do_block", (kind, _) => $"do $$ begin {kind.FunctionSql}; end $$") { HasHiddenEffect = false },
         new("do_block_with_function", (_, i) => $"do $$ begin perform shop.f{i}(); end $$"),
         new("procedure", (_, i) => $"call shop.p{i}()"),
         new("sql_function", (_, i) => $"select shop.s{i}()"),
@@ -72,7 +74,7 @@ internal sealed record LeakVector(string Name, Func<StateKind, int, string> GetS
             SettingsOnly = true,
         },
         new("copy_out", (_, i) => $"copy (select shop.f{i}()) to stdout"),
-        new("copy_in", (_, i) => $"copy shop.a{i} from stdin") { Message = CarrierMessage.CopyData },
+        new("copy_in", (_, i) => $"copy shop.a{i} from stdin") { Carrier = CarrierMessage.CopyData },
         new("explain_analyze", (_, i) => $"explain (analyze, costs off, timing off, summary off) select shop.f{i}()"),
         new("create_table_as", (_, i) => $"create table shop.NEW as select shop.f{i}()"),
         new("with_query", (_, i) => $"with done as materialized (select shop.f{i}()) select * from done"),
@@ -81,7 +83,7 @@ internal sealed record LeakVector(string Name, Func<StateKind, int, string> GetS
         new("function_call_message", (kind, _) => $"set_config({kind.SettingName}, {kind.Value}, false)")
         {
             SettingsOnly = true,
-            Message = CarrierMessage.FunctionCall,
+            Carrier = CarrierMessage.FunctionCall,
         },
         .. CreateObjectVectors()
             .Concat(CreateBodyVectors())
@@ -90,14 +92,14 @@ internal sealed record LeakVector(string Name, Func<StateKind, int, string> GetS
     ];
 
     /// <summary>The statements that prepare the vector, and last the one that leaves the state.</summary>
-    public string[] CreateStatements(StateKind kind, int i)
+    public string[] CreateStatements(StateKind kind, int kindIndex)
     {
-        var sql = GetSql(kind, i)
+        var sql = GetSql(kind, kindIndex)
             .Replace("NEW", $"made{Interlocked.Increment(ref s_objectCounter)}", StringComparison.Ordinal);
         if (sql.Contains("SPARE", StringComparison.Ordinal))
             sql = sql.Replace(
                 "SPARE",
-                $"spare{Interlocked.Increment(ref s_spareCounter) % ShopSchema.SpareFunctionCount}",
+                $"spare{Interlocked.Increment(ref s_spareFunctionCounter) % ShopSchema.SpareFunctionCount}",
                 StringComparison.Ordinal
             );
         return sql.Split(StepSeparator);
@@ -118,9 +120,9 @@ internal sealed record LeakVector(string Name, Func<StateKind, int, string> GetS
                 $"explain (analyze, costs off, timing off, summary off) insert into shop.b{i} (id) values (1)"
             ),
             new("sql_prepare", (_, i) => $"prepare NEW as select shop.f{i}() + 1{StepSeparator}execute NEW"),
-            new("bound_values", (one, _) => $"select set_config('{one.SettingName}', '{one.Value}', false)")
+            new("bound_values", (kind, _) => $"select set_config('{kind.SettingName}', '{kind.Value}', false)")
             {
-                IsHidden = false,
+                HasHiddenEffect = false,
                 SettingsOnly = true,
                 UsesBindParameters = true,
             },
@@ -130,10 +132,10 @@ internal sealed record LeakVector(string Name, Func<StateKind, int, string> GetS
         PlpgsqlBody.All.SelectMany<PlpgsqlBody, LeakVector>(body =>
             [
                 new(body.Name, (_, i) => $"select shop.{body.Name}{i}()") { SettingsOnly = body.SettingsOnly },
-                new($"{body.Name}_in_do_block", (one, _) => $"do $$ {body.FormatOpenBlock(one)} end $$")
+                new($"{body.Name}_in_do_block", (kind, _) => $"do $$ {body.FormatBlockWithoutEnd(kind)} end $$")
                 {
                     SettingsOnly = body.SettingsOnly,
-                    IsHidden = false,
+                    HasHiddenEffect = false,
                 },
             ]
         );
@@ -203,15 +205,15 @@ internal sealed record LeakVector(string Name, Func<StateKind, int, string> GetS
     private static LeakVector FromNewRoutine(string name, string routine, string useSql)
     {
         var end = routine.StartsWith("function", StringComparison.Ordinal) ? "return 1; end" : "end";
-        return new(name, (one, _) =>
-            $"create or replace {routine} language plpgsql as $$ begin {one.FunctionSql}; {end} $${StepSeparator}{useSql}"
+        return new(name, (kind, _) =>
+            $"create or replace {routine} language plpgsql as $$ begin {kind.FunctionSql}; {end} $${StepSeparator}{useSql}"
         )
         {
-            IsHidden = false,
+            HasHiddenEffect = false,
         };
     }
 
-    /// <param name="steps">Statements in which <c>#</c> stands for the number of the shop's objects.</param>
+    /// <param name="steps">Statements in which <c>#</c> stands for the index of the state kind.</param>
     private static LeakVector FromSteps(string name, params string[] steps) =>
         new(name, (_, i) => string.Join(StepSeparator, steps).Replace("#", $"{i}", StringComparison.Ordinal));
 }

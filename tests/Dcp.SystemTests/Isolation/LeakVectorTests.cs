@@ -10,10 +10,10 @@ public sealed class LeakVectorTests(PostgresFixture postgres)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using (var admin = await postgres.ConnectAsync(database, Users.Admin))
-            await admin.ExecuteAsync(ShopSchema.Sql + ShopSchema.ImplicitCallObjects);
+            await admin.ExecuteAsync(ShopSchema.Sql + ShopSchema.ImplicitCallObjectsSql);
         using var client = await RawClient.LogInAsync(postgres.Port, database, Users.Trust);
-        var fresh = await ObservedSession.CaptureAsync(client, 0);
-        List<string> ineffective = [];
+        var freshSession = await ObservedSession.CaptureAsync(client, 0);
+        List<string> ineffectiveVectors = [];
         foreach (var vector in LeakVector.All)
         {
             foreach (var kind in StateKind.Samples.Where(kind => kind.SettingName is not null || !vector.SettingsOnly))
@@ -23,13 +23,13 @@ public sealed class LeakVectorTests(PostgresFixture postgres)
                 );
                 var observed = await ObservedSession.CaptureAsync(client, 0);
                 var expectedText = kind.SettingName is null ? "advisory lock" : $"{kind.SettingName} = ";
-                if (!observed.Diff(fresh).Contains(expectedText, StringComparison.Ordinal))
-                    ineffective.Add($"{vector}, {kind.Sql}: {string.Join(", ", response)}");
+                if (!observed.Diff(freshSession).Contains(expectedText, StringComparison.Ordinal))
+                    ineffectiveVectors.Add($"{vector}, {kind.Sql}: {string.Join(", ", response)}");
                 Assert.Empty(await client.QueryAsync("discard all"));
             }
         }
 
         // Custom settings are not in pg_settings, so that UPDATE has no effect.
-        Assert.Equal(["update_pg_settings, set hidden.tenant = 'acme': "], ineffective);
+        Assert.Equal(["update_pg_settings, set hidden.tenant = 'acme': "], ineffectiveVectors);
     }
 }

@@ -16,24 +16,24 @@ public sealed class LoginParametersTests(PostgresFixture postgres)
     public async Task A_client_that_logs_in_after_a_change_gets_the_new_database_s_parameters(string command)
     {
         ConnectionPath.SkipUnlessServersAreShared();
-        var (blue, green) = (await postgres.CreateDatabaseAsync(), await postgres.CreateDatabaseAsync());
+        var (oldDatabase, newDatabase) = (await postgres.CreateDatabaseAsync(), await postgres.CreateDatabaseAsync());
         await using var admin = await postgres.ConnectAsync("postgres", Users.Admin);
         await admin.ExecuteAsync(
-            $"alter database {blue} set timezone = '{OldTimeZone}'; alter database {green} set timezone = '{NewTimeZone}'"
+            $"alter database {oldDatabase} set timezone = '{OldTimeZone}'; alter database {newDatabase} set timezone = '{NewTimeZone}'"
         );
         var config = PoolerConfig.For(postgres.Server);
-        config.Databases["shop"] = $"host=127.0.0.1 port={postgres.Port} dbname={blue}";
+        config.Databases["shop"] = $"host=127.0.0.1 port={postgres.Port} dbname={oldDatabase}";
         await using var pooler = await DcpProcess.StartAsync(config);
         await AssertLoginParametersAsync(pooler, OldTimeZone);
 
         if (command == "RELOAD")
         {
-            config.Databases["shop"] = $"host=127.0.0.1 port={postgres.Port} dbname={green}";
+            config.Databases["shop"] = $"host=127.0.0.1 port={postgres.Port} dbname={newDatabase}";
             await pooler.RewriteAsync(config);
         }
         else
         {
-            await admin.ExecuteAsync($"alter database {blue} set timezone = '{NewTimeZone}'");
+            await admin.ExecuteAsync($"alter database {oldDatabase} set timezone = '{NewTimeZone}'");
         }
 
         (await pooler.ConsoleAsync(command)).EnsureSuccess();
@@ -42,14 +42,14 @@ public sealed class LoginParametersTests(PostgresFixture postgres)
         await AssertLoginParametersAsync(pooler, NewTimeZone);
     }
 
-    private static async Task AssertLoginParametersAsync(PoolerProcess pooler, string expected)
+    private static async Task AssertLoginParametersAsync(PoolerProcess pooler, string expectedTimeZone)
     {
-        using var one = await RawClient.LogInAsync(pooler.Port, "shop", Users.Trust);
-        using var two = await RawClient.LogInAsync(pooler.Port, "shop", Users.Trust);
-        foreach (var client in (RawClient[])[one, two])
+        using var firstClient = await RawClient.LogInAsync(pooler.Port, "shop", Users.Trust);
+        using var secondClient = await RawClient.LogInAsync(pooler.Port, "shop", Users.Trust);
+        foreach (var client in (RawClient[])[firstClient, secondClient])
         {
-            Assert.Equal(expected, client.Parameters["TimeZone"]);
-            Assert.Equal([expected], await client.QueryAsync("show timezone"));
+            Assert.Equal(expectedTimeZone, client.Parameters["TimeZone"]);
+            Assert.Equal([expectedTimeZone], await client.QueryAsync("show timezone"));
         }
     }
 }

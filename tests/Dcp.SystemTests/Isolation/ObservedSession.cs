@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Dcp.SystemTests.Isolation;
 
-/// <summary>All that a client can see of its session, a line for each thing.</summary>
+/// <summary>A snapshot of the session state that a client can see, one line per item.</summary>
 internal sealed class ObservedSession
 {
     /// <summary>The first query, which contains nothing that could make a pooler reset the session.</summary>
@@ -18,21 +18,21 @@ internal sealed class ObservedSession
     /// <param name="customNameCount">Number of custom settings with a fresh name so far.</param>
     public static async Task<ObservedSession> CaptureAsync(RawClient client, int customNameCount)
     {
-        var ordinary = await client.QueryAsync(PlainSql);
+        var plainResponse = await client.QueryAsync(PlainSql);
         Assert.False(
-            ordinary.Contains(RawClient.ConnectionEnded),
-            $"A client that only wants to look is told: {string.Join(", ", ordinary)}"
+            plainResponse.Contains(RawClient.ConnectionEnded),
+            $"A client that only wants to look is told: {string.Join(", ", plainResponse)}"
         );
-        var write = await client.QueryAsync("update public.orders set id = id where id = 1");
-        var session = await client.QueryAsync(BuildSessionSql(customNameCount));
+        var updateResponse = await client.QueryAsync("update public.orders set id = id where id = 1");
+        var sessionLines = await client.QueryAsync(BuildSessionSql(customNameCount));
         var lastval = await client.QueryAsync("select pg_catalog.lastval() > 0");
         var currval = await client.QueryAsync("select pg_catalog.currval('shop.numbers') > 0");
         return new([
-            $"an ordinary query = {string.Join(", ", ordinary)}",
-            $"an ordinary update = {string.Join(", ", write)}",
+            $"an ordinary query = {string.Join(", ", plainResponse)}",
+            $"an ordinary update = {string.Join(", ", updateResponse)}",
             $"lastval = {string.Join(", ", lastval)}",
             $"currval = {string.Join(", ", currval)}",
-            .. session.Select(line => WithoutOrigin(line, client)),
+            .. sessionLines.Select(line => WithoutSettingSource(line, client)),
             .. client.Parameters.Select(parameter => $"told {parameter.Key} = {parameter.Value}"),
         ]);
     }
@@ -60,8 +60,8 @@ internal sealed class ObservedSession
     /// </summary>
     public string DiffForOwner(ObservedSession expected)
     {
-        HashSet<string> lost = [.. _lines.Where(DocumentedLimits.IsAllowedLoss).Select(GetKey)];
-        return Without(lost).Diff(expected.Without(lost));
+        HashSet<string> lostKeys = [.. _lines.Where(DocumentedLimits.IsAllowedLoss).Select(GetKey)];
+        return Without(lostKeys).Diff(expected.Without(lostKeys));
     }
 
     private ObservedSession Without(HashSet<string> keys) => new(_lines.Where(line => !keys.Contains(GetKey(line))));
@@ -69,7 +69,7 @@ internal sealed class ObservedSession
     /// <summary>
     /// Removes the source of a reported parameter. A pooler restores those with SET, so only the value counts.
     /// </summary>
-    private static string WithoutOrigin(string line, RawClient client) =>
+    private static string WithoutSettingSource(string line, RawClient client) =>
         line.EndsWith(SetByClientSuffix, StringComparison.Ordinal)
         && client.Parameters.ContainsKey(GetKey(line)["setting ".Length..])
             ? line[..^SetByClientSuffix.Length]

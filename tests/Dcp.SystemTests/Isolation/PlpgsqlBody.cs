@@ -1,8 +1,8 @@
 namespace Dcp.SystemTests.Isolation;
 
 /// <summary>Code in PL/pgSQL that leaves session state. It runs as a stored function and as a DO block.</summary>
-/// <param name="Code">The statements. They may use the variable <c>v</c>, and <c>never</c>, which is false.</param>
-internal sealed record PlpgsqlBody(string Name, Func<StateKind, string> Code)
+/// <param name="GetCode">The statements. They may use the variable <c>v</c>, and <c>never</c>, which is false.</param>
+internal sealed record PlpgsqlBody(string Name, Func<StateKind, string> GetCode)
 {
     public bool SettingsOnly { get; private init; }
 
@@ -52,10 +52,11 @@ internal sealed record PlpgsqlBody(string Name, Func<StateKind, string> Code)
     ];
 
     /// <summary>The whole block, without its last END.</summary>
-    public string FormatOpenBlock(StateKind kind) => $"declare v text; never boolean := false; begin {Code(kind)};";
+    public string FormatBlockWithoutEnd(StateKind kind) =>
+        $"declare v text; never boolean := false; begin {GetCode(kind)};";
 
-    private static PlpgsqlBody ForSettings(string name, Func<StateKind, string> code) =>
-        new(name, code) { SettingsOnly = true };
+    private static PlpgsqlBody ForSettings(string name, Func<StateKind, string> getCode) =>
+        new(name, getCode) { SettingsOnly = true };
 
     private static string QuoteLiteral(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
 

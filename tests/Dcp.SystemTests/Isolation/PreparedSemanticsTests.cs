@@ -13,7 +13,7 @@ namespace Dcp.SystemTests.Isolation;
 /// statement. Requests with » between them are sent together. The line "move" removes the server's statements, as if
 /// the clients had moved to another server.
 /// </remarks>
-public sealed class PreparedSemanticsTests(PostgresFixture postgres, TwoServerFixture servers)
+public sealed class PreparedSemanticsTests(PostgresFixture postgres, TwoServerFixture twoServerPooler)
     : IClassFixture<TwoServerFixture>
 {
     private const string SchemaSql = """
@@ -28,20 +28,20 @@ public sealed class PreparedSemanticsTests(PostgresFixture postgres, TwoServerFi
         """;
 
     private const string MidnightSql = "select extract(epoch from timestamptz '2024-03-01 00:00')";
-    private const string OverloadSql = "create function f(int) returns text language sql as $$ select 'int' $$";
+    private const string CreateOverloadSql = "create function f(int) returns text language sql as $$ select 'int' $$";
 
     private static readonly Dictionary<string, string> s_scripts = new()
     {
         ["an overload through the pooler"] = $"""
             a: parse s select f(1) | run s
-            c: {OverloadSql}
+            c: {CreateOverloadSql}
             b: parse s select f(1) | run s
             a: run s
             a: parse again select f(1) | run again | run s
             """,
         ["an overload that bypasses the pooler"] = $"""
             a: parse s select f(1) | run s
-            x: {OverloadSql}
+            x: {CreateOverloadSql}
             b: parse s select f(1)
             b: run s
             """,
@@ -295,7 +295,7 @@ public sealed class PreparedSemanticsTests(PostgresFixture postgres, TwoServerFi
     [InlineData("do $$ begin execute lower('DEALLOCATE ALL'); end $$")]
     [InlineData("select forget()")]
     [InlineData("select forget() | select 1 / 0")]
-    public Task A_deallocation_without_a_command_tag_spares_other_clients(string sql) =>
+    public Task A_DEALLOCATE_without_a_command_tag_keeps_other_clients_statements(string sql) =>
         CompareAsync(
             $"""
             a: parse s select 1 | parse other select 2
@@ -321,23 +321,26 @@ public sealed class PreparedSemanticsTests(PostgresFixture postgres, TwoServerFi
 
     private async Task CompareAsync(string script)
     {
-        var direct = await RunScenarioAsync(postgres.Port, script);
-        Assert.DoesNotContain("error 42601", direct, StringComparison.Ordinal);
-        var pooled = await RunScenarioAsync(servers.Port, script);
-        Assert.True(direct == pooled, $"directly:\n{direct}\nthrough the pooler:\n{pooled}");
+        var directTranscript = await RunScenarioAsync(postgres.Port, script);
+        Assert.DoesNotContain("error 42601", directTranscript, StringComparison.Ordinal);
+        var pooledTranscript = await RunScenarioAsync(twoServerPooler.Port, script);
+        Assert.True(
+            directTranscript == pooledTranscript,
+            $"directly:\n{directTranscript}\nthrough the pooler:\n{pooledTranscript}"
+        );
     }
 
     private async Task<string> RunScenarioAsync(int port, string script)
     {
-        var database = await servers.ResetDatabaseAsync();
+        var database = await twoServerPooler.ResetDatabaseAsync();
         using var a = await RawClient.LogInAsync(port, database, Users.Admin);
         using var b = await RawClient.LogInAsync(port, database, Users.Admin);
         using var c = await RawClient.LogInAsync(port, database, Users.Admin);
         using var x = await RawClient.LogInAsync(postgres.Port, database, Users.Admin);
-        using var other = await RawClient.LogInAsync(port, database, Users.Admin);
-        using var holder = await RawClient.LogInAsync(port, database, Users.Admin);
-        Assert.Empty(await other.QueryAsync(SchemaSql));
-        await holder.QueryAsync("begin");
+        using var helperClient = await RawClient.LogInAsync(port, database, Users.Admin);
+        using var serverHolder = await RawClient.LogInAsync(port, database, Users.Admin);
+        Assert.Empty(await helperClient.QueryAsync(SchemaSql));
+        await serverHolder.QueryAsync("begin");
 
         Dictionary<char, RawClient> clients = new()
         {
@@ -351,13 +354,13 @@ public sealed class PreparedSemanticsTests(PostgresFixture postgres, TwoServerFi
         {
             var response = await (
                 line == "move"
-                    ? other.QueryAsync("deallocate all")
+                    ? helperClient.QueryAsync("deallocate all")
                     : clients[line[0]].QueryAsync(Request.Pipeline(line[3..].Split(" » ").Select(ParseRequest)))
             );
             responses.Add($"{line} -> {string.Join(", ", response)}");
         }
 
-        await holder.QueryAsync("commit");
+        await serverHolder.QueryAsync("commit");
         return string.Join('\n', responses);
     }
 }

@@ -3,7 +3,7 @@ using Dcp.SystemTests.Wire;
 
 namespace Dcp.SystemTests.Isolation;
 
-/// <summary>Settings travel in front of a client's request, on the one server that all clients share here.</summary>
+/// <summary>dcp prepends a client's settings to its request. All clients here share one server.</summary>
 public sealed class PrependedSyncTests(PostgresFixture postgres)
 {
     private const string TenantSql = "select current_setting('app.tenant', true)";
@@ -37,14 +37,14 @@ public sealed class PrependedSyncTests(PostgresFixture postgres)
 
         Assert.Equal(["anna"], await anna.QueryAsync(ExtendedQuery(TenantSql)));
         Assert.Equal(["ben"], await ben.QueryAsync(ExtendedQuery(TenantSql)));
-        var pipeline = await anna.QueryAsync(Request.Pipeline([ExtendedQuery(sql), ExtendedQuery(TenantSql)]));
-        Assert.Equal("anna", pipeline[^1]);
+        var pipelineResponse = await anna.QueryAsync(Request.Pipeline([ExtendedQuery(sql), ExtendedQuery(TenantSql)]));
+        Assert.Equal("anna", pipelineResponse[^1]);
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_request_does_not_run_if_its_client_s_role_is_removed(bool extended)
+    public async Task A_request_does_not_run_if_its_client_s_role_is_removed(bool usesExtendedProtocol)
     {
         await using var pooler = await StartAsync();
         var role = $"gone_{Guid.NewGuid():N}";
@@ -54,15 +54,17 @@ public sealed class PrependedSyncTests(PostgresFixture postgres)
         await anna.QueryAsync($"set role {role}");
         await ben.QueryAsync($"drop role {role}");
 
-        const string insert = "insert into notes values (current_user)";
-        var response = await anna.QueryAsync(extended ? ExtendedQuery(insert) : Request.Query($"rollback; {insert}"));
+        const string insertSql = "insert into notes values (current_user)";
+        var response = await anna.QueryAsync(
+            usesExtendedProtocol ? ExtendedQuery(insertSql) : Request.Query($"rollback; {insertSql}")
+        );
 
         Assert.Equal(RawClient.ConnectionEnded, response[^1]);
         Assert.Equal(["0"], await ben.QueryAsync("select count(*) from notes"));
     }
 
     [Fact]
-    public async Task A_client_is_notified_of_its_own_change_to_the_value_that_the_last_client_had()
+    public async Task ParameterStatus_is_sent_even_if_the_previous_client_had_the_same_value()
     {
         await using var pooler = await StartAsync();
         using var anna = await pooler.LogInAsync();
@@ -132,7 +134,7 @@ public sealed class PrependedSyncTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task Settings_from_opaque_code_are_tracked_although_it_set_none_before()
+    public async Task Settings_from_dynamic_SQL_are_tracked_after_calls_that_set_none()
     {
         await using var pooler = await StartAsync();
         using var anna = await pooler.LogInAsync();

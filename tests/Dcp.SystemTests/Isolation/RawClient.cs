@@ -12,7 +12,7 @@ namespace Dcp.SystemTests.Isolation;
 /// </summary>
 internal sealed class RawClient : IDisposable
 {
-    /// <summary>The last line of a response when there will be no other.</summary>
+    /// <summary>The last line of a response if the connection has closed.</summary>
     public const string ConnectionEnded = "the connection ended";
 
     private const int MaxMessageLength = 64 * 1024 * 1024;
@@ -22,7 +22,7 @@ internal sealed class RawClient : IDisposable
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly MessageAssembler _assembler = new(MaxMessageLength);
     private readonly byte[] _buffer = new byte[64 * 1024];
-    private List<string> _response = [];
+    private List<string> _responseLines = [];
     private int _readyCount;
 
     /// <summary>
@@ -75,7 +75,7 @@ internal sealed class RawClient : IDisposable
     public Task SendAsync(Request request) => SendAsync(request.Bytes, request.SplitPoints);
 
     /// <summary>
-    /// Rows, tags and errors up to so many ReadyForQuery. The end of the connection is a line as well, the last one.
+    /// Reads rows and errors up to the given number of ReadyForQuery messages. A closed connection adds a last line.
     /// </summary>
     public async Task<List<string>> ReceiveAsync(int responseCount)
     {
@@ -94,12 +94,12 @@ internal sealed class RawClient : IDisposable
             }
             catch (OperationCanceledException)
             {
-                Assert.Fail($"No answer any more after: {string.Join(", ", _response)}");
+                Assert.Fail($"No answer any more after: {string.Join(", ", _responseLines)}");
             }
 
             if (length == 0)
             {
-                _response.Add(ConnectionEnded);
+                _responseLines.Add(ConnectionEnded);
                 break;
             }
 
@@ -107,8 +107,8 @@ internal sealed class RawClient : IDisposable
         }
 
         _readyCount -= responseCount;
-        var response = _response;
-        _response = [];
+        var response = _responseLines;
+        _responseLines = [];
         return response;
     }
 
@@ -164,16 +164,16 @@ internal sealed class RawClient : IDisposable
                 IsInTransaction = body[0] != (byte)TransactionStatus.Idle;
                 break;
             case BackendCode.DataRow when DataRowMessage.TryParse(body, out var row):
-                _response.Add(FormatRow(row));
+                _responseLines.Add(FormatRow(row));
                 break;
             case BackendCode.CopyData:
-                _response.Add(Encoding.UTF8.GetString(body).TrimEnd('\n'));
+                _responseLines.Add(Encoding.UTF8.GetString(body).TrimEnd('\n'));
                 break;
             case BackendCode.FunctionCallResponse:
-                _response.Add(Encoding.UTF8.GetString(body[4..]));
+                _responseLines.Add(Encoding.UTF8.GetString(body[4..]));
                 break;
             case BackendCode.ErrorResponse when ErrorFields.TryParse(body, out var error):
-                _response.Add($"error {error!.SqlState}: {error.Message}");
+                _responseLines.Add($"error {error!.SqlState}: {error.Message}");
                 break;
             case BackendCode.ParameterStatus
                 when ParameterStatusMessage.TryParse(body, out var parameter)

@@ -28,11 +28,11 @@ internal sealed record Request(string Description, byte[] Bytes, int ResponseCou
     /// <summary>Joins requests, so that they are sent together.</summary>
     public static Request Pipeline(IEnumerable<Request> requests)
     {
-        Request[] all = [.. requests];
+        Request[] parts = [.. requests];
         return new(
-            string.Join("  »  ", all.Select(one => one.Description)),
-            [.. all.SelectMany(one => one.Bytes)],
-            all.Sum(one => one.ResponseCount)
+            string.Join("  »  ", parts.Select(request => request.Description)),
+            [.. parts.SelectMany(request => request.Bytes)],
+            parts.Sum(request => request.ResponseCount)
         );
     }
 }

@@ -15,8 +15,8 @@ public sealed class RestoreTests(PostgresFixture postgres)
     [InlineData("alter role $db rename to $db_old")]
     [InlineData($"alter role $db rename to $db_old; {CreateRoleSql}")]
     [InlineData($"drop role $db; {CreateRoleSql}")]
-    public Task A_revoked_dropped_or_renamed_role_is_checked_again_for_new_clients(string change) =>
-        RunAsync(
+    public Task A_revoked_dropped_or_renamed_role_is_checked_again_for_new_clients(string changeSql) =>
+        AssertLikeDirectAsync(
             $"""
             admin: {CreateRoleSql}
             a logs in with -c role=$db
@@ -24,7 +24,7 @@ public sealed class RestoreTests(PostgresFixture postgres)
             a: begin
             b: select current_user
             a: commit
-            admin: {change}
+            admin: {changeSql}
             c logs in with -c role=$db
             d: set role $db
             e: begin
@@ -37,7 +37,7 @@ public sealed class RestoreTests(PostgresFixture postgres)
 
     [Fact]
     public Task A_revoked_setting_is_rejected_for_new_clients() =>
-        RunAsync(
+        AssertLikeDirectAsync(
             $"""
             admin: {CreateRoleSql}; grant set on parameter session_replication_role to $db
             a: set session_replication_role = replica
@@ -54,7 +54,7 @@ public sealed class RestoreTests(PostgresFixture postgres)
     [InlineData("set session_replication_role = replica; set session_replication_role = origin", 2)]
     [InlineData("set session_replication_role = replica", 3)]
     public Task A_setting_of_a_security_definer_function_disconnects_no_client(string body, int poolSize) =>
-        RunAsync(
+        AssertLikeDirectAsync(
             $"""
             admin: create function quietly() returns void language plpgsql security definer as $$begin {body}; end$$
             a: begin; select quietly()
@@ -78,7 +78,7 @@ public sealed class RestoreTests(PostgresFixture postgres)
     [InlineData("begin; select become('$db')")]
     [InlineData("begin; do $$begin execute 'set local ro' || 'le $db'; end$$")]
     public Task A_setting_that_only_the_role_may_change_stays_with_its_client(string roleChange) =>
-        RunAsync(
+        AssertLikeDirectAsync(
             $"""
             admin: create role $db; create role $db_gate noinherit in role $db role {Users.Trust}; grant set on parameter session_replication_role to $db
             admin: create function become(r text) returns text language sql as $$select set_config('role', r, true)$$
@@ -97,7 +97,7 @@ public sealed class RestoreTests(PostgresFixture postgres)
 
     [Fact]
     public Task A_privileged_startup_parameter_can_be_changed_and_reset_under_any_role() =>
-        RunAsync(
+        AssertLikeDirectAsync(
             $"""
             admin: {CreateRoleSql}; grant set on parameter session_replication_role to $db; create role $db_guest role {Users.Trust}
             a logs in with -c session_replication_role=replica
@@ -116,7 +116,7 @@ public sealed class RestoreTests(PostgresFixture postgres)
     [InlineData("a: set pg_trgm.similarity_threshold = 7")]
     [InlineData("a logs in with -c pg_trgm.similarity_threshold=7")]
     public Task A_setting_that_a_loaded_library_rejects_is_dropped(string line) =>
-        RunAsync(
+        AssertLikeDirectAsync(
             $"""
             admin: create extension pg_trgm
             {line}
@@ -131,7 +131,7 @@ public sealed class RestoreTests(PostgresFixture postgres)
     [InlineData("b: set temp_buffers = '64MB'")]
     [InlineData("b logs in with -c temp_buffers=64MB")]
     public Task Temp_buffers_can_be_set_after_another_client_has_used_a_temporary_table(string line) =>
-        RunAsync(
+        AssertLikeDirectAsync(
             $"""
             a: create temp table scratch as select 1; drop table scratch
             {line}
@@ -143,7 +143,7 @@ public sealed class RestoreTests(PostgresFixture postgres)
 
     [Fact]
     public Task A_loaded_library_stays_with_its_client() =>
-        RunAsync(
+        AssertLikeDirectAsync(
             """
             root: load 'auto_explain'
             root: select count(*) > 0 from pg_settings where name like 'auto_explain.%'
@@ -157,13 +157,13 @@ public sealed class RestoreTests(PostgresFixture postgres)
     [InlineData("begin; create temp table scratch()", "commit")]
     [InlineData("create temp table scratch()", "drop table scratch")]
     [InlineData("select 1", "set work_mem = 5120")]
-    public Task A_failed_copy_ends_no_session(string before, string after) =>
-        RunAsync(
+    public Task A_failed_copy_ends_no_session(string sqlBefore, string sqlAfter) =>
+        AssertLikeDirectAsync(
             $"""
             a: create table notes(n int)
-            a: {before}
+            a: {sqlBefore}
             a: » copy notes from stdin
-            a: {after}
+            a: {sqlAfter}
             a: set app.tenant = 'b' » copy notes from stdin
             b: show work_mem
             a: show work_mem
@@ -177,7 +177,7 @@ public sealed class RestoreTests(PostgresFixture postgres)
     [InlineData("begin; set local timezone = 'Asia/Tokyo'; PREPARE; commit")]
     [InlineData("begin|set timezone = 'Asia/Tokyo'|PREPARE|rollback")]
     public Task A_statement_keeps_the_settings_that_it_was_prepared_with(string lines) =>
-        RunAsync(
+        AssertLikeDirectAsync(
             $"""
             a: {lines.Replace(
                 "PREPARE",
@@ -195,7 +195,7 @@ public sealed class RestoreTests(PostgresFixture postgres)
 
     [Fact]
     public Task A_statement_keeps_its_parse_time_and_outlives_a_missing_table() =>
-        RunAsync(
+        AssertLikeDirectAsync(
             """
             a: create table notes(n int); prepare notes as table notes
             b: drop table notes
@@ -210,6 +210,6 @@ public sealed class RestoreTests(PostgresFixture postgres)
             poolSize: 2
         );
 
-    private Task RunAsync(string script, int poolSize = 1) =>
+    private Task AssertLikeDirectAsync(string script, int poolSize = 1) =>
         Scenario.AssertLikeDirectAsync(postgres.Server, script, poolSize);
 }

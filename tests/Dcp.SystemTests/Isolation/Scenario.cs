@@ -27,8 +27,8 @@ internal sealed class Scenario(PostgresServer server, int port, string database)
         config.Settings.Remove("ignore_startup_parameters");
         config.Databases["*"] += $" {entryOptions}";
         await using var pooler = await DcpProcess.StartAsync(config);
-        var direct = await RunAsync(server, server.Port, script);
-        Assert.Equal(direct, await RunAsync(server, pooler.Port, script));
+        var directTranscript = await RunAsync(server, server.Port, script);
+        Assert.Equal(directTranscript, await RunAsync(server, pooler.Port, script));
     }
 
     public void Dispose()
@@ -76,40 +76,42 @@ internal sealed class Scenario(PostgresServer server, int port, string database)
 
     private async Task<string> RunAsync(string line)
     {
-        var name = line[..line.IndexOfAny([' ', ':'])];
-        var rest = line[name.Length..];
-        if (rest == " disconnects")
+        var clientName = line[..line.IndexOfAny([' ', ':'])];
+        var action = line[clientName.Length..];
+        if (action == " disconnects")
         {
-            await _clients[name].TerminateAsync();
-            return $"{_clients.Remove(name)}";
+            await _clients[clientName].TerminateAsync();
+            return $"{_clients.Remove(clientName)}";
         }
 
-        if (!_clients.TryGetValue(name, out var client))
+        if (!_clients.TryGetValue(clientName, out var client))
         {
-            var options = rest.StartsWith(':') ? "" : rest[" logs in with ".Length..];
+            var options = action.StartsWith(':') ? "" : action[" logs in with ".Length..];
             var (targetPort, user) =
-                name == "admin" ? (server.Port, Users.Admin) : (port, name == "root" ? Users.Admin : Users.Trust);
+                clientName == "admin"
+                    ? (server.Port, Users.Admin)
+                    : (port, clientName == "root" ? Users.Admin : Users.Trust);
             try
             {
-                _clients[name] = client = await RawClient.LogInAsync(
+                _clients[clientName] = client = await RawClient.LogInAsync(
                     targetPort,
                     database,
                     user,
                     new KeyValuePair<string, string>("options", options)
                 );
             }
-            catch (Xunit.Sdk.TrueException) when (!rest.StartsWith(':'))
+            catch (Xunit.Sdk.TrueException) when (!action.StartsWith(':'))
             {
                 return "refused";
             }
 
-            if (!rest.StartsWith(':'))
+            if (!action.StartsWith(':'))
                 return "accepted";
         }
 
-        var response = await client.QueryAsync(ParseRequest(rest[2..]));
+        var response = await client.QueryAsync(ParseRequest(action[2..]));
         Assert.True(
-            name != "admin" || !response.Exists(text => text.StartsWith("error", StringComparison.Ordinal)),
+            clientName != "admin" || !response.Exists(text => text.StartsWith("error", StringComparison.Ordinal)),
             string.Join(", ", response)
         );
         return $"{string.Join(", ", response)} ({client.Parameters["TimeZone"]}, {client.Parameters["default_transaction_read_only"]})";

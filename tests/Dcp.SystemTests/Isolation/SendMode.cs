@@ -5,8 +5,8 @@ using Dcp.SystemTests.Wire;
 namespace Dcp.SystemTests.Isolation;
 
 /// <summary>
-/// The forms in which a statement can be sent: messages, transactions, neighbours in the same text or packet, and
-/// pieces.
+/// The forms in which a statement can be sent: messages, transactions, other statements in the same query or packet,
+/// and split packets.
 /// </summary>
 internal static class SendMode
 {
@@ -16,7 +16,7 @@ internal static class SendMode
     private static readonly Request s_begin = Request.Query("begin");
     private static readonly Request s_commit = Request.Query("commit");
     private static readonly Request s_rollback = Request.Query("rollback");
-    private static readonly Request s_failure = Request.Query("select 1 / 0");
+    private static readonly Request s_failingQuery = Request.Query("select 1 / 0");
 
     /// <summary>
     /// Settings that change how SQL is lexed, each with a statement that hides its neighbours from a lexer with other
@@ -75,17 +75,17 @@ internal static class SendMode
         // In a failed transaction, dcp answers the Bind of a statement that code has deallocated with 25P02, not 26000.
         var maxRuns = kind.Sql == "deallocate all" && vector != LeakVector.Plain ? 1 : 3;
         var mainRequest =
-            vector.Message == CarrierMessage.FunctionCall ? CreateFunctionCall(kind)
+            vector.Carrier == CarrierMessage.FunctionCall ? CreateFunctionCall(kind)
             : vector.UsesBindParameters ? CreateBoundSetConfig(random, kind)
             : statements.Length > 1 ? CreateMultiStatement(random, statements)
-            : CreateStatement(random, statements[0], decoy, vector.Message == CarrierMessage.CopyData, maxRuns);
-        Request[] all = random.Next(20) switch
+            : CreateStatement(random, statements[0], decoy, vector.Carrier == CarrierMessage.CopyData, maxRuns);
+        Request[] requests = random.Next(20) switch
         {
             0 or 1 or 2 or 3 => [s_begin, mainRequest, s_commit],
             4 => [s_begin, mainRequest, s_rollback],
             5 => [s_begin, Request.Query("savepoint here"), mainRequest, Request.Query("rollback to here"), s_commit],
-            6 or 7 => [s_begin, mainRequest, s_commit, s_failure],
-            8 => [s_begin, mainRequest, s_failure, s_commit],
+            6 or 7 => [s_begin, mainRequest, s_commit, s_failingQuery],
+            8 => [s_begin, mainRequest, s_failingQuery, s_commit],
             9 => [s_begin, Request.Query("savepoint here"), mainRequest, Request.Query("release here"), s_commit],
             10 => [s_begin, mainRequest, Request.Query("commit and chain"), s_rollback],
             11 =>
@@ -93,7 +93,7 @@ internal static class SendMode
                 s_begin,
                 mainRequest,
                 Request.Query("savepoint here"),
-                s_failure,
+                s_failingQuery,
                 Request.Query("rollback to here"),
                 s_commit,
             ],
@@ -101,16 +101,16 @@ internal static class SendMode
             _ => [mainRequest],
         };
         if (setupSql is not null)
-            all = [Request.Query(setupSql), .. all];
+            requests = [Request.Query(setupSql), .. requests];
         if (isPostgres && random.Next(3) == 0)
-            all = [.. all, .. Enumerable.Range(0, random.Next(1, 4)).Select(_ => CreateDriverReset(random))];
+            requests = [.. requests, .. Enumerable.Range(0, random.Next(1, 4)).Select(_ => CreateDriverReset(random))];
         return random.Next(6) switch
         {
-            0 => [Request.Pipeline(all)],
-            1 => [Request.Pipeline([Request.Query("select 2"), .. all, Request.Query("select 3")])],
+            0 => [Request.Pipeline(requests)],
+            1 => [Request.Pipeline([Request.Query("select 2"), .. requests, Request.Query("select 3")])],
             2 =>
             [
-                .. all.Select(request =>
+                .. requests.Select(request =>
                     request with
                     {
                         SplitPoints =
@@ -120,17 +120,17 @@ internal static class SendMode
                     }
                 ),
             ],
-            _ => all,
+            _ => requests,
         };
     }
 
-    /// <summary>One message and nothing around it.</summary>
-    /// <param name="i">The number of the vector's objects.</param>
-    public static Request CreateSimple(LeakVector vector, StateKind kind, int i)
+    /// <summary>Creates the plainest request for a vector, without a transaction or other statements.</summary>
+    /// <param name="kindIndex">The state kind's index, which selects the schema objects.</param>
+    public static Request CreateSimple(LeakVector vector, StateKind kind, int kindIndex)
     {
-        var statements = vector.CreateStatements(kind, i);
+        var statements = vector.CreateStatements(kind, kindIndex);
         var sql = statements[^1];
-        return vector.Message switch
+        return vector.Carrier switch
         {
             CarrierMessage.FunctionCall => CreateFunctionCall(kind),
             CarrierMessage.CopyData => Request.Create(sql, 1, Send.Query(sql), Send.CopyData("1\n"), Send.CopyDone),
@@ -184,7 +184,7 @@ internal static class SendMode
 
     private static Request CreateStatement(Random random, string sql, string decoy, bool hasCopyData, int maxRuns)
     {
-        Action<IBufferWriter<byte>>[] data = hasCopyData ? [Send.CopyData("1\n"), Send.CopyDone] : [];
+        Action<IBufferWriter<byte>>[] copyMessages = hasCopyData ? [Send.CopyData("1\n"), Send.CopyDone] : [];
         var description = SqlSpelling.Shorten(sql);
         switch (random.Next(18))
         {
@@ -192,22 +192,32 @@ internal static class SendMode
                 return Request.Create(
                     $"unnamed statement: {description}",
                     1,
-                    [Send.Parse("", sql), Send.Bind(""), Send.Execute, .. data, Send.Sync]
+                    [Send.Parse("", sql), Send.Bind(""), Send.Execute, .. copyMessages, Send.Sync]
                 );
             case 2:
                 return Request.Create(
                     $"unnamed statement, described: {description}",
                     1,
-                    [Send.Parse("", sql), Send.Describe(""), Send.Bind(""), Send.Execute, .. data, Send.Sync]
+                    [Send.Parse("", sql), Send.Describe(""), Send.Bind(""), Send.Execute, .. copyMessages, Send.Sync]
                 );
             case 3 or 4:
                 var name = $"mine{random.Next(100).ToString(CultureInfo.InvariantCulture)}";
-                var runs = random.Next(1, maxRuns + 1);
-                Action<IBufferWriter<byte>>[] run = [Send.Bind(name), Send.Execute, .. data, Send.Sync];
+                var runCount = random.Next(1, maxRuns + 1);
+                Action<IBufferWriter<byte>>[] executeMessages =
+                [
+                    Send.Bind(name),
+                    Send.Execute,
+                    .. copyMessages,
+                    Send.Sync,
+                ];
                 return Request.Create(
-                    $"prepared statement, run {runs} times: {description}",
-                    runs + 1,
-                    [Send.Parse(name, sql), Send.Sync, .. Enumerable.Repeat(run, runs).SelectMany(one => one)]
+                    $"prepared statement, run {runCount} times: {description}",
+                    runCount + 1,
+                    [
+                        Send.Parse(name, sql),
+                        Send.Sync,
+                        .. Enumerable.Repeat(executeMessages, runCount).SelectMany(messages => messages),
+                    ]
                 );
             case 5:
                 return CreateTextQuery($"select 4; {sql}; select 5");
@@ -226,6 +236,6 @@ internal static class SendMode
         }
 
         Request CreateTextQuery(string text) =>
-            Request.Create(SqlSpelling.Shorten(text), 1, [Send.Query(text), .. data]);
+            Request.Create(SqlSpelling.Shorten(text), 1, [Send.Query(text), .. copyMessages]);
     }
 }

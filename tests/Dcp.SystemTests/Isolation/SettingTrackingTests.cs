@@ -13,7 +13,7 @@ public sealed class SettingTrackingTests(PostgresFixture postgres)
         "select current_user, current_setting('work_mem'), coalesce(current_setting('app.a20', true), ''), "
         + "current_setting('session_replication_role')";
 
-    private static readonly string s_schema = $"""
+    private static readonly string s_schemaSql = $"""
         create function many() returns void language plpgsql as $$begin
             {string.Concat(Enumerable.Range(1, 20).Select(i => $"set app.a{i} = 'x';"))} end$$;
         create function inner_one() returns void language sql as '';
@@ -74,20 +74,20 @@ public sealed class SettingTrackingTests(PostgresFixture postgres)
         foreach (var database in databases)
         {
             await using var admin = await postgres.ConnectAsync(database, Users.Admin);
-            await admin.ExecuteAsync($"{s_schema}; alter database {database} owner to {Users.Trust}");
+            await admin.ExecuteAsync($"{s_schemaSql}; alter database {database} owner to {Users.Trust}");
         }
 
         await using var pooler = await DcpProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("default_pool_size", 1))
         );
         using var client = await RawClient.LogInAsync(pooler.Port, databases[0], Users.Trust);
-        using var other = await RawClient.LogInAsync(pooler.Port, databases[0], Users.Trust);
+        using var otherClient = await RawClient.LogInAsync(pooler.Port, databases[0], Users.Trust);
         using var direct = await RawClient.LogInAsync(postgres.Port, databases[1], Users.Trust);
         var freshState = await direct.QueryAsync(stateQuery);
         foreach (var request in requests)
             Assert.Equal(await direct.QueryAsync(request), await client.QueryAsync(request));
 
-        Assert.Equal(freshState, await other.QueryAsync(stateQuery));
+        Assert.Equal(freshState, await otherClient.QueryAsync(stateQuery));
         Assert.Equal(await direct.QueryAsync(stateQuery), await client.QueryAsync(stateQuery));
     }
 }

@@ -18,9 +18,9 @@ internal static class ShopSchema
 
     /// <summary>
     /// Operators, casts and domains. Any statement may run their functions without a name, so with them the pooler
-    /// probes after every statement, and a gap in its reading of SQL would not show.
+    /// probes after every statement, and a gap in its SQL analysis would not show.
     /// </summary>
-    public static string ImplicitCallObjects { get; } =
+    public static string ImplicitCallObjectsSql { get; } =
         string.Concat(Enumerable.Range(0, StateKind.All.Length).Select(FormatImplicitCallObjects));
 
     /// <summary>A name of 63 bytes, after which PostgreSQL ignores the rest.</summary>
@@ -51,7 +51,7 @@ internal static class ShopSchema
         string.Concat(
             from body in PlpgsqlBody.All
             where kind.SettingName is not null || !body.SettingsOnly
-            select $"create function shop.{body.Name}{i}() returns int language plpgsql as $f$ {body.FormatOpenBlock(kind)} return 1; end $f$;"
+            select $"create function shop.{body.Name}{i}() returns int language plpgsql as $f$ {body.FormatBlockWithoutEnd(kind)} return 1; end $f$;"
         );
 
     private static string BuildSchema()

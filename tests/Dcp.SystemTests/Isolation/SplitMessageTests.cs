@@ -17,12 +17,12 @@ public sealed class SplitMessageTests(PostgresFixture postgres)
         Assert.Empty(
             await client.QueryAsync(Request.Create("prepare", 1, Send.Parse("statement", "select 1"), Send.Sync))
         );
-        var execute = Request.Create("execute", 1, Send.Bind("statement"), Send.Execute, Send.Sync);
+        var executeRequest = Request.Create("execute", 1, Send.Bind("statement"), Send.Execute, Send.Sync);
         foreach (var sql in (string[])["begin", "commit"])
         {
             Assert.Empty(await client.QueryAsync(sql));
-            for (var offset = 1; offset < execute.Bytes.Length; offset++)
-                Assert.Equal(["1"], await client.QueryAsync(execute with { SplitPoints = [offset] }));
+            for (var offset = 1; offset < executeRequest.Bytes.Length; offset++)
+                Assert.Equal(["1"], await client.QueryAsync(executeRequest with { SplitPoints = [offset] }));
         }
     }
 
@@ -34,7 +34,7 @@ public sealed class SplitMessageTests(PostgresFixture postgres)
             PoolerConfig.For(postgres.Server, ("default_pool_size", 1), ("query_wait_timeout", 10))
         );
         using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
-        using var other = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
+        using var otherClient = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
         const string readSql = "select length(coalesce(current_setting('app.claims', true), ''))";
         foreach (
             var (length, name, isLocal, isSplit) in from isLocal in (bool[])[true, false]
@@ -59,7 +59,7 @@ public sealed class SplitMessageTests(PostgresFixture postgres)
             );
             await client.QueryAsync("commit");
 
-            Assert.Equal(["0"], await other.QueryAsync(readSql));
+            Assert.Equal(["0"], await otherClient.QueryAsync(readSql));
             Assert.Equal([isLocal ? "0" : $"{length}"], await client.QueryAsync(readSql));
         }
     }

@@ -5,11 +5,11 @@ namespace Dcp.SystemTests.Isolation;
 /// <summary>Rewrites SQL into random spellings that mean the same to the database.</summary>
 internal static partial class SqlSpelling
 {
-    /// <summary>The length of a comment that makes a query too long to be read.</summary>
+    /// <summary>The length of a comment that makes a query too long for dcp to analyze.</summary>
     private const int UnanalyzedLength = 1_100_000;
 
     /// <summary>Lengths of comments: none, more than a pooler's buffer has, and several times that.</summary>
-    private static readonly int[] s_paddings = [0, 0, 0, 0, 0, 0, 33_000, 110_000];
+    private static readonly int[] s_paddingLengths = [0, 0, 0, 0, 0, 0, 33_000, 110_000];
 
     public static string Randomize(Random random, string sql)
     {
@@ -27,10 +27,11 @@ internal static partial class SqlSpelling
             7 or 8 => QuotedRegex().Replace(sql, text => RandomizeLiteral(random, text.Value)),
             _ => sql,
         };
-        var padding = random.Next(60) == 0 ? UnanalyzedLength : s_paddings[random.Next(s_paddings.Length)];
-        if (padding == 0)
+        var paddingLength =
+            random.Next(60) == 0 ? UnanalyzedLength : s_paddingLengths[random.Next(s_paddingLengths.Length)];
+        if (paddingLength == 0)
             return text;
-        var comment = $"/* {new string('x', padding)} */";
+        var comment = $"/* {new string('x', paddingLength)} */";
         return random.Next(2) == 0 ? $"{comment} {text}" : $"{text} {comment}";
     }
 

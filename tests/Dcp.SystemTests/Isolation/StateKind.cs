@@ -70,20 +70,20 @@ internal sealed record StateKind(string Sql)
     /// <summary>One of each kind that clients care for most: a setting, a tenant, a lock.</summary>
     public static ImmutableArray<StateKind> Samples { get; } =
     [
-        .. All.Where(one =>
-            one.Sql is "set work_mem = '5MB'" or "set hidden.tenant = 'acme'" or "select pg_advisory_lock(7)"
+        .. All.Where(kind =>
+            kind.Sql is "set work_mem = '5MB'" or "set hidden.tenant = 'acme'" or "select pg_advisory_lock(7)"
         ),
     ];
 
     /// <summary>Number of settings in <see cref="All"/>; these come first.</summary>
-    public static int SettingCount { get; } = All.TakeWhile(one => one.SettingName is not null).Count();
+    public static int SettingCount { get; } = All.TakeWhile(kind => kind.SettingName is not null).Count();
 
     /// <summary>
     /// Number of entries in <see cref="All"/> that clients may name in a statement; the custom settings after them are
     /// never named.
     /// </summary>
-    public static int DirectlyUsableCount { get; } =
-        All.TakeWhile(one => one.SettingName is not null && !one.IsCustom).Count();
+    public static int BuiltInSettingCount { get; } =
+        All.TakeWhile(kind => kind.SettingName is not null && !kind.IsCustom).Count();
 
     public static StateKind Set(string name, string value) =>
         new($"set {name} = '{value}'") { SettingName = name, Value = value };

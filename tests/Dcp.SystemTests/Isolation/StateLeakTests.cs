@@ -12,7 +12,7 @@ namespace Dcp.SystemTests.Isolation;
 public sealed class StateLeakTests(IsolationFixture rootFixture)
 {
     private const int SlowCaseCount = 300;
-    private const int SlowSeed = 1000;
+    private const int FirstSlowCase = 1000;
     private const int MaxReportedFailures = 3;
 
     private static readonly string[]? s_selectedCase = Environment
@@ -23,15 +23,15 @@ public sealed class StateLeakTests(IsolationFixture rootFixture)
         [
             .. LeakVector
                 .All.Select(vector => vector.Name)
-                .Where(name => s_selectedCase is null || s_selectedCase[0] == name),
+                .Where(vectorName => s_selectedCase is null || s_selectedCase[0] == vectorName),
         ];
 
     /// <summary>The plainest form: one message, and the client leaves. Random cases cover all other forms.</summary>
     [Theory]
     [MemberData(nameof(Vectors))]
-    public async Task A_setting_a_tenant_and_a_lock_end_with_their_client(string name)
+    public async Task Built_in_settings_custom_settings_and_locks_do_not_leak(string vectorName)
     {
-        var vector = LeakVector.All.Single(vector => vector.Name == name);
+        var vector = LeakVector.All.Single(vector => vector.Name == vectorName);
         var fixture = await rootFixture.GetForVectorAsync(vector);
         List<string> differences = [];
         foreach (
@@ -41,7 +41,9 @@ public sealed class StateLeakTests(IsolationFixture rootFixture)
             var i = StateKind.All.IndexOf(sample);
             // Only hidden statements keep the setting's name: no pooler may learn it from a statement.
             var kind =
-                !vector.IsHidden && sample.IsCustom ? StateKind.Set(fixture.NextCustomName(), sample.Value) : sample;
+                !vector.HasHiddenEffect && sample.IsCustom
+                    ? StateKind.Set(fixture.NextCustomName(), sample.Value)
+                    : sample;
             await using (var client = await fixture.ConnectAsync(Users.Trust))
             {
                 Assert.Equal("", await client.SendToBothAsync(SendMode.CreateSimple(vector, kind, i)));
@@ -55,10 +57,10 @@ public sealed class StateLeakTests(IsolationFixture rootFixture)
             if (difference.Length == 0)
                 continue;
             differences.Add($"{vector.GetSql(kind, i)}, which does: {kind.Sql}\n{difference}");
-            await fixture.RestartAsync();
+            await fixture.ReplaceConnectionsAsync();
         }
 
-        differences.AddRange(fixture.DrainFindings());
+        differences.AddRange(fixture.DrainAuditFindings());
         Assert.True(differences.Count == 0, $"The next client sees, after\n{string.Join('\n', differences)}");
     }
 
@@ -66,7 +68,7 @@ public sealed class StateLeakTests(IsolationFixture rootFixture)
     [MemberData(nameof(Vectors))]
     public Task Session_state_reaches_no_other_client(string vector) =>
         s_selectedCase is null
-            ? RunAsync(vector, 0, Effort.Scale(LeakVector.All.Single(one => one.Name == vector).CaseCount))
+            ? RunAsync(vector, 0, Effort.Scale(LeakVector.All.Single(candidate => candidate.Name == vector).CaseCount))
             : RunAsync(vector, int.Parse(s_selectedCase[1], CultureInfo.InvariantCulture), 1);
 
     [Theory]
@@ -79,23 +81,23 @@ public sealed class StateLeakTests(IsolationFixture rootFixture)
         var count = Environment.GetEnvironmentVariable("DCP_ISOLATION_COUNT");
         return RunAsync(
             vector,
-            seed is null ? SlowSeed : int.Parse(seed, CultureInfo.InvariantCulture),
+            seed is null ? FirstSlowCase : int.Parse(seed, CultureInfo.InvariantCulture),
             count is null ? SlowCaseCount : int.Parse(count, CultureInfo.InvariantCulture)
         );
     }
 
-    private async Task RunAsync(string name, int first, int count)
+    private async Task RunAsync(string vectorName, int firstCase, int count)
     {
-        var vector = LeakVector.All.Single(vector => vector.Name == name);
+        var vector = LeakVector.All.Single(vector => vector.Name == vectorName);
         var fixture = await rootFixture.GetForVectorAsync(vector);
         SortedDictionary<int, string> failures = [];
-        for (var number = first; number < first + count; number++)
+        for (var number = firstCase; number < firstCase + count; number++)
         {
             if (await new IsolationCase(fixture, vector, number).RunAsync() is { Length: > 0 } failure)
                 failures[number] = failure;
         }
 
-        var findings = string.Join('\n', fixture.DrainFindings());
+        var findings = string.Join('\n', fixture.DrainAuditFindings());
         Assert.True(
             failures.Count == 0 && findings.Length == 0,
             $"{failures.Count} of {count} cases failed: {string.Join(", ", failures.Keys)}\n\n{string.Join('\n', failures.Values.Take(MaxReportedFailures))}{findings}"

@@ -7,9 +7,9 @@ namespace Dcp.SystemTests.Isolation;
 internal sealed class TwinClient(RawClient pooled, RawClient direct, Action<RawClient> recycleDirect) : IAsyncDisposable
 {
     private static readonly Request s_rollback = Request.Query("rollback");
-    private static readonly Request s_discard = Request.Query("discard all");
+    private static readonly Request s_discardAll = Request.Query("discard all");
 
-    private ObservedSession? _expected;
+    private ObservedSession? _expectedSession;
 
     public RawClient Pooled => pooled;
 
@@ -23,18 +23,18 @@ internal sealed class TwinClient(RawClient pooled, RawClient direct, Action<RawC
     /// </summary>
     public async Task<string> SendToBothAsync(Request request)
     {
-        _expected = null;
+        _expectedSession = null;
         Trace.Add(request.Description);
-        var response = pooled.QueryAsync(request);
-        var (directResponse, pooledResponse) = (await direct.QueryAsync(request), await response);
+        var pooledResponseTask = pooled.QueryAsync(request);
+        var (directResponse, pooledResponse) = (await direct.QueryAsync(request), await pooledResponseTask);
         return directResponse.SequenceEqual(pooledResponse)
             ? ""
             : $"    expected: {string.Join(", ", directResponse)}\n    seen:     {string.Join(", ", pooledResponse)}";
     }
 
     /// <summary>The state that the client must see. Read once after each change.</summary>
-    public async Task<ObservedSession> GetExpectedAsync(int customNameCount) =>
-        _expected ??= await ObservedSession.CaptureAsync(direct, customNameCount);
+    public async Task<ObservedSession> GetExpectedSessionAsync(int customNameCount) =>
+        _expectedSession ??= await ObservedSession.CaptureAsync(direct, customNameCount);
 
     /// <summary>
     /// Ends the connection through the pooler. The direct one is kept for other cases and reset by PostgreSQL to its
@@ -45,7 +45,7 @@ internal sealed class TwinClient(RawClient pooled, RawClient direct, Action<RawC
         pooled.Dispose();
         if (direct.IsInTransaction)
             await direct.QueryAsync(s_rollback);
-        if ((await direct.QueryAsync(s_discard)).Count == 0)
+        if ((await direct.QueryAsync(s_discardAll)).Count == 0)
             recycleDirect(direct);
         else
             direct.Dispose();

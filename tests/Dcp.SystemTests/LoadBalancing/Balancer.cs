@@ -14,7 +14,7 @@ internal sealed partial class Balancer(
     IAsyncDisposable process
 ) : IAsyncDisposable
 {
-    internal int this[string port] => ports[port];
+    internal int this[string portName] => ports[portName];
 
     internal string Log => readLog();
 
@@ -72,17 +72,17 @@ internal sealed partial class Balancer(
 
     public override string ToString() => name;
 
-    private static string[] SplitCells(string linePattern) =>
+    private static string[] SplitCells(string line) =>
         [
             .. CellRegex()
-                .Matches(linePattern)
+                .Matches(line)
                 .Select(match =>
-                    TrimCheckMarker(match.Groups[1].Success ? match.Groups[1].Value : match.Groups[2].Value)
+                    TrimRunningCheckStar(match.Groups[1].Success ? match.Groups[1].Value : match.Groups[2].Value)
                 ),
         ];
 
     /// <summary>HAProxy puts a star before a check's last result while the next check is under way.</summary>
-    private static string TrimCheckMarker(string cell) =>
+    private static string TrimRunningCheckStar(string cell) =>
         cell.StartsWith("* ", StringComparison.Ordinal) ? cell[2..] : cell;
 
     [GeneratedRegex("(?:\"((?:[^\"]|\"\")*)\"|([^,]*))(?:,|$)")]

@@ -10,12 +10,12 @@ internal sealed class BalancerPair : IAsyncDisposable
 {
     private readonly string _directory;
 
-    private BalancerPair(string directory, Balancer haproxy, Balancer dcp, ToolResult import)
+    private BalancerPair(string directory, Balancer haproxy, Balancer dcp, ToolResult importResult)
     {
         _directory = directory;
         Haproxy = haproxy;
         Dcp = dcp;
-        ImportResult = import;
+        ImportResult = importResult;
     }
 
     internal Balancer Haproxy { get; }
@@ -29,17 +29,17 @@ internal sealed class BalancerPair : IAsyncDisposable
 
     /// <param name="configText">An haproxy.cfg with placeholders for ports: <c>{in}</c> and the other names. HAProxy's
     /// statistics are added.</param>
-    /// <param name="ports">Names of the port placeholders. Each balancer gets its own ports.</param>
-    internal static async Task<BalancerPair> StartAsync(string configText, params string[] ports)
+    /// <param name="portNames">Names of the port placeholders. Each balancer gets its own ports.</param>
+    internal static async Task<BalancerPair> StartAsync(string configText, params string[] portNames)
     {
-        var haproxyPorts = ports.ToDictionary(name => name, _ => Ports.Reserve());
-        var dcpPorts = ports.ToDictionary(name => name, _ => Ports.Reserve());
+        var haproxyPorts = portNames.ToDictionary(name => name, _ => Ports.Reserve());
+        var dcpPorts = portNames.ToDictionary(name => name, _ => Ports.Reserve());
         var (haproxyStatsPort, dcpStatsPort) = (Ports.Reserve(), Ports.Reserve());
         var directory = Directory.CreateTempSubdirectory("dcp-test-import-").FullName;
         var path = Path.Combine(directory, "haproxy.cfg");
         await File.WriteAllTextAsync(path, SubstitutePorts(configText, dcpPorts));
-        var import = await DcpProcess.RunAsync(["import", path]);
-        import.EnsureSuccess();
+        var importResult = await DcpProcess.RunAsync(["import", path]);
+        importResult.EnsureSuccess();
 
         HaproxyProcess? haproxy = null;
         try
@@ -61,7 +61,7 @@ internal sealed class BalancerPair : IAsyncDisposable
             );
             PoolerConfig config = new()
             {
-                ExtraSections = $"{import.Output}\n[web]\nlisten = 127.0.0.1:{dcpStatsPort}\n",
+                ExtraSections = $"{importResult.Output}\n[web]\nlisten = 127.0.0.1:{dcpStatsPort}\n",
             };
             var pooler = await DcpProcess.StartAsync(config);
             await pooler.WaitForLogAsync("process up");
@@ -70,7 +70,7 @@ internal sealed class BalancerPair : IAsyncDisposable
                 directory,
                 new Balancer("HAProxy", haproxyPorts, haproxyStatsPort, () => haproxy.Log, haproxy),
                 new Balancer("dcp", dcpPorts, dcpStatsPort, () => pooler.Log, pooler),
-                import
+                importResult
             );
         }
         catch

@@ -9,7 +9,7 @@ public sealed class ClusterTests
     private const string IsStandbySql = "select pg_is_in_recovery()::text";
 
     [Fact]
-    public async Task A_promotion_in_mid_load_moves_the_writes()
+    public async Task Writes_move_to_a_standby_that_is_promoted_under_load()
     {
         await using var cluster = await ClusterFixture.StartAsync();
         var config = cluster.CreateConfig(
@@ -18,8 +18,8 @@ public sealed class ClusterTests
             ("query_wait_timeout", 60)
         );
         await using var pooler = await DcpProcess.StartAsync(config);
-        await using (var setUp = await cluster.Primary.ConnectAsync("app", Users.Trust))
-            await setUp.ExecuteAsync("create table written (id int)");
+        await using (var setupConnection = await cluster.Primary.ConnectAsync("app", Users.Trust))
+            await setupConnection.ExecuteAsync("create table written (id int)");
         await cluster.WaitForReplayAsync();
         using CancellationTokenSource stop = new();
         var writeCounts = new int[8];
@@ -33,10 +33,10 @@ public sealed class ClusterTests
 
         await cluster.Primary.KillAsync();
         await cluster.Standbys[0].PromoteAsync();
-        await using (var after = await pooler.ConnectAsync())
+        await using (var newClient = await pooler.ConnectAsync())
         {
-            Assert.Equal("false", await after.ScalarAsync(IsStandbySql));
-            await after.ExecuteAsync("insert into written values (-1)");
+            Assert.Equal("false", await newClient.ScalarAsync(IsStandbySql));
+            await newClient.ExecuteAsync("insert into written values (-1)");
         }
 
         await Progress.WaitForAllAsync(writeCounts, writers);
@@ -88,13 +88,13 @@ public sealed class ClusterTests
     }
 
     /// <summary>Opens a transaction for each client, and returns the distinct ports of their servers.</summary>
-    private static async Task<int[]> GetServerPortsAsync(PoolerProcess pooler, int clients)
+    private static async Task<int[]> GetServerPortsAsync(PoolerProcess pooler, int clientCount)
     {
         List<NpgsqlConnection> connections = [];
         try
         {
             HashSet<int> ports = [];
-            for (var i = 0; i < clients; i++)
+            for (var i = 0; i < clientCount; i++)
             {
                 var connection = await pooler.ConnectAsync();
                 connections.Add(connection);
@@ -119,11 +119,11 @@ public sealed class ClusterTests
     /// <summary>
     /// Writes row after row on one connection, and opens another when that is lost. Returns the number of failures.
     /// </summary>
-    private static async Task<int> WriteAsync(PoolerProcess pooler, Action onWritten, CancellationToken stop)
+    private static async Task<int> WriteAsync(PoolerProcess pooler, Action onWritten, CancellationToken stopToken)
     {
         var failureCount = 0;
         var connection = await pooler.ConnectAsync();
-        while (!stop.IsCancellationRequested)
+        while (!stopToken.IsCancellationRequested)
         {
             try
             {

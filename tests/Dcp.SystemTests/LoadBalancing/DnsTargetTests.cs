@@ -19,12 +19,12 @@ public sealed class DnsTargetTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task All_addresses_of_a_name_are_used_and_new_ones_are_picked_up()
     {
-        await ClusterHosts.SkipIfImpossibleAsync();
+        await ClusterHosts.SkipIfUnsupportedAsync();
         File.SetUnixFileMode(_directory, (UnixFileMode)0b111_111_111);
         var database = await postgres.CreateDatabaseAsync();
         await using var hosts = await ClusterHosts.StartAsync(3);
-        await using var two = await ClusterPooler.StartAsync(hosts, 2, CreateConfig(database), "");
-        await using var three = await ClusterPooler.StartAsync(hosts, 3, CreateConfig(database), "");
+        await using var node2 = await ClusterPooler.StartAsync(hosts, 2, CreateConfig(database), "");
+        await using var node3 = await ClusterPooler.StartAsync(hosts, 3, CreateConfig(database), "");
         var hostsFile = Path.Combine(_directory, "hosts");
         await WriteHostsFileAsync(hostsFile, 2);
         (await hosts.RunAsync(1, "mount", "--bind", hostsFile, "/etc/hosts")).EnsureSuccess();
@@ -66,12 +66,12 @@ public sealed class DnsTargetTests(PostgresFixture postgres) : IDisposable
     /// </summary>
     private async Task WaitUntilUsedAsync(ClusterPooler balancer, string database, params int[] nodes)
     {
-        string[] expected = [.. nodes.Select(node => $"{ClusterHosts.GetAddress(node)}:6432")];
+        string[] expectedAddresses = [.. nodes.Select(node => $"{ClusterHosts.GetAddress(node)}:6432")];
         Dictionary<string, int> initialCounts = [];
         var lastOutput = "";
         await Eventually.TrueAsync(
             AreAllUsedAsync,
-            () => $"Expected: {string.Join(' ', expected)}\n{lastOutput}\n{balancer.Log}",
+            () => $"Expected: {string.Join(' ', expectedAddresses)}\n{lastOutput}\n{balancer.Log}",
             seconds: 120
         );
 
@@ -88,11 +88,11 @@ public sealed class DnsTargetTests(PostgresFixture postgres) : IDisposable
                 .Lines.Select(line => line.Split('|'))
                 .Where(cells => cells[0] == "in")
                 .ToDictionary(cells => cells[3], cells => int.Parse(cells[11], CultureInfo.InvariantCulture));
-            if (!counts.Keys.Order().SequenceEqual(expected))
+            if (!counts.Keys.Order().SequenceEqual(expectedAddresses))
                 return false;
             if (initialCounts.Count == 0)
                 initialCounts = counts;
-            return expected.All(address => counts[address] > initialCounts[address]);
+            return expectedAddresses.All(address => counts[address] > initialCounts[address]);
         }
     }
 

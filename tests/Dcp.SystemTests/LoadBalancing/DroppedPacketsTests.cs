@@ -16,24 +16,24 @@ public sealed class DroppedPacketsTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task A_host_that_drops_packets_fails_no_new_client_and_is_found_down()
     {
-        await ClusterHosts.SkipIfImpossibleAsync();
+        await ClusterHosts.SkipIfUnsupportedAsync();
         Assert.True(File.Exists(IptablesPath), $"{IptablesPath} is missing: apt-get install iptables");
         File.SetUnixFileMode(_directory, (UnixFileMode)0b111_111_111);
         var database = await postgres.CreateDatabaseAsync();
         await using var hosts = await ClusterHosts.StartAsync(3);
-        var rules = await hosts.RunAsync(2, IptablesPath, "-L", "INPUT");
-        if (rules.ExitCode != 0)
-            Assert.Skip($"packets cannot be dropped in a network namespace here: {rules.Error.Trim()}");
-        await using var two = await ClusterPooler.StartAsync(hosts, 2, CreateConfig(database), "");
-        await using var three = await ClusterPooler.StartAsync(hosts, 3, CreateConfig(database), "");
-        var socket = Path.Combine(_directory, ".s.PGSQL.5433");
+        var listRulesResult = await hosts.RunAsync(2, IptablesPath, "-L", "INPUT");
+        if (listRulesResult.ExitCode != 0)
+            Assert.Skip($"packets cannot be dropped in a network namespace here: {listRulesResult.Error.Trim()}");
+        await using var node2 = await ClusterPooler.StartAsync(hosts, 2, CreateConfig(database), "");
+        await using var node3 = await ClusterPooler.StartAsync(hosts, 3, CreateConfig(database), "");
+        var socketPath = Path.Combine(_directory, ".s.PGSQL.5433");
         await using var balancer = await ClusterPooler.StartAsync(
             hosts,
             1,
             CreateConfig(database),
             $"""
             [frontend in]
-            bind = {socket}
+            bind = {socketPath}
             timeout connect = 2s
             default_server = inter=500 fall=2 rise=1 check_timeout=30s
             server two = {ClusterHosts.GetAddress(2)}:6432 check check_timeout=3s
@@ -62,9 +62,9 @@ public sealed class DroppedPacketsTests(PostgresFixture postgres) : IDisposable
         await balancer.WaitForConsoleAsync("SHOW TARGETS", targets =>
             !targets.Contains("|DOWN", StringComparison.Ordinal)
         );
-        var before = (await GetConnectionCountsAsync(balancer))[0];
+        var countBefore = (await GetConnectionCountsAsync(balancer))[0];
         await ConnectRepeatedlyAsync(database, 6);
-        Assert.True((await GetConnectionCountsAsync(balancer))[0] > before, "the host that is back gets nothing");
+        Assert.True((await GetConnectionCountsAsync(balancer))[0] > countBefore, "the host that is back gets nothing");
     }
 
     private PoolerConfig CreateConfig(string database)

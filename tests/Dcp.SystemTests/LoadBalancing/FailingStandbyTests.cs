@@ -15,15 +15,15 @@ public sealed class FailingStandbyTests
 
     private readonly ConcurrentQueue<string> _errors = new();
     private readonly ConcurrentDictionary<int, int> _readsByPort = new();
-    private volatile int _lastCommitted;
-    private volatile bool _isSwitching;
+    private volatile int _lastCommittedValue;
+    private volatile bool _isSwitchingPrimary;
     private volatile bool _isFinished;
 
     [Fact]
     public async Task A_pool_sees_its_writes_whatever_happens_to_the_hosts()
     {
         await using var cluster = await ClusterFixture.StartAsync();
-        var (first, second) = (cluster.Standbys[0], cluster.Standbys[1]);
+        var (firstStandby, secondStandby) = (cluster.Standbys[0], cluster.Standbys[1]);
         await ExecuteAsync(cluster.Primary, "create table t as select 0 n; grant all on t to public");
         await ExecuteAsync(cluster.Primary, $"alter role {Users.Trust} set synchronous_commit = on");
         await cluster.WaitForReplayAsync();
@@ -32,50 +32,53 @@ public sealed class FailingStandbyTests
             ("default_pool_size", 4),
             ("server_login_retry", 1)
         );
-        await using var one = await DcpProcess.StartAsync(config);
+        await using var writerPooler = await DcpProcess.StartAsync(config);
         config.Settings[PoolerConfig.ReactorsSetting] = "3";
-        await using var other = await DcpProcess.StartAsync(config);
-        var work = Task.WhenAll(
-            LoopAsync(one, WriteAsync),
-            LoopAsync(one, ReadAsync),
-            LoopAsync(other, ReadAsync),
-            LoopAsync(other, ReadAsync)
+        await using var readerPooler = await DcpProcess.StartAsync(config);
+        var clientLoops = Task.WhenAll(
+            LoopAsync(writerPooler, WriteAsync),
+            LoopAsync(writerPooler, ReadAsync),
+            LoopAsync(readerPooler, ReadAsync),
+            LoopAsync(readerPooler, ReadAsync)
         );
         try
         {
-            await WaitForReadsOnAsync(first, second);
-            await ExecuteAsync(first, "select pg_wal_replay_pause()");
-            await WaitForReadsOnAsync(second);
-            await first.KillAsync();
-            await WaitForReadsOnAsync(second);
-            await first.RestartAsync();
-            await WaitForReadsOnAsync(first, second);
-            second.Freeze(true);
-            await WaitForReadsOnAsync(first);
-            await other.WaitForLogAsync($"server app/127.0.0.1:{second.Port}");
-            second.Freeze(false);
-            await WaitForReadsOnAsync(first, second);
+            await WaitForReadsOnAsync(firstStandby, secondStandby);
+            await ExecuteAsync(firstStandby, "select pg_wal_replay_pause()");
+            await WaitForReadsOnAsync(secondStandby);
+            await firstStandby.KillAsync();
+            await WaitForReadsOnAsync(secondStandby);
+            await firstStandby.RestartAsync();
+            await WaitForReadsOnAsync(firstStandby, secondStandby);
+            secondStandby.Freeze(true);
+            await WaitForReadsOnAsync(firstStandby);
+            await readerPooler.WaitForLogAsync($"server app/127.0.0.1:{secondStandby.Port}");
+            secondStandby.Freeze(false);
+            await WaitForReadsOnAsync(firstStandby, secondStandby);
 
             // A primary that shuts down sends all of its log to its standbys first.
-            _isSwitching = true;
+            _isSwitchingPrimary = true;
             await cluster.Primary.StopAsync();
-            await first.PromoteAsync();
+            await firstStandby.PromoteAsync();
             await ExecuteAsync(
-                second,
-                $"alter system set primary_conninfo = 'host=127.0.0.1 port={first.Port} user={Users.Admin}'"
+                secondStandby,
+                $"alter system set primary_conninfo = 'host=127.0.0.1 port={firstStandby.Port} user={Users.Admin}'"
             );
-            await ExecuteAsync(second, "select pg_reload_conf()");
-            var before = _lastCommitted;
-            await Eventually.TrueAsync(() => _lastCommitted >= before + 5 || !_errors.IsEmpty, seconds: 120);
-            await WaitForReadsOnAsync(second);
+            await ExecuteAsync(secondStandby, "select pg_reload_conf()");
+            var committedBefore = _lastCommittedValue;
+            await Eventually.TrueAsync(
+                () => _lastCommittedValue >= committedBefore + 5 || !_errors.IsEmpty,
+                seconds: 120
+            );
+            await WaitForReadsOnAsync(secondStandby);
         }
         finally
         {
             _isFinished = true;
-            await work;
+            await clientLoops;
         }
 
-        Assert.True(_errors.IsEmpty, string.Join('\n', _errors) + one.Log + other.Log);
+        Assert.True(_errors.IsEmpty, string.Join('\n', _errors) + writerPooler.Log + readerPooler.Log);
     }
 
     private static async Task ExecuteAsync(PostgresServer server, string sql)
@@ -94,7 +97,9 @@ public sealed class FailingStandbyTests
         );
     }
 
-    /// <summary>Errors are only allowed from the shutdown of the primary on.</summary>
+    /// <summary>
+    /// Repeats a step until the test ends. Errors are allowed only after the primary's shutdown has begun.
+    /// </summary>
     private async Task LoopAsync(PoolerProcess pooler, Func<NpgsqlConnection, Task> step)
     {
         while (!_isFinished)
@@ -107,7 +112,7 @@ public sealed class FailingStandbyTests
             }
             catch (NpgsqlException exception)
             {
-                if (!_isSwitching)
+                if (!_isSwitchingPrimary)
                     _errors.Enqueue(exception.Message);
                 await Delay.PaceAsync(50);
             }
@@ -116,20 +121,20 @@ public sealed class FailingStandbyTests
 
     private async Task WriteAsync(NpgsqlConnection client)
     {
-        var next = _lastCommitted + 1;
-        await client.ExecuteAsync($"insert into t values ({next})");
-        _lastCommitted = next;
+        var nextValue = _lastCommittedValue + 1;
+        await client.ExecuteAsync($"insert into t values ({nextValue})");
+        _lastCommittedValue = nextValue;
         await Delay.PaceAsync(20);
     }
 
     private async Task ReadAsync(NpgsqlConnection client)
     {
-        var min = _lastCommitted;
+        var minExpected = _lastCommittedValue;
         var cells = Array.ConvertAll((await client.ScalarAsync(ReadSql))!.Split(' '), cell =>
             int.Parse(cell, CultureInfo.InvariantCulture)
         );
-        if (cells[0] < min)
-            _errors.Enqueue($"port {cells[1]} has answered {cells[0]} after the commit of {min}");
+        if (cells[0] < minExpected)
+            _errors.Enqueue($"port {cells[1]} has answered {cells[0]} after the commit of {minExpected}");
         _readsByPort.AddOrUpdate(cells[1], 1, (_, count) => count + 1);
     }
 }

@@ -9,9 +9,13 @@ public sealed class FrontendTests
     [Fact]
     public async Task One_server_of_two_dies_under_new_connections_and_none_of_them_fails()
     {
-        await using var one = await PostgresServer.StartAsync();
-        await using var two = await PostgresServer.StartAsync();
-        var (startedPooler, port) = await StartAsync(one, two, "check inter=500ms fall=2 rise=1 check_timeout=30s");
+        await using var firstServer = await PostgresServer.StartAsync();
+        await using var secondServer = await PostgresServer.StartAsync();
+        var (startedPooler, port) = await StartAsync(
+            firstServer,
+            secondServer,
+            "check inter=500ms fall=2 rise=1 check_timeout=30s"
+        );
         await using var pooler = startedPooler;
         Assert.Equal(2, (await GetServerPortsAsync(port, 6)).Count);
 
@@ -24,14 +28,14 @@ public sealed class FrontendTests
                 .Select(number => ConnectRepeatedlyAsync(port, () => connectCounts[number]++, stop.Token)),
         ];
         await Progress.WaitForAllAsync(connectCounts, clients);
-        await one.KillAsync();
+        await firstServer.KillAsync();
         await pooler.WaitForLogAsync("server in/one is DOWN");
         await Progress.WaitForAllAsync(connectCounts, clients);
         await stop.CancelAsync();
         await Task.WhenAll(clients);
-        Assert.Equal([two.Port], await GetServerPortsAsync(port, 6));
+        Assert.Equal([secondServer.Port], await GetServerPortsAsync(port, 6));
 
-        await one.RestartAsync();
+        await firstServer.RestartAsync();
         await pooler.WaitForLogAsync("server in/one is UP");
         Assert.Equal(2, (await GetServerPortsAsync(port, 6)).Count);
         await pooler.WaitForLogAsync("] in in/two ");
@@ -40,73 +44,76 @@ public sealed class FrontendTests
     [Fact]
     public async Task A_health_check_detects_a_frozen_server_and_closes_its_sessions()
     {
-        await using var one = await PostgresServer.StartAsync();
-        await using var two = await PostgresServer.StartAsync();
+        await using var firstServer = await PostgresServer.StartAsync();
+        await using var secondServer = await PostgresServer.StartAsync();
         var (startedPooler, port) = await StartAsync(
-            one,
-            two,
+            firstServer,
+            secondServer,
             "check=pgsql check_user=postgres inter=500ms fall=2 rise=1 check_timeout=4s on-marked-down=shutdown-sessions"
         );
         await using var pooler = startedPooler;
         Assert.Equal(2, (await GetServerPortsAsync(port, 4)).Count);
-        await using var first = await Connections.OpenAsync(port, "app", Users.Trust);
-        await using var second = await Connections.OpenAsync(port, "app", Users.Trust);
-        var frozen = await first.ScalarAsync("select inet_server_port()") == $"{one.Port}" ? first : second;
+        await using var firstClient = await Connections.OpenAsync(port, "app", Users.Trust);
+        await using var secondClient = await Connections.OpenAsync(port, "app", Users.Trust);
+        var frozenClient =
+            await firstClient.ScalarAsync("select inet_server_port()") == $"{firstServer.Port}"
+                ? firstClient
+                : secondClient;
 
-        one.Freeze(true);
+        firstServer.Freeze(true);
         try
         {
-            await Assert.ThrowsAnyAsync<NpgsqlException>(() => frozen.ExecuteAsync("select 1"));
+            await Assert.ThrowsAnyAsync<NpgsqlException>(() => frozenClient.ExecuteAsync("select 1"));
             await pooler.WaitForLogAsync("server in/one is DOWN, reason: L7TOUT");
-            Assert.Equal([two.Port], await GetServerPortsAsync(port, 4));
+            Assert.Equal([secondServer.Port], await GetServerPortsAsync(port, 4));
         }
         finally
         {
-            one.Freeze(false);
+            firstServer.Freeze(false);
         }
 
         await pooler.WaitForLogAsync("server in/one is UP");
     }
 
     [Fact]
-    public async Task Cancelling_and_large_results_go_through()
+    public async Task Cancel_requests_and_large_results_pass_through_a_frontend()
     {
-        await using var one = await PostgresServer.StartAsync();
-        await using var two = await PostgresServer.StartAsync();
-        var (startedPooler, port) = await StartAsync(one, two, "check backup");
+        await using var firstServer = await PostgresServer.StartAsync();
+        await using var secondServer = await PostgresServer.StartAsync();
+        var (startedPooler, port) = await StartAsync(firstServer, secondServer, "check backup");
         await using var pooler = startedPooler;
-        var rows = await Tool.PsqlAsync(
+        var largeResult = await Tool.PsqlAsync(
             $"host=127.0.0.1 port={port} dbname=app user={Users.Trust} sslmode=disable",
             "select repeat('x', 1000) from generate_series(1, 20000)"
         );
         Assert.Equal(
             20_000,
-            rows.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Count(line => line.Length == 1000)
+            largeResult.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Count(line => line.Length == 1000)
         );
 
         await using var connection = await Connections.OpenAsync(port, "app", Users.Trust);
-        await using NpgsqlCommand sleep = new("select pg_sleep(60)", connection);
-        await using var direct = await one.ConnectAsync("app", Users.Trust);
-        await sleep.CancelSleepAsync(direct);
+        await using NpgsqlCommand sleepCommand = new("select pg_sleep(60)", connection);
+        await using var direct = await firstServer.ConnectAsync("app", Users.Trust);
+        await sleepCommand.CancelSleepAsync(direct);
     }
 
     /// <param name="serverOptions">Options after the second server's address; the first one has the same without
     /// backup.</param>
     private static async Task<(PoolerProcess Pooler, int Port)> StartAsync(
-        PostgresServer one,
-        PostgresServer two,
+        PostgresServer firstServer,
+        PostgresServer secondServer,
         string serverOptions
     )
     {
         var port = Ports.Reserve();
-        var config = PoolerConfig.For(one);
+        var config = PoolerConfig.For(firstServer);
         config.ExtraSections = $"""
             [frontend in]
             bind = 127.0.0.1:{port}
             timeout client = 60s
             timeout server = 60s
-            server one = 127.0.0.1:{one.Port} {serverOptions.Replace("backup", "", StringComparison.Ordinal)}
-            server two = 127.0.0.1:{two.Port} {serverOptions}
+            server one = 127.0.0.1:{firstServer.Port} {serverOptions.Replace("backup", "", StringComparison.Ordinal)}
+            server two = 127.0.0.1:{secondServer.Port} {serverOptions}
             """;
         var pooler = await DcpProcess.StartAsync(config);
         await pooler.WaitForLogAsync("process up");

@@ -43,15 +43,15 @@ internal sealed class GreetingServer : IAsyncDisposable
     /// </summary>
     internal static async Task<string> ReadGreetingsAsync(int port, int count)
     {
-        StringBuilder names = new();
+        StringBuilder greetings = new();
         for (var i = 0; i < count; i++)
         {
             var (socket, name) = await ReadGreetingAsync(port);
-            names.Append(name);
+            greetings.Append(name);
             socket.Dispose();
         }
 
-        return names.ToString();
+        return greetings.ToString();
     }
 
     public ValueTask DisposeAsync() => _server.DisposeAsync();

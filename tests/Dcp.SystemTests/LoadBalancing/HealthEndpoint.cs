@@ -9,7 +9,7 @@ namespace Dcp.SystemTests.LoadBalancing;
 internal sealed class HealthEndpoint : IAsyncDisposable
 {
     private readonly TcpListener _listener;
-    private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _stopSource = new();
     private readonly Task _acceptLoop;
     private bool _isDisposed;
 
@@ -38,10 +38,10 @@ internal sealed class HealthEndpoint : IAsyncDisposable
         if (_isDisposed)
             return;
         _isDisposed = true;
-        await _stop.CancelAsync();
+        await _stopSource.CancelAsync();
         await _acceptLoop;
         _listener.Stop();
-        _stop.Dispose();
+        _stopSource.Dispose();
     }
 
     private async Task AcceptAsync()
@@ -50,7 +50,7 @@ internal sealed class HealthEndpoint : IAsyncDisposable
         {
             while (true)
             {
-                using var socket = await _listener.AcceptSocketAsync(_stop.Token);
+                using var socket = await _listener.AcceptSocketAsync(_stopSource.Token);
                 await RespondAsync(socket);
             }
         }
@@ -68,10 +68,10 @@ internal sealed class HealthEndpoint : IAsyncDisposable
         {
             while (!Encoding.ASCII.GetString(buffer, 0, length).Contains("\r\n\r\n", StringComparison.Ordinal))
             {
-                var received = await socket.ReceiveAsync(buffer.AsMemory(length), _stop.Token);
-                if (received == 0)
+                var bytesRead = await socket.ReceiveAsync(buffer.AsMemory(length), _stopSource.Token);
+                if (bytesRead == 0)
                     return;
-                length += received;
+                length += bytesRead;
             }
 
             var isHealthy = HealthyPaths.Contains(Encoding.ASCII.GetString(buffer, 0, length).Split(' ')[1]);
@@ -80,7 +80,7 @@ internal sealed class HealthEndpoint : IAsyncDisposable
                 Encoding.ASCII.GetBytes(
                     $"HTTP/1.0 {(isHealthy ? "200 OK" : "503 Service Unavailable")}\r\nContent-Length: {body.Length}\r\n\r\n{body}"
                 ),
-                _stop.Token
+                _stopSource.Token
             );
             socket.Shutdown(SocketShutdown.Send);
         }

@@ -73,14 +73,14 @@ public sealed class HttpsCheckTests(PostgresFixture postgres) : IDisposable
     {
         private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
         private readonly X509Certificate2 _certificate;
-        private readonly Task _loop;
+        private readonly Task _acceptLoop;
 
         public HttpsServer(string certificate, string key)
         {
             _certificate = X509Certificate2.CreateFromPemFile(certificate, key);
             _listener.Start();
             Port = ((IPEndPoint)_listener.LocalEndpoint).Port;
-            _loop = ServeAsync();
+            _acceptLoop = ServeAsync();
         }
 
         public int Port { get; }
@@ -88,7 +88,7 @@ public sealed class HttpsCheckTests(PostgresFixture postgres) : IDisposable
         public async ValueTask DisposeAsync()
         {
             _listener.Stop();
-            await _loop;
+            await _acceptLoop;
             _certificate.Dispose();
         }
 
@@ -110,7 +110,7 @@ public sealed class HttpsCheckTests(PostgresFixture postgres) : IDisposable
                 }
                 catch (Exception e) when (e is SocketException or InvalidOperationException)
                 {
-                    // Stopped, while it waited for a connection or before.
+                    // The listener was stopped.
                     return;
                 }
             }

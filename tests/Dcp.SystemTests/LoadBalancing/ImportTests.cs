@@ -40,8 +40,8 @@ public sealed class ImportTests(PostgresFixture postgres)
     [Fact]
     public async Task An_imported_frontend_balances_two_poolers_like_HAProxy()
     {
-        await using GreetingServer first = new("1");
-        GreetingServer second = new("2");
+        await using GreetingServer firstServer = new("1");
+        GreetingServer secondServer = new("2");
         await using var balancers = await BalancerPair.StartAsync(
             $$"""
             global
@@ -74,8 +74,8 @@ public sealed class ImportTests(PostgresFixture postgres)
                 option  tcp-check
                 default-server init-addr libc,none inter 2s fall 3 rise 2 fastinter 100ms downinter 100ms
                 # if name resolution becomes flaky, add a resolvers block
-                server pgb1 127.0.0.1:{{first.Port}} check
-                server pgb2 127.0.0.1:{{second.Port}} check
+                server pgb1 127.0.0.1:{{firstServer.Port}} check
+                server pgb2 127.0.0.1:{{secondServer.Port}} check
             """,
             "in",
             "stats"
@@ -86,15 +86,15 @@ public sealed class ImportTests(PostgresFixture postgres)
         await AssertSameTargetsAsync(balancers, 10, "1111122222");
         await AssertSameStatisticsAsync(balancers, "pgb1", "pgb2", "BACKEND");
 
-        await second.DisposeAsync();
+        await secondServer.DisposeAsync();
         await WaitForStatesAsync(balancers, "pgb1 UP L4OK", "pgb2 DOWN L4CON");
         await AssertSameTargetsAsync(balancers, 4, "1111");
         await AssertSameStatisticsAsync(balancers, "pgb1", "pgb2", "BACKEND");
 
-        second = new GreetingServer("2", second.Port);
+        secondServer = new GreetingServer("2", secondServer.Port);
         await WaitForStatesAsync(balancers, "pgb1 UP L4OK", "pgb2 UP L4OK");
         await AssertSameTargetsAsync(balancers, 10, "1111122222");
-        await second.DisposeAsync();
+        await secondServer.DisposeAsync();
     }
 
     [Fact]
@@ -207,12 +207,12 @@ public sealed class ImportTests(PostgresFixture postgres)
             await balancer.GetStatsAsync(rows =>
                 rows["primary/node1"]["status"] == "UP" && rows["primary/node2"]["status"] == "DOWN"
             );
-            var (held, name) = await GreetingServer.ReadGreetingAsync(balancer["primary"]);
-            using (held)
+            var (openSocket, name) = await GreetingServer.ReadGreetingAsync(balancer["primary"]);
+            using (openSocket)
             {
                 Assert.Equal('a', name);
                 (healthA.HealthyPaths, healthB.HealthyPaths) = ([], ["/primary"]);
-                Assert.Equal((balancer, "end"), (balancer, await SocketPair.ReadEventAsync(held)));
+                Assert.Equal((balancer, "end"), (balancer, await SocketPair.ReadEventAsync(openSocket)));
             }
 
             await balancer.GetStatsAsync(rows =>
@@ -342,9 +342,9 @@ public sealed class ImportTests(PostgresFixture postgres)
         foreach (var balancer in balancers.Balancers)
         {
             await balancer.GetStatsAsync(rows =>
-                expected.All(one =>
+                expected.All(expectedState =>
                 {
-                    var words = one.Split(' ');
+                    var words = expectedState.Split(' ');
                     var row = rows.Single(pair => pair.Key.EndsWith($"/{words[0]}", StringComparison.Ordinal)).Value;
                     return row["status"] == words[1] && (words.Length < 3 || row["check_status"] == words[2]);
                 })
@@ -355,7 +355,7 @@ public sealed class ImportTests(PostgresFixture postgres)
     /// <summary>
     /// Opens connections that all stay open, and compares their sorted greetings.
     /// </summary>
-    private static async Task AssertSameTargetsAsync(BalancerPair balancers, int clients, string expectedGreetings)
+    private static async Task AssertSameTargetsAsync(BalancerPair balancers, int clientCount, string expectedGreetings)
     {
         foreach (var balancer in balancers.Balancers)
         {
@@ -363,21 +363,21 @@ public sealed class ImportTests(PostgresFixture postgres)
             await balancer.GetStatsAsync(rows =>
                 rows.All(row => row.Key.StartsWith("stat", StringComparison.Ordinal) || row.Value["scur"] == "0")
             );
-            List<(Socket Socket, char Name)> held = [];
-            for (var i = 0; i < clients; i++)
-                held.Add(await GreetingServer.ReadGreetingAsync(balancer["in"]));
-            held.ForEach(one => one.Socket.Dispose());
+            List<(Socket Socket, char Name)> openConnections = [];
+            for (var i = 0; i < clientCount; i++)
+                openConnections.Add(await GreetingServer.ReadGreetingAsync(balancer["in"]));
+            openConnections.ForEach(connection => connection.Socket.Dispose());
             Assert.Equal(
                 (balancer, expectedGreetings),
-                (balancer, string.Concat(held.Select(one => one.Name).Order()))
+                (balancer, string.Concat(openConnections.Select(connection => connection.Name).Order()))
             );
         }
     }
 
     private static async Task AssertSameStatisticsAsync(BalancerPair balancers, params string[] servers)
     {
-        var haproxyStats = await balancers.Haproxy.GetStatsAsync(IsSettled);
-        var dcpStats = await balancers.Dcp.GetStatsAsync(IsSettled);
+        var haproxyStats = await balancers.Haproxy.GetStatsAsync(HasNoOpenSessions);
+        var dcpStats = await balancers.Dcp.GetStatsAsync(HasNoOpenSessions);
         foreach (var server in servers)
         {
             var haproxyRow = FindRow(haproxyStats, server);
@@ -393,7 +393,7 @@ public sealed class ImportTests(PostgresFixture postgres)
                 );
         }
 
-        bool IsSettled(IReadOnlyDictionary<string, IReadOnlyDictionary<string, string>> rows) =>
+        bool HasNoOpenSessions(IReadOnlyDictionary<string, IReadOnlyDictionary<string, string>> rows) =>
             servers.All(server => FindRow(rows, server)["scur"] == "0");
     }
 

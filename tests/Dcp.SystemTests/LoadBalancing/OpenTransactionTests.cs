@@ -13,7 +13,7 @@ public sealed class OpenTransactionTests
         await admin.ExecuteAsync("create table t (a int); create table batch (a int); grant select on t to public");
         await cluster.WaitForReplayAsync();
 
-        // Then only commits that wait for the disk bring the log to the standbys.
+        // With this delay, only synchronous commits flush WAL to the standbys.
         await admin.ExecuteAsync("alter system set wal_writer_delay = '10s'");
         await admin.ExecuteAsync("select pg_reload_conf()");
         await using var pooler = await DcpProcess.StartAsync(
@@ -24,15 +24,15 @@ public sealed class OpenTransactionTests
 
         await using var batchWriter = await cluster.Primary.ConnectAsync("app", Users.Admin);
         await batchWriter.ExecuteAsync("begin; insert into batch values (0)");
-        for (var rows = 1; rows <= 10; rows++)
+        for (var rowCount = 1; rowCount <= 10; rowCount++)
         {
             await admin.ExecuteAsync("set synchronous_commit = on; insert into t values (1)");
             await admin.ExecuteAsync("begin; insert into t values (0); rollback");
             await batchWriter.ExecuteAsync("savepoint s; insert into batch values (1); release s");
-            Assert.Equal($"{rows} on", await ReadAsync());
+            Assert.Equal($"{rowCount} on", await ReadAsync());
         }
 
-        // The standbys have all that is on the disk, and the newest transaction, but not this older one.
+        // The standbys have all flushed WAL and the newest transaction, but not this older transaction's commit.
         await admin.ExecuteAsync("set synchronous_commit = off; begin; insert into t values (1)");
         await using var newerWriter = await cluster.Primary.ConnectAsync("app", Users.Admin);
         await newerWriter.ExecuteAsync("set synchronous_commit = on; insert into t values (1)");

@@ -98,7 +98,7 @@ public sealed class PatroniTests(ITestOutputHelper output)
 
     private async Task RunAsync(
         Func<PatroniCluster, PoolerProcess, FailoverLoad, PatroniHost, Task> injectFault,
-        [CallerMemberName] string name = ""
+        [CallerMemberName] string testName = ""
     )
     {
         await using var cluster = await PatroniCluster.StartAsync();
@@ -110,7 +110,7 @@ public sealed class PatroniTests(ITestOutputHelper output)
         await injectFault(cluster, pooler, load, primary);
         await load.WaitForWritesAsync();
         var stats = await load.FinishAsync(await cluster.WaitForPrimaryAsync());
-        output.WriteLine(stats.Describe(name));
+        output.WriteLine(stats.FormatMarkdownRow(testName));
         Assert.True(stats.LostRows == 0, $"{stats.LostRows} acknowledged rows are lost.\n{pooler.Log}");
     }
 }

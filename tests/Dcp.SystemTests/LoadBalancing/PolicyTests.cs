@@ -7,7 +7,7 @@ namespace Dcp.SystemTests.LoadBalancing;
 public sealed class PolicyTests(PostgresFixture postgres)
 {
     [Fact]
-    public async Task Each_policy_chooses_as_its_name_says()
+    public async Task Each_balance_policy_distributes_connections_as_documented()
     {
         await using GreetingServer a = new("a"),
             b = new("b"),
@@ -58,14 +58,14 @@ public sealed class PolicyTests(PostgresFixture postgres)
             server b = 127.0.0.1:{b.Port} backup check inter=200 fall=1 rise=1 check_timeout=30s
             """;
         await using var pooler = await StartAsync(config);
-        var (first, name) = await GreetingServer.ReadGreetingAsync(port);
+        var (firstSocket, name) = await GreetingServer.ReadGreetingAsync(port);
         Assert.Equal('a', name);
-        var second = GreetingServer.ReadGreetingAsync(port);
+        var queuedConnect = GreetingServer.ReadGreetingAsync(port);
         await pooler.WaitForConsoleAsync("SHOW FRONTENDS", text => text.Contains("|1|", StringComparison.Ordinal));
-        Assert.False(second.IsCompleted);
-        first.Dispose();
-        (var served, name) = await second;
-        served.Dispose();
+        Assert.False(queuedConnect.IsCompleted);
+        firstSocket.Dispose();
+        (var secondSocket, name) = await queuedConnect;
+        secondSocket.Dispose();
         Assert.Equal('a', name);
 
         await a.DisposeAsync();
@@ -91,7 +91,7 @@ public sealed class PolicyTests(PostgresFixture postgres)
         Assert.Equal("aabb", Sorted(await GreetingServer.ReadGreetingsAsync(port, 4)));
 
         foreach (
-            var (output, status, weight) in new[]
+            var (agentReply, status, weight) in new[]
             {
                 ("drain\n", "DRAIN (no check)", "4"),
                 ("ready 50%\n", "no check", "2"),
@@ -101,12 +101,12 @@ public sealed class PolicyTests(PostgresFixture postgres)
             }
         )
         {
-            agent.Greeting = output;
+            agent.Greeting = agentReply;
             await pooler.WaitForConsoleAsync("SHOW TARGETS", text =>
                 FindRow(text, "a") is var cells && cells[4] == status && cells[6] == weight
             );
-            var names = await GreetingServer.ReadGreetingsAsync(port, 6);
-            Assert.Equal(status == "no check", names.Contains('a', StringComparison.Ordinal));
+            var greetings = await GreetingServer.ReadGreetingsAsync(port, 6);
+            Assert.Equal(status == "no check", greetings.Contains('a', StringComparison.Ordinal));
         }
 
         await AdminAsync(pooler, "SET", "TARGET", "in/b", "STATE", "maint");
@@ -179,11 +179,11 @@ public sealed class PolicyTests(PostgresFixture postgres)
     /// <summary>Opens connections that all stay open, and returns their sorted greetings.</summary>
     private static async Task<string> ReadGreetingsWhileOpenAsync(int port, int count)
     {
-        List<(Socket Socket, char Name)> held = [];
+        List<(Socket Socket, char Name)> openConnections = [];
         for (var i = 0; i < count; i++)
-            held.Add(await GreetingServer.ReadGreetingAsync(port));
-        held.ForEach(one => one.Socket.Dispose());
-        return Sorted(string.Concat(held.Select(one => one.Name)));
+            openConnections.Add(await GreetingServer.ReadGreetingAsync(port));
+        openConnections.ForEach(connection => connection.Socket.Dispose());
+        return Sorted(string.Concat(openConnections.Select(connection => connection.Name)));
     }
 
     private static async Task AdminAsync(PoolerProcess pooler, params string[] arguments) =>

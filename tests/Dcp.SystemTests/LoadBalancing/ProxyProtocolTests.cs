@@ -64,7 +64,7 @@ public sealed class ProxyProtocolTests(PostgresFixture postgres)
     [Theory]
     [InlineData("send-proxy", "disable")]
     [InlineData("send-proxy-v2", "require")]
-    public async Task A_pooler_behind_HAProxy_knows_its_clients_by_their_own_address(string header, string sslMode)
+    public async Task A_pooler_behind_HAProxy_reports_the_real_client_address(string sendProxyOption, string sslMode)
     {
         using CertificateFiles files = new();
         var (certificate, key) = files.Issue("localhost");
@@ -83,7 +83,7 @@ public sealed class ProxyProtocolTests(PostgresFixture postgres)
             listen front
               bind 127.0.0.1:{frontPort}
               log-format "front %ci:%cp"
-              server dcp 127.0.0.1:{port} {header} source 127.0.0.9
+              server dcp 127.0.0.1:{port} {sendProxyOption} source 127.0.0.9
             """,
             frontPort
         );
@@ -101,8 +101,8 @@ public sealed class ProxyProtocolTests(PostgresFixture postgres)
         );
         await client.OpenAsync(TestContext.Current.CancellationToken);
 
-        var name = (await client.ScalarAsync("show application_name"))!;
-        var address = name[(name.LastIndexOf(' ') + 1)..];
+        var applicationName = (await client.ScalarAsync("show application_name"))!;
+        var address = applicationName[(applicationName.LastIndexOf(' ') + 1)..];
         await Eventually.TrueAsync(() => ParseAddresses(haproxy.Log, "front ").Contains(address), () => haproxy.Log);
         Assert.Contains(
             $"|{address.Replace(':', '|')}|",
@@ -116,7 +116,7 @@ public sealed class ProxyProtocolTests(PostgresFixture postgres)
     [InlineData("PROXY UNKNOWN\r\n", "login failed")]
     [InlineData("\0\0\0\u0027\0\u0003\0\0user\0trust_user\0database\0lost\0\0", "db=lost")]
     public async Task A_connection_that_is_reset_at_once_neither_warns_nor_counts_as_local(
-        string sent,
+        string payload,
         string forbiddenLogText
     )
     {
@@ -137,7 +137,7 @@ public sealed class ProxyProtocolTests(PostgresFixture postgres)
                 socket.LingerState = new LingerOption(true, 0);
                 socket.Bind(IPEndPoint.Parse("127.0.0.9:0"));
                 await socket.ConnectAsync(IPAddress.Loopback, pooler.Port, TestContext.Current.CancellationToken);
-                await socket.SendAsync(Encoding.Latin1.GetBytes(sent), TestContext.Current.CancellationToken);
+                await socket.SendAsync(Encoding.Latin1.GetBytes(payload), TestContext.Current.CancellationToken);
                 socket.Close(0);
             }
         }

@@ -7,8 +7,8 @@ namespace Dcp.SystemTests.LoadBalancing;
 
 /// <summary>
 /// Random applications with random statements, through dcp in front of a primary and two standbys that are stopped and
-/// resumed, and again on a single PostgreSQL. Each takes its connections from a pool, which has some to each of two
-/// dcp and one to the primary. No application may see a difference.
+/// resumed, and again on a single PostgreSQL. Each application has a pool with connections to two dcp instances and one
+/// directly to the primary. No application may see a difference.
 /// </summary>
 public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
 {
@@ -26,13 +26,14 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
         """;
 
     [Fact]
-    public Task Clients_see_what_one_PostgreSQL_would_show() => RunAsync(seed: 1, cases: Effort.Scale(240));
+    public Task Clients_see_what_one_PostgreSQL_would_show() => RunAsync(seed: 1, caseCount: Effort.Scale(240));
 
     [Fact]
     [Trait("Category", "Slow")]
-    public Task Clients_see_what_one_PostgreSQL_would_show_in_thousands_of_cases() => RunAsync(seed: 1000, cases: 2400);
+    public Task Clients_see_what_one_PostgreSQL_would_show_in_thousands_of_cases() =>
+        RunAsync(seed: 1000, caseCount: 2400);
 
-    private async Task RunAsync(int seed, int cases)
+    private async Task RunAsync(int seed, int caseCount)
     {
         await using var cluster = await ClusterFixture.StartAsync();
         await cluster.Primary.CreateDatabaseAsync("twin");
@@ -49,23 +50,29 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
         // A transaction that has read waits for its standby up to max_lag, which must outlast each pause.
         var config = cluster.CreateConfig("reads=statement check_user=postgres max_lag=60s", ("default_pool_size", 4));
         await using var pooler = await DcpProcess.StartAsync(config);
-        await using var second = await DcpProcess.StartAsync(config);
-        int[] ports = [pooler.Port, pooler.Port, pooler.Port, second.Port, cluster.Primary.Port];
+        await using var secondPooler = await DcpProcess.StartAsync(config);
+        int[] ports = [pooler.Port, pooler.Port, pooler.Port, secondPooler.Port, cluster.Primary.Port];
         using CancellationTokenSource stopToken = new();
-        var replayFaults = ToggleReplayAsync(cluster, new Random(seed), stopToken.Token);
+        var replayToggleTask = ToggleReplayAsync(cluster, new Random(seed), stopToken.Token);
         var failures = await Task.WhenAll(
             Enumerable
                 .Range(0, ClientCount)
-                .Select(number =>
-                    RunScenarioAsync(cluster, ports, new Random(seed + number), number, cases / ClientCount)
+                .Select(clientNumber =>
+                    RunScenarioAsync(
+                        cluster,
+                        ports,
+                        new Random(seed + clientNumber),
+                        clientNumber,
+                        caseCount / ClientCount
+                    )
                 )
         );
         await stopToken.CancelAsync();
-        await replayFaults;
-        var reads = (await pooler.ConsoleAsync("SHOW READS")).EnsureSuccess().Output.Trim();
-        output.WriteLine(reads);
+        await replayToggleTask;
+        var readStats = (await pooler.ConsoleAsync("SHOW READS")).EnsureSuccess().Output.Trim();
+        output.WriteLine(readStats);
         Assert.True(failures.All(text => text.Length == 0), string.Join("\n\n", failures) + pooler.Log);
-        Assert.True(int.Parse(reads.Split('|')[2], CultureInfo.InvariantCulture) > cases / 4, reads);
+        Assert.True(int.Parse(readStats.Split('|')[2], CultureInfo.InvariantCulture) > caseCount / 4, readStats);
     }
 
     /// <summary>Stops and resumes the replay on one or both standbys.</summary>
@@ -97,33 +104,33 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
         ClusterFixture cluster,
         int[] ports,
         Random random,
-        int number,
-        int cases
+        int clientNumber,
+        int caseCount
     )
     {
-        var table = $"t{number}";
-        for (var i = 0; i < cases; i++)
+        var table = $"t{clientNumber}";
+        for (var i = 0; i < caseCount; i++)
         {
             using ClientPool pool = new(
                 await Task.WhenAll(ports.Select(port => RawClient.LogInAsync(port, "app", Users.Trust)))
             );
-            var pooled = pool.ClientCount[0];
+            var pooled = pool.Clients[0];
             using var direct = await RawClient.LogInAsync(cluster.Primary.Port, "twin", Users.Trust);
             List<string> trace = [];
             foreach (var request in GenerateCase(random, table))
             {
                 if (request is null)
                 {
-                    pooled = pool.ClientCount[random.Next(ports.Length)];
+                    pooled = pool.Clients[random.Next(ports.Length)];
                     continue;
                 }
 
-                trace.Add($"{Array.IndexOf(pool.ClientCount, pooled)}: {request.Description}");
+                trace.Add($"{Array.IndexOf(pool.Clients, pooled)}: {request.Description}");
                 var expected = await direct.QueryAsync(request);
                 var actual = await pooled.QueryAsync(request);
                 if (!expected.SequenceEqual(actual))
                     return $"""
-                        client {number}, case {i}: {string.Join("\n    ", trace)}
+                        client {clientNumber}, case {i}: {string.Join("\n    ", trace)}
                         expected: {string.Join(", ", expected)}
                         seen:     {string.Join(", ", actual)}
                         """;
@@ -150,7 +157,7 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
             yield return null;
             if (random.Next(6) == 0)
             {
-                foreach (var request in GenerateLateReadOnly(random, table))
+                foreach (var request in GenerateStepwiseTransaction(random, table))
                     yield return request;
                 continue;
             }
@@ -192,9 +199,15 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
     /// <summary>
     /// A transaction whose first statements may move it to a standby or back, one request at a time.
     /// </summary>
-    private static IEnumerable<Request> GenerateLateReadOnly(Random random, string table)
+    private static IEnumerable<Request> GenerateStepwiseTransaction(Random random, string table)
     {
-        string[] begins = ["begin", "start transaction", "begin isolation level repeatable read", "begin read only"];
+        string[] beginStatements =
+        [
+            "begin",
+            "start transaction",
+            "begin isolation level repeatable read",
+            "begin read only",
+        ];
         string[] modes =
         [
             "read only",
@@ -211,7 +224,7 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
             $"lock {table} in share mode",
             $"select * from {table}u order by 1",
         ];
-        yield return WithRandomProtocol(random, begins[random.Next(begins.Length)]);
+        yield return WithRandomProtocol(random, beginStatements[random.Next(beginStatements.Length)]);
         if (random.Next(4) > 0)
             yield return WithRandomProtocol(random, $"set transaction {modes[random.Next(modes.Length)]}");
         if (random.Next(4) == 0)
@@ -221,10 +234,10 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
         for (var i = random.Next(3); i > 0; i--)
             yield return WithRandomProtocol(random, GenerateLoggedTableRead(random, table));
         yield return WithRandomProtocol(random, "show statement_timeout");
-        var end = random.Next(3) == 0 ? "rollback" : "commit";
+        var endSql = random.Next(3) == 0 ? "rollback" : "commit";
         yield return random.Next(4) == 0
-            ? Request.Query($"{end}; delete from {table} where k = 1")
-            : WithRandomProtocol(random, end);
+            ? Request.Query($"{endSql}; delete from {table} where k = 1")
+            : WithRandomProtocol(random, endSql);
     }
 
     private static Request InTransaction(Random random, string begin, params string[] statements) =>
@@ -270,7 +283,7 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
 
     private static string GenerateRead(Random random, string table)
     {
-        string[] all =
+        string[] candidates =
         [
             $"select * from {table} order by k, v",
             $"select count(*), sum(v) from {table}",
@@ -283,18 +296,18 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
             $"select * from {table}u order by 1",
             "select sqrt(16), now() > '2000-01-01'",
         ];
-        return all[random.Next(all.Length)];
+        return candidates[random.Next(candidates.Length)];
     }
 
-    private sealed record ClientPool(RawClient[] ClientCount) : IDisposable
+    private sealed record ClientPool(RawClient[] Clients) : IDisposable
     {
-        public void Dispose() => Array.ForEach(ClientCount, client => client.Dispose());
+        public void Dispose() => Array.ForEach(Clients, client => client.Dispose());
     }
 
     private static string GenerateWrite(Random random, string table)
     {
         var key = random.Next(1, 8);
-        string[] all =
+        string[] candidates =
         [
             $"insert into {table} values ({key}, {random.Next(100)})",
             $"update {table} set v = v + 1 where k = {key}",
@@ -310,6 +323,6 @@ public sealed class ReadRoutingDifferentialTests(ITestOutputHelper output)
             $"select setval('numbers', {key}) * 0",
             $"alter table {table} add if not exists note text",
         ];
-        return all[random.Next(all.Length)];
+        return candidates[random.Next(candidates.Length)];
     }
 }

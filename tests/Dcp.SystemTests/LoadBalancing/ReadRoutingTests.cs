@@ -33,9 +33,9 @@ public sealed class ReadRoutingTests
             targets.Contains("|lag ", StringComparison.Ordinal)
         );
         // The other standby may still be behind by less than max_lag.
-        await using (var other = await cluster.Standbys[1].ConnectAsync("app", Users.Trust))
+        await using (var otherConnection = await cluster.Standbys[1].ConnectAsync("app", Users.Trust))
             await Eventually.EqualAsync("1", () =>
-                other.ScalarAsync("select count(*) from pg_class where relname = 't'")
+                otherConnection.ScalarAsync("select count(*) from pg_class where relname = 't'")
             );
 
         Assert.Equal("0", await client.ScalarAsync("select count(*) from t"));
@@ -58,10 +58,12 @@ public sealed class ReadRoutingTests
                 ("default_pool_size", 4)
             )
         );
-        var missed = await Task.WhenAll(Enumerable.Range(0, 8).Select(number => WriteAndReadAsync(pooler, number)));
-        Assert.Equal(0, missed.Sum());
-        var reads = (await pooler.ConsoleAsync("SHOW READS")).EnsureSuccess().Output;
-        Assert.True(CountStandbyReads(reads) > 8 * 20, reads);
+        var missedReads = await Task.WhenAll(
+            Enumerable.Range(0, 8).Select(number => WriteAndReadAsync(pooler, number))
+        );
+        Assert.Equal(0, missedReads.Sum());
+        var readStats = (await pooler.ConsoleAsync("SHOW READS")).EnsureSuccess().Output;
+        Assert.True(CountStandbyReads(readStats) > 8 * 20, readStats);
     }
 
     [Fact]
@@ -76,15 +78,17 @@ public sealed class ReadRoutingTests
             ("default_pool_size", 4),
             ("unix_socket_dir", shared.Path)
         );
-        await using var old = await DcpProcess.StartAsync(config);
-        TaskCompletionSource done = new();
-        var work = Task.WhenAll(Enumerable.Range(0, 8).Select(number => WriteAndReadAsync(old, number, done.Task)));
-        await old.WaitForConsoleAsync("SHOW READS", reads => CountStandbyReads(reads) > 20);
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        Assert.Equal(0, await old.WaitForExitAsync());
+        await using var oldPooler = await DcpProcess.StartAsync(config);
+        TaskCompletionSource stopSignal = new();
+        var clientTasks = Task.WhenAll(
+            Enumerable.Range(0, 8).Select(number => WriteAndReadAsync(oldPooler, number, stopSignal.Task))
+        );
+        await oldPooler.WaitForConsoleAsync("SHOW READS", reads => CountStandbyReads(reads) > 20);
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
         await successor.WaitForConsoleAsync("SHOW READS", reads => CountStandbyReads(reads) > 20);
-        done.SetResult();
-        Assert.Equal(0, (await work).Sum());
+        stopSignal.SetResult();
+        Assert.Equal(0, (await clientTasks).Sum());
     }
 
     [Fact]
@@ -109,8 +113,8 @@ public sealed class ReadRoutingTests
         }
 
         await writer.ExecuteAsync("insert into t values (1)");
-        var position = await writer.ScalarAsync("show dcp.position");
-        await reader.ExecuteAsync($"set dcp.min_position = '{position}'");
+        var walPosition = await writer.ScalarAsync("show dcp.position");
+        await reader.ExecuteAsync($"set dcp.min_position = '{walPosition}'");
         Assert.Equal("1", await reader.ScalarAsync("select count(*) from t"));
         foreach (var standby in cluster.Standbys)
         {
@@ -120,10 +124,10 @@ public sealed class ReadRoutingTests
 
         await WaitUntilOnStandbyAsync(reader);
         Assert.Equal("1", await reader.ScalarAsync("select count(*) from t"));
-        var rejected = await Assert.ThrowsAsync<PostgresException>(() =>
+        var error = await Assert.ThrowsAsync<PostgresException>(() =>
             reader.ExecuteAsync("set dcp.min_position = 'soon'")
         );
-        Assert.Equal("22023", rejected.SqlState);
+        Assert.Equal("22023", error.SqlState);
     }
 
     [Fact]
@@ -144,8 +148,8 @@ public sealed class ReadRoutingTests
             await using var client = await pooler.ConnectAsync();
 
             await BeginOnStandbyAsync(client, IsStandbySql);
-            var rejected = await Assert.ThrowsAsync<PostgresException>(() => client.ExecuteAsync(sql));
-            Assert.Equal(sqlState, rejected.SqlState);
+            var error = await Assert.ThrowsAsync<PostgresException>(() => client.ExecuteAsync(sql));
+            Assert.Equal(sqlState, error.SqlState);
             await client.ExecuteAsync("rollback");
             await client.ExecuteAsync("begin read only");
             await client.ExecuteAsync(sql);
@@ -155,7 +159,7 @@ public sealed class ReadRoutingTests
     }
 
     [Fact]
-    public async Task A_transaction_waits_for_a_paused_replay_but_not_for_one_that_it_holds_up()
+    public async Task A_transaction_waits_for_a_paused_replay_but_not_for_a_replay_that_its_lock_blocks()
     {
         await using var cluster = await ClusterFixture.StartAsync();
         await using var direct = await cluster.Primary.ConnectAsync("app", Users.Trust);
@@ -168,7 +172,7 @@ public sealed class ReadRoutingTests
 
         var port = await client.ScalarAsync("show port");
         await using var standby = await cluster
-            .Standbys.Single(one => $"{one.Port}" == port)
+            .Standbys.Single(candidate => $"{candidate.Port}" == port)
             .ConnectAsync("app", Users.Admin);
         await standby.ExecuteAsync("select pg_wal_replay_pause()");
         await Eventually.EqualAsync("paused", () => standby.ScalarAsync("select pg_get_wal_replay_pause_state()"));
@@ -184,7 +188,7 @@ public sealed class ReadRoutingTests
     }
 
     [Fact]
-    public async Task Locks_and_host_dependent_queries_stay_on_the_primary_behind_any_name()
+    public async Task Locks_and_host_dependent_queries_stay_on_the_primary_even_in_views_and_functions()
     {
         await using var cluster = await ClusterFixture.StartAsync();
         await using var direct = await cluster.Primary.ConnectAsync("app", Users.Trust);
@@ -209,8 +213,8 @@ public sealed class ReadRoutingTests
         );
         await direct.ExecuteAsync("grant select on tried, senders, tickets, scratch to public");
         await using var client = await pooler.ConnectAsync();
-        await using var other = await cluster.Primary.ConnectAsync("app", Users.Trust);
-        string[] all =
+        await using var otherConnection = await cluster.Primary.ConnectAsync("app", Users.Trust);
+        string[] queries =
         [
             "select Pg_Try_Advisory_Xact_Lock(1)",
             "select try_job()",
@@ -221,9 +225,9 @@ public sealed class ReadRoutingTests
             "table tickets",
             "table scratch",
         ];
-        foreach (var sql in all)
+        foreach (var sql in queries)
         {
-            var expected = await other.ScalarAsync(sql);
+            var expected = await otherConnection.ScalarAsync(sql);
             await WaitUntilOnStandbyAsync(client);
             Assert.Equal((sql, expected), (sql, await client.ScalarAsync(sql)));
             await client.ExecuteAsync("begin read only");
@@ -257,11 +261,11 @@ public sealed class ReadRoutingTests
     private static async Task<int> WriteAndReadAsync(PoolerProcess pooler, int clientNumber, Task? until = null)
     {
         await using var connection = await pooler.ConnectAsync();
-        await using var other = await pooler.ConnectAsync();
-        foreach (var one in (NpgsqlConnection[])[connection, other])
-            await one.ExecuteAsync($"set dcp.session = 'user-{clientNumber}'");
-        var reader = clientNumber % 2 == 0 ? connection : other;
-        var missed = 0;
+        await using var otherConnection = await pooler.ConnectAsync();
+        foreach (var client in (NpgsqlConnection[])[connection, otherConnection])
+            await client.ExecuteAsync($"set dcp.session = 'user-{clientNumber}'");
+        var reader = clientNumber % 2 == 0 ? connection : otherConnection;
+        var missedReads = 0;
         for (var i = 1; i <= 20 || until is { IsCompleted: false }; i++)
         {
             await connection.ExecuteAsync($"insert into t values ({clientNumber}, {i})");
@@ -273,7 +277,7 @@ public sealed class ReadRoutingTests
                     "select count(*) || ' ' || pg_catalog.current_setting('in_hot_standby') from t "
                         + $"where client = {clientNumber}"
                 );
-                missed += actual!.StartsWith($"{i} ", StringComparison.Ordinal) ? 0 : 1;
+                missedReads += actual!.StartsWith($"{i} ", StringComparison.Ordinal) ? 0 : 1;
                 if (actual.EndsWith("on", StringComparison.Ordinal))
                     standbyReads++;
                 else
@@ -281,12 +285,12 @@ public sealed class ReadRoutingTests
             }
         }
 
-        return missed;
+        return missedReads;
     }
 
     /// <summary>The number of reads that ran on standbys.</summary>
-    private static int CountStandbyReads(string reads) =>
-        reads.Split('|') is [_, _, var count, ..] ? int.Parse(count, CultureInfo.InvariantCulture) : 0;
+    private static int CountStandbyReads(string readStats) =>
+        readStats.Split('|') is [_, _, var count, ..] ? int.Parse(count, CultureInfo.InvariantCulture) : 0;
 
     /// <summary>Lags of the standbys, in milliseconds.</summary>
     private static IEnumerable<int> ParseLags(string targets) =>

@@ -8,7 +8,7 @@ namespace Dcp.SystemTests.LoadBalancing;
 public sealed class SessionAttrsTests
 {
     private const string IsStandbySql = "select pg_is_in_recovery()";
-    private static readonly string[] s_attrs =
+    private static readonly string[] s_sessionAttrs =
     [
         "any",
         "read-write",
@@ -19,15 +19,15 @@ public sealed class SessionAttrsTests
     ];
 
     [Fact]
-    public async Task Pools_find_what_libpq_finds()
+    public async Task Pools_choose_the_same_kind_of_host_as_libpq()
     {
         await using var cluster = await ClusterFixture.StartAsync();
         var config = cluster.CreateConfig("", ("default_pool_size", 3));
-        var reversed = string.Join(',', cluster.PortList.Split(',').Reverse());
-        foreach (var attrs in s_attrs)
+        var reversedPorts = string.Join(',', cluster.PortList.Split(',').Reverse());
+        foreach (var attrs in s_sessionAttrs)
         {
             // The matching host is not the first in the list.
-            var ports = attrs is "read-write" or "primary" ? reversed : cluster.PortList;
+            var ports = attrs is "read-write" or "primary" ? reversedPorts : cluster.PortList;
             config.Databases[attrs] =
                 $"host=127.0.0.1,127.0.0.1,127.0.0.1 port={ports} dbname=app load_balance_hosts=disable target_session_attrs={attrs}";
         }
@@ -50,7 +50,7 @@ public sealed class SessionAttrsTests
             ]
         );
 
-        // A primary that takes no writes is a primary still, and read-only.
+        // A primary that rejects writes matches both primary and read-only.
         await using (var direct = await cluster.Primary.ConnectAsync("app", "postgres"))
         {
             await direct.ExecuteAsync("alter system set default_transaction_read_only = on");

@@ -9,8 +9,8 @@ public sealed class SlowStartTests
     public async Task A_recovered_server_gets_its_share_gradually()
     {
         var restartedPort = Support.Ports.Reserve();
-        await using GreetingServer steady = new("s");
-        GreetingServer restarted = new("b", restartedPort);
+        await using GreetingServer steadyServer = new("s");
+        GreetingServer restartedServer = new("b", restartedPort);
         await using var balancers = await BalancerPair.StartAsync(
             $"""
             defaults
@@ -22,7 +22,7 @@ public sealed class SlowStartTests
             listen in
               bind 127.0.0.1:{"{in}"}
               balance roundrobin
-              server steady 127.0.0.1:{steady.Port} weight 100
+              server steady 127.0.0.1:{steadyServer.Port} weight 100
               server back 127.0.0.1:{restartedPort} weight 100 check inter 2s fastinter 100ms downinter 200ms rise 1 fall 2 slowstart 10s
             """,
             "in"
@@ -39,7 +39,7 @@ public sealed class SlowStartTests
                 );
             }
 
-            await restarted.DisposeAsync();
+            await restartedServer.DisposeAsync();
             foreach (var balancer in balancers.Balancers)
             {
                 await balancer.WaitForStatusAsync("in/back", "DOWN");
@@ -49,7 +49,7 @@ public sealed class SlowStartTests
                 );
             }
 
-            restarted = new GreetingServer("b", restartedPort);
+            restartedServer = new GreetingServer("b", restartedPort);
             foreach (var balancer in balancers.Balancers)
             {
                 await balancer.WaitForStatusAsync("in/back", "UP");
@@ -76,7 +76,7 @@ public sealed class SlowStartTests
         }
         finally
         {
-            await restarted.DisposeAsync();
+            await restartedServer.DisposeAsync();
         }
     }
 

@@ -14,11 +14,11 @@ public sealed class SlowTargetTests(PostgresFixture postgres)
     private static readonly TimeSpan s_timeoutDelay = TimeSpan.FromSeconds(4);
 
     [Fact]
-    public async Task Late_checks_count_by_fall_and_rise()
+    public async Task Check_timeouts_count_towards_the_fall_and_rise_thresholds()
     {
         await using SlowRelay checkRelay = new(postgres.Port)
         {
-            SilentConnections = new HashSet<int> { 2, 4, 5, 7 },
+            SilentConnectionNumbers = new HashSet<int> { 2, 4, 5, 7 },
         };
         var config = PoolerConfig.For(postgres.Server);
         config.ExtraSections = $"""
@@ -34,20 +34,20 @@ public sealed class SlowTargetTests(PostgresFixture postgres)
         Assert.StartsWith("+-+--+-++", row[19], StringComparison.Ordinal);
         Assert.Equal(("UP", "4", "1"), (row[4], row[20], row[21]));
         await pooler.WaitForLogAsync("server in/one is UP");
-        string[] changes =
+        string[] stateChanges =
         [
             .. pooler.Log.Split('\n').Where(line => line.Contains("server in/one is", StringComparison.Ordinal)),
         ];
-        Assert.Equal(2, changes.Length);
-        Assert.Contains("is DOWN, reason: L7TOUT", changes[0], StringComparison.Ordinal);
-        Assert.Contains("is UP", changes[1], StringComparison.Ordinal);
+        Assert.Equal(2, stateChanges.Length);
+        Assert.Contains("is DOWN, reason: L7TOUT", stateChanges[0], StringComparison.Ordinal);
+        Assert.Contains("is UP", stateChanges[1], StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_frontend_prefers_the_fast_target_and_drops_the_slow_one_when_checks_time_out()
     {
-        await using SlowRelay slow = new(postgres.Port) { Delay = s_slowDelay };
-        await using SlowRelay fast = new(postgres.Port);
+        await using SlowRelay slowRelay = new(postgres.Port) { Delay = s_slowDelay };
+        await using SlowRelay fastRelay = new(postgres.Port);
         var port = Ports.Reserve();
         var config = PoolerConfig.For(postgres.Server);
         config.ExtraSections = $"""
@@ -55,34 +55,34 @@ public sealed class SlowTargetTests(PostgresFixture postgres)
             bind = 127.0.0.1:{port}
             balance = leastconn
             default_server = check=pgsql check_user=postgres inter=500 fastinter=200 check_timeout=3s fall=2 rise=2
-            server slow = 127.0.0.1:{slow.Port}
-            server fast = 127.0.0.1:{fast.Port}
+            server slow = 127.0.0.1:{slowRelay.Port}
+            server fast = 127.0.0.1:{fastRelay.Port}
             """;
         await using var pooler = await DcpProcess.StartAsync(config);
         await pooler.WaitForLogAsync("process up");
-        await using var held = await ConnectToSlowTargetAsync(port, slow);
+        await using var slowTargetClient = await ConnectToSlowTargetAsync(port, slowRelay);
 
         var before = await GetSelectionCountsAsync(pooler, "in|frontend|");
-        await ConnectAsync(port, 80);
+        await ConnectRepeatedlyAsync(port, 80);
         var after = await GetSelectionCountsAsync(pooler, "in|frontend|");
         int[] counts = [after[0] - before[0], after[1] - before[1]];
         Assert.Equal(80, counts.Sum());
         Assert.True(counts[0] > 0 && counts[1] > 2 * counts[0], $"slow: {counts[0]}, fast: {counts[1]}");
         Assert.Equal("UP", (await WaitForRowAsync(pooler, "in|frontend|slow|", _ => true))[4]);
 
-        slow.Delay = s_timeoutDelay;
+        slowRelay.Delay = s_timeoutDelay;
         await WaitForRowAsync(pooler, "in|frontend|slow|", cells => cells[4] == "DOWN");
         await pooler.WaitForLogAsync("server in/slow is DOWN, reason: L7TOUT");
         before = await GetSelectionCountsAsync(pooler, "in|frontend|");
-        await ConnectAsync(port, 20);
+        await ConnectRepeatedlyAsync(port, 20);
         after = await GetSelectionCountsAsync(pooler, "in|frontend|");
         Assert.Equal([0, 20], [after[0] - before[0], after[1] - before[1]]);
-        Assert.Equal("1", await held.ScalarAsync("select 1"));
+        Assert.Equal("1", await slowTargetClient.ScalarAsync("select 1"));
 
-        slow.Delay = TimeSpan.Zero;
+        slowRelay.Delay = TimeSpan.Zero;
         await WaitForRowAsync(pooler, "in|frontend|slow|", cells => cells[4] == "UP");
         before = after;
-        await ConnectAsync(port, 20);
+        await ConnectRepeatedlyAsync(port, 20);
         after = await GetSelectionCountsAsync(pooler, "in|frontend|");
         Assert.True(after[0] > before[0], "the target that is in time again gets nothing");
     }
@@ -90,62 +90,62 @@ public sealed class SlowTargetTests(PostgresFixture postgres)
     [Fact]
     public async Task A_pool_avoids_a_slow_host_until_it_is_fast_again()
     {
-        await using SlowRelay slow = new(postgres.Port) { Delay = s_slowDelay };
-        await using SlowRelay fast = new(postgres.Port);
+        await using SlowRelay slowRelay = new(postgres.Port) { Delay = s_slowDelay };
+        await using SlowRelay fastRelay = new(postgres.Port);
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 6), ("server_idle_timeout", 600));
         config.Databases["app"] =
-            $"host=127.0.0.1,127.0.0.1 port={slow.Port},{fast.Port} load_balance_hosts=leastconn check=query check_user=postgres "
+            $"host=127.0.0.1,127.0.0.1 port={slowRelay.Port},{fastRelay.Port} load_balance_hosts=leastconn check=query check_user=postgres "
             + "inter=500ms fastinter=200ms check_timeout=3s fall=2 rise=2";
         await using var pooler = await DcpProcess.StartAsync(config);
-        var slowRowPrefix = $"app|database|127.0.0.1:{slow.Port}|";
-        await QueryAsync(pooler, 12, 10);
+        var slowRowPrefix = $"app|database|127.0.0.1:{slowRelay.Port}|";
+        await QueryConcurrentlyAsync(pooler, 12, 10);
         await WaitForServersAsync(pooler, [3, 3]);
 
-        (long Slow, long Fast) before = (slow.ResponseCount, fast.ResponseCount);
-        await QueryAsync(pooler, 12, 25);
+        (long Slow, long Fast) before = (slowRelay.ResponseCount, fastRelay.ResponseCount);
+        await QueryConcurrentlyAsync(pooler, 12, 25);
         Assert.True(
-            fast.ResponseCount - before.Fast > 2 * (slow.ResponseCount - before.Slow),
-            $"slow: {slow.ResponseCount - before.Slow}, fast: {fast.ResponseCount - before.Fast}"
+            fastRelay.ResponseCount - before.Fast > 2 * (slowRelay.ResponseCount - before.Slow),
+            $"slow: {slowRelay.ResponseCount - before.Slow}, fast: {fastRelay.ResponseCount - before.Fast}"
         );
         Assert.Equal("UP", (await WaitForRowAsync(pooler, slowRowPrefix, _ => true))[4]);
 
-        slow.Delay = s_timeoutDelay;
+        slowRelay.Delay = s_timeoutDelay;
         await WaitForRowAsync(pooler, slowRowPrefix, cells => cells[4] == "DOWN");
-        await pooler.WaitForLogAsync($"server app/127.0.0.1:{slow.Port} is DOWN, reason: L6TOUT");
+        await pooler.WaitForLogAsync($"server app/127.0.0.1:{slowRelay.Port} is DOWN, reason: L6TOUT");
         await WaitForServersAsync(pooler, [0, 3]);
-        await QueryAsync(pooler, 12, 10);
+        await QueryConcurrentlyAsync(pooler, 12, 10);
         Assert.Equal("0", (await WaitForRowAsync(pooler, slowRowPrefix, _ => true))[8]);
 
-        slow.Delay = TimeSpan.Zero;
+        slowRelay.Delay = TimeSpan.Zero;
         await WaitForRowAsync(pooler, slowRowPrefix, cells => cells[4] == "UP");
-        await QueryAsync(pooler, 12, 10);
+        await QueryConcurrentlyAsync(pooler, 12, 10);
         await WaitForServersAsync(pooler, [3, 3]);
     }
 
     /// <summary>A client whose server is the slow one.</summary>
-    private static async Task<NpgsqlConnection> ConnectToSlowTargetAsync(int port, SlowRelay slow)
+    private static async Task<NpgsqlConnection> ConnectToSlowTargetAsync(int port, SlowRelay slowRelay)
     {
         while (true)
         {
             var connection = await Connections.OpenAsync(port, "app", Users.Trust);
-            var before = slow.ResponseCount;
+            var before = slowRelay.ResponseCount;
             await connection.ScalarAsync("select 1");
-            if (slow.ResponseCount > before)
+            if (slowRelay.ResponseCount > before)
                 return connection;
             await connection.DisposeAsync();
         }
     }
 
     /// <summary>Eight clients at a time that connect, run a query and disconnect; none may fail.</summary>
-    private static async Task ConnectAsync(int port, int times)
+    private static async Task ConnectRepeatedlyAsync(int port, int times)
     {
-        var left = times;
+        var connectsLeft = times;
         await Task.WhenAll(
             Enumerable
                 .Range(0, 8)
                 .Select(async _ =>
                 {
-                    while (Interlocked.Decrement(ref left) >= 0)
+                    while (Interlocked.Decrement(ref connectsLeft) >= 0)
                     {
                         await using var connection = await Connections.OpenAsync(port, "app", Users.Trust);
                         Assert.Equal("1", await connection.ScalarAsync("select 1"));
@@ -155,10 +155,10 @@ public sealed class SlowTargetTests(PostgresFixture postgres)
     }
 
     /// <summary>Runs concurrent clients that each send a number of queries. All must succeed.</summary>
-    private static Task QueryAsync(PoolerProcess pooler, int clients, int times) =>
+    private static Task QueryConcurrentlyAsync(PoolerProcess pooler, int clientCount, int times) =>
         Task.WhenAll(
             Enumerable
-                .Range(0, clients)
+                .Range(0, clientCount)
                 .Select(async _ =>
                 {
                     await using var connection = await pooler.ConnectAsync();

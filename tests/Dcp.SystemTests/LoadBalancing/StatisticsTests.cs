@@ -6,8 +6,8 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.LoadBalancing;
 
 /// <summary>
-/// HAProxy's statistics and dcp's after the same has happened to both: every column that HAProxy promises, row by row.
-/// What depends on time or on the machine must be there and be a number; all else must be the same.
+/// Compares HAProxy's statistics with dcp's after the same traffic: every stable column of HAProxy, row by row. Values
+/// that depend on time or on the machine must be numbers; all others must be equal.
 /// </summary>
 public sealed class StatisticsTests(PostgresFixture postgres) : IDisposable
 {
@@ -32,16 +32,16 @@ public sealed class StatisticsTests(PostgresFixture postgres) : IDisposable
         "need_conn_est",
     ];
 
-    private readonly TcpListener _target = new(IPAddress.Loopback, 0);
+    private readonly TcpListener _targetListener = new(IPAddress.Loopback, 0);
 
-    private int TargetPort => ((IPEndPoint)_target.LocalEndpoint).Port;
+    private int TargetPort => ((IPEndPoint)_targetListener.LocalEndpoint).Port;
 
-    public void Dispose() => _target.Dispose();
+    public void Dispose() => _targetListener.Dispose();
 
     [Fact]
     public async Task Every_column_matches_HAProxy_s()
     {
-        _target.Start();
+        _targetListener.Start();
         var closedPort = Ports.Reserve();
         await using GreetingServer agent = new("up ready\n") { ClosesAfterGreeting = true };
         await using var balancers = await BalancerPair.StartAsync(
@@ -94,7 +94,7 @@ public sealed class StatisticsTests(PostgresFixture postgres) : IDisposable
             "proxied",
             "queue"
         );
-        List<IDisposable> held = [];
+        List<IDisposable> openConnections = [];
         foreach (var balancer in balancers.Balancers)
         {
             await balancer.GetStatsAsync(rows =>
@@ -115,12 +115,12 @@ public sealed class StatisticsTests(PostgresFixture postgres) : IDisposable
             using (var client = await SocketPair.ConnectAsync(balancer["proxied"]))
             {
                 await client.SendAsync("PROXY TCP4 192.0.2.1 192.0.2.2 1 2\r\nq"u8.ToArray());
-                using var server = await _target.AcceptSocketAsync(TestContext.Current.CancellationToken);
+                using var server = await _targetListener.AcceptSocketAsync(TestContext.Current.CancellationToken);
                 Assert.Equal("q", await SocketPair.ReadEventAsync(server));
             }
 
-            held.Add(await SocketPair.OpenAsync(balancer["queue"], _target));
-            held.Add(await SocketPair.ConnectAsync(balancer["queue"]));
+            openConnections.Add(await SocketPair.OpenAsync(balancer["queue"], _targetListener));
+            openConnections.Add(await SocketPair.ConnectAsync(balancer["queue"]));
         }
 
         try
@@ -133,14 +133,14 @@ public sealed class StatisticsTests(PostgresFixture postgres) : IDisposable
         }
         finally
         {
-            held.ForEach(socket => socket.Dispose());
+            openConnections.ForEach(socket => socket.Dispose());
         }
     }
 
     /// <summary>Opens a session, ends it with an action, and waits until the balancer no longer counts it.</summary>
     private async Task RunSessionAsync(Balancer balancer, string proxy, Action<SocketPair> endSession)
     {
-        using (var pair = await SocketPair.OpenAsync(balancer[proxy], _target))
+        using (var pair = await SocketPair.OpenAsync(balancer[proxy], _targetListener))
             endSession(pair);
         await balancer.GetStatsAsync(rows =>
             rows[$"{proxy}/BACKEND"]["scur"] == "0" && rows[$"{proxy}/FRONTEND"]["scur"] == "0"
@@ -167,7 +167,7 @@ public sealed class StatisticsTests(PostgresFixture postgres) : IDisposable
         IReadOnlyDictionary<string, IReadOnlyDictionary<string, string>> dcpStats
     )
     {
-        List<string> found = [];
+        List<string> differences = [];
         foreach (var (row, cells) in haproxyStats)
         {
             if (row.StartsWith("statistics", StringComparison.Ordinal))
@@ -176,11 +176,11 @@ public sealed class StatisticsTests(PostgresFixture postgres) : IDisposable
             {
                 var dcpValue = dcpStats[row][column];
                 if (!IsEquivalent(row, column, haproxyValue, dcpValue))
-                    found.Add($"{row}, {column}: HAProxy says '{haproxyValue}', dcp '{dcpValue}'");
+                    differences.Add($"{row}, {column}: HAProxy says '{haproxyValue}', dcp '{dcpValue}'");
             }
         }
 
-        return found;
+        return differences;
     }
 
     private static bool IsEquivalent(string row, string column, string haproxyValue, string dcpValue)

@@ -10,7 +10,7 @@ namespace Dcp.SystemTests.LoadBalancing;
 /// </summary>
 public sealed class TimeoutTests : IDisposable
 {
-    private const string Defaults = """
+    private const string DefaultSections = """
         global
           log stdout format raw daemon
         defaults
@@ -23,13 +23,13 @@ public sealed class TimeoutTests : IDisposable
 
         """;
 
-    private readonly TcpListener _target = new(IPAddress.Loopback, 0);
+    private readonly TcpListener _targetListener = new(IPAddress.Loopback, 0);
 
-    public TimeoutTests() => _target.Start();
+    public TimeoutTests() => _targetListener.Start();
 
-    private int TargetPort => ((IPEndPoint)_target.LocalEndpoint).Port;
+    private int TargetPort => ((IPEndPoint)_targetListener.LocalEndpoint).Port;
 
-    public void Dispose() => _target.Dispose();
+    public void Dispose() => _targetListener.Dispose();
 
     [Theory]
     [InlineData("timeout client 3s", "in/one cD")]
@@ -51,16 +51,16 @@ public sealed class TimeoutTests : IDisposable
         );
         foreach (var balancer in balancers.Balancers)
         {
-            using var pair = await SocketPair.OpenAsync(balancer["in"], _target);
+            using var pair = await SocketPair.OpenAsync(balancer["in"], _targetListener);
 
             // HAProxy first closes the side opposite the idle one, and the idle side after that. dcp closes both at
             // once.
-            var (first, second) = expectedTermination.EndsWith("sD", StringComparison.Ordinal)
+            var (closedFirst, closedSecond) = expectedTermination.EndsWith("sD", StringComparison.Ordinal)
                 ? (pair.Client, pair.Server)
                 : (pair.Server, pair.Client);
-            Assert.Equal("end", await SocketPair.ReadEventAsync(first));
-            first.Dispose();
-            Assert.Equal("end", await SocketPair.ReadEventAsync(second));
+            Assert.Equal("end", await SocketPair.ReadEventAsync(closedFirst));
+            closedFirst.Dispose();
+            Assert.Equal("end", await SocketPair.ReadEventAsync(closedSecond));
             Assert.Equal(
                 (balancer, expectedTermination),
                 (balancer, await balancer.GetTerminationAsync(pair.ClientPort))
@@ -90,10 +90,10 @@ public sealed class TimeoutTests : IDisposable
         );
         foreach (var balancer in balancers.Balancers)
         {
-            using var tunnel = await SocketPair.OpenAsync(balancer["tunnel"], _target);
-            using var later = await SocketPair.OpenAsync(balancer["later"], _target);
+            using var tunnel = await SocketPair.OpenAsync(balancer["tunnel"], _targetListener);
+            using var referencePair = await SocketPair.OpenAsync(balancer["later"], _targetListener);
 
-            Assert.Equal("end", await SocketPair.ReadEventAsync(later.Client));
+            Assert.Equal("end", await SocketPair.ReadEventAsync(referencePair.Client));
             await tunnel.SendFromTargetAsync();
         }
     }
@@ -115,10 +115,10 @@ public sealed class TimeoutTests : IDisposable
         );
         foreach (var balancer in balancers.Balancers)
         {
-            using var busy = await SocketPair.OpenAsync(balancer["in"], _target);
-            using var idle = await SocketPair.OpenAsync(balancer["in"], _target);
-            var idleEvent = SocketPair.ReadEventAsync(idle.Client);
-            var (from, to) = fromServer ? (busy.Server, busy.Client) : (busy.Client, busy.Server);
+            using var busyPair = await SocketPair.OpenAsync(balancer["in"], _targetListener);
+            using var idlePair = await SocketPair.OpenAsync(balancer["in"], _targetListener);
+            var idleEvent = SocketPair.ReadEventAsync(idlePair.Client);
+            var (from, to) = fromServer ? (busyPair.Server, busyPair.Client) : (busyPair.Client, busyPair.Server);
             while (!idleEvent.IsCompleted)
             {
                 await from.SendAsync("x"u8.ToArray());
@@ -127,7 +127,7 @@ public sealed class TimeoutTests : IDisposable
             }
 
             Assert.Equal("end", await idleEvent);
-            await busy.SendFromTargetAsync();
+            await busyPair.SendFromTargetAsync();
         }
     }
 
@@ -145,18 +145,18 @@ public sealed class TimeoutTests : IDisposable
         );
         foreach (var balancer in balancers.Balancers)
         {
-            var first = await SocketPair.OpenAsync(balancer["in"], _target);
-            using var late = await SocketPair.ConnectAsync(balancer["in"]);
+            var first = await SocketPair.OpenAsync(balancer["in"], _targetListener);
+            using var queuedSocket = await SocketPair.ConnectAsync(balancer["in"]);
 
-            Assert.Equal("end", await SocketPair.ReadEventAsync(late));
+            Assert.Equal("end", await SocketPair.ReadEventAsync(queuedSocket));
             Assert.Equal(
                 (balancer, "in/<NOSRV> sQ"),
-                (balancer, await balancer.GetTerminationAsync(((IPEndPoint)late.LocalEndPoint!).Port))
+                (balancer, await balancer.GetTerminationAsync(((IPEndPoint)queuedSocket.LocalEndPoint!).Port))
             );
             await first.SendFromTargetAsync();
 
             first.Dispose();
-            using var next = await SocketPair.OpenAsync(balancer["in"], _target);
+            using var next = await SocketPair.OpenAsync(balancer["in"], _targetListener);
         }
     }
 
@@ -191,14 +191,14 @@ public sealed class TimeoutTests : IDisposable
             );
             foreach (var balancer in balancers.Balancers)
             {
-                using var lost = await SocketPair.ConnectAsync(balancer["alone"]);
-                Assert.Equal("end", await SocketPair.ReadEventAsync(lost));
+                using var failedSocket = await SocketPair.ConnectAsync(balancer["alone"]);
+                Assert.Equal("end", await SocketPair.ReadEventAsync(failedSocket));
                 Assert.Equal(
                     (balancer, "alone/deaf sC"),
-                    (balancer, await balancer.GetTerminationAsync(((IPEndPoint)lost.LocalEndPoint!).Port))
+                    (balancer, await balancer.GetTerminationAsync(((IPEndPoint)failedSocket.LocalEndPoint!).Port))
                 );
 
-                var pair = await SocketPair.OpenAsync(balancer["two"], _target);
+                var pair = await SocketPair.OpenAsync(balancer["two"], _targetListener);
                 var clientPort = pair.ClientPort;
                 pair.Dispose();
                 Assert.Equal((balancer, "two/one --"), (balancer, await balancer.GetTerminationAsync(clientPort)));
@@ -224,7 +224,7 @@ public sealed class TimeoutTests : IDisposable
         foreach (var balancer in balancers.Balancers)
         {
             // A client that has finished sending still receives the response.
-            using (var pair = await SocketPair.OpenAsync(balancer["in"], _target))
+            using (var pair = await SocketPair.OpenAsync(balancer["in"], _targetListener))
             {
                 pair.Client.Shutdown(SocketShutdown.Send);
                 Assert.Equal("end", await SocketPair.ReadEventAsync(pair.Server));
@@ -234,7 +234,7 @@ public sealed class TimeoutTests : IDisposable
                 Assert.Equal((balancer, "in/one --"), (balancer, await balancer.GetTerminationAsync(pair.ClientPort)));
             }
 
-            using (var pair = await SocketPair.OpenAsync(balancer["in"], _target))
+            using (var pair = await SocketPair.OpenAsync(balancer["in"], _targetListener))
             {
                 pair.Server.Shutdown(SocketShutdown.Send);
                 Assert.Equal("end", await SocketPair.ReadEventAsync(pair.Client));
@@ -243,14 +243,14 @@ public sealed class TimeoutTests : IDisposable
                 Assert.Equal((balancer, "in/one --"), (balancer, await balancer.GetTerminationAsync(pair.ClientPort)));
             }
 
-            using (var pair = await SocketPair.OpenAsync(balancer["in"], _target))
+            using (var pair = await SocketPair.OpenAsync(balancer["in"], _targetListener))
             {
                 pair.Client.Close(0);
                 Assert.Equal("reset", await SocketPair.ReadEventAsync(pair.Server));
                 Assert.Equal((balancer, "in/one CD"), (balancer, await balancer.GetTerminationAsync(pair.ClientPort)));
             }
 
-            using (var pair = await SocketPair.OpenAsync(balancer["in"], _target))
+            using (var pair = await SocketPair.OpenAsync(balancer["in"], _targetListener))
             {
                 pair.Server.Close(0);
                 Assert.Equal("end", await SocketPair.ReadEventAsync(pair.Client));
@@ -259,8 +259,8 @@ public sealed class TimeoutTests : IDisposable
         }
     }
 
-    private static Task<BalancerPair> StartAsync(string configText, params string[] ports) =>
-        BalancerPair.StartAsync(Defaults + configText, ports);
+    private static Task<BalancerPair> StartAsync(string configText, params string[] portNames) =>
+        BalancerPair.StartAsync(DefaultSections + configText, portNames);
 
     private static async Task FillBacklogAsync(TcpListener listener, List<Socket> backlogSockets)
     {

@@ -64,7 +64,7 @@ public sealed class TwoPortsTests(PostgresFixture postgres) : IDisposable
         config.Settings["auth_file"] = _files["userlist.txt"];
         config.Settings["unix_socket_dir"] = _files.Path;
 
-        ToolResult import;
+        ToolResult importResult;
         int port;
         await using (await HaproxyProcess.StartAsync(haproxyConfig, writePort))
         await using (var pgbouncer = await PgBouncerProcess.StartAsync(config))
@@ -74,15 +74,15 @@ public sealed class TwoPortsTests(PostgresFixture postgres) : IDisposable
             await WaitForRoleAsync(readPort, "true");
             // Last, because HAProxy may cut PgBouncer's connections until it has checked all hosts.
             await WaitForRoleAsync(port, "false");
-            import = await DcpProcess.RunAsync([
+            importResult = await DcpProcess.RunAsync([
                 "import",
                 Path.Combine(pgbouncer.Directory, "pooler.ini"),
                 _files["haproxy.cfg"],
             ]);
         }
 
-        PoolerConfig merged = new() { ExtraSections = import.EnsureSuccess().Output };
-        await using var dcp = await DcpProcess.StartAsync(merged, port);
+        PoolerConfig importedConfig = new() { ExtraSections = importResult.EnsureSuccess().Output };
+        await using var dcp = await DcpProcess.StartAsync(importedConfig, port);
 
         // As in HAProxy, a host is up until its first check.
         await dcp.WaitForConsoleAsync("SHOW TARGETS", targets =>
@@ -99,55 +99,55 @@ public sealed class TwoPortsTests(PostgresFixture postgres) : IDisposable
         int[] ports = [Ports.Reserve(), Ports.Reserve(), Ports.Reserve()];
         var config = PoolerConfig.For(postgres.Server, ("unix_socket_dir", _files.Path));
         SetListenPorts(ports[0], ports[1]);
-        await using var old = await DcpProcess.StartAsync(config);
+        await using var oldPooler = await DcpProcess.StartAsync(config);
         await using var client = await Connections.OpenAsync(ports[0], "app", Users.Trust);
 
         SetListenPorts(ports[0], ports[2]);
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        Assert.Equal(0, await old.WaitForExitAsync());
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
         Assert.Equal("1", await client.ScalarAsync("select 1"));
         foreach (var port in (int[])[ports[0], ports[2]])
         {
-            await using var another = await Connections.OpenAsync(port, "app", Users.Trust);
-            Assert.Equal("here", await another.ScalarAsync("show application_name"));
+            await using var newClient = await Connections.OpenAsync(port, "app", Users.Trust);
+            Assert.Equal("here", await newClient.ScalarAsync("show application_name"));
         }
 
         using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        var rejected = await Assert.ThrowsAsync<SocketException>(() =>
+        var connectError = await Assert.ThrowsAsync<SocketException>(() =>
             socket.ConnectAsync(IPAddress.Loopback, ports[1], TestContext.Current.CancellationToken).AsTask()
         );
-        Assert.Equal(SocketError.ConnectionRefused, rejected.SocketErrorCode);
+        Assert.Equal(SocketError.ConnectionRefused, connectError.SocketErrorCode);
 
-        void SetListenPorts(int one, int two) =>
+        void SetListenPorts(int firstPort, int secondPort) =>
             config.Databases["app_ro"] =
                 $"host=127.0.0.1 port={postgres.Port} dbname=app application_name=here "
-                + $"listen=127.0.0.1:{one},127.0.0.1:{two}";
+                + $"listen=127.0.0.1:{firstPort},127.0.0.1:{secondPort}";
     }
 
     [Fact]
-    public async Task No_client_is_rejected_while_an_address_goes_from_one_owner_to_the_next()
+    public async Task No_client_is_rejected_while_a_listen_address_moves_between_entries_and_a_frontend()
     {
         var port = Ports.Reserve();
         var config = PoolerConfig.For(postgres.Server);
-        MoveTo(0);
+        AssignAddressTo(0);
         await using var pooler = await DcpProcess.StartAsync(config);
         using CancellationTokenSource stop = new();
         var clients = Task.WhenAll(Enumerable.Range(0, 4).Select(_ => ChurnConnectionsAsync()));
         for (var i = 1; i <= 12; i++)
         {
-            MoveTo(i % 3);
+            AssignAddressTo(i % 3);
             await pooler.ReloadAsync(config);
         }
 
         await stop.CancelAsync();
         await clients;
 
-        void MoveTo(int owner)
+        void AssignAddressTo(int owner)
         {
             var entry = $"host=127.0.0.1 port={postgres.Port} dbname=app";
-            var listen = $" listen=127.0.0.1:{port}";
-            config.Databases["one"] = entry + (owner == 0 ? listen : "");
-            config.Databases["two"] = entry + (owner == 1 ? listen : "");
+            var listenOption = $" listen=127.0.0.1:{port}";
+            config.Databases["one"] = entry + (owner == 0 ? listenOption : "");
+            config.Databases["two"] = entry + (owner == 1 ? listenOption : "");
             config.ExtraSections =
                 owner == 2 ? $"[frontend in]\nbind = 127.0.0.1:{port}\nserver pg = 127.0.0.1:{postgres.Port}" : "";
         }
@@ -160,7 +160,7 @@ public sealed class TwoPortsTests(PostgresFixture postgres) : IDisposable
     }
 
     /// <summary>
-    /// HAProxy takes every server for up before its first check, and uses them in turn: only several equal results show
+    /// HAProxy treats every server as up before its first check, and uses them in turn: only several equal results show
     /// that it knows their roles. If the first check finds that a server is the wrong one, HAProxy cuts its
     /// connections.
     /// </summary>

@@ -28,15 +28,15 @@ public sealed class ChartTests
     [InlineData("settings.listen_port=5432", "this setting is managed by the chart")]
     [InlineData("usersSecret=", "no users are defined")]
     [InlineData("replica=2", "'replica' not allowed")]
-    public async Task An_error_in_the_values_is_rejected(string value, string expected)
+    public async Task An_error_in_the_values_is_rejected(string value, string expectedError)
     {
-        var chart = Path.Combine(DcpBinary.Root, "packaging", "helm", "dcp");
+        var chartPath = Path.Combine(DcpBinary.Root, "packaging", "helm", "dcp");
         const string validValues = "--set=image.repository=dcp,databases.app=host=db,usersSecret=users";
 
-        var result = await Tool.RunAsync(HelmPath, ["template", chart, validValues, "--set", value]);
+        var result = await Tool.RunAsync(HelmPath, ["template", chartPath, validValues, "--set", value]);
 
         Assert.Equal(1, result.ExitCode);
-        Assert.Contains(expected, result.Error, StringComparison.Ordinal);
+        Assert.Contains(expectedError, result.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -4,7 +4,7 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.Packaging;
 
 /// <summary>
-/// A whole Debian host with systemd, PostgreSQL and PgBouncer, without a network until it is plugged in. A test's
+/// A whole Debian host with systemd, PostgreSQL and PgBouncer, without a network until it is connected to one. A test's
 /// changes are removed with it. It ends with the test process, even if that is killed.
 /// </summary>
 internal sealed class DebianHost : IAsyncDisposable
@@ -12,7 +12,7 @@ internal sealed class DebianHost : IAsyncDisposable
     /// <summary>The first time, a root file system is made of the distribution's packages.</summary>
     private static readonly TimeSpan s_startTimeout = TimeSpan.FromMinutes(20);
 
-    private static readonly string s_script = Path.Combine(
+    private static readonly string s_scriptPath = Path.Combine(
         DcpBinary.Root,
         "tests",
         "Dcp.SystemTests",
@@ -33,12 +33,12 @@ internal sealed class DebianHost : IAsyncDisposable
             File.Exists("/usr/bin/mmdebstrap") && File.Exists("/usr/bin/systemd-nspawn"),
             "mmdebstrap or systemd-container is missing"
         );
-        ProcessStartInfo info = new(s_script, ["boot", release])
+        ProcessStartInfo info = new(s_scriptPath, ["boot", release])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
         };
-        var process = Process.Start(info) ?? throw new InvalidOperationException($"could not start {s_script}");
+        var process = Process.Start(info) ?? throw new InvalidOperationException($"could not start {s_scriptPath}");
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         timeout.CancelAfter(s_startTimeout);
         var output = await process.StandardOutput.ReadLineAsync(timeout.Token);
@@ -47,19 +47,19 @@ internal sealed class DebianHost : IAsyncDisposable
     }
 
     /// <summary>Connects this host to a network that exists only within another host, or within itself.</summary>
-    internal async Task PlugAsync(DebianHost network, string address) =>
-        (await Tool.RunAsync(s_script, ["plug", _directory, network._directory, address])).EnsureSuccess();
+    internal async Task ConnectNetworkAsync(DebianHost networkHost, string address) =>
+        (await Tool.RunAsync(s_scriptPath, ["plug", _directory, networkHost._directory, address])).EnsureSuccess();
 
     /// <summary>Runs a Bash script as root, and returns its output without the last line's end.</summary>
     internal async Task<string> RunAsync(string script) =>
         (await TryRunAsync(script)).EnsureSuccess().Output.TrimEnd('\n');
 
     internal Task<ToolResult> TryRunAsync(string script) =>
-        Tool.RunAsync(s_script, ["run", _directory, "bash", "-c", script], TimeSpan.FromMinutes(5));
+        Tool.RunAsync(s_scriptPath, ["run", _directory, "bash", "-c", script], TimeSpan.FromMinutes(5));
 
     /// <summary>Copies a file or a directory into the host.</summary>
     internal async Task CopyAsync(string source, string target) =>
-        (await Tool.RunAsync(s_script, ["copy", _directory, source, target])).EnsureSuccess();
+        (await Tool.RunAsync(s_scriptPath, ["copy", _directory, source, target])).EnsureSuccess();
 
     public async ValueTask DisposeAsync()
     {

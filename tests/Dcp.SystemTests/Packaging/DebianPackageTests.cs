@@ -119,12 +119,15 @@ public sealed class DebianPackageTests
 
     private static async Task<DebianHost> StartAsync(string release)
     {
-        var (server, tools) = (await DebianPackages.FindAsync("dcp"), await DebianPackages.FindAsync("dcp-tools"));
+        var (serverPackage, toolsPackage) = (
+            await DebianPackages.FindAsync("dcp"),
+            await DebianPackages.FindAsync("dcp-tools")
+        );
         var host = await DebianHost.StartAsync(release);
         try
         {
-            await host.CopyAsync(server, PackagePath);
-            await host.CopyAsync(tools, ToolsPackagePath);
+            await host.CopyAsync(serverPackage, PackagePath);
+            await host.CopyAsync(toolsPackage, ToolsPackagePath);
             // The tests' clients log in with this role.
             await host.RunAsync("runuser -u postgres -- psql -qc \"create role app login password 'secret'\"");
             return host;

@@ -12,8 +12,8 @@ internal static class DebianPackages
 
     private static async Task<string> BuildAsync()
     {
-        if (Environment.GetEnvironmentVariable("DCP_TEST_PACKAGES") is { Length: > 0 } given)
-            return given;
+        if (Environment.GetEnvironmentVariable("DCP_TEST_PACKAGES") is { Length: > 0 } packageDirectory)
+            return packageDirectory;
         (
             await Tool.RunAsync(Path.Combine(DcpBinary.Root, "package"), ["deb"], TimeSpan.FromMinutes(30))
         ).EnsureSuccess();

@@ -72,7 +72,7 @@ public sealed class ReleaseTests
         Assert.Collection(
             sbom.RootElement.GetProperty("components")
                 .EnumerateArray()
-                .Select(one => one.GetProperty("purl").GetString()),
+                .Select(component => component.GetProperty("purl").GetString()),
             purl => Assert.Equal("pkg:nuget/npgsql@10.0.3", purl),
             purl => Assert.StartsWith("pkg:nuget/vizor.echarts@", purl, StringComparison.Ordinal)
         );

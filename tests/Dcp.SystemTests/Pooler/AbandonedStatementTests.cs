@@ -9,7 +9,7 @@ public sealed class AbandonedStatementTests(PostgresFixture postgres)
 {
     private const string InsertSql = "insert into written select 1 from gate";
 
-    private const string Schema = """
+    private const string SchemaSql = """
         create table gate as select 1 as id;
         create table written (id int);
         create function write() returns int language plpgsql as $$ begin insert into written values (1); return 1; end $$;
@@ -48,47 +48,47 @@ public sealed class AbandonedStatementTests(PostgresFixture postgres)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var direct = await postgres.ConnectAsync(database);
-        await using var locker = await postgres.ConnectAsync(database);
-        await direct.ExecuteAsync(Schema);
+        await using var lockHolder = await postgres.ConnectAsync(database);
+        await direct.ExecuteAsync(SchemaSql);
         await using var pooler = await DcpProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("default_pool_size", 1))
         );
         await using var nextClient = await pooler.ConnectAsync(database);
 
         foreach (var request in s_cancelableRequests)
-            Assert.Equal((request.Description, "0"), (request.Description, await CountBlockedAsync(request)));
+            Assert.Equal((request.Description, "0"), (request.Description, await AbandonAndCountBlockedAsync(request)));
 
         foreach (var request in s_committingRequests)
         {
-            Assert.Equal((request.Description, "1"), (request.Description, await CountBlockedAsync(request)));
+            Assert.Equal((request.Description, "1"), (request.Description, await AbandonAndCountBlockedAsync(request)));
             Assert.Equal(
                 (request.Description, 1),
                 (request.Description, await direct.ExecuteAsync("delete from written"))
             );
         }
 
-        Assert.Equal("1", await CountBlockedAsync(Request.Query("select * into copied from gate")));
+        Assert.Equal("1", await AbandonAndCountBlockedAsync(Request.Query("select * into copied from gate")));
         Assert.Equal("1", await direct.ScalarAsync("select count(*) from copied"));
 
         // Abandons the request behind a lock, and counts the statements that are left once the next client is served.
-        async Task<string?> CountBlockedAsync(Request request)
+        async Task<string?> AbandonAndCountBlockedAsync(Request request)
         {
             await nextClient.ExecuteAsync("select 1");
-            await locker.ExecuteAsync("begin; lock gate");
-            using (var departing = await RawClient.LogInAsync(pooler.Port, database, Users.Trust))
+            await lockHolder.ExecuteAsync("begin; lock gate");
+            using (var departingClient = await RawClient.LogInAsync(pooler.Port, database, Users.Trust))
             {
-                await departing.SendAsync(request);
+                await departingClient.SendAsync(request);
                 await direct.WaitUntilWaitingForLockAsync(database);
             }
 
             await nextClient.ExecuteAsync("select 1");
-            var blocked = await direct.ScalarAsync(
+            var blockedCount = await direct.ScalarAsync(
                 "select count(*) from pg_locks where relation = 'gate'::regclass "
                     + "and not granted and database = (select oid from pg_database where datname = current_database())"
             );
             // The second lock is granted when the abandoned transaction has ended.
-            await locker.ExecuteAsync("commit; begin; lock gate; commit");
-            return blocked;
+            await lockHolder.ExecuteAsync("commit; begin; lock gate; commit");
+            return blockedCount;
         }
     }
 

@@ -15,9 +15,9 @@ public sealed class BackendPidTests(PostgresFixture postgres)
     [InlineData("session", "SELECT PG_TERMINATE_BACKEND ($1)")]
     [InlineData("transaction", "select pg_terminate_backend({0})")]
     [InlineData("transaction", "select true from (select pg_terminate_backend(pid) from (values ($1)) as t(pid)) as u")]
-    public async Task A_client_is_terminated_by_its_process_id(string mode, string sql)
+    public async Task A_client_is_terminated_by_its_process_id(string poolMode, string sql)
     {
-        await using var pooler = await StartAsync(mode);
+        await using var pooler = await StartAsync(poolMode);
         await using var requester = await pooler.ConnectAsync("postgres");
         await using var bystander = await pooler.ConnectAsync("postgres");
         foreach (var isInTransaction in (bool[])[false, true])
@@ -37,9 +37,9 @@ public sealed class BackendPidTests(PostgresFixture postgres)
     [Theory]
     [InlineData("session")]
     [InlineData("transaction")]
-    public async Task A_query_is_canceled_by_its_clients_id(string mode)
+    public async Task A_query_is_canceled_by_its_clients_id(string poolMode)
     {
-        await using var pooler = await StartAsync(mode);
+        await using var pooler = await StartAsync(poolMode);
         var database = await postgres.CreateDatabaseAsync();
         await using var requester = await pooler.ConnectAsync(database);
         await using var client = await pooler.ConnectAsync(database);
@@ -74,9 +74,9 @@ public sealed class BackendPidTests(PostgresFixture postgres)
     [Theory]
     [InlineData("session")]
     [InlineData("transaction")]
-    public async Task A_client_may_end_itself(string mode)
+    public async Task A_client_may_terminate_itself(string poolMode)
     {
-        await using var pooler = await StartAsync(mode);
+        await using var pooler = await StartAsync(poolMode);
         foreach (var sql in (string[])["select pg_terminate_backend({0})", "select pg_terminate_backend($1)"])
         {
             await using var client = await pooler.ConnectAsync("postgres");
@@ -92,13 +92,13 @@ public sealed class BackendPidTests(PostgresFixture postgres)
         await using var requester = await pooler.ConnectAsync("postgres", Users.Trust);
         await using var client = await pooler.ConnectAsync("postgres", Users.Scram);
         await using var admin = await pooler.ConnectAsync("postgres", Users.Admin);
-        foreach (var other in (NpgsqlConnection[])[client, admin])
+        foreach (var target in (NpgsqlConnection[])[client, admin])
         {
             var error = await Assert.ThrowsAsync<PostgresException>(() =>
-                QueryAsync(requester, "select pg_terminate_backend({0})", other.ProcessID)
+                QueryAsync(requester, "select pg_terminate_backend({0})", target.ProcessID)
             );
             Assert.Equal(PostgresErrorCodes.InsufficientPrivilege, error.SqlState);
-            Assert.Equal("1", await other.ScalarAsync("select 1"));
+            Assert.Equal("1", await target.ScalarAsync("select 1"));
         }
 
         Assert.Equal(true, await QueryAsync(admin, "select pg_terminate_backend({0})", client.ProcessID));
@@ -139,12 +139,12 @@ public sealed class BackendPidTests(PostgresFixture postgres)
     [Theory]
     [InlineData("session")]
     [InlineData("transaction")]
-    public async Task A_client_knows_its_own_notifications_by_its_id(string mode)
+    public async Task A_client_s_own_notifications_carry_its_process_id(string poolMode)
     {
-        await using var pooler = await StartAsync(mode);
+        await using var pooler = await StartAsync(poolMode);
         var database = await postgres.CreateDatabaseAsync();
         await using var client = await pooler.ConnectAsync(database);
-        await using var other = await pooler.ConnectAsync(database);
+        await using var otherClient = await pooler.ConnectAsync(database);
         List<string> ownNotifications = [];
         client.Notification += (_, notification) =>
         {
@@ -153,7 +153,7 @@ public sealed class BackendPidTests(PostgresFixture postgres)
         };
         await client.ExecuteAsync("listen news");
 
-        await other.ExecuteAsync("notify news, 'of another'");
+        await otherClient.ExecuteAsync("notify news, 'of another'");
         await client.ExecuteAsync("notify news, '1'");
         await client.ExecuteAsync("begin; notify news, '2'; notify news, '3'; commit");
         await client.ExecuteAsync("notify news, '4'");
@@ -161,8 +161,8 @@ public sealed class BackendPidTests(PostgresFixture postgres)
         Assert.Equal(["1", "2", "3", "4"], ownNotifications);
     }
 
-    private Task<PoolerProcess> StartAsync(string mode) =>
-        DcpProcess.StartAsync(PoolerConfig.For(postgres.Server, ("pool_mode", mode), ("default_pool_size", 5)));
+    private Task<PoolerProcess> StartAsync(string poolMode) =>
+        DcpProcess.StartAsync(PoolerConfig.For(postgres.Server, ("pool_mode", poolMode), ("default_pool_size", 5)));
 
     private static async Task<object?> QueryAsync(NpgsqlConnection connection, string sql, int processId)
     {

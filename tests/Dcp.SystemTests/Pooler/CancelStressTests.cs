@@ -15,61 +15,66 @@ public sealed class CancelStressTests(PostgresFixture postgres)
     [Theory]
     [InlineData("transaction")]
     [InlineData("statement")]
-    public async Task Only_the_client_that_sent_the_cancel_request_is_cancelled(string mode)
+    public async Task Only_the_client_that_sent_the_cancel_request_is_cancelled(string poolMode)
     {
-        var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 3), ("pool_mode", mode), ("reactors", 2));
+        var config = PoolerConfig.For(
+            postgres.Server,
+            ("default_pool_size", 3),
+            ("pool_mode", poolMode),
+            ("reactors", 2)
+        );
         await using var pooler = await DcpProcess.StartAsync(config);
-        var cancelled = await Task.WhenAll(
-            Enumerable.Range(0, ClientCount).Select(number => RunClientAsync(pooler, number))
+        var canceledCounts = await Task.WhenAll(
+            Enumerable.Range(0, ClientCount).Select(clientNumber => RunClientAsync(pooler, clientNumber))
         );
 
-        Assert.True(cancelled.Sum() > 0, "no cancel ever came in time");
+        Assert.True(canceledCounts.Sum() > 0, "no cancel ever came in time");
         Assert.Equal("1", await (await pooler.ConnectAsync()).ScalarAsync("select 1"));
     }
 
     /// <summary>Odd clients cancel, even ones never do. Returns the number of canceled queries.</summary>
-    private static async Task<int> RunClientAsync(PoolerProcess pooler, int number)
+    private static async Task<int> RunClientAsync(PoolerProcess pooler, int clientNumber)
     {
         await using var connection = await pooler.ConnectAsync();
-        Random random = new(number);
+        Random random = new(clientNumber);
         int cancelsSent = 0,
-            cancelled = 0;
+            canceledCount = 0;
         for (var i = 0; i < QueriesPerClient; i++)
         {
-            var token = $"{number}/{i}";
+            var marker = $"{clientNumber}/{i}";
             await using NpgsqlCommand command = new(
-                $"select '{token}' from pg_sleep({random.Next(4, 25)} / 1000.0)",
+                $"select '{marker}' from pg_sleep({random.Next(4, 25)} / 1000.0)",
                 connection
             );
-            var cancel = Task.CompletedTask;
-            if (number % 2 == 1 && random.Next(2) == 0)
+            var cancelTask = Task.CompletedTask;
+            if (clientNumber % 2 == 1 && random.Next(2) == 0)
             {
                 cancelsSent++;
-                var delay = random.Next(30);
-                cancel = Task.Run(async () =>
+                var delayMs = random.Next(30);
+                cancelTask = Task.Run(async () =>
                 {
-                    await Delay.ElapseAsync(delay);
+                    await Delay.ElapseAsync(delayMs);
                     command.Cancel();
                 });
             }
 
             try
             {
-                Assert.Equal(token, await command.ExecuteScalarAsync(TestContext.Current.CancellationToken));
+                Assert.Equal(marker, await command.ExecuteScalarAsync(TestContext.Current.CancellationToken));
             }
             catch (OperationCanceledException exception)
             {
                 Assert.Equal(QueryCanceledState, Assert.IsType<PostgresException>(exception.InnerException).SqlState);
-                cancelled++;
+                canceledCount++;
             }
 
-            await cancel;
+            await cancelTask;
             Assert.True(
-                cancelled <= cancelsSent,
-                $"client {number} was cancelled {cancelled} times and asked for {cancelsSent}"
+                canceledCount <= cancelsSent,
+                $"client {clientNumber} was cancelled {canceledCount} times and asked for {cancelsSent}"
             );
         }
 
-        return cancelled;
+        return canceledCount;
     }
 }

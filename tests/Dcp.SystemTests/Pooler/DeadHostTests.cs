@@ -9,34 +9,34 @@ namespace Dcp.SystemTests.Pooler;
 /// <summary>server_keepalive_timeout with the real kernel and database.</summary>
 public sealed class DeadHostTests(PostgresFixture postgres)
 {
-    private const string Settings =
+    private const string KeepaliveSettingsSql =
         "select concat_ws(' ', current_setting('tcp_keepalives_idle'), current_setting('tcp_keepalives_interval'), "
         + "current_setting('tcp_keepalives_count'), current_setting('tcp_user_timeout'))";
 
-    private static CancellationToken Token => TestContext.Current.CancellationToken;
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Both_ends_give_up_on_a_dead_host_whether_or_not_data_is_in_flight()
     {
         var database = await postgres.CreateDatabaseAsync();
-        await using CuttableRelay relay = new(postgres.Port);
+        await using BlackholeRelay relay = new(postgres.Port);
         await using var pooler = await DcpProcess.StartAsync(CreateConfig($"host=127.0.0.1 port={relay.Port}"));
         await using var direct = await Connections.OpenAsync(postgres.Port, database, Users.Admin);
-        await using var idle = await pooler.ConnectAsync(database, Users.Trust);
-        await using var running = await pooler.ConnectAsync(database, Users.Trust);
+        await using var idleClient = await pooler.ConnectAsync(database, Users.Trust);
+        await using var runningClient = await pooler.ConnectAsync(database, Users.Trust);
         await direct.ExecuteAsync("select pg_advisory_lock(3)");
-        await idle.ExecuteAsync("begin; select pg_advisory_xact_lock(1)");
-        await running.ExecuteAsync("begin; select pg_advisory_xact_lock(2)");
-        var awaitingResponse = running.ExecuteAsync("select pg_advisory_xact_lock(3)");
+        await idleClient.ExecuteAsync("begin; select pg_advisory_xact_lock(1)");
+        await runningClient.ExecuteAsync("begin; select pg_advisory_xact_lock(2)");
+        var blockedQuery = runningClient.ExecuteAsync("select pg_advisory_xact_lock(3)");
         await direct.WaitUntilWaitingForLockAsync(database);
 
-        relay.Cut();
+        relay.DropAllPackets();
         await direct.ExecuteAsync("select pg_advisory_unlock(3)");
-        var unacknowledged = idle.ExecuteAsync("select 1");
+        var unacknowledgedQuery = idleClient.ExecuteAsync("select 1");
 
         await direct.ExecuteAsync("select pg_advisory_lock(1), pg_advisory_lock(2)");
-        await Assert.ThrowsAsync<PostgresException>(() => awaitingResponse);
-        await Assert.ThrowsAsync<PostgresException>(() => unacknowledged);
+        await Assert.ThrowsAsync<PostgresException>(() => blockedQuery);
+        await Assert.ThrowsAsync<PostgresException>(() => unacknowledgedQuery);
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class DeadHostTests(PostgresFixture postgres)
         await using var direct = await Connections.OpenAsync(postgres.Port, database, Users.Admin);
         await using var client = await pooler.ConnectAsync(database, Users.Trust);
         await using NpgsqlCommand command = new("select repeat('x', 100000) from generate_series(1, 1000)", client);
-        await using var reader = await command.ExecuteReaderAsync(Token);
+        await using var reader = await command.ExecuteReaderAsync(Cancellation);
 
         await Eventually.EqualAsync("0", () =>
             direct.ScalarAsync(
@@ -56,39 +56,39 @@ public sealed class DeadHostTests(PostgresFixture postgres)
             )
         );
 
-        var rows = 0;
-        while (await reader.ReadAsync(Token))
-            rows++;
-        Assert.Equal(1000, rows);
+        var rowCount = 0;
+        while (await reader.ReadAsync(Cancellation))
+            rowCount++;
+        Assert.Equal(1000, rowCount);
     }
 
     [Fact]
-    public async Task The_settings_are_defaults_of_the_session_and_belong_to_no_client()
+    public async Task Keepalive_settings_are_session_defaults_that_a_reset_restores()
     {
         var config = CreateConfig($"host=127.0.0.1 port={postgres.Port} pool_size=1");
         config.Settings["server_keepalive_timeout"] = "45";
         config.Databases["local"] = $"host={postgres.Server.SocketDirectory} port={postgres.Port} dbname=app";
         await using var pooler = await DcpProcess.StartAsync(config);
-        await using var one = await pooler.ConnectAsync("app", Users.Trust);
-        await using var two = await pooler.ConnectAsync("app", Users.Trust);
-        await using var local = await pooler.ConnectAsync("local", Users.Trust);
-        const string ours = "18 9 3 45000";
+        await using var firstClient = await pooler.ConnectAsync("app", Users.Trust);
+        await using var secondClient = await pooler.ConnectAsync("app", Users.Trust);
+        await using var unixSocketClient = await pooler.ConnectAsync("local", Users.Trust);
+        const string poolerDefaults = "18 9 3 45000";
 
         // The computed name makes dcp query all settings.
-        await one.ExecuteAsync("select set_config('tcp_keepalives_' || lower('IDLE'), '99', false)");
-        Assert.Equal(ours, await two.ScalarAsync(Settings));
-        Assert.Equal("99 9 3 45000", await one.ScalarAsync(Settings));
+        await firstClient.ExecuteAsync("select set_config('tcp_keepalives_' || lower('IDLE'), '99', false)");
+        Assert.Equal(poolerDefaults, await secondClient.ScalarAsync(KeepaliveSettingsSql));
+        Assert.Equal("99 9 3 45000", await firstClient.ScalarAsync(KeepaliveSettingsSql));
         Assert.Equal(
             "tcp_keepalives_idle",
-            await one.ScalarAsync(
+            await firstClient.ScalarAsync(
                 "select string_agg(name, ',') from pg_settings where name like 'tcp%' and source = 'session'"
             )
         );
-        await one.ExecuteAsync("reset all");
-        Assert.Equal(ours, await one.ScalarAsync(Settings));
-        await one.ExecuteAsync("discard all");
-        Assert.Equal(ours, await one.ScalarAsync(Settings));
-        Assert.Equal("0 0 0 0", await local.ScalarAsync(Settings));
+        await firstClient.ExecuteAsync("reset all");
+        Assert.Equal(poolerDefaults, await firstClient.ScalarAsync(KeepaliveSettingsSql));
+        await firstClient.ExecuteAsync("discard all");
+        Assert.Equal(poolerDefaults, await firstClient.ScalarAsync(KeepaliveSettingsSql));
+        Assert.Equal("0 0 0 0", await unixSocketClient.ScalarAsync(KeepaliveSettingsSql));
     }
 
     private PoolerConfig CreateConfig(string entry)
@@ -99,26 +99,26 @@ public sealed class DeadHostTests(PostgresFixture postgres)
     }
 
     /// <summary>A relay whose sockets can drop all packets, so that it is a dead host to both ends.</summary>
-    private sealed class CuttableRelay : IAsyncDisposable
+    private sealed class BlackholeRelay : IAsyncDisposable
     {
         private const int SolSocket = 1,
             SoAttachFilter = 26;
 
         private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-        private readonly CancellationTokenSource _stop = new();
+        private readonly CancellationTokenSource _stopSource = new();
         private readonly List<Socket> _sockets = [];
-        private readonly List<Task> _copies = [];
-        private readonly Task _accepting;
+        private readonly List<Task> _copyTasks = [];
+        private readonly Task _acceptLoop;
 
-        internal CuttableRelay(int databasePort)
+        internal BlackholeRelay(int databasePort)
         {
             _listener.Start();
-            _accepting = AcceptAsync(databasePort);
+            _acceptLoop = AcceptAsync(databasePort);
         }
 
         internal int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
-        internal void Cut()
+        internal void DropAllPackets()
         {
             // A socket filter of one instruction, BPF_RET with the length 0, in a struct sock_fprog.
             var filter = GC.AllocateArray<long>(1, pinned: true);
@@ -135,24 +135,24 @@ public sealed class DeadHostTests(PostgresFixture postgres)
 
         public async ValueTask DisposeAsync()
         {
-            await _stop.CancelAsync();
-            await _accepting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await Task.WhenAll(_copies).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _stopSource.CancelAsync();
+            await _acceptLoop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(_copyTasks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _sockets.ForEach(socket => socket.Dispose());
             _listener.Dispose();
-            _stop.Dispose();
+            _stopSource.Dispose();
         }
 
         private async Task AcceptAsync(int databasePort)
         {
             while (true)
             {
-                var front = await _listener.AcceptSocketAsync(_stop.Token);
-                Socket back = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+                var clientSocket = await _listener.AcceptSocketAsync(_stopSource.Token);
+                Socket serverSocket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
                 lock (_sockets)
-                    _sockets.AddRange([front, back]);
-                await back.ConnectAsync(IPAddress.Loopback, databasePort, _stop.Token);
-                _copies.AddRange([CopyAsync(front, back), CopyAsync(back, front)]);
+                    _sockets.AddRange([clientSocket, serverSocket]);
+                await serverSocket.ConnectAsync(IPAddress.Loopback, databasePort, _stopSource.Token);
+                _copyTasks.AddRange([CopyAsync(clientSocket, serverSocket), CopyAsync(serverSocket, clientSocket)]);
             }
         }
 
@@ -160,7 +160,7 @@ public sealed class DeadHostTests(PostgresFixture postgres)
         {
             await using NetworkStream source = new(from),
                 destination = new(to);
-            await source.CopyToAsync(destination, _stop.Token);
+            await source.CopyToAsync(destination, _stopSource.Token);
         }
     }
 }

@@ -9,34 +9,36 @@ public sealed class DropDatabaseTests(PostgresFixture postgres)
     public async Task A_database_can_be_copied_renamed_and_dropped_once_its_clients_have_left()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var (copy, renamed) = ($"{database}_copy", $"{database}_new");
+        var (copyName, newName) = ($"{database}_copy", $"{database}_new");
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server));
 
         await LeaveIdleServerAsync(pooler, database);
-        await RunAsync(pooler, $"CREATE DATABASE {copy} TEMPLATE {database}");
-        await LeaveIdleServerAsync(pooler, copy);
-        await RunAsync(pooler, $"ALTER DATABASE {copy} RENAME TO {renamed}");
-        await LeaveIdleServerAsync(pooler, renamed);
-        await RunAsync(pooler, $"DROP DATABASE {renamed}");
+        await RunAsync(pooler, $"CREATE DATABASE {copyName} TEMPLATE {database}");
+        await LeaveIdleServerAsync(pooler, copyName);
+        await RunAsync(pooler, $"ALTER DATABASE {copyName} RENAME TO {newName}");
+        await LeaveIdleServerAsync(pooler, newName);
+        await RunAsync(pooler, $"DROP DATABASE {newName}");
 
-        var afterDrop = await Tool.PsqlAsync(pooler.Conninfo(renamed), "select 1");
-        Assert.Contains($"database \"{renamed}\" does not exist", afterDrop.Error, StringComparison.Ordinal);
+        var afterDrop = await Tool.PsqlAsync(pooler.Conninfo(newName), "select 1");
+        Assert.Contains($"database \"{newName}\" does not exist", afterDrop.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("server_login_retry", afterDrop.Error, StringComparison.Ordinal);
-        await RunAsync(pooler, $"CREATE DATABASE {renamed}");
-        await LeaveIdleServerAsync(pooler, renamed);
+        await RunAsync(pooler, $"CREATE DATABASE {newName}");
+        await LeaveIdleServerAsync(pooler, newName);
     }
 
     [Theory]
     [InlineData("transaction")]
     [InlineData("session")]
-    public async Task A_client_can_copy_the_database_that_it_is_connected_to(string mode)
+    public async Task A_client_can_copy_the_database_that_it_is_connected_to(string poolMode)
     {
         var database = await postgres.CreateDatabaseAsync();
-        await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server, ("pool_mode", mode)));
+        await using var pooler = await DcpProcess.StartAsync(
+            PoolerConfig.For(postgres.Server, ("pool_mode", poolMode))
+        );
         var adminConninfo = pooler.Conninfo(database, Users.Admin);
-        var visits = Enumerable.Range(0, 3).Select(_ => Tool.PsqlAsync(adminConninfo, "select pg_sleep(0.5)"));
-        foreach (var visit in await Task.WhenAll(visits))
-            visit.EnsureSuccess();
+        var psqlRuns = Enumerable.Range(0, 3).Select(_ => Tool.PsqlAsync(adminConninfo, "select pg_sleep(0.5)"));
+        foreach (var result in await Task.WhenAll(psqlRuns))
+            result.EnsureSuccess();
 
         (await Tool.PsqlAsync(adminConninfo, $"CREATE DATABASE {database}_copy TEMPLATE {database}")).EnsureSuccess();
         (await Tool.PsqlAsync(adminConninfo, $"DROP DATABASE {database}_copy")).EnsureSuccess();
@@ -50,8 +52,8 @@ public sealed class DropDatabaseTests(PostgresFixture postgres)
         await using var client = await pooler.ConnectAsync(database);
         Assert.Equal("1", await client.ScalarAsync("select 1"));
 
-        var rejected = await Tool.PsqlAsync(pooler.Conninfo("postgres", Users.Admin), $"DROP DATABASE {database}");
-        Assert.Contains("is being accessed by other users", rejected.Error, StringComparison.Ordinal);
+        var dropResult = await Tool.PsqlAsync(pooler.Conninfo("postgres", Users.Admin), $"DROP DATABASE {database}");
+        Assert.Contains("is being accessed by other users", dropResult.Error, StringComparison.Ordinal);
         Assert.Equal("2", await client.ScalarAsync("select 2"));
     }
 

@@ -89,13 +89,13 @@ public sealed class ExternalLoginTests(PostgresFixture postgres) : IDisposable
         await stream.WriteAsync(output.WrittenMemory, TestContext.Current.CancellationToken);
         while (true)
         {
-            var head = new byte[5];
-            await stream.ReadExactlyAsync(head, TestContext.Current.CancellationToken);
-            var body = new byte[BinaryPrimitives.ReadInt32BigEndian(head.AsSpan(1)) - 4];
+            var header = new byte[5];
+            await stream.ReadExactlyAsync(header, TestContext.Current.CancellationToken);
+            var body = new byte[BinaryPrimitives.ReadInt32BigEndian(header.AsSpan(1)) - 4];
             await stream.ReadExactlyAsync(body, TestContext.Current.CancellationToken);
-            if (head[0] == 'Z')
+            if (header[0] == 'Z')
                 return "1";
-            if (head[0] == 'E')
+            if (header[0] == 'E')
                 return Encoding.UTF8.GetString(body).Split('\0').First(field => field.StartsWith('M'))[1..];
         }
     }

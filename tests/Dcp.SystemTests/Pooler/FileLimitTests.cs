@@ -3,7 +3,7 @@ using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Pooler;
 
-/// <summary>More clients than the process may have files.</summary>
+/// <summary>More clients than the limit of open files allows.</summary>
 public sealed class FileLimitTests(PostgresFixture postgres)
 {
     /// <param name="openFiles">
@@ -19,7 +19,7 @@ public sealed class FileLimitTests(PostgresFixture postgres)
             PoolerConfig.For(postgres.Server, ("default_pool_size", 4)),
             openFiles: openFiles
         );
-        await using var early = await pooler.ConnectAsync(database);
+        await using var earlyClient = await pooler.ConnectAsync(database);
         List<TcpClient> extraClients = [];
         try
         {
@@ -34,27 +34,27 @@ public sealed class FileLimitTests(PostgresFixture postgres)
             await pooler.WaitForLogAsync($"has stopped: close to the limit of {openFiles} open files");
 
             // Descriptors are kept for the servers that connected clients need.
-            await early.ExecuteAsync("begin");
-            Assert.Equal("1", await early.ScalarAsync("select 1"));
+            await earlyClient.ExecuteAsync("begin");
+            Assert.Equal("1", await earlyClient.ScalarAsync("select 1"));
 
             // The console on the Unix socket reports the problem; other clients get an error.
             var conninfoPrefix = $"host={pooler.Directory} port={pooler.Port} user={Users.Admin} dbname=";
-            var problem = $"|close to the limit of {openFiles} open files";
+            var expectedProblem = $"|close to the limit of {openFiles} open files";
             var problems = "";
-            for (var i = 0; i < 100 && !problems.Contains(problem, StringComparison.Ordinal); i++)
+            for (var i = 0; i < 100 && !problems.Contains(expectedProblem, StringComparison.Ordinal); i++)
                 problems = (await Tool.PsqlAsync($"{conninfoPrefix}pgbouncer", "SHOW PROBLEMS")).EnsureSuccess().Output;
-            Assert.Contains(problem, problems, StringComparison.Ordinal);
+            Assert.Contains(expectedProblem, problems, StringComparison.Ordinal);
 
-            var rejected = await Tool.PsqlAsync($"{conninfoPrefix}{database}", "select 1");
-            Assert.Contains("no more connections allowed (open files)", rejected.Error, StringComparison.Ordinal);
+            var rejectedLogin = await Tool.PsqlAsync($"{conninfoPrefix}{database}", "select 1");
+            Assert.Contains("no more connections allowed (open files)", rejectedLogin.Error, StringComparison.Ordinal);
         }
         finally
         {
             extraClients.ForEach(client => client.Dispose());
         }
 
-        await using var late = await pooler.ConnectAsync(database);
-        Assert.Equal("2", await late.ScalarAsync("select 2"));
+        await using var lateClient = await pooler.ConnectAsync(database);
+        Assert.Equal("2", await lateClient.ScalarAsync("select 2"));
         Assert.False(pooler.HasExited);
         Assert.DoesNotContain("failed", await pooler.StopAndReadLogAsync());
     }

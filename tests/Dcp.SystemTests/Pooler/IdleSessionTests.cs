@@ -8,21 +8,21 @@ namespace Dcp.SystemTests.Pooler;
 /// </summary>
 public sealed class IdleSessionTests
 {
-    private const int Clients = 16;
+    private const int ClientCount = 16;
     private const int Rounds = 20;
 
     [Theory]
     [InlineData("transaction")]
     [InlineData("statement")]
-    public async Task A_server_that_is_ended_between_two_clients_causes_no_client_error(string mode)
+    public async Task A_server_that_is_ended_between_two_clients_causes_no_client_error(string poolMode)
     {
         await using var server = await PostgresServer.StartAsync();
-        // Not for the whole server: the connections that set it up need their time.
+        // Set for the role only, so that the setup connections do not time out.
         await using (var admin = await server.ConnectAsync("postgres", Users.Admin))
             await admin.ExecuteAsync($"alter role {Users.Trust} set idle_session_timeout = '250ms'");
-        await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(server, ("pool_mode", mode)));
+        await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(server, ("pool_mode", poolMode)));
 
-        await Task.WhenAll(Enumerable.Range(0, Clients).Select(QueryRepeatedlyAsync));
+        await Task.WhenAll(Enumerable.Range(0, ClientCount).Select(QueryRepeatedlyAsync));
 
         await pooler.WaitForLogAsync("idle-session timeout");
 

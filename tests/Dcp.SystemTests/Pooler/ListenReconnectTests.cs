@@ -8,9 +8,9 @@ namespace Dcp.SystemTests.Pooler;
 /// <summary>Listening clients whose server connection has to be replaced, or that are disconnected.</summary>
 public sealed class ListenReconnectTests(PostgresFixture postgres) : IDisposable
 {
-    private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _stopSource = new();
 
-    public void Dispose() => _stop.Dispose();
+    public void Dispose() => _stopSource.Dispose();
 
     [Fact]
     public async Task Reconnects_and_reloads_under_load_lose_no_notification_and_no_client()
@@ -20,12 +20,12 @@ public sealed class ListenReconnectTests(PostgresFixture postgres) : IDisposable
         var entry = config.Databases[database] = config.Databases["*"];
         await using var pooler = await DcpProcess.StartAsync(config);
         await using var direct = await postgres.ConnectAsync(database);
-        await using var one = await pooler.ConnectAsync(database);
-        await using var two = await pooler.ConnectAsync(database);
-        ConcurrentQueue<string> reference = RecordNotifications(direct),
-            notifications = RecordNotifications(one),
-            secondNotifications = RecordNotifications(two);
-        foreach (var connection in (NpgsqlConnection[])[direct, one, two])
+        await using var firstClient = await pooler.ConnectAsync(database);
+        await using var secondClient = await pooler.ConnectAsync(database);
+        ConcurrentQueue<string> directNotifications = RecordNotifications(direct),
+            notifications = RecordNotifications(firstClient),
+            secondNotifications = RecordNotifications(secondClient);
+        foreach (var connection in (NpgsqlConnection[])[direct, firstClient, secondClient])
         {
             await connection.ExecuteAsync("listen a; listen \"B b\"");
             // The next query waits for the handover that follows a LISTEN.
@@ -54,7 +54,7 @@ public sealed class ListenReconnectTests(PostgresFixture postgres) : IDisposable
             }
 
             // Both clients read their pending notifications, because dcp limits a client's backlog.
-            foreach (var connection in (NpgsqlConnection[])[one, two])
+            foreach (var connection in (NpgsqlConnection[])[firstClient, secondClient])
                 Assert.Equal("1", await connection.ScalarAsync("select 1"));
             (await pooler.ConsoleAsync("WAIT_CLOSE")).EnsureSuccess();
             var currentPids = await GetListenerPidsAsync(direct, database);
@@ -62,31 +62,31 @@ public sealed class ListenReconnectTests(PostgresFixture postgres) : IDisposable
             listenerPids = currentPids;
         }
 
-        await _stop.CancelAsync();
+        await _stopSource.CancelAsync();
         await notifyTask;
         await direct.ExecuteAsync("select pg_notify('a', 'last')");
-        await WaitForLastNotificationAsync(direct, reference);
-        await WaitForLastNotificationAsync(one, notifications);
-        await WaitForLastNotificationAsync(two, secondNotifications);
-        Assert.Equal(reference, notifications);
-        Assert.Equal(reference, secondNotifications);
+        await WaitForLastNotificationAsync(direct, directNotifications);
+        await WaitForLastNotificationAsync(firstClient, notifications);
+        await WaitForLastNotificationAsync(secondClient, secondNotifications);
+        Assert.Equal(directNotifications, notifications);
+        Assert.Equal(directNotifications, secondNotifications);
     }
 
     [Fact]
-    public async Task An_entry_that_leads_to_another_database_ends_listening_to_the_first()
+    public async Task A_listener_is_disconnected_when_its_entry_is_changed_to_another_database()
     {
-        var (database, other) = (await postgres.CreateDatabaseAsync(), await postgres.CreateDatabaseAsync());
+        var (database, otherDatabase) = (await postgres.CreateDatabaseAsync(), await postgres.CreateDatabaseAsync());
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 2));
         var entry = config.Databases["*"];
         config.Databases["named"] = $"{entry} dbname={database}";
         await using var pooler = await DcpProcess.StartAsync(config);
-        await using var one = await pooler.ConnectAsync("named");
-        await one.ExecuteAsync("listen a");
-        await one.ExecuteAsync("select 1");
-        config.Databases["named"] = $"{entry} dbname={other}";
+        await using var client = await pooler.ConnectAsync("named");
+        await client.ExecuteAsync("listen a");
+        await client.ExecuteAsync("select 1");
+        config.Databases["named"] = $"{entry} dbname={otherDatabase}";
         await pooler.ReloadAsync(config);
 
-        Assert.Contains("57P01", await WaitForDisconnectAsync(one), StringComparison.Ordinal);
+        Assert.Contains("57P01", await WaitForDisconnectAsync(client), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -97,20 +97,20 @@ public sealed class ListenReconnectTests(PostgresFixture postgres) : IDisposable
             PoolerConfig.For(postgres.Server, ("default_pool_size", 2))
         );
         await using var direct = await postgres.ConnectAsync(database);
-        await using var one = await pooler.ConnectAsync(database);
-        await one.ExecuteAsync("listen a");
-        await one.ExecuteAsync("select 1");
+        await using var client = await pooler.ConnectAsync(database);
+        await client.ExecuteAsync("listen a");
+        await client.ExecuteAsync("select 1");
         (await pooler.ConsoleAsync($"KILL \"{database}\"")).EnsureSuccess();
-        Assert.NotEqual("", await WaitForDisconnectAsync(one));
+        Assert.NotEqual("", await WaitForDisconnectAsync(client));
         await WaitUntilNoListenersAsync(direct, database);
         (await pooler.ConsoleAsync($"RESUME \"{database}\"")).EnsureSuccess();
 
-        await using var reconnected = await pooler.ConnectAsync(database);
-        var notifications = RecordNotifications(reconnected);
-        await reconnected.ExecuteAsync("listen a");
-        await reconnected.ExecuteAsync("select 1");
+        await using var newClient = await pooler.ConnectAsync(database);
+        var notifications = RecordNotifications(newClient);
+        await newClient.ExecuteAsync("listen a");
+        await newClient.ExecuteAsync("select 1");
         await direct.ExecuteAsync("select pg_notify('a', 'last')");
-        await WaitForLastNotificationAsync(reconnected, notifications);
+        await WaitForLastNotificationAsync(newClient, notifications);
         Assert.Equal("last", Assert.Single(notifications));
     }
 
@@ -122,22 +122,22 @@ public sealed class ListenReconnectTests(PostgresFixture postgres) : IDisposable
             PoolerConfig.For(postgres.Server, ("default_pool_size", 1))
         );
         await using var direct = await postgres.ConnectAsync(database);
-        await using NpgsqlConnection latin = new(
+        await using NpgsqlConnection latin1Client = new(
             $"{Connections.GetConnectionString(pooler.Port, database, Users.Trust)};Client Encoding=LATIN1;Encoding=iso-8859-1"
         );
-        await latin.OpenAsync(TestContext.Current.CancellationToken);
-        await using var other = await pooler.ConnectAsync(database);
-        ConcurrentQueue<string> notifications = RecordNotifications(latin),
-            otherNotifications = RecordNotifications(other);
-        foreach (var connection in (NpgsqlConnection[])[latin, other])
+        await latin1Client.OpenAsync(TestContext.Current.CancellationToken);
+        await using var utf8Client = await pooler.ConnectAsync(database);
+        ConcurrentQueue<string> notifications = RecordNotifications(latin1Client),
+            otherNotifications = RecordNotifications(utf8Client);
+        foreach (var connection in (NpgsqlConnection[])[latin1Client, utf8Client])
         {
             await connection.ExecuteAsync("listen a");
             await connection.ExecuteAsync("select 1");
         }
 
         await direct.ExecuteAsync("select pg_notify('a', 'grün'), pg_notify('a', 'last')");
-        await WaitForLastNotificationAsync(latin, notifications);
-        await WaitForLastNotificationAsync(other, otherNotifications);
+        await WaitForLastNotificationAsync(latin1Client, notifications);
+        await WaitForLastNotificationAsync(utf8Client, otherNotifications);
 
         Assert.Equal(["grün", "last"], notifications);
         Assert.Equal(["grün", "last"], otherNotifications);
@@ -150,18 +150,18 @@ public sealed class ListenReconnectTests(PostgresFixture postgres) : IDisposable
 
         // A channel name that exists in one encoding only keeps its client on its server. There is only one server, so
         // no other client can use it.
-        await other.ExecuteAsync("unlisten *");
-        await latin.ExecuteAsync("listen \"grün\"");
+        await utf8Client.ExecuteAsync("unlisten *");
+        await latin1Client.ExecuteAsync("listen \"grün\"");
         await direct.ExecuteAsync("select pg_notify('grün', 'last')");
         notifications.Clear();
-        await WaitForLastNotificationAsync(latin, notifications);
+        await WaitForLastNotificationAsync(latin1Client, notifications);
         Assert.Contains("|", (await pooler.ConsoleAsync("SHOW CLIENTS")).Output, StringComparison.Ordinal);
     }
 
     private async Task NotifyAsync(string database)
     {
         await using var connection = await postgres.ConnectAsync(database);
-        for (var i = 0; !_stop.IsCancellationRequested; i++)
+        for (var i = 0; !_stopSource.IsCancellationRequested; i++)
         {
             await connection.ExecuteAsync(
                 i % 2 == 0 ? $"notify a, '{i}'" : string.Create(CultureInfo.InvariantCulture, $"notify \"B b\", '{i}'")
@@ -190,9 +190,9 @@ public sealed class ListenReconnectTests(PostgresFixture postgres) : IDisposable
         ConcurrentQueue<string> notifications
     )
     {
-        var isLast = notifications.Contains("last");
-        connection.Notification += (_, notification) => isLast |= notification.Payload == "last";
-        while (!isLast)
+        var hasReceivedLast = notifications.Contains("last");
+        connection.Notification += (_, notification) => hasReceivedLast |= notification.Payload == "last";
+        while (!hasReceivedLast)
         {
             if (!await connection.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken))
                 Assert.Fail($"only {notifications.Count} came");
@@ -202,11 +202,11 @@ public sealed class ListenReconnectTests(PostgresFixture postgres) : IDisposable
     /// <summary>The error at the end of a client's connection.</summary>
     private static async Task<string> WaitForDisconnectAsync(NpgsqlConnection connection)
     {
-        var lost = await Assert.ThrowsAnyAsync<Exception>(async () =>
+        var error = await Assert.ThrowsAnyAsync<Exception>(async () =>
         {
             for (var i = 0; i < 100; i++)
                 await connection.WaitAsync(TimeSpan.FromSeconds(1), TestContext.Current.CancellationToken);
         });
-        return lost.ToString();
+        return error.ToString();
     }
 }

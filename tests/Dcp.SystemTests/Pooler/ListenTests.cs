@@ -20,7 +20,7 @@ public sealed class ListenTests(PostgresFixture postgres)
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await StartAsync();
         await using var direct = await postgres.ConnectAsync(database);
-        var reference = RecordNotifications(direct);
+        var directNotifications = RecordNotifications(direct);
         await direct.ExecuteAsync("listen news");
         List<(NpgsqlConnection Connection, ConcurrentQueue<string> Received)> listeners = [];
         for (var i = 0; i < ListenerCount; i++)
@@ -58,7 +58,7 @@ public sealed class ListenTests(PostgresFixture postgres)
         );
 
         await Task.WhenAll(Enumerable.Range(0, NotifierCount).Select(NotifyAsync));
-        await WaitForNotificationsAsync(direct, reference, NotifierCount * NotificationsPerNotifier);
+        await WaitForNotificationsAsync(direct, directNotifications, NotifierCount * NotificationsPerNotifier);
         await Task.WhenAll(
             listeners.Select(listener =>
                 WaitForNotificationsAsync(
@@ -69,8 +69,8 @@ public sealed class ListenTests(PostgresFixture postgres)
             )
         );
 
-        Assert.Equal(NotifierCount * NotificationsPerNotifier, reference.Distinct().Count());
-        Assert.All(listeners, listener => Assert.Equal(reference, listener.Received));
+        Assert.Equal(NotifierCount * NotificationsPerNotifier, directNotifications.Distinct().Count());
+        Assert.All(listeners, listener => Assert.Equal(directNotifications, listener.Received));
         foreach (var (connection, _) in listeners)
             await connection.DisposeAsync();
 
@@ -97,20 +97,25 @@ public sealed class ListenTests(PostgresFixture postgres)
             await connection.ExecuteAsync("listen a");
 
             // b may get many notifications before the LISTEN for a takes effect, depending on the machine's speed.
-            var start = Stopwatch.GetTimestamp();
+            var startedAt = Stopwatch.GetTimestamp();
             while (
                 !notifications.Any(text => int.Parse(text, CultureInfo.InvariantCulture) % 2 == 0)
-                && Stopwatch.GetElapsedTime(start) < TimeSpan.FromMinutes(1)
+                && Stopwatch.GetElapsedTime(startedAt) < TimeSpan.FromMinutes(1)
             )
                 await WaitForNotificationsAsync(connection, notifications, notifications.Count + 50);
             await WaitForNotificationsAsync(connection, notifications, notifications.Count + 40);
             List<int> received = [.. notifications.Select(text => int.Parse(text, CultureInfo.InvariantCulture))];
             await connection.ExecuteAsync("unlisten b");
-            // a and b take turns: from the second LISTEN on nothing is missing.
-            var from = received.FindIndex(number => number % 2 == 0);
-            Assert.Equal(Enumerable.Range(received[from], received.Count - from), received[from..]);
+            // Channels a and b alternate, so after the second LISTEN no number is missing.
+            var firstEvenIndex = received.FindIndex(number => number % 2 == 0);
+            Assert.Equal(
+                Enumerable.Range(received[firstEvenIndex], received.Count - firstEvenIndex),
+                received[firstEvenIndex..]
+            );
             Assert.True(
-                received[..from].Zip(received[..from].Skip(1)).All(pair => pair.Second == pair.First + 2),
+                received[..firstEvenIndex]
+                    .Zip(received[..firstEvenIndex].Skip(1))
+                    .All(pair => pair.Second == pair.First + 2),
                 string.Join(' ', received)
             );
         }
@@ -127,24 +132,24 @@ public sealed class ListenTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task Channels_are_those_that_the_database_would_report()
+    public async Task Each_client_sees_only_its_own_committed_channels()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await StartAsync();
-        await using var one = await pooler.ConnectAsync(database);
-        await using var two = await pooler.ConnectAsync(database);
+        await using var firstClient = await pooler.ConnectAsync(database);
+        await using var secondClient = await pooler.ConnectAsync(database);
 
-        await one.ExecuteAsync("listen a; listen \"B \"\"q\"");
-        Assert.Equal("", await two.ScalarAsync(ChannelsSql));
-        Assert.Equal("B \"q,a", await one.ScalarAsync(ChannelsSql));
-        await one.ExecuteAsync("begin; unlisten a; listen c; rollback");
-        Assert.Equal("", await two.ScalarAsync(ChannelsSql));
-        Assert.Equal("B \"q,a", await one.ScalarAsync(ChannelsSql));
-        await one.ExecuteAsync("begin; listen c; savepoint s; unlisten *; rollback to s; commit");
-        Assert.Equal("", await two.ScalarAsync(ChannelsSql));
-        Assert.Equal("B \"q,a,c", await one.ScalarAsync(ChannelsSql));
-        await one.ExecuteAsync("discard all");
-        Assert.Equal("", await one.ScalarAsync(ChannelsSql));
+        await firstClient.ExecuteAsync("listen a; listen \"B \"\"q\"");
+        Assert.Equal("", await secondClient.ScalarAsync(ChannelsSql));
+        Assert.Equal("B \"q,a", await firstClient.ScalarAsync(ChannelsSql));
+        await firstClient.ExecuteAsync("begin; unlisten a; listen c; rollback");
+        Assert.Equal("", await secondClient.ScalarAsync(ChannelsSql));
+        Assert.Equal("B \"q,a", await firstClient.ScalarAsync(ChannelsSql));
+        await firstClient.ExecuteAsync("begin; listen c; savepoint s; unlisten *; rollback to s; commit");
+        Assert.Equal("", await secondClient.ScalarAsync(ChannelsSql));
+        Assert.Equal("B \"q,a,c", await firstClient.ScalarAsync(ChannelsSql));
+        await firstClient.ExecuteAsync("discard all");
+        Assert.Equal("", await firstClient.ScalarAsync(ChannelsSql));
     }
 
     [Fact]
@@ -152,22 +157,22 @@ public sealed class ListenTests(PostgresFixture postgres)
     {
         await using var server = await PostgresServer.StartAsync();
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(server, ("default_pool_size", 2)));
-        await using var one = await pooler.ConnectAsync();
-        await one.ExecuteAsync("listen a");
+        await using var firstClient = await pooler.ConnectAsync();
+        await firstClient.ExecuteAsync("listen a");
         // LISTEN returns before the handover to the shared connection. The next query waits for the handover.
-        await one.ExecuteAsync("select 1");
+        await firstClient.ExecuteAsync("select 1");
 
         await server.StopAsync();
         await server.RestartAsync();
 
-        var lost = await Assert.ThrowsAnyAsync<Exception>(async () =>
+        var error = await Assert.ThrowsAnyAsync<Exception>(async () =>
         {
             for (var i = 0; i < 100; i++)
-                await one.WaitAsync(TimeSpan.FromSeconds(1), TestContext.Current.CancellationToken);
+                await firstClient.WaitAsync(TimeSpan.FromSeconds(1), TestContext.Current.CancellationToken);
         });
-        Assert.Contains("57P01", lost.ToString(), StringComparison.Ordinal);
-        await using var two = await pooler.ConnectAsync();
-        Assert.Equal("1", await two.ScalarAsync("select 1"));
+        Assert.Contains("57P01", error.ToString(), StringComparison.Ordinal);
+        await using var secondClient = await pooler.ConnectAsync();
+        Assert.Equal("1", await secondClient.ScalarAsync("select 1"));
     }
 
     [Fact]
@@ -205,7 +210,7 @@ public sealed class ListenTests(PostgresFixture postgres)
         await using var pooler = await StartAsync();
         var uri = $"postgresql://{Users.Trust}@127.0.0.1:{pooler.Port}/{database}";
 
-        var result = await Tool.RunAsync("/usr/bin/python3", ["-", uri], input: Program);
+        var result = await Tool.RunAsync("/usr/bin/python3", ["-", uri], input: PythonScript);
 
         Assert.True(result.ExitCode == 0, $"{result.Error}\n{pooler.Log}");
         Assert.Equal("done", result.Output.Trim());
@@ -214,7 +219,7 @@ public sealed class ListenTests(PostgresFixture postgres)
     private const string ChannelsSql =
         "select coalesce(string_agg(c, ',' order by c collate \"C\"), '') from pg_listening_channels() c";
 
-    private const string Program = """
+    private const string PythonScript = """
         import sys, threading, psycopg
         listening = psycopg.connect(sys.argv[1], autocommit=True)
         listening.execute("listen a")

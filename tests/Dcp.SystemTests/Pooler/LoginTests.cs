@@ -6,9 +6,9 @@ namespace Dcp.SystemTests.Pooler;
 /// <summary>Authentication methods, with real clients and a real PostgreSQL.</summary>
 public sealed class LoginTests(PostgresFixture postgres) : IDisposable
 {
-    private readonly CertificateFiles _files = new();
+    private readonly CertificateFiles _certificateFiles = new();
 
-    public void Dispose() => _files.Dispose();
+    public void Dispose() => _certificateFiles.Dispose();
 
     [Theory]
     [InlineData("md5")]
@@ -23,19 +23,21 @@ public sealed class LoginTests(PostgresFixture postgres) : IDisposable
 
         Assert.Equal(Users.Scram, await client.ScalarAsync("select current_user"));
         await Assert.ThrowsAsync<PostgresException>(() => pooler.ConnectAsync(database, Users.Scram, "no"));
-        var unknown = await Assert.ThrowsAsync<PostgresException>(() => pooler.ConnectAsync(database, "nobody_knows"));
-        Assert.Equal(PostgresErrorCodes.InvalidPassword, unknown.SqlState);
+        var unknownUserError = await Assert.ThrowsAsync<PostgresException>(() =>
+            pooler.ConnectAsync(database, "nobody_knows")
+        );
+        Assert.Equal(PostgresErrorCodes.InvalidPassword, unknownUserError.SqlState);
     }
 
     [Fact]
-    public async Task Rules_choose_the_method_by_user_and_address()
+    public async Task HBA_rules_choose_the_method_by_user_and_address()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var rules = _files.Write(
+        var hbaFile = _certificateFiles.Write(
             "hba.conf",
             $"host all {Users.Scram} 127.0.0.0/8 scram-sha-256\nhost all {Users.Trust} all reject\n"
         );
-        var config = PoolerConfig.For(postgres.Server, ("auth_type", "hba"), ("auth_hba_file", rules));
+        var config = PoolerConfig.For(postgres.Server, ("auth_type", "hba"), ("auth_hba_file", hbaFile));
         await using var pooler = await DcpProcess.StartAsync(config);
 
         await using var client = await pooler.ConnectAsync(database, Users.Scram);
@@ -54,13 +56,13 @@ public sealed class LoginTests(PostgresFixture postgres) : IDisposable
     public async Task Peer_authentication_maps_the_system_user_by_the_ident_file()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var map = _files.Write("ident.conf", $"me \"{Environment.UserName}\" {Users.Trust}\n");
-        var rules = _files.Write("hba.conf", "local all all peer map=me\n");
+        var identFile = _certificateFiles.Write("ident.conf", $"me \"{Environment.UserName}\" {Users.Trust}\n");
+        var hbaFile = _certificateFiles.Write("hba.conf", "local all all peer map=me\n");
         var config = PoolerConfig.For(
             postgres.Server,
             ("auth_type", "hba"),
-            ("auth_hba_file", rules),
-            ("auth_ident_file", map)
+            ("auth_hba_file", hbaFile),
+            ("auth_ident_file", identFile)
         );
         await using var pooler = await DcpProcess.StartAsync(config);
         var socketConninfo = $"host={pooler.Directory} port={pooler.Port} dbname={database}";
@@ -81,7 +83,7 @@ public sealed class LoginTests(PostgresFixture postgres) : IDisposable
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(CreateTlsConfig("verify-full", ("auth_type", "cert")));
-        var (certificate, key) = _files.Issue(Users.Trust, ownerOnlyKey: true);
+        var (certificate, key) = _certificateFiles.Issue(Users.Trust, ownerOnlyKey: true);
         var certificateOptions = $"sslcert={certificate} sslkey={key}";
 
         Assert.Equal(
@@ -127,7 +129,7 @@ public sealed class LoginTests(PostgresFixture postgres) : IDisposable
             $"{Connections.GetConnectionString(pooler.Port, database, Users.Trust)};SSL Mode=Require"
         );
         await earlyClient.OpenAsync(TestContext.Current.CancellationToken);
-        var (certificate, key) = _files.Issue("elsewhere");
+        var (certificate, key) = _certificateFiles.Issue("elsewhere");
         config.Settings["client_tls_cert_file"] = certificate;
         config.Settings["client_tls_key_file"] = key;
         await pooler.RewriteAsync(config);
@@ -154,21 +156,21 @@ public sealed class LoginTests(PostgresFixture postgres) : IDisposable
         Assert.Equal("1", await client.ScalarAsync("select 1"));
     }
 
-    private PoolerConfig CreateTlsConfig(string mode, params (string, object)[] extra)
+    private PoolerConfig CreateTlsConfig(string sslMode, params (string, object)[] extraSettings)
     {
-        var (certificate, key) = _files.Issue("localhost");
+        var (certificate, key) = _certificateFiles.Issue("localhost");
         return PoolerConfig.For(
             postgres.Server,
             [
-                ("client_tls_sslmode", mode),
+                ("client_tls_sslmode", sslMode),
                 ("client_tls_cert_file", certificate),
                 ("client_tls_key_file", key),
-                ("client_tls_ca_file", _files.AuthorityPath),
-                .. extra,
+                ("client_tls_ca_file", _certificateFiles.AuthorityPath),
+                .. extraSettings,
             ]
         );
     }
 
-    private string GetTlsConninfo(PoolerProcess pooler, string database, string user, string extra) =>
-        $"host=localhost port={pooler.Port} dbname={database} user={user} sslmode=verify-full sslrootcert={_files.AuthorityPath} {extra}";
+    private string GetTlsConninfo(PoolerProcess pooler, string database, string user, string extraOptions) =>
+        $"host=localhost port={pooler.Port} dbname={database} user={user} sslmode=verify-full sslrootcert={_certificateFiles.AuthorityPath} {extraOptions}";
 }

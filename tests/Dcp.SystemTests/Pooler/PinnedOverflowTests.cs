@@ -17,22 +17,22 @@ public sealed class PinnedOverflowTests
     {
         await using var postgres = await PostgresServer.StartAsync();
         await using var pooler = await StartAsync(postgres);
-        await using var pinned = await pooler.ConnectAsync();
-        await using var one = await pooler.ConnectAsync();
-        await using var two = await pooler.ConnectAsync();
-        await pinned.ExecuteAsync(LockSql);
+        await using var pinnedClient = await pooler.ConnectAsync();
+        await using var firstClient = await pooler.ConnectAsync();
+        await using var secondClient = await pooler.ConnectAsync();
+        await pinnedClient.ExecuteAsync(LockSql);
 
         var backendPids = await Task.WhenAll(
-            GetBackendPidAsync(one),
-            GetBackendPidAsync(two),
-            GetBackendPidAsync(pinned)
+            GetBackendPidAsync(firstClient),
+            GetBackendPidAsync(secondClient),
+            GetBackendPidAsync(pinnedClient)
         );
         Assert.Equal(backendPids[0], backendPids[1]);
         Assert.NotEqual(backendPids[0], backendPids[2]);
 
-        await pinned.ExecuteAsync("discard all");
+        await pinnedClient.ExecuteAsync("discard all");
         await pooler.WaitForLogAsync("too many servers in the pool");
-        Assert.Equal(await GetBackendPidAsync(one), await GetBackendPidAsync(pinned));
+        Assert.Equal(await GetBackendPidAsync(firstClient), await GetBackendPidAsync(pinnedClient));
     }
 
     [Theory]
@@ -41,16 +41,16 @@ public sealed class PinnedOverflowTests
     [InlineData(200, $"role {Users.Trust}", 0, HalfUsedMessage)]
     [InlineData(200, null, 2, "max_db_connections has been reached")]
     public async Task The_pool_stops_growing_at_a_limit(
-        int hostLimit,
+        int maxConnections,
         string? limitedObject,
-        int poolerLimit,
+        int maxDbConnections,
         string reason
     )
     {
         await using var postgres = await PostgresServer.StartAsync(
             new PostgresOptions
             {
-                MaxConnections = hostLimit,
+                MaxConnections = maxConnections,
                 Settings = new Dictionary<string, string> { ["superuser_reserved_connections"] = "0" },
             }
         );
@@ -60,25 +60,25 @@ public sealed class PinnedOverflowTests
             await admin.ExecuteAsync($"alter {limitedObject} connection limit 4");
         }
 
-        await using var pooler = await StartAsync(postgres, ("max_db_connections", poolerLimit));
-        await using var first = await pooler.ConnectAsync();
-        await using var second = await pooler.ConnectAsync();
-        await using var third = await pooler.ConnectAsync();
-        await first.ExecuteAsync(LockSql);
-        await second.ExecuteAsync(LockSql);
-        var backendPid = await GetBackendPidAsync(second);
+        await using var pooler = await StartAsync(postgres, ("max_db_connections", maxDbConnections));
+        await using var firstClient = await pooler.ConnectAsync();
+        await using var secondClient = await pooler.ConnectAsync();
+        await using var thirdClient = await pooler.ConnectAsync();
+        await firstClient.ExecuteAsync(LockSql);
+        await secondClient.ExecuteAsync(LockSql);
+        var backendPid = await GetBackendPidAsync(secondClient);
 
-        var waiting = GetBackendPidAsync(third);
+        var pendingPidQuery = GetBackendPidAsync(thirdClient);
         await pooler.WaitForLogAsync(reason);
-        await second.ExecuteAsync("select pg_advisory_unlock_all()");
-        Assert.Equal(backendPid, await waiting);
+        await secondClient.ExecuteAsync("select pg_advisory_unlock_all()");
+        Assert.Equal(backendPid, await pendingPidQuery);
     }
 
     private static Task<string?> GetBackendPidAsync(NpgsqlConnection client) =>
         client.ScalarAsync("select pg_backend_pid()");
 
-    private static Task<PoolerProcess> StartAsync(PostgresServer postgres, params (string, object)[] extra) =>
+    private static Task<PoolerProcess> StartAsync(PostgresServer postgres, params (string, object)[] extraSettings) =>
         DcpProcess.StartAsync(
-            PoolerConfig.For(postgres, [("pool_mode", "transaction"), ("default_pool_size", 1), .. extra])
+            PoolerConfig.For(postgres, [("pool_mode", "transaction"), ("default_pool_size", 1), .. extraSettings])
         );
 }

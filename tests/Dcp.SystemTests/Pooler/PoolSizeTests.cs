@@ -13,7 +13,8 @@ public sealed class PoolSizeTests(PostgresFixture postgres)
     [Fact]
     public async Task The_automatic_size_adapts_under_load_and_is_reported_everywhere()
     {
-        // Its own server: locks that other tests wait for are a load too, and would keep the size from growing.
+        // Uses a separate server, because lock waits of other tests count as load, and would keep the size from
+        // growing.
         await using var server = await PostgresServer.StartAsync();
         PoolerConfig config = new();
         config.Databases["app"] =
@@ -22,13 +23,13 @@ public sealed class PoolSizeTests(PostgresFixture postgres)
         var script = Path.GetTempFileName();
         await File.WriteAllTextAsync(script, "select pg_sleep(0.002);\n", TestContext.Current.CancellationToken);
         using CancellationTokenSource stop = new();
-        var load = LoadAsync();
+        var loadTask = LoadAsync();
         await pooler.WaitForLogAsync("app/postgres pool size 8 -> 16 (growing");
         await pooler.WaitForConsoleAsync("SHOW POOL_SIZES", text =>
             text.Contains(" active, 64 cores|", StringComparison.Ordinal)
         );
         await stop.CancelAsync();
-        await load;
+        await loadTask;
 
         // The size may still change, so read the three views until SHOW POOL_SIZES is the same before and after them.
         var (sizes, pools, databases) = ("", "", "");

@@ -16,13 +16,13 @@ public sealed class PoolerTests(PostgresFixture postgres)
         await using var pooler = await DcpProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("auth_type", method), ("default_pool_size", 1))
         );
-        await using var first = await pooler.ConnectAsync(database, user);
-        await using var second = await pooler.ConnectAsync(database, user);
-        await first.ExecuteAsync("set application_name to 'first'");
+        await using var firstClient = await pooler.ConnectAsync(database, user);
+        await using var secondClient = await pooler.ConnectAsync(database, user);
+        await firstClient.ExecuteAsync("set application_name to 'first'");
 
-        Assert.Equal("first", await first.ScalarAsync("show application_name"));
-        Assert.NotEqual("first", await second.ScalarAsync("show application_name"));
-        Assert.Equal("first", await first.ScalarAsync("show application_name"));
+        Assert.Equal("first", await firstClient.ScalarAsync("show application_name"));
+        Assert.NotEqual("first", await secondClient.ScalarAsync("show application_name"));
+        Assert.Equal("first", await firstClient.ScalarAsync("show application_name"));
     }
 
     [Fact]
@@ -31,17 +31,21 @@ public sealed class PoolerTests(PostgresFixture postgres)
         await using var pooler = await DcpProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("auth_type", "scram-sha-256"))
         );
-        var wrong = await Assert.ThrowsAsync<PostgresException>(() => pooler.ConnectAsync("app", Users.Scram, "no"));
-        var unknown = await Assert.ThrowsAsync<PostgresException>(() => pooler.ConnectAsync("nowhere", Users.Scram));
+        var wrongPasswordError = await Assert.ThrowsAsync<PostgresException>(() =>
+            pooler.ConnectAsync("app", Users.Scram, "no")
+        );
+        var unknownDatabaseError = await Assert.ThrowsAsync<PostgresException>(() =>
+            pooler.ConnectAsync("nowhere", Users.Scram)
+        );
 
-        Assert.Equal(PostgresErrorCodes.InvalidPassword, wrong.SqlState);
-        Assert.Equal(PostgresErrorCodes.InvalidCatalogName, unknown.SqlState);
+        Assert.Equal(PostgresErrorCodes.InvalidPassword, wrongPasswordError.SqlState);
+        Assert.Equal(PostgresErrorCodes.InvalidCatalogName, unknownDatabaseError.SqlState);
     }
 
     [Theory]
     [InlineData("simple")]
     [InlineData("extended")]
-    public async Task Many_pgbench_clients_share_few_servers_and_none_fails(string mode)
+    public async Task Many_pgbench_clients_share_few_servers_and_none_fails(string protocol)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(
@@ -61,7 +65,7 @@ public sealed class PoolerTests(PostgresFixture postgres)
             [
                 "-n",
                 "-M",
-                mode,
+                protocol,
                 "-c",
                 "30",
                 "-t",
@@ -95,16 +99,16 @@ public sealed class PoolerTests(PostgresFixture postgres)
 
         // Makes sure that the client has a server: a cancel request before the query begins has no effect.
         Assert.Equal("1", await connection.ScalarAsync("select 1"));
-        await using NpgsqlCommand sleep = new("select pg_sleep(60)", connection) { CommandTimeout = 3 };
+        await using NpgsqlCommand sleepCommand = new("select pg_sleep(60)", connection) { CommandTimeout = 3 };
 
-        var failure = await Assert.ThrowsAnyAsync<NpgsqlException>(() => sleep.ExecuteNonQueryAsync());
+        var failure = await Assert.ThrowsAnyAsync<NpgsqlException>(() => sleepCommand.ExecuteNonQueryAsync());
 
         Assert.IsType<TimeoutException>(failure.InnerException);
         Assert.Equal("1", await connection.ScalarAsync("select 1"));
     }
 
     [Fact]
-    public async Task Copy_goes_both_ways()
+    public async Task COPY_works_in_both_directions()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server));
@@ -120,31 +124,31 @@ public sealed class PoolerTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task A_stopped_database_is_an_error_and_a_restarted_one_is_used()
+    public async Task Queries_time_out_while_the_database_is_down_and_succeed_after_its_restart()
     {
         await using var ownServer = await PostgresServer.StartAsync();
         var config = PoolerConfig.For(ownServer, ("server_login_retry", 1), ("default_pool_size", 1));
         await using var pooler = await DcpProcess.StartAsync(config);
-        await using (var before = await pooler.ConnectAsync())
+        await using (var earlierClient = await pooler.ConnectAsync())
         {
-            Assert.Equal("1", await before.ScalarAsync("select 1"));
+            Assert.Equal("1", await earlierClient.ScalarAsync("select 1"));
             config.Settings["query_wait_timeout"] = "2";
             await pooler.ReloadAsync(config);
             await pooler.WaitUntilIdleAsync();
             await ownServer.KillAsync();
-            var error = await Assert.ThrowsAsync<PostgresException>(() => before.ScalarAsync("select 1"));
+            var error = await Assert.ThrowsAsync<PostgresException>(() => earlierClient.ScalarAsync("select 1"));
             Assert.Contains("query_wait_timeout", error.MessageText, StringComparison.Ordinal);
         }
 
         config.Settings["query_wait_timeout"] = "60";
         await pooler.ReloadAsync(config);
         await ownServer.RestartAsync();
-        await using var after = await pooler.ConnectAsync();
-        Assert.Equal("1", await after.ScalarAsync("select 1"));
+        await using var laterClient = await pooler.ConnectAsync();
+        Assert.Equal("1", await laterClient.ScalarAsync("select 1"));
     }
 
     [Fact]
-    public async Task Sigterm_waits_for_clients_and_then_ends_with_0()
+    public async Task Sigterm_waits_for_clients_and_then_exits_with_code_0()
     {
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server));
         var connection = await pooler.ConnectAsync();

@@ -12,7 +12,7 @@ public sealed class PreparedStatementTests(PostgresFixture postgres)
     private const int PoolSize = 3;
 
     [Fact]
-    public async Task Npgsql_prepares_by_itself_and_explicitly()
+    public async Task Npgsql_works_with_automatic_and_explicit_preparation()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(
@@ -34,7 +34,7 @@ public sealed class PreparedStatementTests(PostgresFixture postgres)
     [Theory]
     [InlineData("prepared")]
     [InlineData("extended")]
-    public async Task Pgbench_prepares(string mode)
+    public async Task Pgbench_works_with_prepared_and_unnamed_statements(string protocol)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(
@@ -58,7 +58,7 @@ public sealed class PreparedStatementTests(PostgresFixture postgres)
             [
                 "-n",
                 "-M",
-                mode,
+                protocol,
                 "-c",
                 $"{ClientCount}",
                 "-j",
@@ -82,7 +82,7 @@ public sealed class PreparedStatementTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task Psycopg_prepares_what_it_runs_often()
+    public async Task Psycopg_works_with_automatic_preparation()
     {
         var importCheck = await Tool.RunAsync("/usr/bin/python3", ["-c", "import psycopg"]);
         Assert.SkipUnless(importCheck.ExitCode == 0, "python3-psycopg is not installed");
@@ -99,7 +99,7 @@ public sealed class PreparedStatementTests(PostgresFixture postgres)
         Assert.Equal("done", result.EnsureSuccess().Output.Trim());
     }
 
-    /// <summary>The same text means another type when the first one was rolled back.</summary>
+    /// <summary>The same SQL refers to a new type after the first type's creation was rolled back.</summary>
     [Fact]
     public async Task A_statement_is_prepared_again_if_its_type_was_rolled_back()
     {
@@ -128,22 +128,22 @@ public sealed class PreparedStatementTests(PostgresFixture postgres)
         await using var pooler = await DcpProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("default_pool_size", 1))
         );
-        await using var migration = await postgres.ConnectAsync(database, Users.Admin);
-        await migration.ExecuteAsync("create table t as select 42 price; grant select on t to public");
-        await using var early = await pooler.ConnectAsync(database);
-        await using NpgsqlCommand old = new("select * from t", early);
-        await old.PrepareAsync(TestContext.Current.CancellationToken);
-        await migration.ExecuteAsync("alter table t drop price, add note text default 'new'");
+        await using var migrationConnection = await postgres.ConnectAsync(database, Users.Admin);
+        await migrationConnection.ExecuteAsync("create table t as select 42 price; grant select on t to public");
+        await using var earlyClient = await pooler.ConnectAsync(database);
+        await using NpgsqlCommand staleCommand = new("select * from t", earlyClient);
+        await staleCommand.PrepareAsync(TestContext.Current.CancellationToken);
+        await migrationConnection.ExecuteAsync("alter table t drop price, add note text default 'new'");
 
-        await using var late = await pooler.ConnectAsync(database);
-        await late.ExecuteAsync("begin");
-        await using NpgsqlCommand fresh = new("select * from t", late);
-        await fresh.PrepareAsync(TestContext.Current.CancellationToken);
-        Assert.Equal("new", await fresh.ExecuteScalarAsync(TestContext.Current.CancellationToken));
-        await late.ExecuteAsync("commit");
+        await using var lateClient = await pooler.ConnectAsync(database);
+        await lateClient.ExecuteAsync("begin");
+        await using NpgsqlCommand freshCommand = new("select * from t", lateClient);
+        await freshCommand.PrepareAsync(TestContext.Current.CancellationToken);
+        Assert.Equal("new", await freshCommand.ExecuteScalarAsync(TestContext.Current.CancellationToken));
+        await lateClient.ExecuteAsync("commit");
 
         var failure = await Assert.ThrowsAsync<PostgresException>(() =>
-            old.ExecuteScalarAsync(TestContext.Current.CancellationToken)
+            staleCommand.ExecuteScalarAsync(TestContext.Current.CancellationToken)
         );
         Assert.Equal(PostgresErrorCodes.FeatureNotSupported, failure.SqlState);
     }
@@ -192,11 +192,11 @@ public sealed class PreparedStatementTests(PostgresFixture postgres)
             .ConfigureTypeLoading(types => types.EnableTypeLoading(false))
             .Build();
         await using var connection = await source.OpenConnectionAsync(TestContext.Current.CancellationToken);
-        await using NpgsqlCommand prepared = new("select $1 * 3", connection)
+        await using NpgsqlCommand preparedCommand = new("select $1 * 3", connection)
         {
             Parameters = { new NpgsqlParameter<int> { TypedValue = 0 } },
         };
-        await prepared.PrepareAsync(TestContext.Current.CancellationToken);
+        await preparedCommand.PrepareAsync(TestContext.Current.CancellationToken);
         for (var i = 0; i < 100; i++)
         {
             var addend = random.Next(12);
@@ -205,16 +205,16 @@ public sealed class PreparedStatementTests(PostgresFixture postgres)
                 Parameters = { new NpgsqlParameter<int> { TypedValue = i } },
             };
             Assert.Equal(i + addend, await command.ExecuteScalarAsync(TestContext.Current.CancellationToken));
-            ((NpgsqlParameter<int>)prepared.Parameters[0]).TypedValue = i;
-            Assert.Equal(3 * i, await prepared.ExecuteScalarAsync(TestContext.Current.CancellationToken));
+            ((NpgsqlParameter<int>)preparedCommand.Parameters[0]).TypedValue = i;
+            Assert.Equal(3 * i, await preparedCommand.ExecuteScalarAsync(TestContext.Current.CancellationToken));
             if (i % 20 != 7)
                 continue;
-            await using NpgsqlCommand wrong = new("select 1 / $1", connection)
+            await using NpgsqlCommand failingCommand = new("select 1 / $1", connection)
             {
                 Parameters = { new NpgsqlParameter<int> { TypedValue = 0 } },
             };
             var failure = await Assert.ThrowsAsync<PostgresException>(() =>
-                wrong.ExecuteScalarAsync(TestContext.Current.CancellationToken)
+                failingCommand.ExecuteScalarAsync(TestContext.Current.CancellationToken)
             );
             Assert.Equal(PostgresErrorCodes.DivisionByZero, failure.SqlState);
         }

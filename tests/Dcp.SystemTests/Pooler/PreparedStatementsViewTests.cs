@@ -16,49 +16,54 @@ public sealed class PreparedStatementsViewTests(PostgresFixture postgres)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await StartAsync(1);
-        await using var other = await pooler.ConnectAsync(database);
-        await PrepareAsync(other, "select 'of another'");
-        await using var shared = await pooler.ConnectAsync(database);
-        await using var dedicated = await postgres.Server.ConnectAsync(database, Users.Trust);
-        Assert.Equal("", await ListStatementsAsync(shared));
+        await using var otherClient = await pooler.ConnectAsync(database);
+        await PrepareAsync(otherClient, "select 'of another'");
+        await using var pooledClient = await pooler.ConnectAsync(database);
+        await using var directClient = await postgres.Server.ConnectAsync(database, Users.Trust);
+        Assert.Equal("", await ListStatementsAsync(pooledClient));
 
-        await AssertSameResultAsync(dedicated, shared, connection => PrepareAsync(connection, "select 1"));
-        await AssertSameResultAsync(dedicated, shared, connection => PrepareAsync(connection, "select $1 + 1"));
+        await AssertSameResultAsync(directClient, pooledClient, connection => PrepareAsync(connection, "select 1"));
+        await AssertSameResultAsync(directClient, pooledClient, connection =>
+            PrepareAsync(connection, "select $1 + 1")
+        );
         Assert.Contains(
             "{integer}",
-            await AssertSameResultAsync(dedicated, shared, ListStatementsAsync),
+            await AssertSameResultAsync(directClient, pooledClient, ListStatementsAsync),
             StringComparison.Ordinal
         );
-        Assert.Contains("of another", await ListStatementsAsync(other), StringComparison.Ordinal);
-        await AssertSameResultAsync(dedicated, shared, connection => connection.ScalarAsync("begin"));
-        await AssertSameResultAsync(dedicated, shared, connection => PrepareAsync(connection, "select 2"));
-        await AssertSameResultAsync(dedicated, shared, ListStatementsAsync);
-        await AssertSameResultAsync(dedicated, shared, connection => connection.ScalarAsync("rollback"));
-        await AssertSameResultAsync(dedicated, shared, ListStatementsAsync);
-        await AssertSameResultAsync(dedicated, shared, UnprepareAsync);
-        Assert.Equal("", await ListStatementsAsync(shared));
-        Assert.Contains("of another", await ListStatementsAsync(other), StringComparison.Ordinal);
+        Assert.Contains("of another", await ListStatementsAsync(otherClient), StringComparison.Ordinal);
+        await AssertSameResultAsync(directClient, pooledClient, connection => connection.ScalarAsync("begin"));
+        await AssertSameResultAsync(directClient, pooledClient, connection => PrepareAsync(connection, "select 2"));
+        await AssertSameResultAsync(directClient, pooledClient, ListStatementsAsync);
+        await AssertSameResultAsync(directClient, pooledClient, connection => connection.ScalarAsync("rollback"));
+        await AssertSameResultAsync(directClient, pooledClient, ListStatementsAsync);
+        await AssertSameResultAsync(directClient, pooledClient, UnprepareAsync);
+        Assert.Equal("", await ListStatementsAsync(pooledClient));
+        Assert.Contains("of another", await ListStatementsAsync(otherClient), StringComparison.Ordinal);
     }
 
-    /// <summary>The query is a statement like others, and is in its own result, once.</summary>
+    /// <summary>The prepared query appears exactly once in its own result.</summary>
     [Fact]
     public async Task The_query_of_the_view_may_itself_be_prepared()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await StartAsync(1);
-        await using var shared = await pooler.ConnectAsync(database);
-        await using var dedicated = await postgres.Server.ConnectAsync(database, Users.Trust);
-        await AssertSameResultAsync(dedicated, shared, connection => PrepareAsync(connection, "select 1"));
-        await using NpgsqlCommand direct = new("select string_agg(name, ',') from pg_prepared_statements", dedicated);
-        await using NpgsqlCommand pooled = new(direct.CommandText, shared);
-        await direct.PrepareAsync(TestContext.Current.CancellationToken);
-        await pooled.PrepareAsync(TestContext.Current.CancellationToken);
+        await using var pooledClient = await pooler.ConnectAsync(database);
+        await using var directClient = await postgres.Server.ConnectAsync(database, Users.Trust);
+        await AssertSameResultAsync(directClient, pooledClient, connection => PrepareAsync(connection, "select 1"));
+        await using NpgsqlCommand directCommand = new(
+            "select string_agg(name, ',') from pg_prepared_statements",
+            directClient
+        );
+        await using NpgsqlCommand pooledCommand = new(directCommand.CommandText, pooledClient);
+        await directCommand.PrepareAsync(TestContext.Current.CancellationToken);
+        await pooledCommand.PrepareAsync(TestContext.Current.CancellationToken);
 
         for (var i = 0; i < 3; i++)
         {
-            var expected = await direct.ExecuteScalarAsync(TestContext.Current.CancellationToken);
-            Assert.Equal(expected, await pooled.ExecuteScalarAsync(TestContext.Current.CancellationToken));
-            await shared.ScalarAsync("select 1");
+            var expected = await directCommand.ExecuteScalarAsync(TestContext.Current.CancellationToken);
+            Assert.Equal(expected, await pooledCommand.ExecuteScalarAsync(TestContext.Current.CancellationToken));
+            await pooledClient.ScalarAsync("select 1");
         }
     }
 
@@ -66,7 +71,7 @@ public sealed class PreparedStatementsViewTests(PostgresFixture postgres)
     /// Only the statement that can no longer be prepared is missing from the view, and no transaction fails.
     /// </summary>
     [Fact]
-    public async Task A_table_that_is_removed_hides_no_other_statement()
+    public async Task Dropping_a_table_removes_no_other_statement_from_the_view()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await StartAsync(1);
@@ -88,8 +93,8 @@ public sealed class PreparedStatementsViewTests(PostgresFixture postgres)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await StartAsync(1);
-        await using var other = await pooler.ConnectAsync(database);
-        await PrepareAsync(other, "select 'of another'");
+        await using var otherClient = await pooler.ConnectAsync(database);
+        await PrepareAsync(otherClient, "select 'of another'");
         await using var client = await pooler.ConnectAsync(database);
         await PrepareAsync(client, "select 1");
         for (var i = 0; i < 3; i++)
@@ -108,20 +113,20 @@ public sealed class PreparedStatementsViewTests(PostgresFixture postgres)
             Assert.Equal("select 1", reader.GetString(0));
         }
 
-        Assert.Contains("of another", await ListStatementsAsync(other), StringComparison.Ordinal);
+        Assert.Contains("of another", await ListStatementsAsync(otherClient), StringComparison.Ordinal);
     }
 
     private Task<PoolerProcess> StartAsync(int poolSize) =>
         DcpProcess.StartAsync(PoolerConfig.For(postgres.Server, ("default_pool_size", poolSize)));
 
     private static async Task<T> AssertSameResultAsync<T>(
-        NpgsqlConnection dedicated,
-        NpgsqlConnection shared,
+        NpgsqlConnection directClient,
+        NpgsqlConnection pooledClient,
         Func<NpgsqlConnection, Task<T>> step
     )
     {
-        var expected = await step(dedicated);
-        Assert.Equal(expected, await step(shared));
+        var expected = await step(directClient);
+        Assert.Equal(expected, await step(pooledClient));
         return expected;
     }
 

@@ -7,7 +7,7 @@ public sealed class QuietDatabaseTests(PostgresFixture postgres)
 {
     private const string LeakingBody = "language sql as $$select length(set_config('app.tenant', 'acme', false))$$";
 
-    private const string Schema = $"""
+    private const string SchemaSql = $"""
         create function f() returns int language sql as 'select 1';
         create function leak() returns int {LeakingBody};
         create table t (a int default 1, b int);
@@ -16,7 +16,7 @@ public sealed class QuietDatabaseTests(PostgresFixture postgres)
 
     /// <summary>The cases share one test, because each waits for the next catalog refresh.</summary>
     [Fact]
-    public async Task The_checksum_notices_outside_changes_and_spares_an_unchanged_catalog()
+    public async Task The_checksum_detects_outside_changes_and_an_unchanged_catalog_is_not_read_again()
     {
         await using var pooler = await DcpProcess.StartAsync(CreateConfig());
         await Task.WhenAll(
@@ -52,20 +52,20 @@ public sealed class QuietDatabaseTests(PostgresFixture postgres)
         PoolerConfig.For(postgres.Server, ("pool_mode", "transaction"), ("default_pool_size", 1));
 
     /// <summary>Repeats the statement until its setting stays with its client.</summary>
-    private async Task AssertChangeDetectedAsync(PoolerProcess pooler, string change, string statement)
+    private async Task AssertChangeDetectedAsync(PoolerProcess pooler, string changeSql, string statement)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var direct = await postgres.Server.ConnectAsync(database, Users.Admin);
-        await direct.ExecuteAsync(Schema);
+        await direct.ExecuteAsync(SchemaSql);
         await using var client = await pooler.ConnectAsync(database, Users.Admin);
-        await using var other = await pooler.ConnectAsync(database, Users.Admin);
+        await using var otherClient = await pooler.ConnectAsync(database, Users.Admin);
         await client.ExecuteAsync("select 1");
-        await direct.ExecuteAsync(change);
+        await direct.ExecuteAsync(changeSql);
         const string tenantSql = "select current_setting('app.tenant', true)";
         await Eventually.TrueAsync(async () =>
         {
             await client.ExecuteAsync(statement);
-            return await other.ScalarAsync(tenantSql) != "acme" && await client.ScalarAsync(tenantSql) == "acme";
+            return await otherClient.ScalarAsync(tenantSql) != "acme" && await client.ScalarAsync(tenantSql) == "acme";
         });
     }
 
@@ -74,17 +74,17 @@ public sealed class QuietDatabaseTests(PostgresFixture postgres)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var direct = await postgres.Server.ConnectAsync(database, Users.Admin);
-        await direct.ExecuteAsync(Schema);
+        await direct.ExecuteAsync(SchemaSql);
         await using var client = await pooler.ConnectAsync(database, Users.Admin);
         await Eventually.TrueAsync(async () =>
         {
             await client.ExecuteAsync("insert into t values (1)");
             await Delay.ElapseAsync(100);
-            var confirmed = await direct.ScalarAsync(
+            var checksumSessionCount = await direct.ScalarAsync(
                 "select count(*) from pg_stat_activity where datname = current_database() "
                     + "and state = 'idle' and query ~ '^SELECT CASE.*SELECT xmin|EXECUTE \"PGBOUNCER_catalog'"
             );
-            return confirmed == "1";
+            return checksumSessionCount == "1";
         });
     }
 }

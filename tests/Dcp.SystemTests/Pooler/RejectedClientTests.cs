@@ -7,7 +7,7 @@ namespace Dcp.SystemTests.Pooler;
 /// <summary>Refused clients leave no data behind, and no client gets another one's data.</summary>
 public sealed class RejectedClientTests(PostgresFixture postgres)
 {
-    private const int RejectedClients = 300;
+    private const int RejectedClientCount = 300;
 
     /// <summary>Otherwise clients without a password could fill lists and memory with names.</summary>
     [Theory]
@@ -21,7 +21,7 @@ public sealed class RejectedClientTests(PostgresFixture postgres)
             postgres.Server,
             ("auth_type", "scram-sha-256"),
             ("auth_user", authUser),
-            ("max_client_conn", 2 * RejectedClients)
+            ("max_client_conn", 2 * RejectedClientCount)
         );
         config.ExtraSections = $"[web]\nlisten = 127.0.0.1:{webPort}\n";
         await using var pooler = await DcpProcess.StartAsync(config);
@@ -30,15 +30,18 @@ public sealed class RejectedClientTests(PostgresFixture postgres)
         // One failure of each kind, so that the counters for all reasons exist.
         for (var i = 0; i < 3; i++)
             await AttemptLoginAsync(i);
-        var before = await ListNamesAndSeriesAsync();
+        var namesBefore = await ListNamesAndSeriesAsync();
 
-        await Parallel.ForAsync(3, RejectedClients, new ParallelOptions { MaxDegreeOfParallelism = 50 }, async (i, _) =>
-            await AttemptLoginAsync(i)
+        await Parallel.ForAsync(
+            3,
+            RejectedClientCount,
+            new ParallelOptions { MaxDegreeOfParallelism = 50 },
+            async (i, _) => await AttemptLoginAsync(i)
         );
 
         // The last clients get their errors shortly before dcp removes their pools.
         await pooler.WaitForConsoleAsync("SHOW POOLS", pools => !pools.Contains("nowhere", StringComparison.Ordinal));
-        Assert.Equal(before, await ListNamesAndSeriesAsync());
+        Assert.Equal(namesBefore, await ListNamesAndSeriesAsync());
 
         async Task AttemptLoginAsync(int number)
         {
@@ -60,8 +63,8 @@ public sealed class RejectedClientTests(PostgresFixture postgres)
                 names.AddRange(rows.Select(row => $"{subject} {string.Join('|', row.Split('|').Take(2))}"));
             }
 
-            using HttpClient browser = new();
-            var metrics = await browser.GetStringAsync(
+            using HttpClient httpClient = new();
+            var metrics = await httpClient.GetStringAsync(
                 new Uri($"http://127.0.0.1:{webPort}/metrics"),
                 TestContext.Current.CancellationToken
             );
@@ -96,20 +99,24 @@ public sealed class RejectedClientTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task An_impossible_database_name_is_rejected_with_a_reason()
+    public async Task An_overlong_user_or_database_name_is_rejected_with_a_reason()
     {
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server));
-        var (longest, tooLong) = (new string('x', 255), new string('x', 256));
+        var (longestName, tooLongName) = (new string('x', 255), new string('x', 256));
         const string reason = "user and database names are limited to 255 characters";
 
-        foreach (var (database, user) in (ValueTuple<string, string>[])[("app", tooLong), (tooLong, Users.Trust)])
+        foreach (
+            var (database, user) in (ValueTuple<string, string>[])[("app", tooLongName), (tooLongName, Users.Trust)]
+        )
         {
             var error = await Assert.ThrowsAsync<PostgresException>(() => pooler.ConnectAsync(database, user));
             Assert.Equal(reason, error.MessageText);
         }
 
-        var unknown = await Assert.ThrowsAsync<PostgresException>(() => pooler.ConnectAsync("app", longest));
-        Assert.NotEqual(reason, unknown.MessageText);
+        var unknownUserError = await Assert.ThrowsAsync<PostgresException>(() =>
+            pooler.ConnectAsync("app", longestName)
+        );
+        Assert.NotEqual(reason, unknownUserError.MessageText);
     }
 
     [Theory]
@@ -124,8 +131,8 @@ public sealed class RejectedClientTests(PostgresFixture postgres)
         foreach (var zone in (string[])["Europe/Berlin", "Asia/Tokyo"])
         {
             await admin.ExecuteAsync($"alter database {database} set timezone = '{zone}'");
-            using (var old = await RawClient.LogInAsync(pooler.Port, database, Users.Trust))
-                await old.QueryAsync("select 1");
+            using (var earlierClient = await RawClient.LogInAsync(pooler.Port, database, Users.Trust))
+                await earlierClient.QueryAsync("select 1");
             (await pooler.ConsoleAsync($"{command} {database}")).EnsureSuccess();
             if (followUpCommand is not null)
                 (await pooler.ConsoleAsync($"{followUpCommand} {database}")).EnsureSuccess();

@@ -6,24 +6,24 @@ namespace Dcp.SystemTests.Pooler;
 /// <summary>A reload changes what has changed in the file, and touches nothing else.</summary>
 public sealed class ReloadTests(PostgresFixture postgres) : IDisposable
 {
-    private readonly CertificateFiles _files = new();
-    private readonly CancellationTokenSource _stop = new();
+    private readonly CertificateFiles _certificateFiles = new();
+    private readonly CancellationTokenSource _stopSource = new();
 
     public void Dispose()
     {
-        _stop.Dispose();
-        _files.Dispose();
+        _stopSource.Dispose();
+        _certificateFiles.Dispose();
     }
 
     [Fact]
-    public async Task Servers_of_a_database_whose_entry_did_not_change_stay_and_so_do_all_clients()
+    public async Task A_reload_keeps_the_servers_and_clients_of_unchanged_entries()
     {
-        var (one, two, three) = (
+        var (unchangedDatabase, movedDatabase, removedDatabase) = (
             await postgres.CreateDatabaseAsync(),
             await postgres.CreateDatabaseAsync(),
             await postgres.CreateDatabaseAsync()
         );
-        var (certificate, key) = _files.Issue("localhost");
+        var (certificate, key) = _certificateFiles.Issue("localhost");
         var config = PoolerConfig.For(
             postgres.Server,
             ("client_tls_sslmode", "allow"),
@@ -32,22 +32,28 @@ public sealed class ReloadTests(PostgresFixture postgres) : IDisposable
             ("default_pool_size", 1)
         );
         var entry = config.Databases["*"];
-        config.Databases[one] = config.Databases[two] = config.Databases[three] = entry;
+        config.Databases[unchangedDatabase] =
+            config.Databases[movedDatabase] =
+            config.Databases[removedDatabase] =
+                entry;
         await using var pooler = await DcpProcess.StartAsync(config);
-        await using var same = await pooler.ConnectAsync(one);
-        await using var moved = await pooler.ConnectAsync(two);
-        await using var removed = await pooler.ConnectAsync(three);
-        await using NpgsqlConnection encrypted = new(
-            $"{Connections.GetConnectionString(pooler.Port, one, Users.Trust)};SSL Mode=Require"
+        await using var unchangedClient = await pooler.ConnectAsync(unchangedDatabase);
+        await using var movedClient = await pooler.ConnectAsync(movedDatabase);
+        await using var removedClient = await pooler.ConnectAsync(removedDatabase);
+        await using NpgsqlConnection tlsClient = new(
+            $"{Connections.GetConnectionString(pooler.Port, unchangedDatabase, Users.Trust)};SSL Mode=Require"
         );
-        await encrypted.OpenAsync(TestContext.Current.CancellationToken);
+        await tlsClient.OpenAsync(TestContext.Current.CancellationToken);
         const string PidSql = "select pg_backend_pid()";
-        var (samePid, movedPid) = (await same.ScalarAsync(PidSql), await moved.ScalarAsync(PidSql));
-        Assert.Equal("1", await removed.ScalarAsync("select 1"));
+        var (unchangedPid, movedPid) = (
+            await unchangedClient.ScalarAsync(PidSql),
+            await movedClient.ScalarAsync(PidSql)
+        );
+        Assert.Equal("1", await removedClient.ScalarAsync("select 1"));
 
         // The second entry points elsewhere, the third is gone, and settings of every kind change.
-        config.Databases[two] = $"{entry} application_name=elsewhere dbname={one}";
-        config.Databases.Remove(three);
+        config.Databases[movedDatabase] = $"{entry} application_name=elsewhere dbname={unchangedDatabase}";
+        config.Databases.Remove(removedDatabase);
         config.Databases.Remove("*");
         config.Settings["default_pool_size"] = "2";
         config.Settings["server_idle_timeout"] = "300";
@@ -55,13 +61,13 @@ public sealed class ReloadTests(PostgresFixture postgres) : IDisposable
         config.Settings["listen_backlog"] = "77";
         await pooler.ReloadAsync(config);
 
-        await pooler.WaitUntilIdleAsync(one);
-        Assert.Equal(samePid, await same.ScalarAsync(PidSql));
-        await pooler.WaitUntilIdleAsync(one);
-        Assert.Equal(samePid, await encrypted.ScalarAsync(PidSql));
-        Assert.NotEqual(movedPid, await moved.ScalarAsync(PidSql));
-        Assert.Equal(one, await moved.ScalarAsync("select current_database()"));
-        var removedError = await Assert.ThrowsAsync<PostgresException>(() => removed.ScalarAsync("select 1"));
+        await pooler.WaitUntilIdleAsync(unchangedDatabase);
+        Assert.Equal(unchangedPid, await unchangedClient.ScalarAsync(PidSql));
+        await pooler.WaitUntilIdleAsync(unchangedDatabase);
+        Assert.Equal(unchangedPid, await tlsClient.ScalarAsync(PidSql));
+        Assert.NotEqual(movedPid, await movedClient.ScalarAsync(PidSql));
+        Assert.Equal(unchangedDatabase, await movedClient.ScalarAsync("select current_database()"));
+        var removedError = await Assert.ThrowsAsync<PostgresException>(() => removedClient.ScalarAsync("select 1"));
         Assert.Equal("database removed", removedError.MessageText);
         await pooler.WaitForLogAsync("listen_backlog has changed, which requires a restart");
     }
@@ -73,14 +79,14 @@ public sealed class ReloadTests(PostgresFixture postgres) : IDisposable
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 3));
         await using var pooler = await DcpProcess.StartAsync(config);
         var commitCounts = new int[6];
-        Task[] work =
+        Task[] clientTasks =
         [
             .. commitCounts.Select(
                 (_, number) =>
                     Task.Run(async () =>
                     {
                         await using var client = await pooler.ConnectAsync(database);
-                        while (!_stop.IsCancellationRequested)
+                        while (!_stopSource.IsCancellationRequested)
                         {
                             await client.ExecuteAsync("begin");
                             Assert.Equal("1", await client.ScalarAsync("select 1"));
@@ -90,7 +96,7 @@ public sealed class ReloadTests(PostgresFixture postgres) : IDisposable
                     })
             ),
         ];
-        await Progress.WaitForAllAsync(commitCounts, work);
+        await Progress.WaitForAllAsync(commitCounts, clientTasks);
         for (var i = 0; i < 30; i++)
         {
             // Every second reload has an error in the file, and changes nothing.
@@ -99,8 +105,8 @@ public sealed class ReloadTests(PostgresFixture postgres) : IDisposable
             Assert.Equal(i % 2 == 0, (await pooler.ConsoleAsync("RELOAD")).ExitCode == 0);
         }
 
-        await Progress.WaitForAllAsync(commitCounts, work);
-        await _stop.CancelAsync();
-        await Task.WhenAll(work);
+        await Progress.WaitForAllAsync(commitCounts, clientTasks);
+        await _stopSource.CancelAsync();
+        await Task.WhenAll(clientTasks);
     }
 }

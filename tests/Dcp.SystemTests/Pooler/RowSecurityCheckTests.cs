@@ -18,7 +18,7 @@ public sealed class RowSecurityCheckTests(PostgresFixture postgres) : IDisposabl
     public void Dispose() => _files.Dispose();
 
     [Fact]
-    public async Task The_set_up_of_the_guide_passes()
+    public async Task The_guide_s_setup_passes_the_check()
     {
         var config = await SetUpAsync(
             "",
@@ -95,9 +95,9 @@ public sealed class RowSecurityCheckTests(PostgresFixture postgres) : IDisposabl
     [InlineData("drop policy own_rows on invoices", "warning", "no policy calls")]
     [InlineData("alter role POOL password 'other'", "error", "cannot log in: password authentication failed")]
     [InlineData("create table rates (a int); grant select on rates to POOL", "note", "no policies: public.rates")]
-    public async Task A_deviation_from_the_guide_is_reported(string change, string severity, string text)
+    public async Task A_deviation_from_the_guide_is_reported(string changeSql, string severity, string text)
     {
-        var result = await CheckRun.RunAsync(await SetUpAsync("", change));
+        var result = await CheckRun.RunAsync(await SetUpAsync("", changeSql));
 
         Assert.Contains(result.Error.Split('\n'), line =>
             line.Contains($" {severity}: ", StringComparison.Ordinal) && line.Contains(text, StringComparison.Ordinal)
@@ -106,22 +106,22 @@ public sealed class RowSecurityCheckTests(PostgresFixture postgres) : IDisposabl
     }
 
     /// <summary>Runs the guide's SQL between other statements, in which POOL stands for the pool's role.</summary>
-    private async Task<PoolerConfig> SetUpAsync(string before, string after)
+    private async Task<PoolerConfig> SetUpAsync(string sqlBefore, string sqlAfter)
     {
         var cancellation = TestContext.Current.CancellationToken;
         _database = await postgres.CreateDatabaseAsync();
         var keyFile = _files["identity.key"];
         await File.WriteAllTextAsync(keyFile, RandomNumberGenerator.GetHexString(64), cancellation);
-        var guide = Sample
+        var guideSql = Sample
             .Parse(GuidePath, await File.ReadAllTextAsync(Path.Combine(DcpBinary.Root, GuidePath), cancellation))
             .Where(sample => sample.Language == "sql")
             .Select(sample => sample.Text.Replace("/etc/dcp/identity.key", keyFile, StringComparison.Ordinal));
         var sql = $"""
             create role POOL login password '{Users.Password}';
-            {before}
-            {string.Concat(guide)}
+            {sqlBefore}
+            {string.Concat(guideSql)}
             grant select, insert, update, delete on invoices to POOL;
-            {after}
+            {sqlAfter}
             """;
         var ownerConninfo = $"host=127.0.0.1 port={postgres.Port} dbname={_database} user={Users.Admin}";
         (await Tool.PsqlAsync(ownerConninfo, sql.Replace("POOL", PoolRole, StringComparison.Ordinal))).EnsureSuccess();

@@ -15,7 +15,9 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
     private readonly SharedTempDirectory _files = new();
     private readonly CertificateFiles _certificates = new();
 
-    /// <summary>Statements before a query in the same transaction. BADGE is a value that anna had.</summary>
+    /// <summary>
+    /// Statements before a query in the same transaction. BADGE stands for anna's earlier signed identity.
+    /// </summary>
     public static TheoryData<string> Attacks =>
         [
             "set \"app\".\"user\" = 'anna'",
@@ -57,17 +59,17 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
         (await pooler.ConsoleAsync("RECONNECT")).EnsureSuccess();
         var sql = attack.Replace("BADGE", identity, StringComparison.Ordinal);
 
-        foreach (var end in new[] { "commit", "rollback" })
+        foreach (var endSql in new[] { "commit", "rollback" })
         {
             await ben.ExecuteAsync("begin");
             await ben.ExecuteAsync(sql);
             Assert.Contains(await ben.ScalarAsync(VisibleRowsSql), (string[])["", "ben"]);
-            await ben.ExecuteAsync(end);
+            await ben.ExecuteAsync(endSql);
             Assert.Equal("ben", await ben.ScalarAsync(VisibleRowsSql));
             Assert.Equal("anna,anna", await anna.ScalarAsync(VisibleRowsSql));
         }
 
-        // In one text, as psql sends it.
+        // The same statements in one psql call.
         var output = await Tool.PsqlAsync(
             pooler.Conninfo("app", "ben"),
             $"{sql}; {VisibleRowsSql}",
@@ -83,19 +85,19 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
         await using var anna = await pooler.ConnectAsync("app", "anna");
         await using var ben = await pooler.ConnectAsync("app", "ben");
         var largeSql = $"{VisibleRowsSql} /* {new string('x', 100_000)} */";
-        await using NpgsqlCommand prepared = new(VisibleRowsSql, ben);
-        await prepared.PrepareAsync(TestContext.Current.CancellationToken);
-        await using NpgsqlCommand largePrepared = new(largeSql, ben);
+        await using NpgsqlCommand preparedCommand = new(VisibleRowsSql, ben);
+        await preparedCommand.PrepareAsync(TestContext.Current.CancellationToken);
+        await using NpgsqlCommand largePreparedCommand = new(largeSql, ben);
         for (var i = 0; i < 3; i++)
         {
             Assert.Equal("anna,anna", await anna.ScalarAsync(VisibleRowsSql));
-            Assert.Equal("ben", await prepared.ExecuteScalarAsync(TestContext.Current.CancellationToken));
+            Assert.Equal("ben", await preparedCommand.ExecuteScalarAsync(TestContext.Current.CancellationToken));
             Assert.Equal("anna,anna", await anna.ScalarAsync(largeSql));
             Assert.Equal("ben", await ben.ScalarAsync(largeSql));
             Assert.Equal("anna,anna", await anna.ScalarAsync(VisibleRowsSql));
-            await largePrepared.PrepareAsync(TestContext.Current.CancellationToken);
-            Assert.Equal("ben", await largePrepared.ExecuteScalarAsync(TestContext.Current.CancellationToken));
-            await largePrepared.UnprepareAsync(TestContext.Current.CancellationToken);
+            await largePreparedCommand.PrepareAsync(TestContext.Current.CancellationToken);
+            Assert.Equal("ben", await largePreparedCommand.ExecuteScalarAsync(TestContext.Current.CancellationToken));
+            await largePreparedCommand.UnprepareAsync(TestContext.Current.CancellationToken);
         }
     }
 
@@ -118,26 +120,26 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
     public async Task The_identity_may_come_from_the_certificate()
     {
         var (certificate, key) = _certificates.Issue("localhost");
-        var map = _certificates.Write("ident.conf", "staff anna clerk\n");
-        var rules = _certificates.Write("hba.conf", "hostssl all all all cert map=staff\nhost all all all trust\n");
+        var identFile = _certificates.Write("ident.conf", "staff anna clerk\n");
+        var hbaFile = _certificates.Write("hba.conf", "hostssl all all all cert map=staff\nhost all all all trust\n");
         await using var pooler = await StartAsync(
             "identity=certificate",
             ("auth_type", "hba"),
-            ("auth_hba_file", rules),
-            ("auth_ident_file", map),
+            ("auth_hba_file", hbaFile),
+            ("auth_ident_file", identFile),
             ("client_tls_sslmode", "allow"),
             ("client_tls_cert_file", certificate),
             ("client_tls_key_file", key),
             ("client_tls_ca_file", _certificates.AuthorityPath)
         );
-        var (ownCertificate, ownKey) = _certificates.Issue("anna", ownerOnlyKey: true);
+        var (clientCertificate, clientKey) = _certificates.Issue("anna", ownerOnlyKey: true);
 
         Assert.Equal(
             "anna,anna",
             (
                 await Tool.PsqlAsync(
                     $"host=localhost port={pooler.Port} dbname=app user=clerk sslmode=verify-full "
-                        + $"sslrootcert={_certificates.AuthorityPath} sslcert={ownCertificate} sslkey={ownKey}",
+                        + $"sslrootcert={_certificates.AuthorityPath} sslcert={clientCertificate} sslkey={clientKey}",
                     VisibleRowsSql
                 )
             )
@@ -158,21 +160,21 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
     {
         var database = await postgres.CreateDatabaseAsync();
         var poolRole = $"pool_{database}";
-        var key = _files["identity.key"];
+        var keyFile = _files["identity.key"];
         await File.WriteAllTextAsync(
-            key,
+            keyFile,
             $"{Convert.ToHexString(System.Security.Cryptography.RandomNumberGenerator.GetBytes(32))}\n",
             TestContext.Current.CancellationToken
         );
-        const string page = "docs/row-security.md";
+        const string guidePath = "docs/row-security.md";
         var text = await File.ReadAllTextAsync(
-            Path.Combine(DcpBinary.Root, page),
+            Path.Combine(DcpBinary.Root, guidePath),
             TestContext.Current.CancellationToken
         );
         var samples = Sample
-            .Parse(page, text)
+            .Parse(guidePath, text)
             .Where(sample => sample.Language == "sql")
-            .Select(sample => sample.Text.Replace("/etc/dcp/identity.key", key, StringComparison.Ordinal));
+            .Select(sample => sample.Text.Replace("/etc/dcp/identity.key", keyFile, StringComparison.Ordinal));
         var sql = $"""
             {string.Concat(samples)}
             create role {poolRole} login password '{Users.Password}';
@@ -199,7 +201,7 @@ public sealed class RowSecurityTests(PostgresFixture postgres) : IDisposable
             config.Userlist[user] = Users.Password;
         config.Databases["app"] =
             $"host=127.0.0.1 port={postgres.Port} dbname={database} user={poolRole} password='{Users.Password}' "
-            + $"identity_setting=app.user identity_key_file={key} {entryOptions}";
+            + $"identity_setting=app.user identity_key_file={keyFile} {entryOptions}";
         return await DcpProcess.StartAsync(config);
     }
 }

@@ -6,17 +6,21 @@ namespace Dcp.SystemTests.Pooler;
 public sealed class SecretCommandTests(PostgresFixture postgres)
 {
     [Fact]
-    public async Task A_secret_that_the_database_lacks_is_reported_and_the_advice_lets_its_user_in()
+    public async Task A_secret_that_the_database_lacks_is_reported_and_the_suggested_ALTER_ROLE_fixes_it()
     {
         const string user = "hashed_by_dcp";
         await using var admin = await postgres.ConnectAsync("app", Users.Admin);
         await admin.ExecuteAsync($"create role {user} login password '{Users.Password}'");
-        var created = await Tool.RunAsync(await DcpBinary.GetPathAsync(), ["secret"], input: $"{Users.Password}\n");
-        var secret = created.EnsureSuccess().Output.Trim();
+        var secretResult = await Tool.RunAsync(
+            await DcpBinary.GetPathAsync(),
+            ["secret"],
+            input: $"{Users.Password}\n"
+        );
+        var secret = secretResult.EnsureSuccess().Output.Trim();
         var config = PoolerConfig.For(postgres.Server, ("auth_type", "scram-sha-256"));
         config.Userlist[user] = secret;
 
-        Assert.Contains("ALTER ROLE name PASSWORD", created.Error, StringComparison.Ordinal);
+        Assert.Contains("ALTER ROLE name PASSWORD", secretResult.Error, StringComparison.Ordinal);
         Assert.Matches($"error: .*user \"{user}\" cannot log in", (await CheckRun.RunAsync(config)).Error);
 
         await admin.ExecuteAsync($"alter role {user} password '{secret}'");

@@ -10,7 +10,7 @@ public sealed class SequenceTests(PostgresFixture postgres)
     private const string UndefinedError = "error 55000";
 
     /// <summary>The trigger of <c>watched</c> may change the session, so dcp resets the server after it.</summary>
-    private const string Schema = """
+    private const string SchemaSql = """
         create sequence numbers;
         create table plain(id int default nextval('numbers'));
         create table watched(id int default nextval('numbers'));
@@ -25,25 +25,25 @@ public sealed class SequenceTests(PostgresFixture postgres)
 
     [Theory]
     [MemberData(nameof(Queries))]
-    public async Task No_client_gets_another_client_s_sequence_value(string table, string query, bool extended)
+    public async Task No_client_gets_another_client_s_sequence_value(string table, string query, bool isExtended)
     {
         var database = await CreateDatabaseAsync();
         await using var pooler = await StartAsync();
-        using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
-        using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
-        var insert = $"insert into {table} default values returning id";
-        Assert.Equal(["1"], await QueryAsync(one, insert, extended));
-        Assert.Equal(["1"], await QueryAsync(one, query, extended));
-        AssertUndefined(await QueryAsync(two, query, extended));
+        using var firstClient = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var secondClient = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        var insertSql = $"insert into {table} default values returning id";
+        Assert.Equal(["1"], await QueryAsync(firstClient, insertSql, isExtended));
+        Assert.Equal(["1"], await QueryAsync(firstClient, query, isExtended));
+        AssertUndefined(await QueryAsync(secondClient, query, isExtended));
 
-        Assert.Equal(["2"], await QueryAsync(two, "select nextval('numbers')", extended));
-        AssertUndefined(await QueryAsync(one, query, extended));
+        Assert.Equal(["2"], await QueryAsync(secondClient, "select nextval('numbers')", isExtended));
+        AssertUndefined(await QueryAsync(firstClient, query, isExtended));
 
         // Within a transaction no other client can use the server.
-        await QueryAsync(one, "begin", extended);
-        Assert.Equal(["3"], await QueryAsync(one, insert, extended));
-        Assert.Equal(["3"], await QueryAsync(one, query, extended));
-        await QueryAsync(one, "commit", extended);
+        await QueryAsync(firstClient, "begin", isExtended);
+        Assert.Equal(["3"], await QueryAsync(firstClient, insertSql, isExtended));
+        Assert.Equal(["3"], await QueryAsync(firstClient, query, isExtended));
+        await QueryAsync(firstClient, "commit", isExtended);
     }
 
     [Theory]
@@ -53,52 +53,52 @@ public sealed class SequenceTests(PostgresFixture postgres)
     {
         var database = await CreateDatabaseAsync();
         await using var pooler = await StartAsync();
-        using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
-        using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
-        await two.QueryAsync("prepare recall as select lastval()");
-        Assert.Equal(["1"], await one.QueryAsync("insert into plain default values returning id"));
+        using var firstClient = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var secondClient = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        await secondClient.QueryAsync("prepare recall as select lastval()");
+        Assert.Equal(["1"], await firstClient.QueryAsync("insert into plain default values returning id"));
 
-        AssertUndefined(await two.QueryAsync(query));
+        AssertUndefined(await secondClient.QueryAsync(query));
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_sequence_value_from_a_function_is_known_within_its_transaction(bool extended)
+    public async Task A_sequence_value_from_a_function_is_known_within_its_transaction(bool isExtended)
     {
         var database = await CreateDatabaseAsync();
         await using var pooler = await StartAsync();
-        using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
-        using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
-        Assert.Equal(["1"], await QueryAsync(two, "select draw()", extended));
+        using var firstClient = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var secondClient = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        Assert.Equal(["1"], await QueryAsync(secondClient, "select draw()", isExtended));
 
-        await QueryAsync(one, "begin", extended);
-        Assert.Equal(["2"], await QueryAsync(one, "select draw()", extended));
-        Assert.Equal(["2"], await QueryAsync(one, "select lastval()", extended));
+        await QueryAsync(firstClient, "begin", isExtended);
+        Assert.Equal(["2"], await QueryAsync(firstClient, "select draw()", isExtended));
+        Assert.Equal(["2"], await QueryAsync(firstClient, "select lastval()", isExtended));
     }
 
     [Theory]
     [MemberData(nameof(Queries))]
-    public async Task A_client_gets_its_number_on_servers_that_others_have_used_before(
+    public async Task A_client_gets_its_own_sequence_value_on_a_server_that_others_have_used(
         string table,
         string query,
-        bool extended
+        bool isExtended
     )
     {
         var database = await CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("default_pool_size", 2), ("server_round_robin", 1))
         );
-        using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
-        using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
-        var insert = $"insert into {table} default values returning id";
-        await one.QueryAsync($"begin; {insert}");
-        await two.QueryAsync(insert);
-        await one.QueryAsync("commit");
+        using var firstClient = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var secondClient = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        var insertSql = $"insert into {table} default values returning id";
+        await firstClient.QueryAsync($"begin; {insertSql}");
+        await secondClient.QueryAsync(insertSql);
+        await firstClient.QueryAsync("commit");
 
-        using var three = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
-        Assert.Equal(["3"], await QueryAsync(three, insert, extended));
-        Assert.Equal(["3"], await QueryAsync(three, query, extended));
+        using var thirdClient = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        Assert.Equal(["3"], await QueryAsync(thirdClient, insertSql, isExtended));
+        Assert.Equal(["3"], await QueryAsync(thirdClient, query, isExtended));
     }
 
     [Fact]
@@ -106,35 +106,35 @@ public sealed class SequenceTests(PostgresFixture postgres)
     {
         var database = await CreateDatabaseAsync();
         await using var pooler = await StartAsync();
-        using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
-        using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
-        await one.QueryAsync("insert into plain default values");
-        Assert.Equal(["1"], await one.QueryAsync("select lastval()"));
+        using var firstClient = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var secondClient = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        await firstClient.QueryAsync("insert into plain default values");
+        Assert.Equal(["1"], await firstClient.QueryAsync("select lastval()"));
 
-        await two.QueryAsync("insert into plain values (7)");
+        await secondClient.QueryAsync("insert into plain values (7)");
 
-        AssertUndefined(await two.QueryAsync("select lastval()"));
+        AssertUndefined(await secondClient.QueryAsync("select lastval()"));
     }
 
     [Fact]
-    public async Task Resetting_a_server_wastes_no_cached_numbers()
+    public async Task Resetting_a_server_wastes_no_cached_sequence_values()
     {
-        var database = await CreateDatabaseAsync($"{Schema}; alter sequence numbers cache 100");
+        var database = await CreateDatabaseAsync($"{SchemaSql}; alter sequence numbers cache 100");
         await using var pooler = await StartAsync();
-        using var one = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
-        using var two = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var firstClient = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var secondClient = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
 
-        Assert.Equal(["1"], await one.QueryAsync("insert into watched default values returning id"));
-        Assert.Equal(["2"], await two.QueryAsync("insert into watched default values returning id"));
-        Assert.Equal(["3"], await one.QueryAsync("insert into watched default values returning id"));
+        Assert.Equal(["1"], await firstClient.QueryAsync("insert into watched default values returning id"));
+        Assert.Equal(["2"], await secondClient.QueryAsync("insert into watched default values returning id"));
+        Assert.Equal(["3"], await firstClient.QueryAsync("insert into watched default values returning id"));
     }
 
     private static void AssertUndefined(List<string> response) =>
         Assert.StartsWith(UndefinedError, Assert.Single(response), StringComparison.Ordinal);
 
-    private static Task<List<string>> QueryAsync(RawClient client, string sql, bool extended) =>
+    private static Task<List<string>> QueryAsync(RawClient client, string sql, bool isExtended) =>
         client.QueryAsync(
-            extended
+            isExtended
                 ? Request.Create(sql, 1, Send.Parse("", sql), Send.Bind(""), Send.Execute, Send.Sync)
                 : Request.Query(sql)
         );
@@ -142,11 +142,11 @@ public sealed class SequenceTests(PostgresFixture postgres)
     private Task<PoolerProcess> StartAsync() =>
         DcpProcess.StartAsync(PoolerConfig.For(postgres.Server, ("default_pool_size", 1)));
 
-    private async Task<string> CreateDatabaseAsync(string schema = Schema)
+    private async Task<string> CreateDatabaseAsync(string schemaSql = SchemaSql)
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var admin = await postgres.ConnectAsync(database, Users.Admin);
-        await admin.ExecuteAsync(schema);
+        await admin.ExecuteAsync(schemaSql);
         return database;
     }
 }

@@ -4,37 +4,43 @@ using Npgsql;
 
 namespace Dcp.SystemTests.Pooler;
 
-/// <summary>Npgsql's view of a lost server connection, with the real signs of a shutdown and a termination.</summary>
+/// <summary>
+/// Npgsql's view of a lost server connection, with the database's real shutdown and termination errors.
+/// </summary>
 public sealed class ServerLossTests(PostgresFixture postgres)
 {
-    private const string Sleepers = "select count(*) from pg_stat_activity where wait_event = 'PgSleep'";
+    private const string CountSleepersSql = "select count(*) from pg_stat_activity where wait_event = 'PgSleep'";
 
     [Fact]
     public async Task A_restart_fails_only_the_write_that_may_have_committed()
     {
         await using var server = await PostgresServer.StartAsync();
         await using var pooler = await StartAsync($"host=127.0.0.1 port={server.Port} dbname=postgres");
-        await using var inBlock = await pooler.ConnectAsync("app", Users.Admin);
+        await using var transactionClient = await pooler.ConnectAsync("app", Users.Admin);
         await using var reader = await pooler.ConnectAsync("app", Users.Admin);
         await using var writer = await pooler.ConnectAsync("app", Users.Admin);
-        await inBlock.ExecuteAsync("create table log (entry text)");
-        await inBlock.ExecuteAsync("set app.tenant = 'blue'");
-        var started = await inBlock.ScalarAsync("select pg_postmaster_start_time()::text");
-        await using var transaction = await inBlock.BeginTransactionAsync(TestContext.Current.CancellationToken);
-        await inBlock.ExecuteAsync("insert into log values (current_setting('app.tenant'))");
+        await transactionClient.ExecuteAsync("create table log (entry text)");
+        await transactionClient.ExecuteAsync("set app.tenant = 'blue'");
+        var serverStartTime = await transactionClient.ScalarAsync("select pg_postmaster_start_time()::text");
+        await using var transaction = await transactionClient.BeginTransactionAsync(
+            TestContext.Current.CancellationToken
+        );
+        await transactionClient.ExecuteAsync("insert into log values (current_setting('app.tenant'))");
 
-        // It sleeps only before the restart.
-        var read = reader.ScalarAsync($"select count(pg_sleep(60)) where pg_postmaster_start_time() = '{started}'");
-        var write = writer.ExecuteAsync("insert into log select 'single' from pg_sleep(60)");
+        // This query sleeps only before the restart.
+        var readTask = reader.ScalarAsync(
+            $"select count(pg_sleep(60)) where pg_postmaster_start_time() = '{serverStartTime}'"
+        );
+        var writeTask = writer.ExecuteAsync("insert into log select 'single' from pg_sleep(60)");
         await using (var direct = await server.ConnectAsync("postgres", Users.Admin))
-            await Eventually.EqualAsync("2", () => direct.ScalarAsync(Sleepers));
+            await Eventually.EqualAsync("2", () => direct.ScalarAsync(CountSleepersSql));
         await server.StopAsync();
-        var error = await Assert.ThrowsAsync<PostgresException>(() => write);
+        var error = await Assert.ThrowsAsync<PostgresException>(() => writeTask);
         await pooler.WaitForLogAsync("is not reachable");
         await server.RestartAsync();
 
         Assert.Equal("08007", error.SqlState);
-        Assert.Equal("0", await read);
+        Assert.Equal("0", await readTask);
         await transaction.CommitAsync(TestContext.Current.CancellationToken);
         Assert.Equal("blue", await writer.ScalarAsync("select string_agg(entry, ' ') from log"));
     }
@@ -46,12 +52,12 @@ public sealed class ServerLossTests(PostgresFixture postgres)
         await using var pooler = await StartAsync($"host=127.0.0.1 port={postgres.Port} dbname={database}");
         await using var client = await pooler.ConnectAsync("app", Users.Admin);
         await using var direct = await postgres.Server.ConnectAsync(database, Users.Admin);
-        var read = client.ScalarAsync("select count(*) from pg_sleep(60)");
+        var readTask = client.ScalarAsync("select count(*) from pg_sleep(60)");
 
-        var terminate = Sleepers.Replace("*", "pg_terminate_backend(pid)", StringComparison.Ordinal);
-        await Eventually.EqualAsync("1", () => direct.ScalarAsync($"{terminate} and datname = current_database()"));
+        var terminateSql = CountSleepersSql.Replace("*", "pg_terminate_backend(pid)", StringComparison.Ordinal);
+        await Eventually.EqualAsync("1", () => direct.ScalarAsync($"{terminateSql} and datname = current_database()"));
 
-        Assert.Equal("57P01", (await Assert.ThrowsAsync<PostgresException>(() => read)).SqlState);
+        Assert.Equal("57P01", (await Assert.ThrowsAsync<PostgresException>(() => readTask)).SqlState);
     }
 
     [Fact]

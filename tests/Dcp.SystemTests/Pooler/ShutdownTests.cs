@@ -7,17 +7,17 @@ namespace Dcp.SystemTests.Pooler;
 public sealed class ShutdownTests(PostgresFixture postgres)
 {
     [Fact]
-    public async Task Waiting_for_servers_lets_transactions_end_and_disconnects_all_other_clients()
+    public async Task WAIT_FOR_SERVERS_lets_transactions_end_and_disconnects_all_other_clients()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("default_pool_size", 1))
         );
-        await using var busy = await pooler.ConnectAsync(database);
-        await using var waiting = await pooler.ConnectAsync(database);
-        await using var idle = await pooler.ConnectAsync(database);
-        await busy.ExecuteAsync("begin");
-        var waitingQuery = waiting.ScalarAsync("select 1");
+        await using var busyClient = await pooler.ConnectAsync(database);
+        await using var waitingClient = await pooler.ConnectAsync(database);
+        await using var idleClient = await pooler.ConnectAsync(database);
+        await busyClient.ExecuteAsync("begin");
+        var waitingQuery = waitingClient.ScalarAsync("select 1");
         await pooler.WaitForConsoleAsync("SHOW CLIENTS", clients =>
             clients.Contains("|waiting|", StringComparison.Ordinal)
         );
@@ -28,18 +28,18 @@ public sealed class ShutdownTests(PostgresFixture postgres)
             (await Assert.ThrowsAsync<PostgresException>(() => waitingQuery)).MessageText
         );
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => pooler.ConnectAsync(database));
-        Assert.Equal("1", await busy.ScalarAsync("select 1"));
-        await busy.ExecuteAsync("commit");
+        Assert.Equal("1", await busyClient.ScalarAsync("select 1"));
+        await busyClient.ExecuteAsync("commit");
 
         Assert.Equal(0, await pooler.WaitForExitAsync());
         Assert.Equal(
             "server shutting down",
-            (await Assert.ThrowsAsync<PostgresException>(() => idle.ScalarAsync("select 1"))).MessageText
+            (await Assert.ThrowsAsync<PostgresException>(() => idleClient.ScalarAsync("select 1"))).MessageText
         );
     }
 
     [Fact]
-    public async Task Waiting_for_clients_serves_them_to_their_end_and_the_console_can_watch()
+    public async Task WAIT_FOR_CLIENTS_serves_existing_clients_and_keeps_the_console_available()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(PoolerConfig.For(postgres.Server));

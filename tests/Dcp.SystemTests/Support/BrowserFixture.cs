@@ -10,7 +10,7 @@ public sealed class BrowserFixture : IAsyncLifetime
 {
     private const string ChromiumPath = "/usr/bin/chromium";
 
-    // On a machine that does much else, everything takes long.
+    // Generous, because the test machine may be busy.
     private const int TimeoutMs = 180_000;
 
     /// <summary>
@@ -46,7 +46,7 @@ public sealed class BrowserFixture : IAsyncLifetime
     }
 
     /// <summary>An empty page; its test closes it with its context.</summary>
-    public async Task<IPage> OpenAsync()
+    public async Task<IPage> OpenPageAsync()
     {
         var context = await _browser!.CreateBrowserContextAsync();
         var page = await context.NewPageAsync();

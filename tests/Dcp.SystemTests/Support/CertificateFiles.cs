@@ -59,16 +59,16 @@ public sealed class CertificateFiles : IDisposable
     )
     {
         using var key = LoadSharedKey();
-        using var authority = _authority.GetECDsaPrivateKey()!;
+        using var authorityKey = _authority.GetECDsaPrivateKey()!;
         CertificateRequest request = new($"CN={commonName}", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
-        SubjectAlternativeNameBuilder names = new();
-        names.AddDnsName(commonName);
+        SubjectAlternativeNameBuilder alternativeNames = new();
+        alternativeNames.AddDnsName(commonName);
         foreach (var address in addresses)
-            names.AddIpAddress(IPAddress.Parse(address));
-        request.CertificateExtensions.Add(names.Build());
+            alternativeNames.AddIpAddress(IPAddress.Parse(address));
+        request.CertificateExtensions.Add(alternativeNames.Build());
         using var certificate = request.Create(
             _authority.SubjectName,
-            X509SignatureGenerator.CreateForECDsa(authority),
+            X509SignatureGenerator.CreateForECDsa(authorityKey),
             DateTimeOffset.UtcNow.AddHours(-1),
             DateTimeOffset.UtcNow.AddDays(1),
             RandomNumberGenerator.GetBytes(8)

@@ -49,15 +49,15 @@ public static class Connections
     /// Cancels the command when its <c>pg_sleep</c> is running, and asserts that it fails as canceled.
     /// </summary>
     /// <param name="direct">A direct connection to the same server.</param>
-    public static async Task CancelSleepAsync(this NpgsqlCommand sleep, NpgsqlConnection direct)
+    public static async Task CancelSleepAsync(this NpgsqlCommand sleepCommand, NpgsqlConnection direct)
     {
-        var sleepTask = sleep.ExecuteNonQueryAsync(CancellationToken.None);
-        await direct.WaitUntilSleepingAsync(sleep.Connection!.Database);
-        sleep.Cancel();
-        var canceled = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sleepTask);
+        var sleepTask = sleepCommand.ExecuteNonQueryAsync(CancellationToken.None);
+        await direct.WaitUntilSleepingAsync(sleepCommand.Connection!.Database);
+        sleepCommand.Cancel();
+        var cancelError = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sleepTask);
         Assert.Equal(
             PostgresErrorCodes.QueryCanceled,
-            Assert.IsType<PostgresException>(canceled.InnerException).SqlState
+            Assert.IsType<PostgresException>(cancelError.InnerException).SqlState
         );
     }
 
@@ -78,7 +78,7 @@ public static class Connections
                 direct.ScalarAsync(
                     $"select count(*) from pg_stat_activity where datname = '{database}' and wait_event_type = 'Lock'"
                 ),
-            waiting => waiting != "0"
+            waitingCount => waitingCount != "0"
         );
 
     public static async Task<int> ExecuteAsync(this NpgsqlConnection connection, string sql)

@@ -6,15 +6,15 @@ namespace Dcp.SystemTests.Support;
 
 /// <summary>
 /// Stands between a pooler and its database, and counts what the pooler sends: statements, and round trips. A round
-/// trip begins when the pooler sends something after a response. Readings of the catalog do not count.
+/// trip begins when the pooler sends something after a response. Catalog queries do not count.
 /// </summary>
 public sealed class CountingRelay : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-    private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _stopSource = new();
     private readonly Task _acceptLoop;
-    private int _roundTrips;
-    private int _statements;
+    private int _roundTripCount;
+    private int _statementCount;
 
     public CountingRelay(int databasePort)
     {
@@ -26,27 +26,27 @@ public sealed class CountingRelay : IAsyncDisposable
 
     /// <summary>Returns the counts since the last call.</summary>
     public (int RoundTrips, int Statements) ReadAndResetCounts() =>
-        (Interlocked.Exchange(ref _roundTrips, 0), Interlocked.Exchange(ref _statements, 0));
+        (Interlocked.Exchange(ref _roundTripCount, 0), Interlocked.Exchange(ref _statementCount, 0));
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync();
+        await _stopSource.CancelAsync();
         await _acceptLoop;
         _listener.Dispose();
-        _stop.Dispose();
+        _stopSource.Dispose();
     }
 
     private async Task AcceptAsync(int databasePort)
     {
-        List<Task> links = [];
+        List<Task> relayTasks = [];
         try
         {
             while (true)
-                links.Add(RelayAsync(await _listener.AcceptTcpClientAsync(_stop.Token), databasePort));
+                relayTasks.Add(RelayAsync(await _listener.AcceptTcpClientAsync(_stopSource.Token), databasePort));
         }
         catch (OperationCanceledException)
         {
-            await Task.WhenAll(links);
+            await Task.WhenAll(relayTasks);
         }
     }
 
@@ -55,7 +55,7 @@ public sealed class CountingRelay : IAsyncDisposable
         using var poolerSide = pooler;
         using TcpClient databaseSide = new() { NoDelay = true };
         poolerSide.NoDelay = true;
-        await databaseSide.ConnectAsync(IPAddress.Loopback, databasePort, _stop.Token);
+        await databaseSide.ConnectAsync(IPAddress.Loopback, databasePort, _stopSource.Token);
         var hasResponse = 0;
         await Task.WhenAny(
             RelayRequestsAsync(poolerSide.GetStream(), databaseSide.GetStream()),
@@ -65,28 +65,28 @@ public sealed class CountingRelay : IAsyncDisposable
         async Task RelayResponsesAsync(Stream from, Stream to)
         {
             var buffer = new byte[64 * 1024];
-            while (await from.ReadAsync(buffer, _stop.Token) is > 0 and var length)
+            while (await from.ReadAsync(buffer, _stopSource.Token) is > 0 and var length)
             {
                 Volatile.Write(ref hasResponse, 1);
-                await to.WriteAsync(buffer.AsMemory(0, length), _stop.Token);
+                await to.WriteAsync(buffer.AsMemory(0, length), _stopSource.Token);
             }
         }
 
         async Task RelayRequestsAsync(Stream from, Stream to)
         {
             var buffer = new byte[1024 * 1024];
-            var (filled, isLoggedIn) = (0, false);
-            while (await from.ReadAsync(buffer.AsMemory(filled), _stop.Token) is > 0 and var length)
+            var (bufferedLength, isLoggedIn) = (0, false);
+            while (await from.ReadAsync(buffer.AsMemory(bufferedLength), _stopSource.Token) is > 0 and var length)
             {
                 var startsRoundTrip = Interlocked.Exchange(ref hasResponse, 0) == 1;
-                var part = buffer.AsMemory(filled, length).ToArray();
-                if (startsRoundTrip && !IsSchemaQuery(part))
-                    Interlocked.Increment(ref _roundTrips);
+                var chunk = buffer.AsMemory(bufferedLength, length).ToArray();
+                if (startsRoundTrip && !IsSchemaQuery(chunk))
+                    Interlocked.Increment(ref _roundTripCount);
 
                 // The startup packet has no type, and is all that is sent before its response.
-                filled = isLoggedIn ? CountStatements(buffer.AsSpan(0, filled + length)) : 0;
+                bufferedLength = isLoggedIn ? CountStatements(buffer.AsSpan(0, bufferedLength + length)) : 0;
                 isLoggedIn = true;
-                await to.WriteAsync(part, _stop.Token);
+                await to.WriteAsync(chunk, _stopSource.Token);
             }
         }
     }
@@ -106,7 +106,7 @@ public sealed class CountingRelay : IAsyncDisposable
         )
         {
             if (rest[0] is (byte)'Q' or (byte)'E' && !IsSchemaQuery(rest[..length]))
-                Interlocked.Increment(ref _statements);
+                Interlocked.Increment(ref _statementCount);
 
             rest = rest[length..];
         }

@@ -30,11 +30,11 @@ internal static class DcpBinary
     /// Copies programs in another process. In this process, another test's child could inherit the open file, and a
     /// program cannot be started while it is open for writing.
     /// </summary>
-    public static void Copy(IEnumerable<string> programs, string to)
+    public static void Copy(IEnumerable<string> programs, string destination)
     {
-        using var copy = Process.Start("cp", ["--preserve=mode", .. programs, to]);
-        copy.WaitForExit();
-        Assert.Equal(0, copy.ExitCode);
+        using var copyProcess = Process.Start("cp", ["--preserve=mode", .. programs, destination]);
+        copyProcess.WaitForExit();
+        Assert.Equal(0, copyProcess.ExitCode);
     }
 
     private static async Task<string> BuildAsync()

@@ -32,12 +32,12 @@ public static class DcpProcess
     public static Task<PoolerProcess> StartSupervisedAsync(PoolerConfig config) =>
         StartWithCommandAsync(config, command => command, null, "supervise");
 
-    /// <summary><c>dcp serve -R FILE</c>, which takes <paramref name="old"/> over; done when it is up.</summary>
+    /// <summary><c>dcp serve -R FILE</c>, which takes <paramref name="oldPooler"/> over; done when it is up.</summary>
     /// <param name="config">Must have the old process's <c>unix_socket_dir</c>, outside the directories of both
     /// processes.</param>
-    public static async Task<PoolerProcess> TakeOverAsync(PoolerConfig config, PoolerProcess old)
+    public static async Task<PoolerProcess> TakeOverAsync(PoolerConfig config, PoolerProcess oldPooler)
     {
-        var successor = await StartWithCommandAsync(config, command => [.. command, "-R"], old.Port);
+        var successor = await StartWithCommandAsync(config, command => [.. command, "-R"], oldPooler.Port);
         await successor.WaitForLogAsync("process up");
         return successor;
     }
@@ -52,9 +52,13 @@ public static class DcpProcess
     {
         config.Settings.TryAdd(PoolerConfig.ReactorsSetting, DefaultReactorCount);
         var binary = await DcpBinary.GetPathAsync();
-        var reachable = Accounts.CanReach(UnixAccount.ForDatabase(), binary);
+        var isReachable = Accounts.CanReach(UnixAccount.ForDatabase(), binary);
         return await PoolerProcess.StartAsync(config, port, directory =>
-            wrapCommand([reachable ? binary : DcpBinary.CopyTo(directory), verb, Path.Combine(directory, "pooler.ini")])
+            wrapCommand([
+                isReachable ? binary : DcpBinary.CopyTo(directory),
+                verb,
+                Path.Combine(directory, "pooler.ini"),
+            ])
         );
     }
 

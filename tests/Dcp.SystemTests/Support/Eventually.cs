@@ -13,34 +13,34 @@ namespace Dcp.SystemTests.Support;
 /// </remarks>
 internal static class Eventually
 {
-    private const int DefaultSeconds = 60;
+    private const int DefaultTimeoutSeconds = 60;
 
     internal static Task TrueAsync(
         Func<bool> condition,
         Func<string>? details = null,
-        int seconds = DefaultSeconds,
+        int seconds = DefaultTimeoutSeconds,
         [CallerArgumentExpression(nameof(condition))] string source = ""
     ) => TrueAsync(() => Task.FromResult(condition()), details, seconds, source);
 
     internal static async Task TrueAsync(
         Func<Task<bool>> condition,
         Func<string>? details = null,
-        int seconds = DefaultSeconds,
+        int seconds = DefaultTimeoutSeconds,
         [CallerArgumentExpression(nameof(condition))] string source = ""
     )
     {
         var startedAt = Stopwatch.GetTimestamp();
         while (true)
         {
-            var before = Stopwatch.GetElapsedTime(startedAt);
+            var elapsedBeforeAttempt = Stopwatch.GetElapsedTime(startedAt);
             if (await condition())
                 return;
 
             // Only an attempt that began after the deadline counts: a stalled test process must not fail the test.
-            if (before.TotalSeconds >= seconds)
+            if (elapsedBeforeAttempt.TotalSeconds >= seconds)
                 Assert.Fail($"Still false after {seconds} s: {source}\n{details?.Invoke()}");
             await Task.Delay(
-                GetPause(before, Stopwatch.GetElapsedTime(startedAt)),
+                GetPause(elapsedBeforeAttempt, Stopwatch.GetElapsedTime(startedAt)),
                 TestContext.Current.CancellationToken
             );
         }
@@ -51,30 +51,30 @@ internal static class Eventually
         Func<Task<T>> read,
         Predicate<T> condition,
         Func<string>? details = null,
-        int seconds = DefaultSeconds,
+        int seconds = DefaultTimeoutSeconds,
         [CallerArgumentExpression(nameof(condition))] string source = ""
     )
     {
-        T last = default!;
+        T lastValue = default!;
         await TrueAsync(
-            async () => condition(last = await read()),
-            () => $"Last value: {Format(last)}\n{details?.Invoke()}",
+            async () => condition(lastValue = await read()),
+            () => $"Last value: {Format(lastValue)}\n{details?.Invoke()}",
             seconds,
             source
         );
-        return last;
+        return lastValue;
     }
 
     internal static Task EqualAsync<T>(
         T expected,
         Func<Task<T>> read,
         Func<string>? details = null,
-        int seconds = DefaultSeconds,
+        int seconds = DefaultTimeoutSeconds,
         [CallerArgumentExpression(nameof(read))] string source = ""
     ) => MatchAsync(read, actual => Equals(expected, actual), details, seconds, $"{source} == {expected}");
 
     /// <summary>Waits until the task has completed, in any way, or the condition holds.</summary>
-    internal static Task DoneOrAsync(
+    internal static Task CompletedOrTrueAsync(
         Task task,
         Func<Task<bool>> condition,
         [CallerArgumentExpression(nameof(condition))] string source = ""

@@ -19,7 +19,7 @@ public sealed class HaproxyProcess : IAsyncDisposable
     }
 
     /// <summary>
-    /// All that it has written; with <c>log stdout format raw daemon</c> in <c>global</c> its log too.
+    /// HAProxy's output, which includes its log if <c>global</c> has <c>log stdout format raw daemon</c>.
     /// </summary>
     public string Log => _log.Text;
 

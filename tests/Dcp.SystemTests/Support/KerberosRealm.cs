@@ -16,7 +16,7 @@ public sealed class KerberosRealm : IAsyncDisposable
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(5);
 
     private readonly SharedTempDirectory _files = new();
-    private GuardedProcess? _process;
+    private GuardedProcess? _kdcProcess;
 
     private KerberosRealm() { }
 
@@ -52,13 +52,13 @@ public sealed class KerberosRealm : IAsyncDisposable
     public async Task LogInAsync(string user) =>
         (await Tool.RunAsync("kinit", [user], input: $"{Password}\n", environment: Environment)).EnsureSuccess();
 
-    /// <summary>The user logs out.</summary>
+    /// <summary>Destroys the user's ticket.</summary>
     public async Task LogOutAsync() => (await Tool.RunAsync("kdestroy", [], environment: Environment)).EnsureSuccess();
 
     public async ValueTask DisposeAsync()
     {
-        if (_process is not null)
-            await _process.DisposeAsync();
+        if (_kdcProcess is not null)
+            await _kdcProcess.DisposeAsync();
         _files.Dispose();
     }
 
@@ -105,7 +105,7 @@ public sealed class KerberosRealm : IAsyncDisposable
         await RunKadminAsync("add_principal -randkey postgres/localhost");
         await RunKadminAsync($"ktadd -k {KeytabPath} postgres/localhost");
         File.SetUnixFileMode(KeytabPath, (UnixFileMode)0b110_100_100);
-        _process = await GuardedProcess.StartAsync(
+        _kdcProcess = await GuardedProcess.StartAsync(
             GuardedProcess.CreateDirectory("dcp-test-kdc-"),
             null,
             "TERM",

@@ -25,10 +25,10 @@ public sealed class LabScope : IAsyncDisposable
     /// </summary>
     public static async Task<LabScope> CreateAsync()
     {
-        var check = await DcpProcess.RunAsync(["lab", "check"]);
-        if (check.ExitCode == 3)
-            Assert.Skip(check.Error.Trim());
-        check.EnsureSuccess();
+        var checkResult = await DcpProcess.RunAsync(["lab", "check"]);
+        if (checkResult.ExitCode == 3)
+            Assert.Skip(checkResult.Error.Trim());
+        checkResult.EnsureSuccess();
         return new LabScope();
     }
 

@@ -8,10 +8,10 @@ namespace Dcp.SystemTests.Support;
 /// </summary>
 internal sealed class LoopbackServer : IAsyncDisposable
 {
-    private readonly Func<Socket, CancellationToken, Task> _serve;
+    private readonly Func<Socket, CancellationToken, Task> _serveConnection;
     private readonly TcpListener _listener;
-    private readonly CancellationTokenSource _stop = new();
-    private readonly List<Task> _connections = [];
+    private readonly CancellationTokenSource _stopSource = new();
+    private readonly List<Task> _connectionTasks = [];
     private readonly Task _acceptLoop;
 
     /// <param name="serve">Serves one connection. Socket errors and cancellation are ignored.</param>
@@ -19,7 +19,7 @@ internal sealed class LoopbackServer : IAsyncDisposable
     /// end.</param>
     internal LoopbackServer(Func<Socket, CancellationToken, Task> serve, int? port = null)
     {
-        _serve = serve;
+        _serveConnection = serve;
         _listener = new TcpListener(IPAddress.Loopback, port ?? Ports.Reserve());
         _listener.Start();
         Port = ((IPEndPoint)_listener.LocalEndpoint).Port;
@@ -30,11 +30,11 @@ internal sealed class LoopbackServer : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync();
+        await _stopSource.CancelAsync();
         await _acceptLoop;
         _listener.Stop();
-        await Task.WhenAll(_connections);
-        _stop.Dispose();
+        await Task.WhenAll(_connectionTasks);
+        _stopSource.Dispose();
     }
 
     private async Task AcceptAsync()
@@ -42,7 +42,7 @@ internal sealed class LoopbackServer : IAsyncDisposable
         try
         {
             while (true)
-                _connections.Add(ServeAsync(await _listener.AcceptSocketAsync(_stop.Token)));
+                _connectionTasks.Add(ServeAsync(await _listener.AcceptSocketAsync(_stopSource.Token)));
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException or OperationCanceledException)
         {
@@ -56,7 +56,7 @@ internal sealed class LoopbackServer : IAsyncDisposable
         {
             try
             {
-                await _serve(socket, _stop.Token);
+                await _serveConnection(socket, _stopSource.Token);
             }
             catch (Exception e) when (e is SocketException or OperationCanceledException)
             {

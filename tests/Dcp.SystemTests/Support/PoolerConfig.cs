@@ -53,7 +53,7 @@ public sealed class PoolerConfig
     }
 
     /// <summary>
-    /// Turns off what dcp does because time has passed, for a test that asserts exact counts. Catalog reads cannot be
+    /// Turns off dcp's timer-driven work, for a test that asserts exact counts. Catalog reads cannot be
     /// turned off: such a test must wait for the first one and ignore the others, or use the simulation.
     /// </summary>
     public PoolerConfig WithoutBackgroundWork()
@@ -66,11 +66,11 @@ public sealed class PoolerConfig
     internal async Task WriteAsync(string directory, int port)
     {
         // At the start, the guard gives the directory and its content to the pooler's user; other users have no access.
-        await File.WriteAllTextAsync(Path.Combine(directory, "userlist.txt"), UserlistText());
-        await File.WriteAllTextAsync(Path.Combine(directory, "pooler.ini"), IniText(directory, port));
+        await File.WriteAllTextAsync(Path.Combine(directory, "userlist.txt"), FormatUserlist());
+        await File.WriteAllTextAsync(Path.Combine(directory, "pooler.ini"), FormatIni(directory, port));
     }
 
-    private string IniText(string directory, int port)
+    private string FormatIni(string directory, int port)
     {
         Dictionary<string, string> settings = new()
         {
@@ -84,14 +84,18 @@ public sealed class PoolerConfig
 
         StringBuilder text = new();
         // Otherwise, the first request on a server that was idle for a moment is preceded by a liveness probe.
-        var suffix = _hasBackgroundWork ? "" : " retry_drained=0";
-        AppendSection(text, "databases", Databases.ToDictionary(entry => entry.Key, entry => entry.Value + suffix));
+        var entrySuffix = _hasBackgroundWork ? "" : " retry_drained=0";
+        AppendSection(
+            text,
+            "databases",
+            Databases.ToDictionary(entry => entry.Key, entry => entry.Value + entrySuffix)
+        );
         AppendSection(text, "pgbouncer", settings);
         AppendSection(text, "users", UserSettings);
         return text.AppendLine(ExtraSections).ToString();
     }
 
-    private string UserlistText() =>
+    private string FormatUserlist() =>
         string.Concat(Userlist.Select(entry => $"\"{EscapeQuotes(entry.Key)}\" \"{EscapeQuotes(entry.Value)}\"\n"));
 
     private static string EscapeQuotes(string text) => text.Replace("\"", "\"\"", StringComparison.Ordinal);

@@ -5,8 +5,8 @@ using Dcp.Client;
 namespace Dcp.SystemTests.Support;
 
 /// <summary>
-/// Asks a pooler's console and prints the response as psql does: no headings, columns separated by <c>|</c>. Tests ask
-/// thousands of times, and starting psql takes longer than the response.
+/// Queries a pooler's console and formats the response as psql does: no headings, columns separated by <c>|</c>. Tests
+/// query it thousands of times, and starting psql takes longer than the response.
 /// </summary>
 internal static class PoolerConsole
 {

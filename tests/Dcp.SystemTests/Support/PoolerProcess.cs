@@ -10,7 +10,7 @@ namespace Dcp.SystemTests.Support;
 public sealed class PoolerProcess : IAsyncDisposable
 {
     // Generous, because a busy machine is slow. They only end a test that would hang.
-    private const int StartSeconds = 120;
+    private const int StartTimeoutSeconds = 120;
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>The exit code of a process that aborted because of a bug: 128 and SIGABRT.</summary>
@@ -39,7 +39,7 @@ public sealed class PoolerProcess : IAsyncDisposable
     public string Directory => _process.Directory;
 
     /// <summary>
-    /// All that it has written to stdout and stderr; also after its end. A line may come later than the response to
+    /// The pooler's stdout and stderr, also available after it has exited. A line may come later than the response to
     /// which it belongs: see <see cref="WaitForLogAsync"/> and <see cref="StopAndReadLogAsync"/>.
     /// </summary>
     public string Log => _log.Text;
@@ -67,12 +67,12 @@ public sealed class PoolerProcess : IAsyncDisposable
         {
             // In a takeover the port is already open. The takeover may be refused, which the test must be able to
             // observe.
-            var takesOver = commandLine.Contains("-R");
-            if (!takesOver || port is null)
+            var isTakeover = commandLine.Contains("-R");
+            if (!isTakeover || port is null)
                 await pooler.WaitUntilListeningAsync();
 
-            // Its Unix socket and its frontends come after that.
-            if (!takesOver)
+            // The Unix socket and the frontends are opened after the TCP port.
+            if (!isTakeover)
                 await pooler.WaitUntilUpAsync();
             return pooler;
         }
@@ -159,7 +159,7 @@ public sealed class PoolerProcess : IAsyncDisposable
         Eventually.TrueAsync(
             () => Log.Contains(text, StringComparison.Ordinal),
             () => Log,
-            StartSeconds,
+            StartTimeoutSeconds,
             $"the log contains '{text}'"
         );
 
@@ -194,7 +194,7 @@ public sealed class PoolerProcess : IAsyncDisposable
             async () =>
                 await isStarted() || (HasExited ? throw new PoolerStartException(_process.ExitCode, Log) : false),
             () => Log,
-            StartSeconds,
+            StartTimeoutSeconds,
             "the pooler has started"
         );
 }

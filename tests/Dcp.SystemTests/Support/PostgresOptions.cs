@@ -13,7 +13,7 @@ public sealed record PostgresOptions
         "host all all 127.0.0.1/32 scram-sha-256",
     ];
 
-    /// <summary>As <see cref="HbaByUser"/>, and standbys may follow.</summary>
+    /// <summary>As <see cref="HbaByUser"/>, and also allows replication connections.</summary>
     public static IReadOnlyList<string> HbaForStandbys { get; } =
     [$"host replication {Users.Admin} 127.0.0.1/32 trust", .. HbaByUser];
 

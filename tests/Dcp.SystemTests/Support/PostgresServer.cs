@@ -7,12 +7,12 @@ namespace Dcp.SystemTests.Support;
 
 /// <summary>
 /// A PostgreSQL of the test's own that can be stopped, killed and started again on the same port with its data. As root
-/// it runs as an unprivileged user. Two guards see to it that server and data go away with this process, however it
-/// ends.
+/// it runs as an unprivileged user. Two guard processes remove the server and its data when this process ends, even if
+/// it is killed.
 /// </summary>
 /// <remarks>
-/// Not thread-safe in start and stop. Nothing waits for the disk: a crash of the server is survived, one of the kernel
-/// is not. All servers of one version are copies, so they have the same system identifier.
+/// Not thread-safe in start and stop. fsync is off: the data survives a server crash, but not a kernel crash. All
+/// servers of one version are copies, so they have the same system identifier.
 /// </remarks>
 public sealed class PostgresServer : IAsyncDisposable
 {
@@ -70,7 +70,7 @@ public sealed class PostgresServer : IAsyncDisposable
         var dataOwner = await StartDataOwnerAsync(
             options.PrimaryPort is { } primaryPort
                 ? GetBaseBackupCommand(programDirectory, primaryPort)
-                : await CopyTemplateAsync(programDirectory)
+                : await GetCopyTemplateCommandAsync(programDirectory)
         );
         PostgresServer server = new(options, UnixAccount.ForDatabase(), dataOwner);
         try
@@ -125,44 +125,44 @@ public sealed class PostgresServer : IAsyncDisposable
     }
 
     /// <summary>Stops as an administrator would (fast): connections are ended with 57P01.</summary>
-    public Task StopAsync() => EndAsync(() => Signals.Send(Pid, Signals.Int));
+    public Task StopAsync() => SignalAndWaitAsync(() => Signals.Send(Pid, Signals.Int));
 
     /// <summary>All its processes are gone at once, as after a power cut of its host.</summary>
     public async Task KillAsync()
     {
-        var all = GetAllPids();
-        await EndAsync(() =>
+        var pids = SuspendAndGetPids();
+        await SignalAndWaitAsync(() =>
         {
-            foreach (var one in all)
-                Signals.Send(one, Signals.Kill);
+            foreach (var pid in pids)
+                Signals.Send(pid, Signals.Kill);
         });
 
         // The next start would find their shared memory in use.
-        foreach (var one in all)
-            await Processes.WaitForEndAsync(one);
+        foreach (var pid in pids)
+            await Processes.WaitForEndAsync(pid);
     }
 
     /// <summary>
     /// Stops or resumes the server: the kernel still accepts connections, but the server does not answer.
     /// </summary>
-    public void Freeze(bool frozen)
+    public void Freeze(bool isFrozen)
     {
-        foreach (var pid in GetAllPids())
-            Signals.Send(pid, frozen ? Signals.Stop : Signals.Cont);
+        foreach (var pid in SuspendAndGetPids())
+            Signals.Send(pid, isFrozen ? Signals.Stop : Signals.Cont);
     }
 
     /// <summary>Replaces <c>pg_hba.conf</c> for the logins that follow.</summary>
     public async Task SetHbaAsync(IEnumerable<string> lines)
     {
         await using var connection = await ConnectAsync("postgres", Users.Admin);
-        var before = await connection.ScalarAsync("select pg_conf_load_time()::text");
+        var previousLoadTime = await connection.ScalarAsync("select pg_conf_load_time()::text");
         await WriteHbaAsync(lines);
         await connection.ExecuteAsync("select pg_reload_conf()");
 
         // The postmaster reads the rules before it passes the signal on to its children.
         await Eventually.MatchAsync(
             () => connection.ScalarAsync("select pg_conf_load_time()::text"),
-            loadedAt => loadedAt != before
+            loadedAt => loadedAt != previousLoadTime
         );
     }
 
@@ -194,7 +194,7 @@ public sealed class PostgresServer : IAsyncDisposable
         if (_options.PrimaryPort is not null)
             return;
 
-        var roles = string.Concat(
+        var createRolesSql = string.Concat(
             Users
                 .All.Keys.Where(name => name != Users.Admin)
                 .Select(name =>
@@ -202,12 +202,12 @@ public sealed class PostgresServer : IAsyncDisposable
                 )
         );
         await using (var connection = await Connections.OpenAsync(Port, "postgres", Users.Admin))
-            await connection.ExecuteAsync(roles);
+            await connection.ExecuteAsync(createRolesSql);
         foreach (var name in _options.Databases)
             await CreateDatabaseAsync(name);
     }
 
-    /// <summary>Starts the keeper of a data directory, which a command makes.</summary>
+    /// <summary>Starts the process that creates a data directory with a command, and owns it until disposal.</summary>
     private static Task<GuardedProcess> StartDataOwnerAsync(IEnumerable<string> createCommand) =>
         GuardedProcess.StartAsync(
             GuardedProcess.CreateDirectory("dcp-test-pg-"),
@@ -219,15 +219,15 @@ public sealed class PostgresServer : IAsyncDisposable
 
     private static async Task WaitForDataAsync(GuardedProcess dataOwner)
     {
-        var made = Path.Combine(dataOwner.Directory, "made");
-        await Eventually.TrueAsync(() => File.Exists(made) || dataOwner.HasExited, seconds: 300);
-        if (!File.Exists(made))
+        var markerFile = Path.Combine(dataOwner.Directory, "made");
+        await Eventually.TrueAsync(() => File.Exists(markerFile) || dataOwner.HasExited, seconds: 300);
+        if (!File.Exists(markerFile))
             Assert.Fail(
                 $"No data directory was created:\n{await dataOwner.WaitForExitAsync(TestContext.Current.CancellationToken)}"
             );
     }
 
-    private static async Task<string[]> CopyTemplateAsync(string programDirectory)
+    private static async Task<string[]> GetCopyTemplateCommandAsync(string programDirectory)
     {
         var template = await s_templates
             .GetOrAdd(programDirectory, _ => new(() => CreateTemplateAsync(programDirectory)))
@@ -303,7 +303,7 @@ public sealed class PostgresServer : IAsyncDisposable
         return settings;
     }
 
-    private async Task EndAsync(Action sendSignal)
+    private async Task SignalAndWaitAsync(Action sendSignal)
     {
         var process = _process ?? throw new InvalidOperationException("PostgreSQL is not running.");
         sendSignal();
@@ -316,7 +316,7 @@ public sealed class PostgresServer : IAsyncDisposable
     /// <summary>
     /// Returns all process IDs, the postmaster first. Suspends the postmaster, so that it starts no more.
     /// </summary>
-    private int[] GetAllPids()
+    private int[] SuspendAndGetPids()
     {
         Signals.Send(Pid, Signals.Stop);
         return [Pid, .. Processes.GetChildren(Pid)];

@@ -19,12 +19,14 @@ internal static class Processes
                         Path.GetFileName(directory),
                         NumberStyles.None,
                         CultureInfo.InvariantCulture,
-                        out var one
+                        out var candidatePid
                     )
-                        ? one
+                        ? candidatePid
                         : 0
                 )
-                .Where(one => one != 0 && ReadStatFields(one) is [_, var parent, ..] && parent == $"{pid}"),
+                .Where(candidatePid =>
+                    candidatePid != 0 && ReadStatFields(candidatePid) is [_, var parentPid, ..] && parentPid == $"{pid}"
+                ),
         ];
 
     /// <summary>The command line; empty if the process has ended.</summary>

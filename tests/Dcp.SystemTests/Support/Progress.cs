@@ -7,15 +7,15 @@ internal static class Progress
     /// <param name="stepCounts">Number of each client's completed steps, counted by the client.</param>
     internal static Task WaitForAllAsync(int[] stepCounts, IReadOnlyCollection<Task> clients)
     {
-        int[] before = [.. stepCounts];
+        int[] initialCounts = [.. stepCounts];
         return Eventually.TrueAsync(
             async () =>
             {
                 foreach (var client in clients.Where(client => client.IsFaulted))
                     await client;
-                return before.Index().All(client => Volatile.Read(ref stepCounts[client.Index]) != client.Item);
+                return initialCounts.Index().All(client => Volatile.Read(ref stepCounts[client.Index]) != client.Item);
             },
-            () => $"Steps before: {string.Join(' ', before)}. Now: {string.Join(' ', stepCounts)}.",
+            () => $"Steps before: {string.Join(' ', initialCounts)}. Now: {string.Join(' ', stepCounts)}.",
             source: "every client has made progress"
         );
     }

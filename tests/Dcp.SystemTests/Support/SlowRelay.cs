@@ -12,10 +12,10 @@ public sealed class SlowRelay : IAsyncDisposable
     private long _responseCount;
     private long _delayTicks;
 
-    /// <param name="server">Port of the server.</param>
-    public SlowRelay(int server)
+    /// <param name="serverPort">Port of the server.</param>
+    public SlowRelay(int serverPort)
     {
-        _serverPort = server;
+        _serverPort = serverPort;
         _listener = new LoopbackServer(
             (client, stopToken) => RelayAsync(client, Interlocked.Increment(ref _acceptedCount), stopToken)
         );
@@ -31,7 +31,7 @@ public sealed class SlowRelay : IAsyncDisposable
     }
 
     /// <summary>Connections, counted from 1, that get no response at all.</summary>
-    public ISet<int> SilentConnections { get; init; } = new HashSet<int>();
+    public ISet<int> SilentConnectionNumbers { get; init; } = new HashSet<int>();
 
     /// <summary>Connections so far.</summary>
     public int AcceptedCount => Volatile.Read(ref _acceptedCount);
@@ -41,19 +41,19 @@ public sealed class SlowRelay : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _listener.DisposeAsync();
 
-    private async Task RelayAsync(Socket client, int number, CancellationToken stop)
+    private async Task RelayAsync(Socket client, int connectionNumber, CancellationToken serverStopToken)
     {
-        using Socket server = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        client.NoDelay = server.NoDelay = true;
-        using var stopToken = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        await server.ConnectAsync(IPAddress.Loopback, _serverPort, stopToken.Token);
+        using Socket serverPort = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        client.NoDelay = serverPort.NoDelay = true;
+        using var stopSource = CancellationTokenSource.CreateLinkedTokenSource(serverStopToken);
+        await serverPort.ConnectAsync(IPAddress.Loopback, _serverPort, stopSource.Token);
 
         // Whichever side ends first ends both: a check that gave up must not be held any longer.
         await Task.WhenAny(
-            PumpAsync(client, server, null, stopToken.Token),
-            PumpAsync(server, client, number, stopToken.Token)
+            PumpAsync(client, serverPort, null, stopSource.Token),
+            PumpAsync(serverPort, client, connectionNumber, stopSource.Token)
         );
-        await stopToken.CancelAsync();
+        await stopSource.CancelAsync();
     }
 
     /// <param name="number">The connection's number when relaying responses; null when relaying requests.</param>
@@ -66,7 +66,7 @@ public sealed class SlowRelay : IAsyncDisposable
             {
                 if (number is { } connectionNumber)
                 {
-                    if (SilentConnections.Contains(connectionNumber))
+                    if (SilentConnectionNumbers.Contains(connectionNumber))
                         await Task.Delay(Timeout.Infinite, stopToken);
                     if (Delay > TimeSpan.Zero)
                         await Task.Delay(Delay, stopToken);

@@ -24,7 +24,7 @@ namespace Dcp.SystemTests.Support;
 /// </summary>
 public sealed class SlowestFirstOrderer : ITestCollectionOrderer
 {
-    private static readonly Type[] s_slowest =
+    private static readonly Type[] s_slowestClasses =
     [
         typeof(LabTests),
         typeof(JoinAndLeaveTests),
@@ -63,9 +63,9 @@ public sealed class SlowestFirstOrderer : ITestCollectionOrderer
     private static int GetRank<TTestCollection>(TTestCollection collection)
         where TTestCollection : ITestCollection
     {
-        var rank = Array.FindIndex(s_slowest, type =>
+        var rank = Array.FindIndex(s_slowestClasses, type =>
             collection.TestCollectionDisplayName.Contains($"{type.FullName} ", StringComparison.Ordinal)
         );
-        return rank < 0 ? s_slowest.Length : rank;
+        return rank < 0 ? s_slowestClasses.Length : rank;
     }
 }

@@ -23,14 +23,14 @@ internal sealed class Splitter(string seed)
     /// <summary>Sends the bytes in pieces that end at the given offsets.</summary>
     internal static async Task SendAsync(Socket socket, ReadOnlyMemory<byte> bytes, int[] splitPoints)
     {
-        var sent = 0;
+        var sentLength = 0;
         foreach (var end in splitPoints.Append(bytes.Length).Order().Distinct())
         {
             // Without a pause, the receiver would usually read the pieces together.
-            if (sent > 0)
+            if (sentLength > 0)
                 await Delay.ElapseAsync(1);
-            while (sent < end)
-                sent += await socket.SendAsync(bytes[sent..end], TestContext.Current.CancellationToken);
+            while (sentLength < end)
+                sentLength += await socket.SendAsync(bytes[sentLength..end], TestContext.Current.CancellationToken);
         }
     }
 }

@@ -6,25 +6,25 @@ namespace Dcp.SystemTests.Support;
 /// <summary>Stands between a pooler and its database, and splits the database's messages at random places.</summary>
 internal sealed class SplittingRelay : IAsyncDisposable
 {
-    private readonly LoopbackServer _front;
-    private int _accepted;
+    private readonly LoopbackServer _listener;
+    private int _acceptedCount;
 
     internal SplittingRelay(int databasePort) =>
-        _front = new LoopbackServer((pooler, stop) => RelayAsync(pooler, databasePort, stop));
+        _listener = new LoopbackServer((poolerSocket, stopToken) => RelayAsync(poolerSocket, databasePort, stopToken));
 
-    internal int Port => _front.Port;
+    internal int Port => _listener.Port;
 
-    public ValueTask DisposeAsync() => _front.DisposeAsync();
+    public ValueTask DisposeAsync() => _listener.DisposeAsync();
 
-    private async Task RelayAsync(Socket pooler, int databasePort, CancellationToken stop)
+    private async Task RelayAsync(Socket poolerSocket, int databasePort, CancellationToken stopToken)
     {
-        Splitter splitter = new($"connection {Interlocked.Increment(ref _accepted)}");
-        using Socket database = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        pooler.NoDelay = database.NoDelay = true;
-        await database.ConnectAsync(IPAddress.Loopback, databasePort, stop);
+        Splitter splitter = new($"connection {Interlocked.Increment(ref _acceptedCount)}");
+        using Socket databaseSocket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        poolerSocket.NoDelay = databaseSocket.NoDelay = true;
+        await databaseSocket.ConnectAsync(IPAddress.Loopback, databasePort, stopToken);
         await Task.WhenAll(
-            PumpAsync(pooler, database, bytes => Splitter.SendAsync(database, bytes, []), stop),
-            PumpAsync(database, pooler, bytes => splitter.SendAsync(pooler, bytes), stop)
+            PumpAsync(poolerSocket, databaseSocket, bytes => Splitter.SendAsync(databaseSocket, bytes, []), stopToken),
+            PumpAsync(databaseSocket, poolerSocket, bytes => splitter.SendAsync(poolerSocket, bytes), stopToken)
         );
     }
 
@@ -33,13 +33,13 @@ internal sealed class SplittingRelay : IAsyncDisposable
         Socket from,
         Socket to,
         Func<ReadOnlyMemory<byte>, Task> send,
-        CancellationToken stop
+        CancellationToken stopToken
     )
     {
         var buffer = new byte[64 * 1024];
         try
         {
-            while (await from.ReceiveAsync(buffer, stop) is > 0 and var length)
+            while (await from.ReceiveAsync(buffer, stopToken) is > 0 and var length)
                 await send(buffer.AsMemory(0, length));
         }
         finally

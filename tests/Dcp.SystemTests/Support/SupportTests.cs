@@ -65,10 +65,13 @@ public sealed class SupportTests(PostgresFixture postgres)
         await using var pooler = await PgBouncerProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("auth_type", "scram-sha-256"))
         );
-        string[] target = ["-h", "127.0.0.1", "-p", $"{pooler.Port}", "-U", Users.Scram, database];
-        (await Tool.PgbenchAsync(["-i", "-q", .. target], password: Users.Password)).EnsureSuccess();
+        string[] connectionArguments = ["-h", "127.0.0.1", "-p", $"{pooler.Port}", "-U", Users.Scram, database];
+        (await Tool.PgbenchAsync(["-i", "-q", .. connectionArguments], password: Users.Password)).EnsureSuccess();
 
-        var result = await Tool.PgbenchAsync(["-n", "-S", "-c", "4", "-t", "25", .. target], password: Users.Password);
+        var result = await Tool.PgbenchAsync(
+            ["-n", "-S", "-c", "4", "-t", "25", .. connectionArguments],
+            password: Users.Password
+        );
 
         Assert.Equal(100, Tool.ParsePgbenchTransactionCount(result.EnsureSuccess()));
     }

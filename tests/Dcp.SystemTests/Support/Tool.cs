@@ -32,35 +32,37 @@ public static partial class Tool
 
         var command = $"{program} {string.Join(' ', info.ArgumentList)}";
         using var process = Process.Start(info) ?? throw new InvalidOperationException($"Could not start {command}");
-        var output = process.StandardOutput.ReadToEndAsync();
-        var error = process.StandardError.ReadToEndAsync();
+        var outputTask = process.StandardOutput.ReadToEndAsync();
+        var errorTask = process.StandardError.ReadToEndAsync();
         await WriteInputAsync(process, input);
 
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        stop.CancelAfter(timeout ?? DefaultTimeout);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(
+            TestContext.Current.CancellationToken
+        );
+        timeoutSource.CancelAfter(timeout ?? DefaultTimeout);
         try
         {
-            await process.WaitForExitAsync(stop.Token);
+            await process.WaitForExitAsync(timeoutSource.Token);
         }
         catch (OperationCanceledException)
         {
             process.Kill(entireProcessTree: true);
             await process.WaitForExitAsync(CancellationToken.None);
             Assert.Fail(
-                $"{command} did not end within its {timeout ?? DefaultTimeout}.\n{await error}\n{await output}"
+                $"{command} did not end within its {timeout ?? DefaultTimeout}.\n{await errorTask}\n{await outputTask}"
             );
         }
 
-        return new ToolResult(command, process.ExitCode, await output, await error);
+        return new ToolResult(command, process.ExitCode, await outputTask, await errorTask);
     }
 
     /// <summary>
     /// <c>psql</c> without its start file: unaligned rows, columns separated by <c>|</c>, no headings; stops at the
     /// first error.
     /// </summary>
-    /// <param name="connection">A conninfo string or URI.</param>
+    /// <param name="conninfo">A conninfo string or URI.</param>
     public static Task<ToolResult> PsqlAsync(
-        string connection,
+        string conninfo,
         string sql,
         TimeSpan? timeout = null,
         string password = ""
@@ -74,7 +76,7 @@ public static partial class Tool
                 "--tuples-only",
                 "--no-align",
                 "--set=ON_ERROR_STOP=1",
-                connection,
+                conninfo,
             ],
             timeout,
             sql,

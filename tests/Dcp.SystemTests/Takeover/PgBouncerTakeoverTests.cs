@@ -23,63 +23,63 @@ public sealed class PgBouncerTakeoverTests(PostgresFixture postgres) : IDisposab
         var database = await postgres.CreateDatabaseAsync();
         var pidFile = _socketDirectory["pooler.pid"];
         var config = CreateSharedConfig(("default_pool_size", 2), ("pidfile", pidFile));
-        await using var old = await PgBouncerProcess.StartAsync(config);
-        await using var idle = await old.ConnectAsync(database);
+        await using var pgBouncer = await PgBouncerProcess.StartAsync(config);
+        await using var idleClient = await pgBouncer.ConnectAsync(database);
         await using NpgsqlConnection unixClient = new(
-            $"{Connections.GetConnectionString(old.Port, database, Users.Trust)};Host={_socketDirectory.Path}"
+            $"{Connections.GetConnectionString(pgBouncer.Port, database, Users.Trust)};Host={_socketDirectory.Path}"
         );
         await unixClient.OpenAsync(TestContext.Current.CancellationToken);
-        await idle.ExecuteAsync("set timezone to 'Asia/Tokyo'");
+        await idleClient.ExecuteAsync("set timezone to 'Asia/Tokyo'");
         Assert.Equal("1", await unixClient.ScalarAsync("select 1"));
-        await using var inTransaction = await old.ConnectAsync(database);
-        await inTransaction.ExecuteAsync("begin");
-        var serverPid = await inTransaction.ScalarAsync("select pg_backend_pid()");
-        await using var busy = await old.ConnectAsync(database);
+        await using var transactionClient = await pgBouncer.ConnectAsync(database);
+        await transactionClient.ExecuteAsync("begin");
+        var serverPid = await transactionClient.ScalarAsync("select pg_backend_pid()");
+        await using var busyClient = await pgBouncer.ConnectAsync(database);
         await using var direct = await postgres.ConnectAsync(database);
         await direct.ExecuteAsync("select pg_advisory_lock(1)");
-        var response = busy.ScalarAsync("select 'late' from pg_advisory_xact_lock(1)");
+        var blockedQuery = busyClient.ScalarAsync("select 'late' from pg_advisory_xact_lock(1)");
         await direct.WaitUntilWaitingForLockAsync(database);
 
         config.Settings["transport"] = transport;
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        await old.WaitForExitAsync();
-        Assert.Equal(serverPid, await inTransaction.ScalarAsync("select pg_backend_pid()"));
-        await inTransaction.ExecuteAsync("commit");
+        await using var successor = await DcpProcess.TakeOverAsync(config, pgBouncer);
+        await pgBouncer.WaitForExitAsync();
+        Assert.Equal(serverPid, await transactionClient.ScalarAsync("select pg_backend_pid()"));
+        await transactionClient.ExecuteAsync("commit");
         await direct.ExecuteAsync("select pg_advisory_unlock(1)");
-        Assert.Equal("late", await response);
+        Assert.Equal("late", await blockedQuery);
         await successor.WaitForLogAsync(
             "takeover from PgBouncer is complete: 4 clients, 2 of which stay pinned to their server connection"
         );
 
         // Two servers are kept by clients, and the pool has room for two more all the same.
-        await idle.ExecuteAsync("begin");
+        await idleClient.ExecuteAsync("begin");
         await unixClient.ExecuteAsync("begin");
-        Assert.Equal("Asia/Tokyo", await idle.ScalarAsync("show timezone"));
+        Assert.Equal("Asia/Tokyo", await idleClient.ScalarAsync("show timezone"));
         Assert.NotEqual("Asia/Tokyo", await unixClient.ScalarAsync("show timezone"));
-        await idle.ExecuteAsync("commit");
+        await idleClient.ExecuteAsync("commit");
         await unixClient.ExecuteAsync("commit");
-        Assert.Equal("2", await busy.ScalarAsync("select 2"));
+        Assert.Equal("2", await busyClient.ScalarAsync("select 2"));
 
-        await using var another = await successor.ConnectAsync(database);
-        Assert.Equal("3", await another.ScalarAsync("select 3"));
-        await using NpgsqlConnection anotherUnixClient = new(
-            $"{Connections.GetConnectionString(old.Port, database, Users.Trust)};Host={_socketDirectory.Path}"
+        await using var newClient = await successor.ConnectAsync(database);
+        Assert.Equal("3", await newClient.ScalarAsync("select 3"));
+        await using NpgsqlConnection newUnixClient = new(
+            $"{Connections.GetConnectionString(pgBouncer.Port, database, Users.Trust)};Host={_socketDirectory.Path}"
         );
-        await anotherUnixClient.OpenAsync(TestContext.Current.CancellationToken);
-        Assert.Equal("4", await anotherUnixClient.ScalarAsync("select 4"));
+        await newUnixClient.OpenAsync(TestContext.Current.CancellationToken);
+        Assert.Equal("4", await newUnixClient.ScalarAsync("select 4"));
         Assert.Equal($"{successor.Pid}\n", await File.ReadAllTextAsync(pidFile, TestContext.Current.CancellationToken));
 
-        foreach (var client in (NpgsqlConnection[])[idle, inTransaction])
+        foreach (var client in (NpgsqlConnection[])[idleClient, transactionClient])
         {
-            await using NpgsqlCommand sleep = new("select pg_sleep(60)", client);
-            await sleep.CancelSleepAsync(direct);
+            await using NpgsqlCommand sleepCommand = new("select pg_sleep(60)", client);
+            await sleepCommand.CancelSleepAsync(direct);
             Assert.Equal("5", await client.ScalarAsync("select 5"));
         }
 
-        await inTransaction.DisposeAsync();
-        await busy.DisposeAsync();
+        await transactionClient.DisposeAsync();
+        await busyClient.DisposeAsync();
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
-        Assert.False(File.Exists(_socketDirectory[$".s.PGSQL.{old.Port}"]));
+        Assert.False(File.Exists(_socketDirectory[$".s.PGSQL.{pgBouncer.Port}"]));
     }
 
     [Fact]
@@ -87,18 +87,18 @@ public sealed class PgBouncerTakeoverTests(PostgresFixture postgres) : IDisposab
     {
         var database = await postgres.CreateDatabaseAsync();
         var config = CreateSharedConfig(("pool_mode", "session"));
-        await using var old = await PgBouncerProcess.StartAsync(config);
-        await using var client = await old.ConnectAsync(database);
+        await using var pgBouncer = await PgBouncerProcess.StartAsync(config);
+        await using var client = await pgBouncer.ConnectAsync(database);
         await client.ExecuteAsync("create temp table mine as select 42 as answer");
 
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        await old.WaitForExitAsync();
+        await using var successor = await DcpProcess.TakeOverAsync(config, pgBouncer);
+        await pgBouncer.WaitForExitAsync();
         Assert.Equal("42", await client.ScalarAsync("select answer from mine"));
         Assert.Contains("|active|", (await successor.ConsoleAsync("SHOW CLIENTS")).Output, StringComparison.Ordinal);
         await client.DisposeAsync();
-        await using var next = await successor.ConnectAsync(database);
-        await Assert.ThrowsAsync<PostgresException>(() => next.ScalarAsync("select answer from mine"));
-        await next.DisposeAsync();
+        await using var nextClient = await successor.ConnectAsync(database);
+        await Assert.ThrowsAsync<PostgresException>(() => nextClient.ScalarAsync("select answer from mine"));
+        await nextClient.DisposeAsync();
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
     }
 
@@ -112,22 +112,26 @@ public sealed class PgBouncerTakeoverTests(PostgresFixture postgres) : IDisposab
             ("client_tls_cert_file", certificate),
             ("client_tls_key_file", key)
         );
-        await using var old = await PgBouncerProcess.StartAsync(config);
-        await using NpgsqlConnection encrypted = new(
-            $"{Connections.GetConnectionString(old.Port, database, Users.Trust)};SSL Mode=Require"
+        await using var pgBouncer = await PgBouncerProcess.StartAsync(config);
+        await using NpgsqlConnection tlsClient = new(
+            $"{Connections.GetConnectionString(pgBouncer.Port, database, Users.Trust)};SSL Mode=Require"
         );
-        await encrypted.OpenAsync(TestContext.Current.CancellationToken);
+        await tlsClient.OpenAsync(TestContext.Current.CancellationToken);
 
         await using (
-            var rejected = await DcpProcess.StartWithCommandAsync(config, command => [.. command, "-R"], old.Port)
+            var rejectedSuccessor = await DcpProcess.StartWithCommandAsync(
+                config,
+                command => [.. command, "-R"],
+                pgBouncer.Port
+            )
         )
         {
-            Assert.NotEqual(0, await rejected.WaitForExitAsync());
-            Assert.Contains("1 client and 0 servers in use have TLS", rejected.Log, StringComparison.Ordinal);
+            Assert.NotEqual(0, await rejectedSuccessor.WaitForExitAsync());
+            Assert.Contains("1 client and 0 servers in use have TLS", rejectedSuccessor.Log, StringComparison.Ordinal);
         }
 
-        Assert.False(old.HasExited);
-        Assert.Equal("1", await encrypted.ScalarAsync("select 1"));
+        Assert.False(pgBouncer.HasExited);
+        Assert.Equal("1", await tlsClient.ScalarAsync("select 1"));
     }
 
     [Fact]
@@ -136,29 +140,33 @@ public sealed class PgBouncerTakeoverTests(PostgresFixture postgres) : IDisposab
         var database = await postgres.CreateDatabaseAsync();
         var pidFile = _socketDirectory["pooler.pid"];
         var config = CreateSharedConfig(("pidfile", pidFile));
-        await using var old = await PgBouncerProcess.StartAsync(config);
-        await using var client = await old.ConnectAsync(database);
+        await using var pgBouncer = await PgBouncerProcess.StartAsync(config);
+        await using var client = await pgBouncer.ConnectAsync(database);
         Assert.Equal("1", await client.ScalarAsync("select 1"));
 
         config.ExtraSections =
             $"[frontend in]\nbind = 127.0.0.1:{postgres.Port}\nserver here = 127.0.0.1:{postgres.Port}\n";
         await using (
-            var failing = await DcpProcess.StartWithCommandAsync(config, command => [.. command, "-R"], old.Port)
+            var failingSuccessor = await DcpProcess.StartWithCommandAsync(
+                config,
+                command => [.. command, "-R"],
+                pgBouncer.Port
+            )
         )
         {
-            Assert.NotEqual(0, await failing.WaitForExitAsync());
-            Assert.Contains("cannot listen on", failing.Log, StringComparison.Ordinal);
+            Assert.NotEqual(0, await failingSuccessor.WaitForExitAsync());
+            Assert.Contains("cannot listen on", failingSuccessor.Log, StringComparison.Ordinal);
         }
 
-        Assert.Equal($"{old.Pid}\n", await File.ReadAllTextAsync(pidFile, TestContext.Current.CancellationToken));
+        Assert.Equal($"{pgBouncer.Pid}\n", await File.ReadAllTextAsync(pidFile, TestContext.Current.CancellationToken));
         Assert.Equal("2", await client.ScalarAsync("select 2"));
-        await using var another = await old.ConnectAsync(database);
-        Assert.Equal("3", await another.ScalarAsync("select 3"));
+        await using var newClient = await pgBouncer.ConnectAsync(database);
+        Assert.Equal("3", await newClient.ScalarAsync("select 3"));
     }
 
-    private PoolerConfig CreateSharedConfig(params (string, object)[] extra) =>
+    private PoolerConfig CreateSharedConfig(params (string, object)[] extraSettings) =>
         PoolerConfig.For(
             postgres.Server,
-            [("unix_socket_dir", _socketDirectory.Path), ("suspend_timeout", 60), .. extra]
+            [("unix_socket_dir", _socketDirectory.Path), ("suspend_timeout", 60), .. extraSettings]
         );
 }

@@ -18,24 +18,24 @@ public sealed class TakeoverCancelTests(PostgresFixture postgres) : IDisposable
     {
         var database = await postgres.CreateDatabaseAsync();
         var config = CreateSharedConfig();
-        await using var old = await DcpProcess.StartAsync(config);
-        await using var staying = await old.ConnectAsync(database);
-        await using var transferred = await old.ConnectAsync(database);
-        await using NpgsqlCommand sleepBefore = new("select pg_sleep(60)", staying);
+        await using var oldPooler = await DcpProcess.StartAsync(config);
+        await using var stayingClient = await oldPooler.ConnectAsync(database);
+        await using var transferredClient = await oldPooler.ConnectAsync(database);
+        await using NpgsqlCommand sleepBefore = new("select pg_sleep(60)", stayingClient);
         var sleepTask = sleepBefore.ExecuteNonQueryAsync(CancellationToken.None);
         await using var direct = await postgres.ConnectAsync();
         await direct.WaitUntilSleepingAsync(database);
 
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
         sleepBefore.Cancel();
-        var canceled = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sleepTask);
+        var cancelError = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sleepTask);
         Assert.Equal(
             PostgresErrorCodes.QueryCanceled,
-            Assert.IsType<PostgresException>(canceled.InnerException).SqlState
+            Assert.IsType<PostgresException>(cancelError.InnerException).SqlState
         );
-        Assert.Equal(0, await old.WaitForExitAsync());
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
 
-        foreach (var client in (NpgsqlConnection[])[staying, transferred])
+        foreach (var client in (NpgsqlConnection[])[stayingClient, transferredClient])
         {
             await using NpgsqlCommand sleepAfter = new("select pg_sleep(60)", client);
             await sleepAfter.CancelSleepAsync(direct);
@@ -52,31 +52,31 @@ public sealed class TakeoverCancelTests(PostgresFixture postgres) : IDisposable
     {
         var database = await postgres.CreateDatabaseAsync();
         var config = CreateSharedConfig(("transport", transport));
-        await using var old = await DcpProcess.StartAsync(config);
-        EndPoint endPoint = new UnixDomainSocketEndPoint(_socketDirectory[$".s.PGSQL.{old.Port}"]);
-        using var idle = await CancelKeyClient.LogInAsync(endPoint, database);
-        using var late = await CancelKeyClient.ConnectAsync(endPoint);
-        using var canceller = await CancelKeyClient.ConnectAsync(endPoint);
+        await using var oldPooler = await DcpProcess.StartAsync(config);
+        EndPoint endPoint = new UnixDomainSocketEndPoint(_socketDirectory[$".s.PGSQL.{oldPooler.Port}"]);
+        using var idleClient = await CancelKeyClient.LogInAsync(endPoint, database);
+        using var lateClient = await CancelKeyClient.ConnectAsync(endPoint);
+        using var cancelConnection = await CancelKeyClient.ConnectAsync(endPoint);
 
-        // A client that is logging in stays, and therefore the process does as well.
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        await old.WaitForLogAsync("closing because: taken over by another process");
-        Assert.False(old.HasExited);
-        await late.LogInAsync(database);
-        Assert.Equal("", late.SqlState);
+        // A client that is logging in stays with the old process, which therefore keeps running.
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
+        await oldPooler.WaitForLogAsync("closing because: taken over by another process");
+        Assert.False(oldPooler.HasExited);
+        await lateClient.LogInAsync(database);
+        Assert.Equal("", lateClient.SqlState);
 
         // The request comes to the old process, and the client is with the new one.
-        await idle.SendMessagesAsync(output => FrontendMessages.WriteQuery(output, "select pg_sleep(60)"));
+        await idleClient.SendMessagesAsync(output => FrontendMessages.WriteQuery(output, "select pg_sleep(60)"));
         await using var direct = await postgres.ConnectAsync();
         await direct.WaitUntilSleepingAsync(database);
-        await idle.CancelViaAsync(canceller);
-        await idle.ReadUntilReadyAsync();
-        Assert.Equal(PostgresErrorCodes.QueryCanceled, idle.SqlState);
+        await idleClient.CancelViaAsync(cancelConnection);
+        await idleClient.ReadUntilReadyAsync();
+        Assert.Equal(PostgresErrorCodes.QueryCanceled, idleClient.SqlState);
 
-        Assert.Equal(0, await old.WaitForExitAsync());
-        await late.SendMessagesAsync(output => FrontendMessages.WriteQuery(output, "select 1"));
-        await late.ReadUntilReadyAsync();
-        Assert.Equal("", late.SqlState);
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
+        await lateClient.SendMessagesAsync(output => FrontendMessages.WriteQuery(output, "select 1"));
+        await lateClient.ReadUntilReadyAsync();
+        Assert.Equal("", lateClient.SqlState);
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
     }
 
@@ -85,23 +85,23 @@ public sealed class TakeoverCancelTests(PostgresFixture postgres) : IDisposable
     {
         var database = await postgres.CreateDatabaseAsync();
         var config = CreateSharedConfig();
-        await using var old = await DcpProcess.StartAsync(config);
-        IPEndPoint endPoint = new(IPAddress.Loopback, old.Port);
-        using var staying = await CancelKeyClient.LogInAsync(endPoint, database, StartupCode.Protocol32);
-        using var transferred = await CancelKeyClient.LogInAsync(endPoint, database, StartupCode.Protocol32);
-        Assert.Equal(36, transferred.KeyLength);
-        await StartSleepQueryAsync(staying);
+        await using var oldPooler = await DcpProcess.StartAsync(config);
+        IPEndPoint endPoint = new(IPAddress.Loopback, oldPooler.Port);
+        using var stayingClient = await CancelKeyClient.LogInAsync(endPoint, database, StartupCode.Protocol32);
+        using var transferredClient = await CancelKeyClient.LogInAsync(endPoint, database, StartupCode.Protocol32);
+        Assert.Equal(36, transferredClient.CancelKeyLength);
+        await StartSleepQueryAsync(stayingClient);
 
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        await staying.CancelAsync(endPoint);
-        await staying.ReadUntilReadyAsync();
-        Assert.Equal("57014", staying.SqlState);
-        Assert.Equal(0, await old.WaitForExitAsync());
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
+        await stayingClient.CancelAsync(endPoint);
+        await stayingClient.ReadUntilReadyAsync();
+        Assert.Equal("57014", stayingClient.SqlState);
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
 
-        await StartSleepQueryAsync(transferred);
-        await transferred.CancelAsync(endPoint);
-        await transferred.ReadUntilReadyAsync();
-        Assert.Equal("57014", transferred.SqlState);
+        await StartSleepQueryAsync(transferredClient);
+        await transferredClient.CancelAsync(endPoint);
+        await transferredClient.ReadUntilReadyAsync();
+        Assert.Equal("57014", transferredClient.SqlState);
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
 
         async Task StartSleepQueryAsync(CancelKeyClient client)
@@ -112,6 +112,6 @@ public sealed class TakeoverCancelTests(PostgresFixture postgres) : IDisposable
         }
     }
 
-    private PoolerConfig CreateSharedConfig(params (string, object)[] extra) =>
-        PoolerConfig.For(postgres.Server, [("unix_socket_dir", _socketDirectory.Path), .. extra]);
+    private PoolerConfig CreateSharedConfig(params (string, object)[] extraSettings) =>
+        PoolerConfig.For(postgres.Server, [("unix_socket_dir", _socketDirectory.Path), .. extraSettings]);
 }

@@ -30,22 +30,23 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
             ("client_tls_key_file", key),
             ("pool_mode", "session")
         );
-        await using var old = await DcpProcess.StartAsync(config);
-        var connectionString = $"{Connections.GetConnectionString(old.Port, database, Users.Trust)};SSL Mode=Require";
-        await using NpgsqlConnection idle = new(connectionString);
-        await idle.OpenAsync(TestContext.Current.CancellationToken);
-        await using NpgsqlConnection busy = new(connectionString);
-        await busy.OpenAsync(TestContext.Current.CancellationToken);
-        await busy.ExecuteAsync("create temp table mine as select 1 as one");
-        var serverPid = await busy.ScalarAsync("select pg_backend_pid()");
+        await using var oldPooler = await DcpProcess.StartAsync(config);
+        var connectionString =
+            $"{Connections.GetConnectionString(oldPooler.Port, database, Users.Trust)};SSL Mode=Require";
+        await using NpgsqlConnection idleClient = new(connectionString);
+        await idleClient.OpenAsync(TestContext.Current.CancellationToken);
+        await using NpgsqlConnection busyClient = new(connectionString);
+        await busyClient.OpenAsync(TestContext.Current.CancellationToken);
+        await busyClient.ExecuteAsync("create temp table mine as select 1 as one");
+        var serverPid = await busyClient.ScalarAsync("select pg_backend_pid()");
 
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        Assert.Equal(0, await old.WaitForExitAsync());
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
         await successor.WaitForLogAsync("takeover is complete: 2 clients");
-        Assert.Equal("1", await idle.ScalarAsync("select 1"));
-        Assert.Equal("1", await busy.ScalarAsync("select one from mine"));
-        Assert.Equal(serverPid, await busy.ScalarAsync("select pg_backend_pid()"));
-        Assert.Equal("100000", await busy.ScalarAsync("select length(repeat('x', 100000))"));
+        Assert.Equal("1", await idleClient.ScalarAsync("select 1"));
+        Assert.Equal("1", await busyClient.ScalarAsync("select one from mine"));
+        Assert.Equal(serverPid, await busyClient.ScalarAsync("select pg_backend_pid()"));
+        Assert.Equal("100000", await busyClient.ScalarAsync("select length(repeat('x', 100000))"));
         Assert.Contains(
             "TLSv1.3/TLS_AES_256_GCM_SHA384",
             (await successor.ConsoleAsync("SHOW CLIENTS")).Output,
@@ -57,23 +58,23 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     public async Task Clients_behind_a_load_balancer_keep_their_own_address()
     {
         var config = CreateSharedConfig(("accept_proxy_from", "127.0.0.1"), ("application_name_add_host", 1));
-        await using var old = await DcpProcess.StartAsync(config);
+        await using var oldPooler = await DcpProcess.StartAsync(config);
         var port = Ports.Reserve();
         var balancerConfig = PoolerConfig.For(postgres.Server);
         balancerConfig.ExtraSections =
-            $"[frontend in]\nbind = 127.0.0.1:{port}\nserver dcp = 127.0.0.1:{old.Port} send_proxy_v2\n";
+            $"[frontend in]\nbind = 127.0.0.1:{port}\nserver dcp = 127.0.0.1:{oldPooler.Port} send_proxy_v2\n";
         await using var balancer = await DcpProcess.StartAsync(balancerConfig);
         await using var client = await Connections.OpenAsync(port, "app", Users.Trust);
-        var name = (await client.ScalarAsync("show application_name"))!;
-        var address = name[(name.LastIndexOf(' ') + 1)..].Replace(':', '|');
+        var applicationName = (await client.ScalarAsync("show application_name"))!;
+        var address = applicationName[(applicationName.LastIndexOf(' ') + 1)..].Replace(':', '|');
 
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        Assert.Equal(0, await old.WaitForExitAsync());
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
         Assert.Equal("1", await client.ScalarAsync("select 1"));
-        var console = $"host={_socketDirectory.Path} port={old.Port} dbname=pgbouncer user={Users.Admin}";
+        var consoleConninfo = $"host={_socketDirectory.Path} port={oldPooler.Port} dbname=pgbouncer user={Users.Admin}";
         Assert.Contains(
             $"|{address}|",
-            (await Tool.PsqlAsync(console, "SHOW CLIENTS", password: Users.Password)).EnsureSuccess().Output,
+            (await Tool.PsqlAsync(consoleConninfo, "SHOW CLIENTS", password: Users.Password)).EnsureSuccess().Output,
             StringComparison.Ordinal
         );
     }
@@ -89,27 +90,28 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
             ("client_tls_key_file", key),
             ("client_tls_protocols", "tlsv1.2")
         );
-        await using var old = await DcpProcess.StartAsync(config);
-        var connectionString = $"{Connections.GetConnectionString(old.Port, database, Users.Trust)};SSL Mode=Require";
-        NpgsqlConnection encrypted = new(connectionString);
-        await encrypted.OpenAsync(TestContext.Current.CancellationToken);
-        await using var plain = await old.ConnectAsync(database);
+        await using var oldPooler = await DcpProcess.StartAsync(config);
+        var connectionString =
+            $"{Connections.GetConnectionString(oldPooler.Port, database, Users.Trust)};SSL Mode=Require";
+        NpgsqlConnection tlsClient = new(connectionString);
+        await tlsClient.OpenAsync(TestContext.Current.CancellationToken);
+        await using var plainClient = await oldPooler.ConnectAsync(database);
 
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        await old.WaitForLogAsync("closing because: taken over by another process");
-        Assert.Equal("1", await encrypted.ScalarAsync("select 1"));
-        Assert.Equal("2", await plain.ScalarAsync("select 2"));
-        Assert.False(old.HasExited);
-        await using (NpgsqlConnection another = new(connectionString))
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
+        await oldPooler.WaitForLogAsync("closing because: taken over by another process");
+        Assert.Equal("1", await tlsClient.ScalarAsync("select 1"));
+        Assert.Equal("2", await plainClient.ScalarAsync("select 2"));
+        Assert.False(oldPooler.HasExited);
+        await using (NpgsqlConnection newClient = new(connectionString))
         {
-            await another.OpenAsync(TestContext.Current.CancellationToken);
-            Assert.Equal("3", await another.ScalarAsync("select 3"));
+            await newClient.OpenAsync(TestContext.Current.CancellationToken);
+            Assert.Equal("3", await newClient.ScalarAsync("select 3"));
         }
 
-        await encrypted.DisposeAsync();
-        Assert.Equal(0, await old.WaitForExitAsync());
+        await tlsClient.DisposeAsync();
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
         await successor.WaitForLogAsync("takeover is complete: 1 client,");
-        Assert.Equal("4", await plain.ScalarAsync("select 4"));
+        Assert.Equal("4", await plainClient.ScalarAsync("select 4"));
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
     }
 
@@ -117,17 +119,19 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     public async Task Replication_stays_with_the_old_process_until_it_ends()
     {
         var config = CreateSharedConfig();
-        await using var old = await DcpProcess.StartAsync(config);
-        LogicalReplicationConnection replication = new(Connections.GetConnectionString(old.Port, "app", Users.Admin));
+        await using var oldPooler = await DcpProcess.StartAsync(config);
+        LogicalReplicationConnection replication = new(
+            Connections.GetConnectionString(oldPooler.Port, "app", Users.Admin)
+        );
         await replication.Open(TestContext.Current.CancellationToken);
         var systemId = (await replication.IdentifySystem(TestContext.Current.CancellationToken)).SystemId;
 
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
         Assert.Equal(systemId, (await replication.IdentifySystem(TestContext.Current.CancellationToken)).SystemId);
-        Assert.False(old.HasExited);
+        Assert.False(oldPooler.HasExited);
 
         await replication.DisposeAsync();
-        Assert.Equal(0, await old.WaitForExitAsync());
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
     }
 
     [Fact]
@@ -135,28 +139,28 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     {
         var database = await postgres.CreateDatabaseAsync();
         var config = CreateSharedConfig();
-        await using var old = await DcpProcess.StartAsync(config);
-        var listener = await old.ConnectAsync(database);
-        await using var other = await old.ConnectAsync(database);
+        await using var oldPooler = await DcpProcess.StartAsync(config);
+        var listener = await oldPooler.ConnectAsync(database);
+        await using var otherClient = await oldPooler.ConnectAsync(database);
         List<string> notifications = [];
-        listener.Notification += (_, note) => notifications.Add(note.Payload);
+        listener.Notification += (_, notification) => notifications.Add(notification.Payload);
         await listener.ExecuteAsync("listen a");
         await listener.ExecuteAsync("select 1");
 
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        await old.WaitForLogAsync("closing because: taken over by another process");
-        await using var late = await successor.ConnectAsync(database);
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
+        await oldPooler.WaitForLogAsync("closing because: taken over by another process");
+        await using var lateClient = await successor.ConnectAsync(database);
         for (var i = 0; i < 20; i++)
-            await (i % 2 == 0 ? other : late).ExecuteAsync($"select pg_notify('a', '{i}')");
+            await (i % 2 == 0 ? otherClient : lateClient).ExecuteAsync($"select pg_notify('a', '{i}')");
         for (var i = 0; i < 60 && notifications.Count < 20; i++)
             await listener.WaitAsync(TimeSpan.FromSeconds(1), TestContext.Current.CancellationToken);
         Assert.Equal(Enumerable.Range(0, 20).Select(i => $"{i}"), notifications);
 
         // A client that has stopped listening is transferred too.
-        Assert.False(old.HasExited);
+        Assert.False(oldPooler.HasExited);
         await listener.ExecuteAsync("unlisten *");
         Assert.Equal("1", await listener.ScalarAsync("select 1"));
-        Assert.Equal(0, await old.WaitForExitAsync());
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
         Assert.Equal("2", await listener.ScalarAsync("select 2"));
         await listener.DisposeAsync();
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
@@ -167,27 +171,27 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     {
         var database = await postgres.CreateDatabaseAsync();
         var config = CreateSharedConfig();
-        await using var old = await DcpProcess.StartAsync(config);
+        await using var oldPooler = await DcpProcess.StartAsync(config);
 
         // The Unix socket comes after TCP, for which the start waits.
-        await old.WaitForLogAsync("process up");
+        await oldPooler.WaitForLogAsync("process up");
         var connectionString =
-            $"{Connections.GetConnectionString(old.Port, database, Users.Trust)};Host={_socketDirectory.Path}";
+            $"{Connections.GetConnectionString(oldPooler.Port, database, Users.Trust)};Host={_socketDirectory.Path}";
         await using NpgsqlConnection client = new(connectionString);
         await client.OpenAsync(TestContext.Current.CancellationToken);
 
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        Assert.Equal(0, await old.WaitForExitAsync());
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
         Assert.Equal("1", await client.ScalarAsync("select 1"));
-        await using NpgsqlConnection another = new(connectionString);
-        await another.OpenAsync(TestContext.Current.CancellationToken);
-        Assert.Equal("2", await another.ScalarAsync("select 2"));
+        await using NpgsqlConnection newClient = new(connectionString);
+        await newClient.OpenAsync(TestContext.Current.CancellationToken);
+        Assert.Equal("2", await newClient.ScalarAsync("select 2"));
         Assert.Contains("|unix|", (await successor.ConsoleAsync("SHOW CLIENTS")).Output, StringComparison.Ordinal);
 
-        await another.DisposeAsync();
+        await newClient.DisposeAsync();
         await client.DisposeAsync();
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
-        Assert.False(File.Exists(_socketDirectory[$".s.PGSQL.{old.Port}"]));
+        Assert.False(File.Exists(_socketDirectory[$".s.PGSQL.{oldPooler.Port}"]));
     }
 
     [Fact]
@@ -195,16 +199,16 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     {
         var database = await postgres.CreateDatabaseAsync();
         var config = CreateSharedConfig();
-        await using var old = await DcpProcess.StartAsync(config);
-        await using var client = await old.ConnectAsync(database);
+        await using var oldPooler = await DcpProcess.StartAsync(config);
+        await using var client = await oldPooler.ConnectAsync(database);
         await client.ExecuteAsync("begin");
         var serverPid = await client.ScalarAsync("select pg_backend_pid()");
 
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
         Assert.Equal(serverPid, await client.ScalarAsync("select pg_backend_pid()"));
-        Assert.False(old.HasExited);
+        Assert.False(oldPooler.HasExited);
         await client.ExecuteAsync("commit");
-        Assert.Equal(0, await old.WaitForExitAsync());
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
         Assert.Equal("1", await client.ScalarAsync("select 1"));
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
     }
@@ -222,23 +226,23 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
             [web]
             listen = 127.0.0.1:{webPort}
             """;
-        await using var old = await DcpProcess.StartAsync(config);
-        await old.WaitForLogAsync("(web)");
+        await using var oldPooler = await DcpProcess.StartAsync(config);
+        await oldPooler.WaitForLogAsync("(web)");
         var frontendClient = await Connections.OpenAsync(frontendPort, database, Users.Trust);
-        await using var pooled = await old.ConnectAsync(database);
+        await using var pooledClient = await oldPooler.ConnectAsync(database);
 
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
         // The old process hands this client over after it has stopped accepting new ones.
-        await old.WaitForLogAsync("closing because: taken over by another process");
+        await oldPooler.WaitForLogAsync("closing because: taken over by another process");
         await WaitForPageAsync(webPort);
         Assert.Equal("1", await frontendClient.ScalarAsync("select 1"));
-        await using var another = await Connections.OpenAsync(frontendPort, database, Users.Trust);
-        Assert.Equal("2", await another.ScalarAsync("select 2"));
+        await using var newClient = await Connections.OpenAsync(frontendPort, database, Users.Trust);
+        Assert.Equal("2", await newClient.ScalarAsync("select 2"));
         Assert.Contains("in|", (await successor.ConsoleAsync("SHOW FRONTENDS")).Output, StringComparison.Ordinal);
-        Assert.False(old.HasExited);
+        Assert.False(oldPooler.HasExited);
 
         await frontendClient.DisposeAsync();
-        Assert.Equal(0, await old.WaitForExitAsync());
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
     }
 
     [Theory]
@@ -250,30 +254,36 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
         var (webPort, takenPort) = (Ports.Reserve(), postgres.Port);
         var config = CreateSharedConfig(("transport", transport));
         config.ExtraSections = $"[web]\nlisten = 127.0.0.1:{webPort}\n";
-        await using var old = await DcpProcess.StartAsync(config);
-        await using var client = await old.ConnectAsync(database);
+        await using var oldPooler = await DcpProcess.StartAsync(config);
+        await using var client = await oldPooler.ConnectAsync(database);
         var badConfig = CreateSharedConfig(("transport", transport));
         badConfig.ExtraSections =
             $"[frontend in]\nbind = 127.0.0.1:{takenPort}\nserver here = 127.0.0.1:{postgres.Port}\n{config.ExtraSections}";
 
         await using (
-            var failing = await DcpProcess.StartWithCommandAsync(badConfig, command => [.. command, "-R"], old.Port)
+            var failingSuccessor = await DcpProcess.StartWithCommandAsync(
+                badConfig,
+                command => [.. command, "-R"],
+                oldPooler.Port
+            )
         )
         {
-            Assert.NotEqual(0, await failing.WaitForExitAsync());
-            Assert.Contains("cannot listen on", failing.Log, StringComparison.Ordinal);
+            Assert.NotEqual(0, await failingSuccessor.WaitForExitAsync());
+            Assert.Contains("cannot listen on", failingSuccessor.Log, StringComparison.Ordinal);
         }
 
-        await old.WaitForLogAsync("the process that requested the takeover has disconnected; nothing has changed");
+        await oldPooler.WaitForLogAsync(
+            "the process that requested the takeover has disconnected; nothing has changed"
+        );
         Assert.Equal("1", await client.ScalarAsync("select 1"));
-        await using var another = await old.ConnectAsync(database);
+        await using var newClient = await oldPooler.ConnectAsync(database);
         await WaitForPageAsync(webPort);
 
-        // And one that can start takes over after all.
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        Assert.Equal(0, await old.WaitForExitAsync());
+        // A successor with a valid configuration can still take over.
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
         Assert.Equal("2", await client.ScalarAsync("select 2"));
-        Assert.Equal("3", await another.ScalarAsync("select 3"));
+        Assert.Equal("3", await newClient.ScalarAsync("select 3"));
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
     }
 
@@ -290,16 +300,16 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task The_successor_owns_the_pidfile_until_it_exits()
     {
-        var file = _socketDirectory["pooler.pid"];
-        var config = CreateSharedConfig(("pidfile", file));
-        await using var old = await DcpProcess.StartAsync(config);
-        Assert.Equal($"{old.Pid}\n", await File.ReadAllTextAsync(file, TestContext.Current.CancellationToken));
+        var pidFile = _socketDirectory["pooler.pid"];
+        var config = CreateSharedConfig(("pidfile", pidFile));
+        await using var oldPooler = await DcpProcess.StartAsync(config);
+        Assert.Equal($"{oldPooler.Pid}\n", await File.ReadAllTextAsync(pidFile, TestContext.Current.CancellationToken));
 
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        Assert.Equal(0, await old.WaitForExitAsync());
-        Assert.Equal($"{successor.Pid}\n", await File.ReadAllTextAsync(file, TestContext.Current.CancellationToken));
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
+        Assert.Equal($"{successor.Pid}\n", await File.ReadAllTextAsync(pidFile, TestContext.Current.CancellationToken));
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
-        Assert.False(File.Exists(file));
+        Assert.False(File.Exists(pidFile));
     }
 
     [Fact]
@@ -307,21 +317,21 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     {
         var database = await postgres.CreateDatabaseAsync();
         var config = CreateSharedConfig(("transaction_state", "follow"), ("default_pool_size", 1));
-        await using var old = await DcpProcess.StartAsync(config);
-        await using var client = await old.ConnectAsync(database);
-        await using var other = await old.ConnectAsync(database);
+        await using var oldPooler = await DcpProcess.StartAsync(config);
+        await using var client = await oldPooler.ConnectAsync(database);
+        await using var otherClient = await oldPooler.ConnectAsync(database);
         await client.ExecuteAsync("set work_mem to '7MB'");
         await client.ExecuteAsync("prepare seven as select 7");
 
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        Assert.Equal(0, await old.WaitForExitAsync());
-        Assert.NotEqual("7MB", await other.ScalarAsync("show work_mem"));
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
+        Assert.NotEqual("7MB", await otherClient.ScalarAsync("show work_mem"));
         Assert.Equal("7MB", await client.ScalarAsync("show work_mem"));
         Assert.Equal("7", await client.ScalarAsync("execute seven"));
 
         // The same holds for settings changed after the takeover.
         await client.ExecuteAsync("set work_mem to '8MB'");
-        Assert.NotEqual("8MB", await other.ScalarAsync("show work_mem"));
+        Assert.NotEqual("8MB", await otherClient.ScalarAsync("show work_mem"));
         Assert.Equal("8MB", await client.ScalarAsync("show work_mem"));
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
     }
@@ -329,20 +339,20 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     [Theory]
     [InlineData("session")]
     [InlineData("transaction")]
-    public async Task A_reset_goes_back_to_the_startup_packet_in_the_next_process_as_well(string mode)
+    public async Task RESET_still_restores_the_startup_parameters_after_a_takeover(string poolMode)
     {
         var database = await postgres.CreateDatabaseAsync();
-        var config = CreateSharedConfig(("pool_mode", mode), ("ignore_startup_parameters", ""));
-        await using var old = await DcpProcess.StartAsync(config);
+        var config = CreateSharedConfig(("pool_mode", poolMode), ("ignore_startup_parameters", ""));
+        await using var oldPooler = await DcpProcess.StartAsync(config);
         await using NpgsqlConnection client = new(
-            $"{Connections.GetConnectionString(old.Port, database, Users.Trust)};Options='-c datestyle=German -c work_mem=5MB'"
+            $"{Connections.GetConnectionString(oldPooler.Port, database, Users.Trust)};Options='-c datestyle=German -c work_mem=5MB'"
         );
         await client.OpenAsync(TestContext.Current.CancellationToken);
         await client.ExecuteAsync("set datestyle to 'ISO, MDY'");
         await client.ExecuteAsync("set work_mem to '7MB'");
 
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        Assert.Equal(0, await old.WaitForExitAsync());
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
         Assert.Equal("ISO, MDY", await client.ScalarAsync("show datestyle"));
         await client.ExecuteAsync("reset datestyle");
         Assert.Equal("German, DMY", client.PostgresParameters["DateStyle"]);
@@ -359,13 +369,13 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     {
         var database = await postgres.CreateDatabaseAsync();
         var config = CreateSharedConfig(("pool_mode", "session"));
-        await using var old = await DcpProcess.StartAsync(config);
-        await using var client = await old.ConnectAsync(database);
+        await using var oldPooler = await DcpProcess.StartAsync(config);
+        await using var client = await oldPooler.ConnectAsync(database);
         await client.ExecuteAsync("create temp table mine as select 1 as one");
 
         config.Databases["*"] = $"host=localhost port={postgres.Port}";
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        Assert.Equal(0, await old.WaitForExitAsync());
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
         Assert.Equal("1", await client.ScalarAsync("select one from mine"));
         await client.CloseAsync();
         await successor.WaitForLogAsync("host removed from the configuration");
@@ -377,25 +387,25 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
     {
         var database = await postgres.CreateDatabaseAsync();
         var config = CreateSharedConfig(("transaction_state", "refuse"));
-        await using var old = await DcpProcess.StartAsync(config);
-        await using var client = await old.ConnectAsync(database);
+        await using var oldPooler = await DcpProcess.StartAsync(config);
+        await using var client = await oldPooler.ConnectAsync(database);
         await Assert.ThrowsAsync<PostgresException>(() => client.ExecuteAsync("listen news"));
 
-        await using var successor = await DcpProcess.TakeOverAsync(config, old);
-        Assert.Equal(0, await old.WaitForExitAsync());
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
         await Assert.ThrowsAsync<PostgresException>(() => client.ExecuteAsync("listen news"));
         Assert.Equal(0, await successor.StopAsync(Signals.Int));
     }
 
     private static async Task WaitForPageAsync(int port)
     {
-        using HttpClient browser = new();
+        using HttpClient httpClient = new();
         await Eventually.TrueAsync(
             async () =>
             {
                 try
                 {
-                    using var page = await browser.GetAsync(
+                    using var page = await httpClient.GetAsync(
                         new Uri($"http://127.0.0.1:{port}/metrics"),
                         TestContext.Current.CancellationToken
                     );
@@ -411,6 +421,6 @@ public sealed class TakeoverTests(PostgresFixture postgres) : IDisposable
         );
     }
 
-    private PoolerConfig CreateSharedConfig(params (string, object)[] extra) =>
-        PoolerConfig.For(postgres.Server, [("unix_socket_dir", _socketDirectory.Path), .. extra]);
+    private PoolerConfig CreateSharedConfig(params (string, object)[] extraSettings) =>
+        PoolerConfig.For(postgres.Server, [("unix_socket_dir", _socketDirectory.Path), .. extraSettings]);
 }

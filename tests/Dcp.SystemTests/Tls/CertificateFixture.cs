@@ -6,9 +6,8 @@ using Dcp.Workload.Database;
 namespace Dcp.SystemTests.Tls;
 
 /// <summary>
-/// The setup of docs/tls.md: the certificates that its commands create, and a PostgreSQL that requires one. It stands
-/// for CockroachDB with
-/// <c>cert</c>: same files and names and the same TLS, another program behind.
+/// The setup of docs/tls.md: the certificates that its commands create, and a PostgreSQL that requires one. PostgreSQL
+/// stands in for CockroachDB with <c>cert</c> authentication: the files, names and TLS are the same.
 /// </summary>
 public sealed class CertificateFixture : IAsyncLifetime
 {
@@ -139,12 +138,12 @@ public sealed class CertificateFixture : IAsyncLifetime
             RSASignaturePadding.Pkcs1
         );
         var issuer = authority ?? _authority;
-        var end = expiresAt ?? DateTimeOffset.UtcNow.AddHours(12);
+        var notAfter = expiresAt ?? DateTimeOffset.UtcNow.AddHours(12);
         using var certificate = request.Create(
             issuer.SubjectName,
             X509SignatureGenerator.CreateForRSA(issuer.GetRSAPrivateKey()!, RSASignaturePadding.Pkcs1),
-            end.AddDays(-1),
-            end,
+            notAfter.AddDays(-1),
+            notAfter,
             RandomNumberGenerator.GetBytes(8)
         );
         File.WriteAllText(GetPath($"client.{user}.crt"), certificate.ExportCertificatePem());
@@ -160,15 +159,15 @@ public sealed class CertificateFixture : IAsyncLifetime
     }
 
     /// <summary>Runs a query as a client that verifies the server's certificate, at the floating address.</summary>
-    /// <param name="extra">Further conninfo parameters, which override the defaults.</param>
-    public Task<ToolResult> QueryAsync(PoolerProcess pooler, string user, string sql, string extra = "")
+    /// <param name="extraOptions">Further conninfo parameters, which override the defaults.</param>
+    public Task<ToolResult> QueryAsync(PoolerProcess pooler, string user, string sql, string extraOptions = "")
     {
         var certificateOptions =
             user == "alice"
                 ? $"sslcert={GetPath("client.alice.crt")} sslkey={GetPath("client.alice.key")}"
                 : "sslcert=none";
         return Tool.PsqlAsync(
-            $"host={Vip} port={pooler.Port} dbname=app user={user} sslmode=verify-full sslrootcert={AuthorityPath} {certificateOptions} {extra}",
+            $"host={Vip} port={pooler.Port} dbname=app user={user} sslmode=verify-full sslrootcert={AuthorityPath} {certificateOptions} {extraOptions}",
             sql,
             password: user == "alice" ? "" : Users.Password
         );

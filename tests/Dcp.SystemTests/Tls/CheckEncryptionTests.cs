@@ -16,22 +16,33 @@ public sealed class CheckEncryptionTests(PostgresFixture postgres)
     [Fact]
     public async Task The_certificate_is_verified_as_the_mode_says()
     {
-        using CertificateFiles files = new();
-        using CertificateFiles others = new();
+        using CertificateFiles serverCertificates = new();
+        using CertificateFiles unrelatedCertificates = new();
         await using var server = await PostgresServer.StartAsync(
             new PostgresOptions
             {
                 Hba = [$"host all {Users.Admin} 127.0.0.1/32 trust", "hostssl all all 127.0.0.1/32 scram-sha-256"],
-                Settings = await files.IssueForServerAsync("localhost"),
+                Settings = await serverCertificates.IssueForServerAsync("localhost"),
             }
         );
 
-        Assert.DoesNotMatch("could not read|error: ", await CheckWithAsync("localhost", "verify-full", files));
-        Assert.DoesNotMatch("could not read|error: ", await CheckWithAsync("127.0.0.1", "require", others));
-        Assert.Matches("error: .*: TLS: ", await CheckWithAsync("127.0.0.1", "verify-ca", others));
+        Assert.DoesNotMatch(
+            "could not read|error: ",
+            await CheckWithAsync("localhost", "verify-full", serverCertificates)
+        );
+        Assert.DoesNotMatch(
+            "could not read|error: ",
+            await CheckWithAsync("127.0.0.1", "require", unrelatedCertificates)
+        );
+        Assert.Matches("error: .*: TLS: ", await CheckWithAsync("127.0.0.1", "verify-ca", unrelatedCertificates));
 
-        Task<string> CheckWithAsync(string host, string mode, CertificateFiles trusted) =>
-            RunCheckAsync(server, host, ("server_tls_sslmode", mode), ("server_tls_ca_file", trusted.AuthorityPath));
+        Task<string> CheckWithAsync(string host, string sslMode, CertificateFiles trustedCertificates) =>
+            RunCheckAsync(
+                server,
+                host,
+                ("server_tls_sslmode", sslMode),
+                ("server_tls_ca_file", trustedCertificates.AuthorityPath)
+            );
     }
 
     private static async Task<string> RunCheckAsync(

@@ -6,7 +6,7 @@ namespace Dcp.SystemTests.Tls;
 /// <summary>A PostgreSQL with one database that requires TLS, one that forbids it, and one that allows both.</summary>
 public sealed class EncryptionFixture : IAsyncLifetime
 {
-    private readonly CertificateFiles _files = new();
+    private readonly CertificateFiles _certificates = new();
 
     public PostgresServer Server { get; private set; } = null!;
 
@@ -23,14 +23,14 @@ public sealed class EncryptionFixture : IAsyncLifetime
                     $"host all {Users.Admin} 127.0.0.1/32 trust",
                     "host all all 127.0.0.1/32 reject",
                 ],
-                Settings = await _files.IssueForServerAsync("database"),
+                Settings = await _certificates.IssueForServerAsync("database"),
             }
         );
 
     public async ValueTask DisposeAsync()
     {
         await Server.DisposeAsync();
-        _files.Dispose();
+        _certificates.Dispose();
     }
 }
 
@@ -46,13 +46,13 @@ public sealed class EncryptionTests(EncryptionFixture fixture) : IClassFixture<E
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public async Task A_server_is_reached_with_or_without_TLS_as_psql_reaches_it(string mode, string database)
+    public async Task A_server_is_reached_with_or_without_TLS_as_psql_reaches_it(string sslMode, string database)
     {
         var direct = await Tool.PsqlAsync(
-            $"host=127.0.0.1 port={fixture.Server.Port} dbname={database} user={Users.Trust} sslmode={mode}",
+            $"host=127.0.0.1 port={fixture.Server.Port} dbname={database} user={Users.Trust} sslmode={sslMode}",
             IsSslSql
         );
-        var config = PoolerConfig.For(fixture.Server, ("server_tls_sslmode", mode));
+        var config = PoolerConfig.For(fixture.Server, ("server_tls_sslmode", sslMode));
         await using var pooler = await DcpProcess.StartAsync(config);
 
         var pooled = await Tool.PsqlAsync(pooler.Conninfo(database), IsSslSql);
@@ -67,8 +67,8 @@ public sealed class EncryptionTests(EncryptionFixture fixture) : IClassFixture<E
 
         // A cancel request reaches the server in this mode too.
         await using var client = await pooler.ConnectAsync(database);
-        await using var watcher = await fixture.Server.ConnectAsync(database, Users.Admin);
-        await using NpgsqlCommand sleep = new("select pg_sleep(100)", client);
-        await sleep.CancelSleepAsync(watcher);
+        await using var directAdmin = await fixture.Server.ConnectAsync(database, Users.Admin);
+        await using NpgsqlCommand sleepCommand = new("select pg_sleep(100)", client);
+        await sleepCommand.CancelSleepAsync(directAdmin);
     }
 }

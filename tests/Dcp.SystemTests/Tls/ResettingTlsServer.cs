@@ -57,11 +57,11 @@ internal sealed class ResettingTlsServer : IDisposable
 
     private async Task ServeAsync(Socket socket)
     {
-        var request = new byte[8];
+        var sslRequest = new byte[8];
         await using NetworkStream stream = new(socket);
         try
         {
-            await stream.ReadExactlyAsync(request);
+            await stream.ReadExactlyAsync(sslRequest);
             await stream.WriteAsync("S"u8.ToArray());
             SslStream tls = new(stream, leaveInnerStreamOpen: true, (_, _, _, _) => true);
             await tls.AuthenticateAsServerAsync(

@@ -36,15 +36,19 @@ public sealed class ResumptionTests(PostgresFixture postgres)
             $"127.0.0.1:{pooler.Port}",
             "-ign_eof",
         ];
-        var login = FormatStartupPacket($"user\0{Users.Trust}\0database\0app\0\0") + TerminateMessage;
+        var loginMessages = FormatStartupPacket($"user\0{Users.Trust}\0database\0app\0\0") + TerminateMessage;
 
-        var first = await Tool.RunAsync("openssl", [.. connectArguments, "-sess_out", sessionFile], input: login);
+        var firstRun = await Tool.RunAsync(
+            "openssl",
+            [.. connectArguments, "-sess_out", sessionFile],
+            input: loginMessages
+        );
         string[] ticketArguments = File.Exists(sessionFile) ? ["-sess_in", sessionFile] : [];
-        var second = await Tool.RunAsync("openssl", [.. connectArguments, .. ticketArguments], input: login);
+        var secondRun = await Tool.RunAsync("openssl", [.. connectArguments, .. ticketArguments], input: loginMessages);
 
-        Assert.Contains("New, TLSv1.3", first.Output, StringComparison.Ordinal);
-        Assert.Contains(expected, second.Output, StringComparison.Ordinal);
-        Assert.Contains("server_version", second.Output, StringComparison.Ordinal);
+        Assert.Contains("New, TLSv1.3", firstRun.Output, StringComparison.Ordinal);
+        Assert.Contains(expected, secondRun.Output, StringComparison.Ordinal);
+        Assert.Contains("server_version", secondRun.Output, StringComparison.Ordinal);
     }
 
     private static string FormatStartupPacket(string parameters) =>

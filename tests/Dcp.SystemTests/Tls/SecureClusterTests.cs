@@ -38,11 +38,11 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
     {
         await using var pooler = await DcpProcess.StartAsync(fixture.CreateConfig());
 
-        var rejected = await fixture.QueryAsync(pooler, user, "select 1");
+        var rejectedLogin = await fixture.QueryAsync(pooler, user, "select 1");
 
-        Assert.NotEqual(0, rejected.ExitCode);
-        Assert.Contains(expected, rejected.Error, StringComparison.Ordinal);
-        Assert.DoesNotContain(fixture.GetPath(""), rejected.Error, StringComparison.Ordinal);
+        Assert.NotEqual(0, rejectedLogin.ExitCode);
+        Assert.Contains(expected, rejectedLogin.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain(fixture.GetPath(""), rejectedLogin.Error, StringComparison.Ordinal);
         Assert.Equal("1", (await fixture.QueryAsync(pooler, "alice", "select 1")).EnsureSuccess().Output.Trim());
         if (user == "nofile")
             await pooler.WaitForLogAsync(fixture.GetPath("client.nofile.crt"));
@@ -58,10 +58,10 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
         await using var pooler = await DcpProcess.StartAsync(fixture.CreateConfig());
         for (var i = 0; i < 20; i++)
         {
-            var rejected = await fixture.QueryAsync(pooler, "foreign", "select 1");
+            var rejectedLogin = await fixture.QueryAsync(pooler, "foreign", "select 1");
             Assert.Contains(
                 "the database rejected the TLS certificate of user \"foreign\": unknown ca",
-                rejected.Error,
+                rejectedLogin.Error,
                 StringComparison.Ordinal
             );
         }
@@ -73,41 +73,45 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
     [Fact]
     public async Task A_silent_close_after_a_certificate_counts_as_its_rejection()
     {
-        using ResettingTlsServer database = new(fixture.NodeCertificate, int.MaxValue);
-        await using var pooler = await StartInFrontOfAsync(database);
+        using ResettingTlsServer tlsServer = new(fixture.NodeCertificate, int.MaxValue);
+        await using var pooler = await StartInFrontOfAsync(tlsServer);
 
         Assert.Contains(
             "the database rejected the TLS certificate of user \"bob\": connection closed without a response",
             (await fixture.QueryAsync(pooler, "bob", "select 1")).Error,
             StringComparison.Ordinal
         );
-        Assert.Equal(2, database.AcceptedCount);
+        Assert.Equal(2, tlsServer.AcceptedCount);
         Assert.Equal("0", await GetConnectErrorCountAsync(pooler));
     }
 
     [Fact]
     public async Task A_database_that_dies_after_the_handshake_is_down_and_has_rejected_no_certificate()
     {
-        using ResettingTlsServer database = new(fixture.NodeCertificate, 1);
-        await using var pooler = await StartInFrontOfAsync(database);
+        using ResettingTlsServer tlsServer = new(fixture.NodeCertificate, 1);
+        await using var pooler = await StartInFrontOfAsync(tlsServer);
 
         Assert.Contains(
             "is not reachable",
             (await fixture.QueryAsync(pooler, "bob", "select 1")).Error,
             StringComparison.Ordinal
         );
-        await Eventually.MatchAsync(() => GetConnectErrorCountAsync(pooler), errors => errors != "0", seconds: 30);
+        await Eventually.MatchAsync(
+            () => GetConnectErrorCountAsync(pooler),
+            errorCount => errorCount != "0",
+            seconds: 30
+        );
     }
 
-    private Task<PoolerProcess> StartInFrontOfAsync(ResettingTlsServer database)
+    private Task<PoolerProcess> StartInFrontOfAsync(ResettingTlsServer tlsServer)
     {
         var config = fixture.CreateConfig(("query_wait_timeout", 120));
-        config.Databases["app"] = $"host={CertificateFixture.DatabaseAddress} port={database.Port}";
+        config.Databases["app"] = $"host={CertificateFixture.DatabaseAddress} port={tlsServer.Port}";
         return DcpProcess.StartAsync(config);
     }
 
     [Fact]
-    public async Task A_certificate_that_comes_later_is_taken_at_the_next_reload()
+    public async Task A_certificate_added_later_is_loaded_at_the_next_reload()
     {
         await using var pooler = await DcpProcess.StartAsync(fixture.CreateConfig());
         Assert.NotEqual(0, (await fixture.QueryAsync(pooler, "late", "select 1")).ExitCode);
@@ -122,18 +126,18 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
     }
 
     [Fact]
-    public async Task A_renewed_certificate_is_shown_by_the_servers_after_a_reload()
+    public async Task A_renewed_certificate_is_used_by_new_server_connections_after_a_reload()
     {
         const string serialSql = "select client_serial from pg_stat_ssl where pid = pg_backend_pid()";
         await using var pooler = await DcpProcess.StartAsync(fixture.CreateConfig(("default_pool_size", 1)));
-        var before = (await fixture.QueryAsync(pooler, "renewed", serialSql)).EnsureSuccess().Output;
+        var oldSerial = (await fixture.QueryAsync(pooler, "renewed", serialSql)).EnsureSuccess().Output;
         fixture.Issue("renewed");
         await fixture.ChangeOwnerAsync();
         await ReloadAsync(pooler);
-        Assert.Equal(before, (await fixture.QueryAsync(pooler, "renewed", serialSql)).EnsureSuccess().Output);
+        Assert.Equal(oldSerial, (await fixture.QueryAsync(pooler, "renewed", serialSql)).EnsureSuccess().Output);
         await ConsoleAsync(pooler, "RECONNECT");
 
-        Assert.NotEqual(before, (await fixture.QueryAsync(pooler, "renewed", serialSql)).EnsureSuccess().Output);
+        Assert.NotEqual(oldSerial, (await fixture.QueryAsync(pooler, "renewed", serialSql)).EnsureSuccess().Output);
     }
 
     [Fact]
@@ -170,12 +174,12 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
     [InlineData("host", "does not match host name 127.0.0.3")]
     [InlineData("authority", "is not trusted")]
     public async Task A_database_with_a_wrong_certificate_is_rejected_and_the_log_reports_why(
-        string wrong,
+        string wrongPart,
         string expected
     )
     {
         var config = fixture.CreateConfig();
-        if (wrong == "host")
+        if (wrongPart == "host")
             config.Databases["app"] = config
                 .Databases["app"]
                 .Replace(
@@ -245,18 +249,18 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
             $"Host={CertificateFixture.Vip};Port={pooler.Port};Database=app;Username=bob;Password={Users.Password};SSL Mode=VerifyFull;Root Certificate={fixture.AuthorityPath};Pooling=false;Timeout=60;Command Timeout=90;Cancellation Timeout=30000"
         );
         await client.OpenAsync(TestContext.Current.CancellationToken);
-        await using NpgsqlCommand sleep = new("select pg_sleep(60)", client);
-        Task running = sleep.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
+        await using NpgsqlCommand sleepCommand = new("select pg_sleep(60)", client);
+        Task sleepTask = sleepCommand.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
         await using var admin = await fixture.Server.ConnectAsync("postgres", Users.Admin);
         await Eventually.EqualAsync("1", () =>
             admin.ScalarAsync("select count(*) from pg_stat_activity where usename = 'bob' and wait_event = 'PgSleep'")
         );
-        sleep.Cancel();
+        sleepCommand.Cancel();
 
-        var canceled = await Assert.ThrowsAsync<OperationCanceledException>(() => running);
+        var cancelError = await Assert.ThrowsAsync<OperationCanceledException>(() => sleepTask);
         Assert.Equal(
             PostgresErrorCodes.QueryCanceled,
-            Assert.IsType<PostgresException>(canceled.InnerException).SqlState
+            Assert.IsType<PostgresException>(cancelError.InnerException).SqlState
         );
     }
 
@@ -266,7 +270,7 @@ public sealed class SecureClusterTests(CertificateFixture fixture) : IClassFixtu
         await pooler.WaitForLogAsync("configuration reloaded");
     }
 
-    /// <summary>Over the Unix socket, as nothing comes in over TCP without TLS.</summary>
+    /// <summary>Runs a console command over the Unix socket, because TCP requires TLS here.</summary>
     private static async Task<string> ConsoleAsync(PoolerProcess pooler, string command) =>
         (
             await Tool.PsqlAsync(

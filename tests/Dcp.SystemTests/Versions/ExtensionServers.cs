@@ -9,7 +9,7 @@ namespace Dcp.SystemTests.Versions;
 /// </summary>
 public sealed class ExtensionServers : IAsyncDisposable
 {
-    private const string Schema = """
+    private const string SchemaSql = """
         do $$ declare one name; begin
             for one in select name from pg_available_extensions order by 1 loop
                 execute format('create extension if not exists %I cascade', one);
@@ -71,7 +71,7 @@ public sealed class ExtensionServers : IAsyncDisposable
             }
         );
         await using var admin = await server.ConnectAsync("app", Users.Admin);
-        await admin.ExecuteAsync(Schema);
+        await admin.ExecuteAsync(SchemaSql);
         await admin.ExecuteAsync("select pg_create_logical_replication_slot('decoded', 'pgoutput')");
         return server;
     }

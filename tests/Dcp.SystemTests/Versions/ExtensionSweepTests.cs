@@ -60,7 +60,9 @@ public sealed class ExtensionSweepTests(ExtensionServers servers) : IClassFixtur
         commit
         """;
 
-    /// <summary>The session state that a client sees, read without function calls that could cause a cleanup.</summary>
+    /// <summary>
+    /// The session state that a client sees, read without function calls that could cause a server reset.
+    /// </summary>
     private const string StateSql = """
         select name || ' = ' || setting from pg_settings where name not like '%.%'
         union all select 'role = ' || current_user || session_user || current_setting('role')
@@ -90,15 +92,15 @@ public sealed class ExtensionSweepTests(ExtensionServers servers) : IClassFixtur
         using var observer = await RawClient.LogInAsync(server.Port, "app", Users.Admin);
         using var client = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
         // Until dcp has read the catalog, it probes after every statement.
-        var before = "";
+        var initialProbeCount = "";
         await Eventually.TrueAsync(async () =>
-            (before = await RunAndCountProbesAsync("select 1")) == await RunAndCountProbesAsync("select 1")
+            (initialProbeCount = await RunAndCountProbesAsync("select 1")) == await RunAndCountProbesAsync("select 1")
         );
 
         foreach (var sql in OrdinarySql.Split(";\n"))
-            Assert.Equal((sql, before), (sql, await RunAndCountProbesAsync(sql)));
+            Assert.Equal((sql, initialProbeCount), (sql, await RunAndCountProbesAsync(sql)));
 
-        // A statement's cleanup runs after its response, and before the response to the next one.
+        // A statement's probe or reset runs after its response, and before the response to the next one.
         async Task<string> RunAndCountProbesAsync(string sql)
         {
             Assert.DoesNotContain(await client.QueryAsync(sql), IsError);
@@ -117,7 +119,7 @@ public sealed class ExtensionSweepTests(ExtensionServers servers) : IClassFixtur
         Assert.True(calls.Count > 300, string.Join('\n', calls));
         var freshState = await ObserveAsync(direct);
         await using var pooler = await StartAsync(server);
-        using var next = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
+        using var nextClient = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
         List<string> differences = [];
         foreach (var sql in calls)
         {
@@ -128,7 +130,9 @@ public sealed class ExtensionSweepTests(ExtensionServers servers) : IClassFixtur
                 sql.Replace("'thing'", "'thing_pkey'", StringComparison.Ordinal),
                 sql.Replace("'thing'", "'thing_id_seq'", StringComparison.Ordinal)
             );
-            differences.AddRange((await FindDifferencesAsync(next, freshState)).Select(line => $"{line} after {sql}"));
+            differences.AddRange(
+                (await FindDifferencesAsync(nextClient, freshState)).Select(line => $"{line} after {sql}")
+            );
         }
 
         Assert.Empty(differences);
@@ -137,14 +141,14 @@ public sealed class ExtensionSweepTests(ExtensionServers servers) : IClassFixtur
     /// <summary>Two clients run each of these, one after the other, and get the same result.</summary>
     [Theory]
     [MemberData(nameof(PostgresVersions.ForLongTests), MemberType = typeof(PostgresVersions))]
-    public async Task A_function_does_the_same_for_the_next_client(int version)
+    public async Task A_stateful_function_gives_the_next_client_the_same_result(int version)
     {
         var server = await servers.GetAsync(version);
         using var direct = await RawClient.LogInAsync(server.Port, "app", Users.Admin);
         var freshState = await ObserveAsync(direct);
         await using var pooler = await StartAsync(server);
         var selfConninfo = $"'host=127.0.0.1 port={server.Port} user={Users.Admin} dbname=app'";
-        var backup = version < 15 ? "pg_start_backup('b', true, false)" : "pg_backup_start('b', true)";
+        var startBackupSql = version < 15 ? "pg_start_backup('b', true, false)" : "pg_backup_start('b', true)";
         const string SessionsEndedSql =
             "select count(*) <= 2 from pg_stat_activity where backend_type = 'client backend'";
         List<string> differences = [];
@@ -162,7 +166,7 @@ public sealed class ExtensionSweepTests(ExtensionServers servers) : IClassFixtur
                     "select (pg_copy_physical_replication_slot('kept', 'copied', true)).slot_name",
                     "select (pg_copy_logical_replication_slot('decoded', 'copied', true)).slot_name",
                     "select pg_replication_origin_session_setup('origin')",
-                    $"select {backup} is null",
+                    $"select {startBackupSql} is null",
                     $"select dblink_connect('other', {selfConninfo})",
                     $"do $$ begin perform dblink_connect('other', {selfConninfo}); end $$",
                     $"select query_to_xml('{LeakSql}', true, true, '') is null",
@@ -178,26 +182,28 @@ public sealed class ExtensionSweepTests(ExtensionServers servers) : IClassFixtur
                 ]
         )
         {
-            var first = await RunAndDisconnectAsync(pooler, sql);
-            using (var next = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin))
+            var firstResponse = await RunAndDisconnectAsync(pooler, sql);
+            using (var nextClient = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin))
             {
                 differences.AddRange(
-                    (await FindDifferencesAsync(next, freshState)).Select(line => $"{line} after {sql}")
+                    (await FindDifferencesAsync(nextClient, freshState)).Select(line => $"{line} after {sql}")
                 );
-                await next.TerminateAsync();
+                await nextClient.TerminateAsync();
             }
 
             // A server that dcp has closed holds its replication origin until its process has ended.
             await Eventually.MatchAsync(() => direct.QueryAsync(SessionsEndedSql), haveEnded => haveEnded is ["t"]);
-            var second = await RunAndDisconnectAsync(pooler, sql);
-            if (first.Exists(IsError) || !first.SequenceEqual(second))
-                differences.Add($"{string.Join(", ", first)}; then {string.Join(", ", second)} for {sql}");
+            var secondResponse = await RunAndDisconnectAsync(pooler, sql);
+            if (firstResponse.Exists(IsError) || !firstResponse.SequenceEqual(secondResponse))
+                differences.Add(
+                    $"{string.Join(", ", firstResponse)}; then {string.Join(", ", secondResponse)} for {sql}"
+                );
         }
 
         await RunAndDisconnectAsync(pooler, "select setseed(0.5)");
-        var number = await RunAndDisconnectAsync(pooler, "select random()");
+        var firstRandomValue = await RunAndDisconnectAsync(pooler, "select random()");
         await RunAndDisconnectAsync(pooler, "select setseed(0.5)");
-        Assert.NotEqual(number, await RunAndDisconnectAsync(pooler, "select random()"));
+        Assert.NotEqual(firstRandomValue, await RunAndDisconnectAsync(pooler, "select random()"));
         Assert.Empty(differences);
     }
 

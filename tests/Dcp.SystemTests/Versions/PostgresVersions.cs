@@ -18,9 +18,9 @@ public sealed class PostgresVersions : IAsyncDisposable
     private const int NoVersion = 0;
 
     private readonly ConcurrentDictionary<int, Lazy<Task<PostgresServer>>> _servers = new();
-    private readonly CertificateFiles _files = new();
+    private readonly CertificateFiles _certificates = new();
 
-    private static string Root { get; } = Path.Combine(DcpBinary.Root, "artifacts", "postgres");
+    private static string InstallRoot { get; } = Path.Combine(DcpBinary.Root, "artifacts", "postgres");
 
     /// <summary>
     /// True if the database's account can reach the programs. They cannot be copied elsewhere, because they look for
@@ -32,7 +32,7 @@ public sealed class PostgresVersions : IAsyncDisposable
         {
             if (UnixAccount.ForDatabase() is null)
                 return true;
-            for (DirectoryInfo? directory = new(Root); directory is not null; directory = directory.Parent)
+            for (DirectoryInfo? directory = new(InstallRoot); directory is not null; directory = directory.Parent)
                 if (!directory.UnixFileMode.HasFlag(UnixFileMode.OtherExecute))
                     return false;
             return true;
@@ -52,12 +52,16 @@ public sealed class PostgresVersions : IAsyncDisposable
                     ParseVersions(versionList.Split(' ', StringSplitOptions.RemoveEmptyEntries))
                         .DefaultIfEmpty(NoVersion)
                 );
-            List<int> installed = Directory.Exists(Root)
-                ? [.. ParseVersions(Directory.GetDirectories(Root).Select(path => Path.GetFileName(path))).Order()]
+            List<int> installed = Directory.Exists(InstallRoot)
+                ?
+                [
+                    .. ParseVersions(Directory.GetDirectories(InstallRoot).Select(path => Path.GetFileName(path)))
+                        .Order(),
+                ]
                 : [];
             return installed.Count == 0
                 ? new(NoVersion)
-                : new(installed.Where(one => one == installed[0] || one == installed[^1]));
+                : new(installed.Where(version => version == installed[0] || version == installed[^1]));
         }
     }
 
@@ -76,7 +80,7 @@ public sealed class PostgresVersions : IAsyncDisposable
     public static string GetProgramDirectory(int version)
     {
         Assert.SkipWhen(version == NoVersion, "there is no PostgreSQL in artifacts/postgres: ./test puts it there");
-        var programDirectory = Path.Combine(Root, $"{version}", "bin");
+        var programDirectory = Path.Combine(InstallRoot, $"{version}", "bin");
         Assert.SkipUnless(
             File.Exists(Path.Combine(programDirectory, "postgres")),
             $"PostgreSQL {version} is not in artifacts/postgres: ./test says why"
@@ -92,12 +96,12 @@ public sealed class PostgresVersions : IAsyncDisposable
     {
         foreach (var server in _servers.Values)
             await (await server.Value).DisposeAsync();
-        _files.Dispose();
+        _certificates.Dispose();
     }
 
     private async Task<PostgresServer> StartAsync(int version, string programDirectory)
     {
-        var settings = await _files.IssueForServerAsync($"postgres{version}");
+        var settings = await _certificates.IssueForServerAsync($"postgres{version}");
         settings["shared_preload_libraries"] = "pg_stat_statements";
         return await PostgresServer.StartAsync(
             new PostgresOptions { ProgramDirectory = programDirectory, Settings = settings }
@@ -107,7 +111,9 @@ public sealed class PostgresVersions : IAsyncDisposable
     private static IEnumerable<int> ParseVersions(IEnumerable<string?> names) =>
         names
             .Select(name =>
-                int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var one) ? one : NoVersion
+                int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var version)
+                    ? version
+                    : NoVersion
             )
-            .Where(one => one != NoVersion);
+            .Where(version => version != NoVersion);
 }

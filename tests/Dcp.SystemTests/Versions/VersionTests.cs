@@ -11,10 +11,10 @@ namespace Dcp.SystemTests.Versions;
 /// <summary>Differences between major versions of PostgreSQL, with a real server of each.</summary>
 public sealed class VersionTests(PostgresVersions versions)
 {
-    public static TheoryData<int> Selected => PostgresVersions.Selected;
+    public static TheoryData<int> SelectedVersions => PostgresVersions.Selected;
 
     [Theory]
-    [MemberData(nameof(Selected))]
+    [MemberData(nameof(SelectedVersions))]
     public async Task Every_login_method_works_with_TLS_to_the_server(int version)
     {
         var server = await versions.GetAsync(version);
@@ -42,7 +42,7 @@ public sealed class VersionTests(PostgresVersions versions)
     }
 
     [Theory]
-    [MemberData(nameof(Selected))]
+    [MemberData(nameof(SelectedVersions))]
     public async Task Clients_see_the_parameters_that_the_database_reports_and_their_changes(int version)
     {
         const string ChangeSql =
@@ -57,46 +57,50 @@ public sealed class VersionTests(PostgresVersions versions)
 
         Assert.Equal(await direct.QueryAsync(ChangeSql), await pooled.QueryAsync(ChangeSql));
         Assert.Equal(direct.Parameters, pooled.Parameters);
-        using var next = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
+        using var nextClient = await RawClient.LogInAsync(pooler.Port, "app", Users.Trust);
         Assert.Equal(["on"], await pooled.QueryAsync("show default_transaction_read_only"));
-        Assert.Equal(["off"], await next.QueryAsync("show default_transaction_read_only"));
-        Assert.Equal(["\"$user\", public"], await next.QueryAsync("show search_path"));
+        Assert.Equal(["off"], await nextClient.QueryAsync("show default_transaction_read_only"));
+        Assert.Equal(["\"$user\", public"], await nextClient.QueryAsync("show search_path"));
     }
 
     [Theory]
-    [MemberData(nameof(Selected))]
+    [MemberData(nameof(SelectedVersions))]
     public async Task Settings_and_prepared_statements_follow_their_client_and_reach_no_other(int version)
     {
         var server = await versions.GetAsync(version);
-        var name = $"leaves{version}";
+        var functionName = $"leaves{version}";
         await using (var owner = await server.ConnectAsync("app", Users.Admin))
             await owner.ExecuteAsync(
-                $"create function {name}() returns text language plpgsql as 'begin perform set_config(''shop.tenant'', ''one'', false); return ''''; end'"
+                $"create function {functionName}() returns text language plpgsql as 'begin perform set_config(''shop.tenant'', ''one'', false); return ''''; end'"
             );
         await using var pooler = await StartAsync(server, ("default_pool_size", 1));
-        using var one = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
-        using var other = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
+        using var firstClient = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
+        using var secondClient = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
 
-        await one.QueryAsync("set search_path = pg_catalog; set work_mem = '5MB'; prepare p as select 41 + 1");
-        await one.QueryAsync($"select public.{name}()");
-        Assert.Equal(["4MB"], await other.QueryAsync("show work_mem"));
-        Assert.Equal([""], await other.QueryAsync("select coalesce(current_setting('shop.tenant', true), '')"));
-        Assert.StartsWith("error 26000", (await other.QueryAsync("execute p"))[0], StringComparison.Ordinal);
-        Assert.Equal(["pg_catalog"], await one.QueryAsync("show search_path"));
-        Assert.Equal(["5MB"], await one.QueryAsync("show work_mem"));
-        Assert.Equal(["one"], await one.QueryAsync("select current_setting('shop.tenant', true)"));
-        Assert.Equal(["42"], await one.QueryAsync("execute p"));
+        await firstClient.QueryAsync("set search_path = pg_catalog; set work_mem = '5MB'; prepare p as select 41 + 1");
+        await firstClient.QueryAsync($"select public.{functionName}()");
+        Assert.Equal(["4MB"], await secondClient.QueryAsync("show work_mem"));
+        Assert.Equal([""], await secondClient.QueryAsync("select coalesce(current_setting('shop.tenant', true), '')"));
+        Assert.StartsWith("error 26000", (await secondClient.QueryAsync("execute p"))[0], StringComparison.Ordinal);
+        Assert.Equal(["pg_catalog"], await firstClient.QueryAsync("show search_path"));
+        Assert.Equal(["5MB"], await firstClient.QueryAsync("show work_mem"));
+        Assert.Equal(["one"], await firstClient.QueryAsync("select current_setting('shop.tenant', true)"));
+        Assert.Equal(["42"], await firstClient.QueryAsync("execute p"));
 
-        await one.QueryAsync("create temporary table t(i int); insert into t values (7)");
-        Assert.Equal(["7"], await one.QueryAsync("select i from t"));
-        await one.TerminateAsync();
-        Assert.StartsWith("error 42P01", (await other.QueryAsync("select i from t"))[0], StringComparison.Ordinal);
+        await firstClient.QueryAsync("create temporary table t(i int); insert into t values (7)");
+        Assert.Equal(["7"], await firstClient.QueryAsync("select i from t"));
+        await firstClient.TerminateAsync();
+        Assert.StartsWith(
+            "error 42P01",
+            (await secondClient.QueryAsync("select i from t"))[0],
+            StringComparison.Ordinal
+        );
         Assert.DoesNotContain("catalogs", await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
     }
 
     [Theory]
-    [MemberData(nameof(Selected))]
-    public async Task A_setting_of_a_function_follows_its_client_before_the_functions_are_read(int version)
+    [MemberData(nameof(SelectedVersions))]
+    public async Task A_function_s_setting_follows_its_client_before_the_catalog_is_read(int version)
     {
         var server = await versions.GetAsync(version);
         await using var owner = await server.ConnectAsync("app", Users.Admin);
@@ -106,57 +110,57 @@ public sealed class VersionTests(PostgresVersions versions)
         await using var pooler = await StartAsync(server, ("default_pool_size", 1));
         // The schema query needs this table, and is given up at the first login.
         await owner.ExecuteAsync("begin; lock table pg_extension in access exclusive mode");
-        using var one = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
-        using var other = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
+        using var firstClient = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
+        using var secondClient = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
 
-        Assert.Equal(["1"], await one.QueryAsync($"select early{version}()"));
+        Assert.Equal(["1"], await firstClient.QueryAsync($"select early{version}()"));
         await owner.ExecuteAsync("rollback");
-        Assert.Equal([""], await other.QueryAsync("select coalesce(current_setting('early.tenant', true), '')"));
-        Assert.Equal(["one"], await one.QueryAsync("select current_setting('early.tenant', true)"));
+        Assert.Equal([""], await secondClient.QueryAsync("select coalesce(current_setting('early.tenant', true), '')"));
+        Assert.Equal(["one"], await firstClient.QueryAsync("select current_setting('early.tenant', true)"));
     }
 
     [Theory]
-    [MemberData(nameof(Selected))]
+    [MemberData(nameof(SelectedVersions))]
     public async Task A_setting_of_a_new_function_follows_its_client(int version)
     {
         var server = await versions.GetAsync(version);
         await using var owner = await server.ConnectAsync("app", Users.Admin);
         await using var pooler = await StartAsync(server, ("default_pool_size", 2));
-        using var one = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
-        using var other = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
+        using var firstClient = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
+        using var secondClient = await RawClient.LogInAsync(pooler.Port, "app", Users.Admin);
         // The schema query needs this table, and now has to wait.
         await owner.ExecuteAsync("begin; lock table pg_extension in access exclusive mode");
-        await one.QueryAsync(
+        await firstClient.QueryAsync(
             $"create function fresh{version}() returns int language sql as 'select set_config(''fresh.tenant'', ''one'', false); select 1'"
         );
 
-        Assert.Equal(["1"], await one.QueryAsync($"select fresh{version}()"));
-        Assert.Equal([""], await other.QueryAsync("select coalesce(current_setting('fresh.tenant', true), '')"));
-        Assert.Equal(["one"], await one.QueryAsync("select current_setting('fresh.tenant', true)"));
+        Assert.Equal(["1"], await firstClient.QueryAsync($"select fresh{version}()"));
+        Assert.Equal([""], await secondClient.QueryAsync("select coalesce(current_setting('fresh.tenant', true), '')"));
+        Assert.Equal(["one"], await firstClient.QueryAsync("select current_setting('fresh.tenant', true)"));
         await owner.ExecuteAsync("rollback");
     }
 
     [Theory]
-    [MemberData(nameof(Selected))]
+    [MemberData(nameof(SelectedVersions))]
     public async Task Prepared_statements_with_the_same_name_do_not_collide_on_one_server(int version)
     {
         var server = await versions.GetAsync(version);
         await using var pooler = await StartAsync(server, ("default_pool_size", 1));
-        await using var one = await pooler.ConnectAsync("app");
-        await using var other = await pooler.ConnectAsync("app");
-        await using NpgsqlCommand first = new("select 'one'", one);
-        await using NpgsqlCommand second = new("select 2", other);
-        await first.PrepareAsync(TestContext.Current.CancellationToken);
-        await second.PrepareAsync(TestContext.Current.CancellationToken);
+        await using var firstClient = await pooler.ConnectAsync("app");
+        await using var secondClient = await pooler.ConnectAsync("app");
+        await using NpgsqlCommand firstCommand = new("select 'one'", firstClient);
+        await using NpgsqlCommand secondCommand = new("select 2", secondClient);
+        await firstCommand.PrepareAsync(TestContext.Current.CancellationToken);
+        await secondCommand.PrepareAsync(TestContext.Current.CancellationToken);
         for (var round = 0; round < 3; round++)
         {
-            Assert.Equal("one", await first.ExecuteScalarAsync(TestContext.Current.CancellationToken));
-            Assert.Equal(2, await second.ExecuteScalarAsync(TestContext.Current.CancellationToken));
+            Assert.Equal("one", await firstCommand.ExecuteScalarAsync(TestContext.Current.CancellationToken));
+            Assert.Equal(2, await secondCommand.ExecuteScalarAsync(TestContext.Current.CancellationToken));
         }
     }
 
     [Theory]
-    [MemberData(nameof(Selected))]
+    [MemberData(nameof(SelectedVersions))]
     public async Task Notifications_reach_listening_clients(int version)
     {
         var server = await versions.GetAsync(version);
@@ -164,7 +168,8 @@ public sealed class VersionTests(PostgresVersions versions)
         await using var listener = await pooler.ConnectAsync("app");
         await using var notifier = await pooler.ConnectAsync("app");
         ConcurrentQueue<string> notifications = new();
-        listener.Notification += (_, received) => notifications.Enqueue($"{received.Channel} {received.Payload}");
+        listener.Notification += (_, notification) =>
+            notifications.Enqueue($"{notification.Channel} {notification.Payload}");
 
         await listener.ExecuteAsync("listen news");
         await listener.ExecuteAsync("select 1");
@@ -175,7 +180,7 @@ public sealed class VersionTests(PostgresVersions versions)
     }
 
     [Theory]
-    [MemberData(nameof(Selected))]
+    [MemberData(nameof(SelectedVersions))]
     public async Task A_protocol_3_2_client_gets_a_long_key_that_cancels_its_query(int version)
     {
         var server = await versions.GetAsync(version);
@@ -183,7 +188,7 @@ public sealed class VersionTests(PostgresVersions versions)
         using var client = await WireClient.ConnectAsync(pooler.Port);
 
         Assert.True(
-            await client.StartAsync(
+            await client.TryLogInAsync(
                 new WireScript
                 {
                     CustomStartup = output =>
@@ -197,15 +202,15 @@ public sealed class VersionTests(PostgresVersions versions)
             )
         );
         Assert.Contains(client.Received, line => line.Contains("key of 32 bytes", StringComparison.Ordinal));
-        await using var sleeper = await pooler.ConnectAsync("app");
+        await using var sleepingClient = await pooler.ConnectAsync("app");
         await using var direct = await server.ConnectAsync("app", Users.Admin);
-        await using NpgsqlCommand sleep = new("select pg_sleep(100)", sleeper);
-        await sleep.CancelSleepAsync(direct);
+        await using NpgsqlCommand sleepCommand = new("select pg_sleep(100)", sleepingClient);
+        await sleepCommand.CancelSleepAsync(direct);
     }
 
     [Theory]
-    [MemberData(nameof(Selected))]
-    public async Task Reports_have_the_stats_of_the_statistics_views(int version)
+    [MemberData(nameof(SelectedVersions))]
+    public async Task PostgresSource_reads_metrics_from_the_statistics_views(int version)
     {
         var cancellation = TestContext.Current.CancellationToken;
         var server = await versions.GetAsync(version);
@@ -229,35 +234,35 @@ public sealed class VersionTests(PostgresVersions versions)
         // Each process makes its statistics visible a moment later, and not all at the same time.
         string[] expectedMetrics =
         [
-            MetricTable.BlockWrites,
-            MetricTable.Transactions,
-            MetricTable.Queries,
-            MetricTable.OpenSessions,
+            MetricKeys.BlockWrites,
+            MetricKeys.Transactions,
+            MetricKeys.Queries,
+            MetricKeys.OpenSessions,
         ];
-        HashSet<string> actual = [];
+        HashSet<string> seenMetrics = [];
         await Eventually.TrueAsync(
             async () =>
             {
                 await connection.ExecuteAsync("select 1");
                 values.Clear();
                 await source.ReadAsync(values, cancellation);
-                actual.UnionWith(values.Where(pair => pair.Value > 0).Select(pair => pair.Key));
-                return actual.IsSupersetOf(expectedMetrics);
+                seenMetrics.UnionWith(values.Where(pair => pair.Value > 0).Select(pair => pair.Key));
+                return seenMetrics.IsSupersetOf(expectedMetrics);
             },
-            () => $"Missing: {string.Join(", ", expectedMetrics.Except(actual))}",
+            () => $"Missing: {string.Join(", ", expectedMetrics.Except(seenMetrics))}",
             seconds: 30
         );
 
-        Assert.Contains(MetricTable.BlockReads, values);
-        Assert.Contains(MetricTable.WalSyncs, values);
-        Assert.Contains(MetricTable.SessionWrites, values);
+        Assert.Contains(MetricKeys.BlockReads, values);
+        Assert.Contains(MetricKeys.WalSyncs, values);
+        Assert.Contains(MetricKeys.SessionWrites, values);
         Assert.Contains(source.GetStatements(start), statement =>
             statement.Text.Contains($"written{version}", StringComparison.Ordinal) && statement.Calls == 1
         );
     }
 
     [Theory]
-    [MemberData(nameof(Selected))]
+    [MemberData(nameof(SelectedVersions))]
     public async Task A_database_can_be_dropped_though_dcp_keeps_a_server_there(int version)
     {
         var server = await versions.GetAsync(version);
@@ -265,10 +270,10 @@ public sealed class VersionTests(PostgresVersions versions)
         var database = $"visited{version}";
         using var admin = await RawClient.LogInAsync(pooler.Port, "postgres", Users.Admin);
         Assert.Empty(await admin.QueryAsync($"create database {database}"));
-        using (var visitor = await RawClient.LogInAsync(pooler.Port, database, Users.Admin))
+        using (var client = await RawClient.LogInAsync(pooler.Port, database, Users.Admin))
         {
-            Assert.Equal(["1"], await visitor.QueryAsync("select 1"));
-            await visitor.TerminateAsync();
+            Assert.Equal(["1"], await client.QueryAsync("select 1"));
+            await client.TerminateAsync();
         }
 
         Assert.Empty(await admin.QueryAsync($"drop database {database}"));

@@ -134,15 +134,19 @@ public sealed class AlertTests : IDisposable
     public Task An_alert_fires_when_no_node_is_left() =>
         AssertFiringAsync("2m", ["DcpAbsent"], [("up{job=\"else\"}", "1x240")]);
 
-    /// <summary>Samples come each quarter of a minute.</summary>
-    private async Task AssertFiringAsync(string evalTime, string[] alerts, (string Series, string Values)[] input)
+    /// <summary>Asserts which alerts fire for series with one sample every 15 seconds.</summary>
+    private async Task AssertFiringAsync(
+        string evalTime,
+        string[] expectedAlerts,
+        (string Series, string Values)[] inputSeries
+    )
     {
         var path = Path.Combine(_directory, "test.yml");
-        var expected =
-            alerts.Length == 0
+        var expectedSamples =
+            expectedAlerts.Length == 0
                 ? "[]"
                 : string.Concat(
-                    alerts.Select(alert => $"\n          - {{ labels: '{{alertname=\"{alert}\"}}', value: 1 }}")
+                    expectedAlerts.Select(alert => $"\n          - {{ labels: '{{alertname=\"{alert}\"}}', value: 1 }}")
                 );
         await File.WriteAllTextAsync(
             path,
@@ -152,12 +156,12 @@ public sealed class AlertTests : IDisposable
             tests:
               - interval: 15s
                 input_series: {string.Concat(
-                input.Select(one => $"\n      - {{ series: '{one.Series}', values: '{one.Values}' }}")
+                inputSeries.Select(series => $"\n      - {{ series: '{series.Series}', values: '{series.Values}' }}")
             )}
                 promql_expr_test:
                   - expr: count by (alertname) (ALERTS{"{alertstate=\"firing\"}"})
                     eval_time: {evalTime}
-                    exp_samples: {expected}
+                    exp_samples: {expectedSamples}
 
             """,
             TestContext.Current.CancellationToken

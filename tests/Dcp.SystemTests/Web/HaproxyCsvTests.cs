@@ -9,7 +9,7 @@ namespace Dcp.SystemTests.Web;
 public sealed class HaproxyCsvTests(PostgresFixture postgres)
 {
     [Fact]
-    public async Task Columns_stand_where_HAProxy_has_them_and_rows_are_the_same()
+    public async Task Column_order_and_row_values_match_HAProxy_s()
     {
         var (haproxyPort, dcpPort, closedPort) = (Ports.Reserve(), Ports.Reserve(), Ports.Reserve());
         await using var haproxy = await HaproxyProcess.StartAsync(
@@ -53,8 +53,8 @@ public sealed class HaproxyCsvTests(PostgresFixture postgres)
         );
         var dcpStats = await new Balancer("dcp", ports, dcpPort, () => pooler.Log, pooler).GetStatsAsync(HaveChecksRun);
 
-        string[] ourColumns = [.. dcpStats["in/up"].Keys];
-        Assert.Equal(haproxyStats["in/up"].Keys.Take(ourColumns.Length), ourColumns);
+        string[] dcpColumns = [.. dcpStats["in/up"].Keys];
+        Assert.Equal(haproxyStats["in/up"].Keys.Take(dcpColumns.Length), dcpColumns);
         string[] comparedColumns =
         [
             "pxname",
@@ -74,15 +74,15 @@ public sealed class HaproxyCsvTests(PostgresFixture postgres)
             "addr",
             "mode",
         ];
-        foreach (var name in (string[])["up", "down", "unchecked"])
+        foreach (var serverName in (string[])["up", "down", "unchecked"])
         {
             foreach (var column in comparedColumns)
             {
-                if (name == "unchecked" && column.StartsWith("check", StringComparison.Ordinal))
+                if (serverName == "unchecked" && column.StartsWith("check", StringComparison.Ordinal))
                     continue;
                 Assert.True(
-                    haproxyStats[$"in/{name}"][column] == dcpStats[$"in/{name}"][column],
-                    $"{name}, {column}: HAProxy says '{haproxyStats[$"in/{name}"][column]}', dcp '{dcpStats[$"in/{name}"][column]}'"
+                    haproxyStats[$"in/{serverName}"][column] == dcpStats[$"in/{serverName}"][column],
+                    $"{serverName}, {column}: HAProxy says '{haproxyStats[$"in/{serverName}"][column]}', dcp '{dcpStats[$"in/{serverName}"][column]}'"
                 );
             }
         }

@@ -24,7 +24,7 @@ public sealed class HostileRequestTests(PostgresFixture postgres)
         await pooler.WaitForLogAsync("(web)");
         await using var client = await pooler.ConnectAsync();
         var hostileCredentials = Convert.ToBase64String("evil\nFORGED line\u001b[31m<script>:x"u8.ToArray());
-        const string action = """{"action":"drain","name":"in/a\nFORGED line\u001b[31m<script>"}""";
+        const string hostileActionJson = """{"action":"drain","name":"in/a\nFORGED line\u001b[31m<script>"}""";
         (string Request, int[] Statuses)[] requests =
         [
             ($"GET / HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Long: {new string('x', 40_000)}\r\n\r\n", [431, 0]),
@@ -46,7 +46,7 @@ public sealed class HostileRequestTests(PostgresFixture postgres)
             ($"GET /metrics HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Basic {hostileCredentials}\r\n\r\n", [401]),
             ("GET /metrics HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Basic !!!\r\n\r\n", [401]),
             (
-                $"POST /api/action HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer {Token}\r\nX-Dcp-Csrf: 1\r\nContent-Type: application/json\r\nContent-Length: {action.Length}\r\n\r\n{action}",
+                $"POST /api/action HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer {Token}\r\nX-Dcp-Csrf: 1\r\nContent-Type: application/json\r\nContent-Length: {hostileActionJson.Length}\r\n\r\n{hostileActionJson}",
                 [409]
             ),
             (
@@ -56,10 +56,10 @@ public sealed class HostileRequestTests(PostgresFixture postgres)
             ("\u0016\u0003\u0001\u0002\0\u0001\0\u0001\u00fc\u0003\u0003", [400, 0]),
             ("\0\0\0\u0008\u0004\u00d2\u0016\u002f", [400, 0]),
         ];
-        foreach (var (request, statuses) in requests)
+        foreach (var (request, allowedStatuses) in requests)
         {
             var (status, response) = await SendAsync(request);
-            Assert.True(statuses.Contains(status), $"{status} for {request[..Math.Min(120, request.Length)]}");
+            Assert.True(allowedStatuses.Contains(status), $"{status} for {request[..Math.Min(120, request.Length)]}");
             Assert.DoesNotContain("<script>", response, StringComparison.Ordinal);
             Assert.Equal("1", await client.ScalarAsync("select 1"));
         }

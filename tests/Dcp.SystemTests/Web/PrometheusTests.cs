@@ -7,7 +7,7 @@ using Dcp.Workload.Database;
 namespace Dcp.SystemTests.Web;
 
 /// <summary>
-/// The distribution's Prometheus takes the metrics of a running dcp, native histograms too, and answers every query
+/// The distribution's Prometheus scrapes a running dcp, including native histograms, and evaluates every query
 /// of docs/grafana.
 /// </summary>
 public sealed partial class PrometheusTests(PostgresFixture postgres)
@@ -16,7 +16,7 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
     private const string Token = "0123456789abcdef";
 
     /// <summary>Panels that are empty when all is well.</summary>
-    private static readonly string[] s_mayBeEmpty = ["Targets down", "Not ready"];
+    private static readonly string[] s_panelsAllowedEmpty = ["Targets down", "Not ready"];
 
     private readonly int _prometheusPort = Ports.Reserve();
 
@@ -65,12 +65,12 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
         );
 
         using CancellationTokenSource stop = new();
-        var load = LoadAsync(pooler, frontendPort, stop.Token);
+        var load = GenerateLoadAsync(pooler, frontendPort, stop.Token);
         await PollUntilAsync("scrapes succeed", async http => await QueryValuesAsync(http, "up") is [1]);
         foreach (var (panel, expression) in ReadPanels())
         {
             await PollUntilAsync($"{panel}: {expression}", async http =>
-                (await QueryValuesAsync(http, expression)).Count > 0 || s_mayBeEmpty.Contains(panel)
+                (await QueryValuesAsync(http, expression)).Count > 0 || s_panelsAllowedEmpty.Contains(panel)
             );
         }
 
@@ -134,7 +134,7 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
     /// <summary>
     /// Generates load for every panel until canceled: pools, a frontend, closed connections.
     /// </summary>
-    private static async Task LoadAsync(PoolerProcess pooler, int frontendPort, CancellationToken stop)
+    private static async Task GenerateLoadAsync(PoolerProcess pooler, int frontendPort, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
@@ -157,7 +157,7 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
                 continue;
             foreach (var target in targets.EnumerateArray())
             {
-                // What Grafana puts in when nothing is chosen.
+                // Substitutes Grafana's default values for the variables.
                 var expression = target
                     .GetProperty("expr")
                     .GetString()!
@@ -198,11 +198,11 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
         return document.RootElement.GetProperty("data").Clone();
     }
 
-    /// <summary>Asks again and again, for two minutes at least; Prometheus may not be up yet.</summary>
+    /// <summary>Polls the condition for at least two minutes, because Prometheus may not be up yet.</summary>
     private async Task PollUntilAsync(string description, Func<HttpClient, Task<bool>> condition)
     {
         using HttpClient http = new() { BaseAddress = new Uri($"http://127.0.0.1:{_prometheusPort}/") };
-        var last = "";
+        var lastError = "";
         await Eventually.TrueAsync(
             async () =>
             {
@@ -212,11 +212,11 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
                 }
                 catch (HttpRequestException exception)
                 {
-                    last = exception.Message;
+                    lastError = exception.Message;
                     return false;
                 }
             },
-            () => last,
+            () => lastError,
             seconds: 120,
             source: description
         );

@@ -36,7 +36,7 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
 
     private readonly CancellationTokenSource _stop = new(TimeSpan.FromMinutes(5));
     private readonly List<SimpleQueryClient> _clients = [];
-    private readonly List<Task> _work = [];
+    private readonly List<Task> _loadTasks = [];
 
     public void Dispose()
     {
@@ -52,7 +52,7 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
             new() { Hba = ["local all all trust", "host all all 127.0.0.1/32 trust"] }
         );
         var webPort = Ports.Reserve();
-        await using var pooler = await StartAsync(server, webPort);
+        await using var pooler = await StartPoolerAsync(server, webPort);
         try
         {
             await StartLoadAsync(server.Port, pooler.Port);
@@ -62,7 +62,7 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
                 @"busy\|busy/busy\|.*the database is busy: .* The top statement is ""do \?"""
             );
 
-            // Other tests need the core.
+            // Stops the busy loop, because other tests need the CPU.
             (await pooler.ConsoleAsync("KILL busy")).EnsureSuccess();
             await using (var admin = await server.ConnectAsync("app", Users.Admin))
                 await admin.ExecuteAsync(
@@ -76,7 +76,7 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
                 @"locked\|\d+\|shop\|.*\|running\|.*\|\d+\|\d+\|delete from locked\n"
             );
 
-            var page = await browser.OpenAsync();
+            var page = await browser.OpenPageAsync();
             await page.GoToAsync($"http://127.0.0.1:{webPort}");
             const string findProblemScript =
                 "[...document.querySelectorAll('#problems li.bad button')].find(one => "
@@ -100,7 +100,7 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
         finally
         {
             await _stop.CancelAsync();
-            await Task.WhenAll(_work)
+            await Task.WhenAll(_loadTasks)
                 .ConfigureAwait(
                     ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
                 );
@@ -109,7 +109,7 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
         Assert.DoesNotContain(Secret, await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
     }
 
-    private static async Task<PoolerProcess> StartAsync(PostgresServer server, int webPort)
+    private static async Task<PoolerProcess> StartPoolerAsync(PostgresServer server, int webPort)
     {
         PoolerConfig config = new() { ExtraSections = $"[web]\nlisten = 127.0.0.1:{webPort}" };
         config.Settings["pool_mode"] = "transaction";
@@ -135,9 +135,9 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
         await migration.QueryAsync("begin; update migrated set t = 'b'", _stop.Token);
 
         // A login may need a server, so all clients log in before any pool is full.
-        List<(SimpleQueryClient Client, string Sql)> all = [];
+        List<(SimpleQueryClient Client, string Sql)> clientQueries = [];
         foreach (
-            var (pool, clients, sql) in ((string, int, string)[])
+            var (pool, clientCount, sql) in ((string, int, string)[])
                 [
                     ("small", 2, "select pg_sleep(600)"),
                     ("locked", 2, "delete from locked"),
@@ -147,13 +147,13 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
                 ]
         )
         {
-            for (var i = 0; i < clients; i++)
-                all.Add((await ConnectAsync(poolerPort, pool, "shop"), sql));
+            for (var i = 0; i < clientCount; i++)
+                clientQueries.Add((await ConnectAsync(poolerPort, pool, "shop"), sql));
         }
 
         await job.QueryAsync("begin", _stop.Token);
         await job.QueryAsync($"update locked set t = '{Secret}'", _stop.Token);
-        _work.AddRange(all.Select(one => RepeatAsync(one.Client, one.Sql)));
+        _loadTasks.AddRange(clientQueries.Select(entry => RepeatAsync(entry.Client, entry.Sql)));
     }
 
     private async Task RepeatAsync(SimpleQueryClient client, string sql)

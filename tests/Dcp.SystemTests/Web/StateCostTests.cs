@@ -58,7 +58,7 @@ public sealed class StateCostTests(PostgresFixture postgres, BrowserFixture brow
         );
         Assert.Equal(probes, status.RootElement.GetProperty("pools")[0].GetProperty("questions").GetInt64());
 
-        var page = await browser.OpenAsync();
+        var page = await browser.OpenPageAsync();
         await page.GoToAsync(http.BaseAddress.ToString());
         await page.WaitForFunctionAsync(
             $"() => document.querySelector('#causes').innerText.includes('{Reason}')",

@@ -12,12 +12,24 @@ public sealed class WebClusterTests(PostgresFixture postgres)
     [Fact]
     public async Task Nodes_and_quorum_are_on_the_page()
     {
-        await ClusterHosts.SkipIfImpossibleAsync();
+        await ClusterHosts.SkipIfUnsupportedAsync();
         await using var hosts = await ClusterHosts.StartAsync(2);
         var section = $"{hosts.ClusterSection}\n[web]\nlisten = 127.0.0.1:8404\n";
-        await using var one = await ClusterPooler.StartAsync(hosts, 1, PoolerConfig.For(postgres.Server), section);
-        await using var two = await ClusterPooler.StartAsync(hosts, 2, PoolerConfig.For(postgres.Server), section);
-        await one.WaitForConsoleAsync("SHOW NODES", nodes => nodes.Contains("ha2|2|member", StringComparison.Ordinal));
+        await using var firstNode = await ClusterPooler.StartAsync(
+            hosts,
+            1,
+            PoolerConfig.For(postgres.Server),
+            section
+        );
+        await using var secondNode = await ClusterPooler.StartAsync(
+            hosts,
+            2,
+            PoolerConfig.For(postgres.Server),
+            section
+        );
+        await firstNode.WaitForConsoleAsync("SHOW NODES", nodes =>
+            nodes.Contains("ha2|2|member", StringComparison.Ordinal)
+        );
 
         var cluster = await GetClusterStatusAsync(hosts, 1);
         Assert.Equal(
@@ -30,8 +42,10 @@ public sealed class WebClusterTests(PostgresFixture postgres)
         Assert.True(cluster.GetProperty("quorum").GetBoolean());
         Assert.Equal(JsonValueKind.Null, cluster.GetProperty("manager").ValueKind);
 
-        await two.KillAsync();
-        await one.WaitForConsoleAsync("SHOW NODES", nodes => nodes.Contains("ha2|2|absent", StringComparison.Ordinal));
+        await secondNode.KillAsync();
+        await firstNode.WaitForConsoleAsync("SHOW NODES", nodes =>
+            nodes.Contains("ha2|2|absent", StringComparison.Ordinal)
+        );
         Assert.Equal(
             "absent",
             (await GetClusterStatusAsync(hosts, 1)).GetProperty("nodes")[1].GetProperty("state").GetString()

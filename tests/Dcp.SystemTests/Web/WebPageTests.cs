@@ -17,8 +17,8 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
 {
     private const string HostileText = "<script>alert(1)</script>";
 
-    private readonly List<string> _errors = [];
-    private readonly List<string> _requests = [];
+    private readonly List<string> _browserErrors = [];
+    private readonly List<string> _requestedUrls = [];
     private readonly int _webPort = Ports.Reserve();
     private IPage? _page;
     private PoolerProcess? _pooler;
@@ -47,9 +47,9 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             """;
         _pooler = await DcpProcess.StartAsync(config);
         await _pooler.WaitForLogAsync("(web)");
-        _page = await browser.OpenAsync();
-        _page.Request += (_, e) => _requests.Add(e.Request.Url);
-        _page.PageError += (_, e) => _errors.Add(e.Message);
+        _page = await browser.OpenPageAsync();
+        _page.Request += (_, e) => _requestedUrls.Add(e.Request.Url);
+        _page.PageError += (_, e) => _browserErrors.Add(e.Message);
         _page.Console += (_, e) =>
         {
             // The browser logs every unsuccessful response as an error, including the expected 401 before a login.
@@ -57,7 +57,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
                 e.Message.Type is ConsoleType.Error or ConsoleType.Warning
                 && !e.Message.Text.Contains("401", StringComparison.Ordinal)
             )
-                _errors.Add(e.Message.Text);
+                _browserErrors.Add(e.Message.Text);
         };
     }
 
@@ -73,17 +73,17 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
     [InlineData(1280, "light")]
     [InlineData(1280, "dark")]
     [InlineData(360, "light")]
-    public async Task Everything_is_shown_within_the_window_and_hostile_names_are_text(int width, string scheme)
+    public async Task Everything_is_shown_within_the_window_and_hostile_names_are_text(int width, string colorScheme)
     {
         await using var hostileClient = await Pooler.ConnectAsync(HostileText);
         await hostileClient.ScalarAsync("select 1");
-        await using var busy = await Pooler.ConnectAsync();
-        await busy.ExecuteAsync("begin");
+        await using var busyClient = await Pooler.ConnectAsync();
+        await busyClient.ExecuteAsync("begin");
         await hostileClient.ScalarAsync("select 1 as \"<img src=x onerror=alert(1)>\"");
         await hostileClient.ScalarAsync(
             $"select {string.Join(" + ", Enumerable.Range(0, 60).Select(i => $"length('{i}')"))}"
         );
-        await OpenAsync(width, scheme, "anna");
+        await OpenPageAsync(width, colorScheme, "anna");
         for (var i = 0; i < 20; i++)
             await hostileClient.ScalarAsync("select pg_sleep(0.005)");
 
@@ -92,7 +92,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
                 + ".history').length >= 3 && document.querySelector('#targets .bad')"
         );
         await WaitInPageAsync("[...document.querySelectorAll('.chart p')].some(p => p.textContent.includes('p99'))");
-        await SaveScreenshotAsync($"page-{width}-{scheme}");
+        await SaveScreenshotAsync($"page-{width}-{colorScheme}");
 
         var name = HostileText.Replace("/", "\\/", StringComparison.Ordinal);
         Assert.True(
@@ -129,14 +129,14 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
                     "[...document.querySelectorAll('.scroll')].filter(e => e.scrollWidth > e.clientWidth).length"
                 )
             );
-        Assert.Empty(_errors);
-        Assert.All(_requests, url => Assert.StartsWith(BaseUrl, url, StringComparison.Ordinal));
+        Assert.Empty(_browserErrors);
+        Assert.All(_requestedUrls, url => Assert.StartsWith(BaseUrl, url, StringComparison.Ordinal));
     }
 
     [Theory]
     [InlineData(1280, "light")]
     [InlineData(390, "dark")]
-    public async Task The_cluster_is_shown_with_the_holder_of_each_address(int width, string scheme)
+    public async Task The_cluster_is_shown_with_the_holder_of_each_address(int width, string colorScheme)
     {
         const string ClusterJson = """
             {"quorum":true,"manager":{"coordinator":"ha1","quorum":true,"fencing":true,"maintenance":false},
@@ -164,12 +164,12 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             )}}); return value; };
             """
         );
-        await OpenAsync(width, scheme, "anna");
+        await OpenPageAsync(width, colorScheme, "anna");
         await WaitInPageAsync(
             "document.querySelectorAll('#nodes tbody tr').length === 3 && document.querySelectorAll('#targets "
                 + ".history').length >= 3"
         );
-        await SaveScreenshotAsync($"cluster-{width}-{scheme}");
+        await SaveScreenshotAsync($"cluster-{width}-{colorScheme}");
 
         Assert.Equal(
             "quorum · coordinator ha1 · fencing on",
@@ -197,13 +197,13 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             ) <= 0,
             "the page is wider than its window"
         );
-        Assert.Empty(_errors);
+        Assert.Empty(_browserErrors);
     }
 
     [Fact]
     public async Task Problems_are_at_the_top_and_lead_to_their_rows()
     {
-        await OpenAsync(1280, "light", "ben");
+        await OpenPageAsync(1280, "light", "ben");
         await WaitInPageAsync(
             "[...document.querySelectorAll('#problems li.bad')].some(item => "
                 + "item.textContent.startsWith('Target in/gone has been DOWN for ') && item.textContent.includes('L4CON'))"
@@ -224,28 +224,28 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
         await using var first = await Pooler.ConnectAsync();
         await first.ExecuteAsync("begin");
         await using var second = await Pooler.ConnectAsync();
-        Task waiting = second.ExecuteAsync("select 1");
+        Task waitingQuery = second.ExecuteAsync("select 1");
         await WaitInPageAsync(
             "[...document.querySelectorAll('#problems li.bad')].some(item => item.textContent.includes('1 "
                 + "client is waiting for a server'))"
         );
         await first.ExecuteAsync("commit");
-        await waiting;
+        await waitingQuery;
         await WaitInPageAsync(
             "![...document.querySelectorAll('#problems li')].some(item => item.textContent.includes('waiting for "
                 + "a server'))"
         );
-        Assert.Empty(_errors);
+        Assert.Empty(_browserErrors);
     }
 
     [Fact]
-    public async Task The_name_of_a_pool_leads_to_the_clients_that_hold_its_servers()
+    public async Task Clicking_a_pool_lists_the_clients_that_hold_its_servers()
     {
         await using var holder = await Pooler.ConnectAsync();
         await holder.ExecuteAsync("begin");
         await using var second = await Pooler.ConnectAsync();
-        Task waiting = second.ExecuteAsync("select 1");
-        await OpenAsync(1280, "light", "ben");
+        Task waitingQuery = second.ExecuteAsync("select 1");
+        await OpenPageAsync(1280, "light", "ben");
         await WaitInPageAsync("document.querySelector('#pools .link')");
         await Page.EvaluateExpressionAsync("document.querySelector('#pools .link').click()");
         await WaitInPageAsync(
@@ -255,17 +255,17 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
         await SaveScreenshotAsync("clients");
 
         await holder.ExecuteAsync("commit");
-        await waiting;
+        await waitingQuery;
         await WaitInPageAsync(
             "[...document.querySelectorAll('#clients tbody tr')].every(row => row.cells[1].textContent === 'idle')"
         );
-        Assert.Empty(_errors);
+        Assert.Empty(_browserErrors);
     }
 
     [Fact]
-    public async Task Without_statements_the_page_reports_why()
+    public async Task The_page_explains_an_empty_statement_list()
     {
-        await OpenAsync(600, "light", "ben");
+        await OpenPageAsync(600, "light", "ben");
         await WaitInPageAsync(
             "document.querySelector('#statements-hint').textContent.startsWith('Top statements by database time') && document.querySelector('#statements .empty').checkVisibility()"
         );
@@ -277,14 +277,14 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             "document.querySelector('#statements-hint').textContent.includes('track_statements = 1')"
         );
         await SaveScreenshotAsync("statements-off");
-        Assert.Empty(_errors);
+        Assert.Empty(_browserErrors);
     }
 
     [Fact]
     public async Task The_value_under_the_pointer_is_shown()
     {
         await using var client = await Pooler.ConnectAsync();
-        await OpenAsync(1280, "light", "ben");
+        await OpenPageAsync(1280, "light", "ben");
         await WaitInPageAsync("document.querySelector('#pools .link')");
         for (var i = 0; i < 20; i++)
             await client.ScalarAsync("select pg_sleep(0.001)");
@@ -297,13 +297,13 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
         await WaitInPageAsync(
             $"/ to .*: [0-9]+ \\([0-9]+ %\\)/.test({VisibleFigureScript}.querySelector('p').textContent)"
         );
-        Assert.Empty(_errors);
+        Assert.Empty(_browserErrors);
     }
 
     [Fact]
     public async Task The_page_reports_that_dcp_does_not_answer()
     {
-        await OpenAsync(1280, "light", "ben");
+        await OpenPageAsync(1280, "light", "ben");
         await WaitInPageAsync(
             "document.querySelectorAll('#targets tbody tr').length >= 3 && document.querySelector('#stale').hidden"
         );
@@ -339,7 +339,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
     public async Task States_are_pushed_and_an_operator_pauses_and_resumes_by_keyboard()
     {
         await using var client = await Pooler.ConnectAsync();
-        await OpenAsync(1000, "light", "anna");
+        await OpenPageAsync(1000, "light", "anna");
         await WaitInPageAsync("document.querySelector('#pools td[data-label=state]')?.textContent === 'active'");
 
         await Page.FocusAsync("#pools button[aria-label='Pause app']");
@@ -364,13 +364,13 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
         await WaitInPageAsync(
             "[...document.querySelectorAll('#hour figure')].every(figure => / peak [0-9]/.test(figure.textContent))"
         );
-        Assert.Empty(_errors);
+        Assert.Empty(_browserErrors);
     }
 
     [Fact]
     public async Task An_operator_drains_a_target_and_gives_it_another_weight_by_keyboard()
     {
-        await OpenAsync(1280, "light", "anna");
+        await OpenPageAsync(1280, "light", "anna");
         await WaitInPageAsync("document.querySelector(\"#targets button[aria-label='Weight in/here']\")");
         await Page.FocusAsync("#targets button[aria-label='Weight in/here']");
         await Page.Keyboard.PressAsync("Enter");
@@ -411,7 +411,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             "document.querySelector(\"#targets button[aria-label='Ready in/here']\").click()"
         );
         await WaitInPageAsync("document.querySelector(\"#targets button[aria-label='Drain in/here']\")");
-        Assert.DoesNotContain(_errors, error => !error.Contains("409", StringComparison.Ordinal));
+        Assert.DoesNotContain(_browserErrors, error => !error.Contains("409", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -433,7 +433,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
     }
 
     [Fact]
-    public async Task A_thousand_half_requests_are_bounded_and_disturb_no_query()
+    public async Task Incomplete_HTTP_requests_are_limited_and_disturb_no_query()
     {
         await using var client = await Pooler.ConnectAsync();
         List<Socket> sockets = [];
@@ -475,7 +475,7 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
     }
 
     [Fact]
-    public async Task Readiness_ends_while_the_last_clients_are_waited_for()
+    public async Task A_graceful_shutdown_is_healthy_but_not_ready()
     {
         await using var client = await Pooler.ConnectAsync();
         await WaitForHttpStatusAsync("/health", HttpStatusCode.OK);
@@ -492,11 +492,11 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
 
     private int CountOpenFiles() => Directory.GetFiles($"/proc/{Pooler.Pid}/fd").Length;
 
-    private async Task OpenAsync(int width, string scheme, string user)
+    private async Task OpenPageAsync(int width, string colorScheme, string user)
     {
         await Page.SetViewportAsync(new ViewPortOptions { Width = width, Height = 900 });
         await Page.EmulateMediaFeaturesAsync([
-            new MediaFeatureValue { MediaFeature = MediaFeature.PrefersColorScheme, Value = scheme },
+            new MediaFeatureValue { MediaFeature = MediaFeature.PrefersColorScheme, Value = colorScheme },
         ]);
         await Page.GoToAsync(BaseUrl);
         await LogInAsync(user, Users.Password);

@@ -20,27 +20,27 @@ public sealed class WebTlsTests(PostgresFixture postgres) : IDisposable
     {
         var (certificate, key) = _files.Issue(HostName, addresses: "127.0.0.1");
         await using var pooler = await StartAsync(certificate, key);
-        using HttpsBrowser before = new(_files.AuthorityPath, _port);
-        Assert.Equal("ready\n", await before.GetAsync("/ready"));
-        var firstSerial = before.Serial;
+        using HttpsBrowser firstBrowser = new(_files.AuthorityPath, _port);
+        Assert.Equal("ready\n", await firstBrowser.GetAsync("/ready"));
+        var firstSerial = firstBrowser.CertificateSerial;
 
         _files.Issue(HostName, addresses: "127.0.0.1");
-        Assert.Equal("ready\n", await before.GetAsync("/ready"));
+        Assert.Equal("ready\n", await firstBrowser.GetAsync("/ready"));
         (await pooler.ConsoleAsync("RELOAD")).EnsureSuccess();
-        using HttpsBrowser after = new(_files.AuthorityPath, _port);
-        Assert.Equal("ready\n", await after.GetAsync("/ready"));
-        Assert.NotEqual(firstSerial, after.Serial);
+        using HttpsBrowser secondBrowser = new(_files.AuthorityPath, _port);
+        Assert.Equal("ready\n", await secondBrowser.GetAsync("/ready"));
+        Assert.NotEqual(firstSerial, secondBrowser.CertificateSerial);
 
         // Existing connections stay open.
-        Assert.Equal("ready\n", await before.GetAsync("/ready"));
-        Assert.Equal(firstSerial, before.Serial);
+        Assert.Equal("ready\n", await firstBrowser.GetAsync("/ready"));
+        Assert.Equal(firstSerial, firstBrowser.CertificateSerial);
 
         await File.WriteAllTextAsync(certificate, "no certificate", TestContext.Current.CancellationToken);
         await pooler.ConsoleAsync("RELOAD");
         await pooler.WaitForLogAsync("[web]: ");
-        using HttpsBrowser last = new(_files.AuthorityPath, _port);
-        Assert.Equal("ready\n", await last.GetAsync("/ready"));
-        Assert.Equal(after.Serial, last.Serial);
+        using HttpsBrowser thirdBrowser = new(_files.AuthorityPath, _port);
+        Assert.Equal("ready\n", await thirdBrowser.GetAsync("/ready"));
+        Assert.Equal(secondBrowser.CertificateSerial, thirdBrowser.CertificateSerial);
     }
 
     [Fact]
@@ -52,9 +52,9 @@ public sealed class WebTlsTests(PostgresFixture postgres) : IDisposable
         Assert.Equal("ready\n", await browser.GetAsync("/ready"));
         Assert.Equal(HttpVersion.Version20, browser.Version);
 
-        using HttpClient plain = new();
+        using HttpClient plainHttpClient = new();
         await Assert.ThrowsAnyAsync<HttpRequestException>(() =>
-            plain.GetAsync($"http://127.0.0.1:{_port}/ready", TestContext.Current.CancellationToken)
+            plainHttpClient.GetAsync($"http://127.0.0.1:{_port}/ready", TestContext.Current.CancellationToken)
         );
         using HttpClient untrustingClient = new();
         await Assert.ThrowsAnyAsync<HttpRequestException>(() =>
@@ -73,13 +73,13 @@ public sealed class WebTlsTests(PostgresFixture postgres) : IDisposable
         return pooler;
     }
 
-    /// <summary>A browser's connection, which trusts the test's authority alone.</summary>
+    /// <summary>A browser's connection, which trusts only the test's CA.</summary>
     private sealed class HttpsBrowser : IDisposable
     {
         private readonly HttpClient _http;
         private readonly int _port;
 
-        public HttpsBrowser(string authority, int port)
+        public HttpsBrowser(string caFile, int port)
         {
             _port = port;
             X509ChainPolicy policy = new()
@@ -87,7 +87,7 @@ public sealed class WebTlsTests(PostgresFixture postgres) : IDisposable
                 TrustMode = X509ChainTrustMode.CustomRootTrust,
                 RevocationMode = X509RevocationMode.NoCheck,
             };
-            policy.CustomTrustStore.ImportFromPemFile(authority);
+            policy.CustomTrustStore.ImportFromPemFile(caFile);
             SocketsHttpHandler handler = new()
             {
                 SslOptions = new SslClientAuthenticationOptions
@@ -95,7 +95,7 @@ public sealed class WebTlsTests(PostgresFixture postgres) : IDisposable
                     CertificateChainPolicy = policy,
                     RemoteCertificateValidationCallback = (_, certificate, _, errors) =>
                     {
-                        Serial = certificate?.GetSerialNumberString() ?? "";
+                        CertificateSerial = certificate?.GetSerialNumberString() ?? "";
                         return errors == SslPolicyErrors.None;
                     },
                 },
@@ -108,7 +108,7 @@ public sealed class WebTlsTests(PostgresFixture postgres) : IDisposable
         }
 
         /// <summary>The serial number of the certificate from this connection's handshake.</summary>
-        public string Serial { get; private set; } = "";
+        public string CertificateSerial { get; private set; } = "";
 
         public Version Version { get; private set; } = HttpVersion.Unknown;
 

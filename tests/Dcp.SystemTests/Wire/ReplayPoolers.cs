@@ -12,12 +12,12 @@ public sealed class ReplayPoolers(PostgresFixture postgres) : IAsyncLifetime
     internal const string DirectMode = "direct";
 
     /// <summary>Transaction mode, with the messages of the client and of the server split at random places.</summary>
-    internal const string Split = "split";
+    internal const string SplitMode = "split";
 
     private readonly SharedTempDirectory _files = new();
     private readonly Dictionary<string, PoolerProcess> _poolers = [];
     private readonly Dictionary<string, string> _databases = [];
-    private readonly Dictionary<string, NpgsqlConnection> _admins = [];
+    private readonly Dictionary<string, NpgsqlConnection> _adminConnections = [];
     private readonly Dictionary<string, string> _directResponses = [];
 
     private SplittingRelay? _relay;
@@ -25,24 +25,24 @@ public sealed class ReplayPoolers(PostgresFixture postgres) : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         // The same authentication rules as in the database.
-        var rules = _files["hba.conf"];
-        await File.WriteAllLinesAsync(rules, PostgresOptions.HbaByUser, TestContext.Current.CancellationToken);
-        foreach (var mode in (string[])[DirectMode, Split, .. WireScript.EveryMode])
+        var hbaFile = _files["hba.conf"];
+        await File.WriteAllLinesAsync(hbaFile, PostgresOptions.HbaByUser, TestContext.Current.CancellationToken);
+        foreach (var mode in (string[])[DirectMode, SplitMode, .. WireScript.EveryMode])
         {
             _databases[mode] = await postgres.CreateDatabaseAsync();
-            _admins[mode] = await postgres.ConnectAsync(_databases[mode], Users.Admin);
-            await _admins[mode].ExecuteAsync("set client_min_messages = error");
+            _adminConnections[mode] = await postgres.ConnectAsync(_databases[mode], Users.Admin);
+            await _adminConnections[mode].ExecuteAsync("set client_min_messages = error");
             if (mode == DirectMode)
                 continue;
             var config = PoolerConfig.For(
                 postgres.Server,
                 ("default_pool_size", mode == "session" ? 5 : 2),
-                ("pool_mode", mode == Split ? "transaction" : mode),
+                ("pool_mode", mode == SplitMode ? "transaction" : mode),
                 ("ignore_startup_parameters", ""),
                 ("auth_type", "hba"),
-                ("auth_hba_file", rules)
+                ("auth_hba_file", hbaFile)
             );
-            if (mode == Split)
+            if (mode == SplitMode)
             {
                 _relay = new SplittingRelay(postgres.Port);
                 config.Databases["*"] = $"host=127.0.0.1 port={_relay.Port}";
@@ -54,7 +54,7 @@ public sealed class ReplayPoolers(PostgresFixture postgres) : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var admin in _admins.Values)
+        foreach (var admin in _adminConnections.Values)
             await admin.DisposeAsync();
         foreach (var pooler in _poolers.Values)
             await pooler.DisposeAsync();
@@ -64,10 +64,10 @@ public sealed class ReplayPoolers(PostgresFixture postgres) : IAsyncLifetime
 
     internal int GetPort(string mode) => mode == DirectMode ? postgres.Port : _poolers[mode].Port;
 
-    /// <summary>The database of a mode, without the tables that the script before has made.</summary>
+    /// <summary>Empties a mode's database, runs the setup SQL, and returns the database's name.</summary>
     internal async Task<string> ResetDatabaseAsync(string mode, string setupSql)
     {
-        var admin = _admins[mode];
+        var admin = _adminConnections[mode];
         await admin.ExecuteAsync(
             "drop schema public cascade; create schema public; grant all on schema public to public"
         );

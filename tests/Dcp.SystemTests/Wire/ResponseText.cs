@@ -55,7 +55,7 @@ internal static class ResponseText
     {
         var copy = body.ToArray();
         var position = 2;
-        for (int left = BinaryPrimitives.ReadInt16BigEndian(copy); left > 0; left--)
+        for (int remainingColumns = BinaryPrimitives.ReadInt16BigEndian(copy); remainingColumns > 0; remainingColumns--)
         {
             position = Array.IndexOf(copy, (byte)0, position) + 1;
             copy.AsSpan(position, 4).Clear();

@@ -113,7 +113,7 @@ public sealed class SameTextTests(PostgresFixture postgres) : IAsyncLifetime
         var (setSql, values, sql) = s_cases[name];
         WireClient[] clients = [.. await Task.WhenAll(values.Select(_ => WireClient.ConnectAsync(port)))];
         foreach (var client in clients)
-            Assert.True(await client.StartAsync(new WireScript { User = "postgres" }, _database));
+            Assert.True(await client.TryLogInAsync(new WireScript { User = "postgres" }, _database));
         string[] parameters = sql.Contains('$', StringComparison.Ordinal) ? ["1"] : [];
         for (var round = 0; round < 2; round++)
         {

@@ -25,24 +25,25 @@ internal static class Send
 
     internal static Action<IBufferWriter<byte>> Query(string sql) => output => FrontendMessages.WriteQuery(output, sql);
 
-    internal static Action<IBufferWriter<byte>> Parse(string name, string sql, params int[] types) =>
-        output => FrontendMessages.WriteParse(output, name, sql, types);
+    internal static Action<IBufferWriter<byte>> Parse(string name, string sql, params int[] parameterOids) =>
+        output => FrontendMessages.WriteParse(output, name, sql, parameterOids);
 
-    internal static Action<IBufferWriter<byte>> Bind(string name, params string[] values) =>
-        BindPortal("", name, values);
+    internal static Action<IBufferWriter<byte>> Bind(string statement, params string[] values) =>
+        BindPortal("", statement, values);
 
-    internal static Action<IBufferWriter<byte>> BindPortal(string portal, string name, params string[] values) =>
-        output => FrontendMessages.WriteBind(output, portal, name, [], [.. values.Select(Encoding.UTF8.GetBytes)], []);
+    internal static Action<IBufferWriter<byte>> BindPortal(string portal, string statement, params string[] values) =>
+        output =>
+            FrontendMessages.WriteBind(output, portal, statement, [], [.. values.Select(Encoding.UTF8.GetBytes)], []);
 
     /// <summary>
     /// A Bind with explicit formats: 0 for text, 1 for binary. A null value is SQL NULL.
     /// </summary>
     internal static Action<IBufferWriter<byte>> BindWithFormats(
-        string name,
-        short[] formats,
+        string statement,
+        short[] parameterFormats,
         byte[]?[] values,
         short[] resultFormats
-    ) => output => FrontendMessages.WriteBind(output, "", name, formats, values, resultFormats);
+    ) => output => FrontendMessages.WriteBind(output, "", statement, parameterFormats, values, resultFormats);
 
     internal static Action<IBufferWriter<byte>> ExecutePortal(string portal, int maxRows = 0) =>
         output => FrontendMessages.WriteExecute(output, Encoding.UTF8.GetBytes(portal), maxRows);
@@ -81,7 +82,7 @@ internal static class Send
     internal static Action<IBufferWriter<byte>> WaitFor(BackendCode code, int count = 1) =>
         new WaitMarker(code, count).Write;
 
-    /// <summary>Bytes as they are.</summary>
+    /// <summary>Sends the bytes unchanged.</summary>
     internal static Action<IBufferWriter<byte>> Raw(params byte[] bytes) => output => output.Write(bytes);
 
     /// <summary>A message with any type and body. Its length field has the given value, or the correct one.</summary>
@@ -102,8 +103,8 @@ internal static class Send
     /// </summary>
     internal static (BackendCode Code, int Count) GetExpectedEnd(Action<IBufferWriter<byte>>[] step)
     {
-        if (step.LastOrDefault(message => message.Target is WaitMarker)?.Target is WaitMarker awaited)
-            return (awaited.Code, awaited.Count);
+        if (step.LastOrDefault(message => message.Target is WaitMarker)?.Target is WaitMarker marker)
+            return (marker.Code, marker.Count);
         return (BackendCode.ReadyForQuery, step.Count(EndsWithReadyForQuery));
     }
 

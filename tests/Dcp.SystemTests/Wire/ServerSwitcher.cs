@@ -19,14 +19,14 @@ internal sealed class ServerSwitcher : IDisposable
             await WireClient.LogInAsync(port, database),
             await WireClient.LogInAsync(port, database)
         );
-        await switcher.HoldAsync(switcher._clients[0]);
+        await switcher.HoldServerAsync(switcher._clients[0]);
         return switcher;
     }
 
     /// <summary>Occupies the free server and releases the other one.</summary>
     internal async Task SwitchAsync()
     {
-        await HoldAsync(_clients[1 - _holderIndex]);
+        await HoldServerAsync(_clients[1 - _holderIndex]);
         await _clients[_holderIndex].SendMessagesAsync(Send.Query("commit"));
         await _clients[_holderIndex].ReadUntilAsync(BackendCode.ReadyForQuery, 1);
         _holderIndex = 1 - _holderIndex;
@@ -38,7 +38,7 @@ internal sealed class ServerSwitcher : IDisposable
             client.Dispose();
     }
 
-    private async Task HoldAsync(WireClient client)
+    private async Task HoldServerAsync(WireClient client)
     {
         await client.SendMessagesAsync(Send.Query("begin"), Send.Parse("", "select 'not yours'"), Send.Sync);
         await client.ReadUntilAsync(BackendCode.ReadyForQuery, 2);

@@ -18,9 +18,9 @@ internal sealed class WireClient : IDisposable
     private readonly byte[] _buffer = new byte[64 * 1024];
     private readonly ArrayBufferWriter<byte> _authResponse = new();
     private BackendLogin? _login;
-    private Action<IBufferWriter<byte>>? _firstAuthResponse;
+    private Action<IBufferWriter<byte>>? _customAuthResponse;
     private Splitter? _splitter;
-    private int _consumedCount;
+    private int _consumedMessageCount;
 
     /// <summary>The received messages, in order.</summary>
     internal List<string> Received { get; } = [];
@@ -37,21 +37,21 @@ internal sealed class WireClient : IDisposable
     internal static async Task<WireClient> LogInAsync(int port, string database)
     {
         var client = await ConnectAsync(port);
-        Assert.True(await client.StartAsync(new WireScript(), database), string.Join('\n', client.Received));
+        Assert.True(await client.TryLogInAsync(new WireScript(), database), string.Join('\n', client.Received));
         client.Received.Clear();
-        client._consumedCount = 0;
+        client._consumedMessageCount = 0;
         return client;
     }
 
     /// <summary>
     /// Sends the script's startup packet and reads the response. Returns false if the connection has ended.
     /// </summary>
-    internal async Task<bool> StartAsync(WireScript script, string database)
+    internal async Task<bool> TryLogInAsync(WireScript script, string database)
     {
         _login = script.Password is null
             ? null
             : new BackendLogin(ServerCredentials.FromPassword(script.User, script.Password));
-        _firstAuthResponse = script.AuthResponse;
+        _customAuthResponse = script.AuthResponse;
         return await SendMessagesAsync(output => script.WriteStartup(output, database))
             && await ReadUntilAsync(BackendCode.ReadyForQuery, 1);
     }
@@ -77,13 +77,13 @@ internal sealed class WireClient : IDisposable
     }
 
     /// <summary>
-    /// Reads on until so many messages of a kind have come. False: the connection ended, which is noted too.
+    /// Reads until that many messages of a type have arrived. Returns false, and records it, if the connection ends.
     /// </summary>
     internal async Task<bool> ReadUntilAsync(BackendCode code, int count)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         timeout.CancelAfter(TimeSpan.FromSeconds(60));
-        while (Received.Skip(_consumedCount).Count(line => line[0] == (char)code) < count)
+        while (Received.Skip(_consumedMessageCount).Count(line => line[0] == (char)code) < count)
         {
             try
             {
@@ -96,8 +96,8 @@ internal sealed class WireClient : IDisposable
             }
         }
 
-        Assert.InRange(Received.Skip(_consumedCount).Count(line => line[0] == (char)code), 0, count);
-        _consumedCount = Received.Count;
+        Assert.InRange(Received.Skip(_consumedMessageCount).Count(line => line[0] == (char)code), 0, count);
+        _consumedMessageCount = Received.Count;
         return true;
     }
 
@@ -148,13 +148,13 @@ internal sealed class WireClient : IDisposable
 
     private void RespondToAuth(ReadOnlySpan<byte> request)
     {
-        if (_firstAuthResponse is { } custom)
-            custom(_authResponse);
+        if (_customAuthResponse is { } writeResponse)
+            writeResponse(_authResponse);
         else
             _login?.Receive((byte)BackendCode.Authentication, request, _authResponse);
-        if (_firstAuthResponse is not null)
+        if (_customAuthResponse is not null)
             _login = null;
-        _firstAuthResponse = null;
+        _customAuthResponse = null;
     }
 
     private void HandleInput(ReadOnlySpan<byte> bytes)

@@ -17,7 +17,7 @@ public sealed class WireReplayTests(ReplayPoolers poolers) : IClassFixture<Repla
                 foreach (var mode in script.Modes)
                     data.Add(name, mode);
                 if (script.Modes.Contains("transaction"))
-                    data.Add(name, ReplayPoolers.Split);
+                    data.Add(name, ReplayPoolers.SplitMode);
             }
 
             return data;
@@ -41,12 +41,12 @@ public sealed class WireReplayTests(ReplayPoolers poolers) : IClassFixture<Repla
         var database = await poolers.ResetDatabaseAsync(mode, script.SetupSql);
         using var client = await WireClient.ConnectAsync(
             poolers.GetPort(mode),
-            mode == ReplayPoolers.Split ? new Splitter(TestContext.Current.Test!.TestDisplayName) : null
+            mode == ReplayPoolers.SplitMode ? new Splitter(TestContext.Current.Test!.TestDisplayName) : null
         );
-        if (await client.StartAsync(script, database))
+        if (await client.TryLogInAsync(script, database))
         {
             using var switcher =
-                mode is "transaction" or ReplayPoolers.Split && !script.PinsServer
+                mode is "transaction" or ReplayPoolers.SplitMode && !script.PinsServer
                     ? await ServerSwitcher.StartAsync(poolers.GetPort(mode), database)
                     : null;
             foreach (var step in script.Steps)

@@ -25,7 +25,9 @@ internal sealed record WireScript(params Action<IBufferWriter<byte>>[][] Steps)
 
     internal string User { get; init; } = Users.Trust;
 
-    /// <summary>The client's password, for any authentication method. Null: it does not know any method.</summary>
+    /// <summary>
+    /// The client's password, for any authentication method. Null if the client answers no authentication request.
+    /// </summary>
     internal string? Password { get; init; }
 
     /// <summary>Sent in place of the client's first authentication response.</summary>

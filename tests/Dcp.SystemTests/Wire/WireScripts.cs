@@ -2,7 +2,7 @@ using Dcp.SystemTests.Wire.Scripts;
 
 namespace Dcp.SystemTests.Wire;
 
-/// <summary>All that is replayed, by name.</summary>
+/// <summary>All replay scripts, by name.</summary>
 internal static class WireScripts
 {
     internal static IReadOnlyDictionary<string, WireScript> All { get; } =

@@ -102,7 +102,7 @@ public sealed class CompareCommandTests(FlightsFixture flights, PostgresFixture 
     }
 
     [Fact]
-    public async Task A_target_whose_work_fails_is_not_called_fast()
+    public async Task A_target_with_failed_operations_is_not_reported_as_faster()
     {
         var script = Path.Combine(_directory, "pay.sql");
         await File.WriteAllTextAsync(

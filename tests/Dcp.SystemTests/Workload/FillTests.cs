@@ -25,12 +25,12 @@ public sealed class FillTests(PostgresFixture postgres)
         CREATE TABLE passports (person bigint PRIMARY KEY REFERENCES people, number char(9) UNIQUE NOT NULL);
         """;
 
-    private static async Task<List<string>> FillAsync(string uri, string rows, params string[] values)
+    private static async Task<List<string>> FillAsync(string uri, string rowCounts, params string[] columnValues)
     {
         ProgressLines progress = new();
         await SchemaFiller.RunAsync(
             uri,
-            FillOptions.Parse(rows, values, seed: 1),
+            FillOptions.Parse(rowCounts, columnValues, seed: 1),
             progress,
             TestContext.Current.CancellationToken
         );

@@ -28,6 +28,6 @@ public sealed class FlightsFixture(PostgresFixture postgres) : IAsyncLifetime
         $"postgresql://{user}:{System.Uri.EscapeDataString(Users.Password)}@127.0.0.1:{port}/{database}?sslmode=disable";
 
     /// <returns>The progress messages.</returns>
-    internal static Task<IReadOnlyList<string>> InitAsync(string uri, int flights) =>
-        WorkloadDatabase.InitAsync("flights", uri, ("flights", $"{flights}"));
+    internal static Task<IReadOnlyList<string>> InitAsync(string uri, int flightCount) =>
+        WorkloadDatabase.InitAsync("flights", uri, ("flights", $"{flightCount}"));
 }

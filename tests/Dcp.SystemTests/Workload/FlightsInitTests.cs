@@ -70,13 +70,13 @@ public sealed class FlightsInitTests(PostgresFixture postgres)
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         await connection.ExecuteAsync("create table planes (tail text); insert into planes values ('D-ABCD')");
 
-        var rejected = await Assert.ThrowsAsync<BadInputException>(() =>
+        var error = await Assert.ThrowsAsync<BadInputException>(() =>
             FlightsFixture.InitAsync(FlightsFixture.GetUri(postgres.Port, database), 100)
         );
 
         Assert.Contains(
             "table planes already exists and was not created by this workload",
-            rejected.Message,
+            error.Message,
             StringComparison.Ordinal
         );
         Assert.Equal("D-ABCD", await connection.ScalarAsync("select tail from planes"));

@@ -7,18 +7,18 @@ namespace Dcp.SystemTests.Workload;
 /// <summary>
 /// Workers as tasks of this process, over real pipes: they behave like worker processes, but need no built executable.
 /// </summary>
-/// <param name="lag">Each worker starts this much later than the one before it.</param>
-internal sealed class InProcessLauncher(TimeSpan lag = default) : IWorkerLauncher
+/// <param name="startInterval">Each worker starts this much later than the one before it.</param>
+internal sealed class InProcessLauncher(TimeSpan startInterval = default) : IWorkerLauncher
 {
-    public IWorkerChannel Start(int index) => new Channel(lag * index);
+    public IWorkerChannel Start(int index) => new WorkerTaskChannel(startInterval * index);
 
-    private sealed class Channel : IWorkerChannel
+    private sealed class WorkerTaskChannel : IWorkerChannel
     {
         private readonly AnonymousPipeServerStream _toWorker = new(PipeDirection.Out);
         private readonly AnonymousPipeServerStream _fromWorker = new(PipeDirection.In);
         private readonly Task _worker;
 
-        public Channel(TimeSpan delay)
+        public WorkerTaskChannel(TimeSpan delay)
         {
             StreamReader input = new(new AnonymousPipeClientStream(PipeDirection.In, _toWorker.ClientSafePipeHandle));
             StreamWriter output = new(
@@ -38,7 +38,7 @@ internal sealed class InProcessLauncher(TimeSpan lag = default) : IWorkerLaunche
 
         public TextReader Output { get; }
 
-        public async Task<string?> CompleteAsync()
+        public async Task<string?> WaitForExitAsync()
         {
             await _worker;
             return null;

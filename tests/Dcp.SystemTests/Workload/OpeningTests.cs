@@ -20,7 +20,7 @@ public sealed class OpeningTests(FlightsFixture flights) : IClassFixture<Flights
             Workers = 2,
             Iterations = 40,
             // The first worker could take all connections before the second has one.
-            Launcher = new InProcessLauncher(lag: TimeSpan.FromSeconds(0.5)),
+            Launcher = new InProcessLauncher(startInterval: TimeSpan.FromSeconds(0.5)),
         };
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class OpeningTests(FlightsFixture flights) : IClassFixture<Flights
         await progress.RaiseTask!;
 
         Assert.Null(result.Partial);
-        Assert.Equal((0, 40), (progress.CyclesBefore, result.Operations[0].Count));
+        Assert.Equal((0, 40), (progress.CyclesBeforeRaise, result.Operations[0].Count));
         Assert.Equal(2 * ConnectionLimit, result.Connect.Count);
         Assert.Equal(["__connect__"], result.Errors.Select(e => e.Operation).Distinct());
         Assert.True(result.StartTime >= progress.RaisedAt, "the clock ran while connections were missing");
@@ -84,7 +84,7 @@ public sealed class OpeningTests(FlightsFixture flights) : IClassFixture<Flights
     {
         await SetConnectionLimitAsync(-1);
         await using var connection = await flights.ConnectAsync();
-        var before = await connection.ScalarAsync("select clock_timestamp()::text");
+        var timeBeforeRun = await connection.ScalarAsync("select clock_timestamp()::text");
         var result = await new WorkloadRunner(TimeProvider.System).RunAsync(
             Options with
             {
@@ -100,7 +100,7 @@ public sealed class OpeningTests(FlightsFixture flights) : IClassFixture<Flights
         Assert.NotEqual(
             "0",
             await connection.ScalarAsync(
-                $"select count(*) from flight_status where updated_at > '{before}' and updated_at < '{result.StartTime:O}'"
+                $"select count(*) from flight_status where updated_at > '{timeBeforeRun}' and updated_at < '{result.StartTime:O}'"
             )
         );
         Assert.Equal("3.5", result.Options["warmup"]);
@@ -121,14 +121,14 @@ public sealed class OpeningTests(FlightsFixture flights) : IClassFixture<Flights
 
         public DateTimeOffset RaisedAt { get; private set; }
 
-        public long CyclesBefore { get; private set; }
+        public long CyclesBeforeRaise { get; private set; }
 
         public void Report(RunProgress value)
         {
             if (RaiseTask is not null || value.OpenConnections < ConnectionLimit)
                 return;
-            Assert.Equal(RunPhase.Opening, value.Phase);
-            CyclesBefore = value.Cycles;
+            Assert.Equal(RunPhase.Connecting, value.Phase);
+            CyclesBeforeRaise = value.Cycles;
             RaisedAt = TimeProvider.System.GetUtcNow();
             RaiseTask = tests.SetConnectionLimitAsync(-1);
         }

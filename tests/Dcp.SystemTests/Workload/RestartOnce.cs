@@ -10,7 +10,7 @@ namespace Dcp.SystemTests.Workload;
 internal sealed class RestartOnce(PostgresServer server, int connections, CancellationTokenSource stop)
     : IProgress<RunProgress>
 {
-    private const int RequiredReports = 5;
+    private const int RequiredHealthyReports = 5;
 
     private bool _hasRestarted;
     private int _healthyReports;
@@ -23,26 +23,26 @@ internal sealed class RestartOnce(PostgresServer server, int connections, Cancel
     /// <summary>Kills the server, as a power cut would, instead of stopping it.</summary>
     public bool KillsServer { get; init; }
 
-    public Task? Completion { get; private set; }
+    public Task? RestartTask { get; private set; }
 
-    public long CyclesBefore { get; private set; }
+    public long CyclesBeforeRestart { get; private set; }
 
-    public long CyclesAfter { get; private set; }
+    public long CyclesAtEnd { get; private set; }
 
     public void Report(RunProgress value)
     {
-        if (Completion is null && value.Cycles > 0)
-            Completion = RunAsync();
+        if (RestartTask is null && value.Cycles > 0)
+            RestartTask = RestartAsync();
         if (!Volatile.Read(ref _hasRestarted))
-            CyclesBefore = value.Cycles;
-        else if (value.OpenConnections != connections || value.Cycles <= CyclesBefore)
+            CyclesBeforeRestart = value.Cycles;
+        else if (value.OpenConnections != connections || value.Cycles <= CyclesBeforeRestart)
             _healthyReports = 0;
-        else if (++_healthyReports == RequiredReports)
+        else if (++_healthyReports == RequiredHealthyReports)
             stop.Cancel();
-        CyclesAfter = value.Cycles;
+        CyclesAtEnd = value.Cycles;
     }
 
-    private async Task RunAsync()
+    private async Task RestartAsync()
     {
         await (KillsServer ? server.KillAsync() : server.StopAsync());
         await server.RestartAsync();

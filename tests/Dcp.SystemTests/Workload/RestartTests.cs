@@ -8,7 +8,7 @@ namespace Dcp.SystemTests.Workload;
 public sealed class RestartTests
 {
     [Fact]
-    public async Task A_run_continues_when_the_database_restarts_and_counts_the_errors_by_state()
+    public async Task A_run_survives_a_database_restart_and_counts_errors_by_SQLSTATE()
     {
         await using var server = await PostgresServer.StartAsync();
         var uri = FlightsFixture.GetUri(server.Port, "app");
@@ -27,10 +27,10 @@ public sealed class RestartTests
         };
 
         var result = await new WorkloadRunner(TimeProvider.System).RunAsync(options, restart, stop.Token);
-        await restart.Completion!;
+        await restart.RestartTask!;
 
         Assert.Equal("interrupted", result.Partial);
-        Assert.True(restart.CyclesAfter > restart.CyclesBefore, "no cycle ended after the restart");
+        Assert.True(restart.CyclesAtEnd > restart.CyclesBeforeRestart, "no cycle ended after the restart");
         Assert.InRange(result.Reconnects, 6, 12);
         Assert.Contains(result.Errors, e => e.Operation != "__connect__" && e.SqlState is "57P01" or "-----");
         Assert.All(result.Errors, e => Assert.Contains(e.SqlState, (string[])["57P01", "57P03", "-----"]));

@@ -28,10 +28,10 @@ public sealed class RunSamplingTests : IAsyncLifetime
     [Fact]
     public async Task Statements_are_counted_and_the_database_is_sampled_at_work()
     {
-        await using var source = NpgsqlDataSource.Create(
+        await using var dataSource = NpgsqlDataSource.Create(
             $"Host=127.0.0.1;Port={Postgres.Port};Username={Postgres.User};Password={Postgres.UserPassword};Database={Postgres.Database};Timeout=60;Command Timeout=60"
         );
-        await using var connection = await source.OpenConnectionAsync(Cancellation);
+        await using var connection = await dataSource.OpenConnectionAsync(Cancellation);
         await ExecuteAsync(connection, "create table numbers (id int primary key, n int)");
 
         var sampling = await RunSampling.StartAsync(
@@ -50,15 +50,19 @@ public sealed class RunSamplingTests : IAsyncLifetime
             await WaitForSamplesAsync(3);
             await ExecuteAsync(connection, "commit");
 
-            var result = await sampling.AddToAsync(CreateEmptyResult(start, DateTimeOffset.UtcNow));
+            var result = await sampling.StopAndAddToAsync(CreateEmptyResult(start, DateTimeOffset.UtcNow));
 
-            var insert = Assert.Single(result.Statements, one => one.Text == "insert into numbers values ($1, $2)");
+            var insert = Assert.Single(result.Statements, statement =>
+                statement.Text == "insert into numbers values ($1, $2)"
+            );
             Assert.Equal((100, 100), (insert.Calls, insert.Rows));
-            var update = Assert.Single(result.Statements, one => one.Text == "update numbers set n = n + $1");
+            var update = Assert.Single(result.Statements, statement =>
+                statement.Text == "update numbers set n = n + $1"
+            );
             Assert.Equal((1, 100), (update.Calls, update.Rows));
             Assert.True(update.TotalMs > 0);
-            Assert.DoesNotContain(result.Statements, one =>
-                one.Text.Contains("create table", StringComparison.Ordinal)
+            Assert.DoesNotContain(result.Statements, statement =>
+                statement.Text.Contains("create table", StringComparison.Ordinal)
             );
 
             double[] Values(string metric) =>
@@ -67,25 +71,25 @@ public sealed class RunSamplingTests : IAsyncLifetime
                         .Samples.Where(sample => sample.Values.ContainsKey(metric))
                         .Select(sample => sample.Values[metric]),
                 ];
-            Assert.Contains(1, Values(MetricTable.IdleInTransaction));
-            Assert.All(Values(MetricTable.OpenSessions), open => Assert.Equal(1, open));
+            Assert.Contains(1, Values(MetricKeys.IdleInTransaction));
+            Assert.All(Values(MetricKeys.OpenSessions), open => Assert.Equal(1, open));
             HashSet<string> actual = [.. result.Samples.SelectMany(sample => sample.Values.Keys)];
             string[] expected =
             [
-                MetricTable.Queries,
-                MetricTable.Transactions,
-                MetricTable.NewSessions,
-                MetricTable.OpenTransactions,
-                MetricTable.DatabaseCpu,
-                MetricTable.DatabaseMemory,
-                MetricTable.BlockWrites,
-                MetricTable.WalSyncs,
-                MetricTable.StatementMean,
-                MetricTable.RunQueue,
-                MetricTable.SessionsBeyondCores,
-                MetricTable.WaitsNone,
-                MetricTable.HostCpu,
-                MetricTable.GeneratorCpu,
+                MetricKeys.Queries,
+                MetricKeys.Transactions,
+                MetricKeys.NewSessions,
+                MetricKeys.OpenTransactions,
+                MetricKeys.DatabaseCpu,
+                MetricKeys.DatabaseMemory,
+                MetricKeys.BlockWrites,
+                MetricKeys.WalSyncs,
+                MetricKeys.StatementMean,
+                MetricKeys.RunQueue,
+                MetricKeys.SessionsBeyondCores,
+                MetricKeys.WaitsNone,
+                MetricKeys.HostCpu,
+                MetricKeys.GeneratorCpu,
             ];
             Assert.Empty(expected.Except(actual));
             Assert.Contains("track_wal_io_timing = on", result.Options["server"], StringComparison.Ordinal);
@@ -122,8 +126,8 @@ public sealed class RunSamplingTests : IAsyncLifetime
         await Eventually.TrueAsync(
             async () =>
             {
-                if (await command.ExecuteScalarAsync(Cancellation) is string moment)
-                    sampleTimes.Add(moment);
+                if (await command.ExecuteScalarAsync(Cancellation) is string sampleTime)
+                    sampleTimes.Add(sampleTime);
                 return sampleTimes.Count > count;
             },
             () => $"{sampleTimes.Count} samples"

@@ -128,7 +128,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     }
 
     [Fact]
-    public async Task Levels_are_printed_one_by_one()
+    public async Task Each_connection_level_gets_its_own_summary()
     {
         var run = await RunWorkloadAsync(
             "run",
@@ -192,7 +192,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
             }
             catch (HttpRequestException)
             {
-                // It does not listen yet.
+                // The metrics port is not open yet.
             }
         }
 
@@ -204,7 +204,7 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
     }
 
     [Fact]
-    public async Task The_list_names_every_argument()
+    public async Task Workload_list_names_every_argument()
     {
         var list = await RunWorkloadAsync("list");
 
@@ -392,10 +392,11 @@ public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture
         await using (var connection = await flights.ConnectAsync())
         {
             // Waits until both workers have run many cycles.
-            var before = await connection.ScalarAsync("select now()::text");
+            var startTime = await connection.ScalarAsync("select now()::text");
             while (
-                await connection.ScalarAsync($"select count(*) > 200 from flight_status where updated_at > '{before}'")
-                == "False"
+                await connection.ScalarAsync(
+                    $"select count(*) > 200 from flight_status where updated_at > '{startTime}'"
+                ) == "False"
             )
                 Assert.False(run.HasExited);
         }

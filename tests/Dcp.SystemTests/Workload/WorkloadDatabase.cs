@@ -24,8 +24,8 @@ internal static class WorkloadDatabase
         return progress.Lines;
     }
 
-    /// <summary>A database of its own with a workload in it.</summary>
-    /// <returns>The database and the URI of it.</returns>
+    /// <summary>Creates a new database with a workload's tables.</summary>
+    /// <returns>The database's name and URI.</returns>
     public static async Task<(string Database, string Uri)> CreateAsync(
         PostgresFixture postgres,
         string workload,

@@ -7,11 +7,11 @@ namespace Dcp.SystemTests.Workload;
 [Trait("Category", "Tools")]
 public sealed class WorkloadProgramTests(PostgresFixture postgres)
 {
-    public static TheoryData<string> Names => [.. WorkloadRegistry.All.Select(w => w.Name)];
+    public static TheoryData<string> WorkloadNames => [.. WorkloadRegistry.All.Select(w => w.Name)];
 
     [Theory]
-    [MemberData(nameof(Names))]
-    public async Task A_workload_is_made_run_and_verified(string name)
+    [MemberData(nameof(WorkloadNames))]
+    public async Task A_workload_is_initialized_run_and_verified(string name)
     {
         var uri = FlightsFixture.GetUri(postgres.Port, await postgres.CreateDatabaseAsync());
         var sizeOption = name == "flights" ? "--flights" : "--events";
@@ -47,8 +47,10 @@ public sealed class WorkloadProgramTests(PostgresFixture postgres)
             arguments
         );
         Assert.Matches("errors +0\n", run.EnsureSuccess().Output);
-        var verified = await RunWorkloadAsync("verify", name, "--uri", uri);
-        Assert.All(verified.EnsureSuccess().Lines, line => Assert.StartsWith("ok: ", line, StringComparison.Ordinal));
+        var verification = await RunWorkloadAsync("verify", name, "--uri", uri);
+        Assert.All(verification.EnsureSuccess().Lines, line =>
+            Assert.StartsWith("ok: ", line, StringComparison.Ordinal)
+        );
     }
 
     [Fact]

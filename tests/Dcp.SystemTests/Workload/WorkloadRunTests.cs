@@ -66,7 +66,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
     }
 
     [Fact]
-    public async Task Clients_come_and_go_as_a_schedule_says_and_those_that_stay_keep_their_connections()
+    public async Task The_client_count_follows_a_schedule_without_reconnects()
     {
         var oneSecond = TimeSpan.FromSeconds(1);
         var result = await RunAsync(
@@ -104,7 +104,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
     public async Task Each_step_changes_the_data_that_its_name_refers_to()
     {
         await using var connection = await flights.ConnectAsync();
-        var before = await connection.ScalarAsync("select clock_timestamp()::text");
+        var startTime = await connection.ScalarAsync("select clock_timestamp()::text");
         await RunAsync(
             Options with
             {
@@ -122,7 +122,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
         foreach (var table in (string[])["flights", "flight_status", "seat_inventory", "flight_prices"])
             Assert.NotEqual(
                 "0",
-                await connection.ScalarAsync($"select count(*) from {table} where updated_at > '{before}'")
+                await connection.ScalarAsync($"select count(*) from {table} where updated_at > '{startTime}'")
             );
         Assert.Equal(
             "0",
@@ -142,7 +142,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
             $"select count(*) from pg_stat_activity where datname = current_database() and usename = '{Users.Scram}'";
         while (await connection.ScalarAsync(otherSessionsSql) != "0")
             await Task.Yield();
-        var before = await connection.ScalarAsync("select max(updated_at)::text from flights");
+        var lastUpdateTime = await connection.ScalarAsync("select max(updated_at)::text from flights");
         await RunAsync(
             Options with
             {
@@ -158,7 +158,9 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
 
         Assert.Equal(
             "t",
-            await connection.ScalarAsync($"select case when max(updated_at) = '{before}' then 't' end from flights")
+            await connection.ScalarAsync(
+                $"select case when max(updated_at) = '{lastUpdateTime}' then 't' end from flights"
+            )
         );
     }
 
@@ -226,13 +228,13 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
         await using var connection = await flights.ConnectAsync();
 
         // The lock blocks the cycles, so that a connection is killed in the middle of one.
-        await using var holder = await flights.ConnectAsync();
-        await holder.ExecuteAsync("begin; lock table flight_status");
+        await using var lockHolder = await flights.ConnectAsync();
+        await lockHolder.ExecuteAsync("begin; lock table flight_status");
         var run = RunAsync(Options with { Uri = uri, Iterations = 50 });
-        var killed = 0;
-        while (killed == 0 && !run.IsCompleted)
+        var killedCount = 0;
+        while (killedCount == 0 && !run.IsCompleted)
         {
-            killed = int.Parse(
+            killedCount = int.Parse(
                 (
                     await connection.ScalarAsync(
                         "select count(pg_terminate_backend(pid)) from pg_stat_activity where application_name = 'lossy' and wait_event_type = 'Lock'"
@@ -242,10 +244,10 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
             );
         }
 
-        await holder.ExecuteAsync("rollback");
+        await lockHolder.ExecuteAsync("rollback");
         var result = await run;
         Assert.Null(result.Partial);
-        Assert.InRange(result.Reconnects, 1, killed);
+        Assert.InRange(result.Reconnects, 1, killedCount);
         Assert.All(result.Errors, e => Assert.Contains(e.SqlState, (string[])["57P01", "-----"]));
     }
 
@@ -253,13 +255,13 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
     public async Task A_missing_table_is_reported_before_the_run_begins()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var failed = await Assert.ThrowsAsync<ExternalFailureException>(() =>
+        var error = await Assert.ThrowsAsync<ExternalFailureException>(() =>
             RunAsync(Options with { Uri = FlightsFixture.GetUri(postgres.Port, database), Iterations = 1 })
         );
 
         Assert.Equal(
             "relation \"flights\" does not exist (SQLSTATE 42P01); run 'dcp workload init flights' to create the tables",
-            failed.Message
+            error.Message
         );
     }
 
@@ -279,7 +281,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
             drop,
             TestContext.Current.CancellationToken
         );
-        await drop.Completion!;
+        await drop.DropTask!;
 
         Assert.Contains(
             "relation \"flight_status\" does not exist (SQLSTATE 42P01)",
@@ -343,7 +345,7 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
     }
 
     [Fact]
-    public async Task A_schedule_of_levels_gives_each_its_stats_and_their_sum()
+    public async Task Each_level_has_its_own_stats_and_the_run_has_their_sum()
     {
         // Each level has to see each operation, however few cycles it has.
         Dictionary<string, string> allStepsArguments = new(FastArguments);
@@ -412,9 +414,9 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
             lockReleaser,
             TestContext.Current.CancellationToken
         );
-        await lockReleaser.Completion!;
+        await lockReleaser.ReleaseTask!;
 
-        // While two clients stood for a second, some fifty cycles became due, which they began late.
+        // While both clients were blocked for a second, some fifty cycles became due, which they began late.
         Assert.True(result.Lag!.MaxMs > 500, $"{result.Lag}");
         Assert.True(result.Operations[0].P95Ms > 500, $"{result.Operations[0]}");
 
@@ -453,23 +455,23 @@ public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture pos
 
     private sealed class LockReleaser(NpgsqlConnection connection) : IProgress<RunProgress>
     {
-        public Task? Completion { get; private set; }
+        public Task? ReleaseTask { get; private set; }
 
         public void Report(RunProgress value)
         {
             if (value.Elapsed >= TimeSpan.FromSeconds(0.9))
-                Completion ??= connection.ExecuteAsync("rollback");
+                ReleaseTask ??= connection.ExecuteAsync("rollback");
         }
     }
 
     private sealed class DropAfterCycles(NpgsqlConnection connection) : IProgress<RunProgress>
     {
-        public Task? Completion { get; private set; }
+        public Task? DropTask { get; private set; }
 
         public void Report(RunProgress value)
         {
             if (value.Cycles > 0)
-                Completion ??= DropAsync();
+                DropTask ??= DropAsync();
         }
 
         private async Task DropAsync()

@@ -48,13 +48,16 @@ public sealed class CommandParserTests
     public void RECONNECT_CLIENTS_takes_an_optional_duration(
         string query,
         string argument,
-        string? time,
+        string? durationText,
         bool isForAllNodes
     )
     {
         var command = CommandParser.Parse(query, hasCluster: true)!;
 
-        Assert.Equal((argument, time, isForAllNodes), (command.Argument, command.DurationText, command.IsForAllNodes));
+        Assert.Equal(
+            (argument, durationText, isForAllNodes),
+            (command.Argument, command.DurationText, command.IsForAllNodes)
+        );
     }
 
     [Theory]
@@ -79,7 +82,7 @@ public sealed class CommandParserTests
     public void Malformed_text_is_not_parsed_as_a_command(string query) => Assert.Null(CommandParser.Parse(query));
 
     [Fact]
-    public void Quoting_carries_any_text() =>
+    public void Any_text_can_be_a_quoted_argument() =>
         Gen
             .String.Seeded()
             .Sample(text =>
@@ -89,7 +92,7 @@ public sealed class CommandParserTests
             });
 
     [Fact]
-    public void No_text_breaks_the_parser() =>
+    public void The_parser_never_throws() =>
         Gen.OneOf(Gen.String, Gen.String[Gen.Char["SETto =;'\"\n aA_1"], 0, 40])
             .Seeded()
             .Sample(text =>

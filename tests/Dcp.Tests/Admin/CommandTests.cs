@@ -23,7 +23,10 @@ public sealed class CommandTests
 
         Assert.Equal("", client.Query("SELECT 1").MessageTypes);
         Assert.Equal("already suspended/paused", console.Query("PAUSE").Error!.Message);
-        Assert.Equal(("no", "yes"), (console.ShowColumn("STATE", "value")[0], console.ShowColumn("STATE", "value")[1]));
+        Assert.Equal(
+            ("no", "yes"),
+            (console.QueryShowColumn("STATE", "value")[0], console.QueryShowColumn("STATE", "value")[1])
+        );
         Assert.Equal("RESUME", console.Query("RESUME").Tag);
         Assert.Equal("SELECT 1", client.AdvanceAndRead(s_oneSecond).Tag);
         Assert.Equal("pooler is not paused/suspended", console.Query("RESUME").Error!.Message);
@@ -52,7 +55,7 @@ public sealed class CommandTests
 
         Assert.Equal("PAUSE", console.Query("PAUSE app").Tag);
         Assert.Equal("", client.Query("SELECT 1").MessageTypes);
-        Assert.Equal(["1", "0", "0"], console.ShowColumn("DATABASES", "paused"));
+        Assert.Equal(["1", "0", "0"], console.QueryShowColumn("DATABASES", "paused"));
         Assert.Equal("SELECT 2", harness.Connect("a", "list").Query("SELECT 2").Tag);
         Assert.Equal("database list is not paused", console.Query("RESUME list").Error!.Message);
         Assert.Equal("RESUME", console.Query("RESUME app").Tag);
@@ -60,7 +63,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public async Task A_console_that_disconnects_during_PAUSE_leaves_only_the_pause_behind()
+    public async Task PAUSE_stays_in_effect_after_its_console_disconnects()
     {
         await using var harness = await PoolerHarness.StartAsync();
         var client = harness.Connect("a", "app");
@@ -75,7 +78,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public async Task A_cancel_request_ends_the_pause_that_waits()
+    public async Task A_cancel_request_ends_a_pending_pause()
     {
         await using var harness = await PoolerHarness.StartAsync();
         var client = harness.Connect("a", "app");
@@ -86,7 +89,7 @@ public sealed class CommandTests
 
         harness.Cancel(key);
         Assert.Equal("57014", console.Read().Error!.SqlState);
-        Assert.Equal("yes", console.ShowColumn("STATE", "value")[0]);
+        Assert.Equal("yes", console.QueryShowColumn("STATE", "value")[0]);
     }
 
     [Fact]
@@ -143,7 +146,7 @@ public sealed class CommandTests
     }
 
     [Fact]
-    public async Task Reconnect_closes_servers_when_they_come_back_and_wait_close_waits_for_them()
+    public async Task RECONNECT_closes_servers_on_release_and_WAIT_CLOSE_waits_for_that()
     {
         await using var harness = await PoolerHarness.StartAsync();
         var console = harness.Connect();
@@ -151,7 +154,7 @@ public sealed class CommandTests
         client.Query("BEGIN");
 
         Assert.Equal("RECONNECT", console.Query("RECONNECT").Tag);
-        Assert.Equal(["1"], console.ShowColumn("SERVERS", "close_needed"));
+        Assert.Equal(["1"], console.QueryShowColumn("SERVERS", "close_needed"));
         Assert.Equal("", console.Query("WAIT_CLOSE").MessageTypes);
         client.Query("COMMIT");
         Assert.Equal("WAIT_CLOSE", console.AdvanceAndRead(s_oneSecond).Tag);
@@ -166,20 +169,20 @@ public sealed class CommandTests
         await using var harness = await PoolerHarness.StartAsync("max_client_conn = 100");
         var console = harness.Connect();
         ConsoleClient[] clients = [.. Enumerable.Range(0, 20).Select(_ => harness.Connect("a", "app"))];
-        var other = harness.Connect("a", "list");
+        var otherClient = harness.Connect("a", "list");
 
         Assert.Equal("RECONNECT_CLIENTS 20", console.Query("RECONNECT_CLIENTS app 100").Tag);
         harness.Transport.Advance(50 * s_oneSecond);
         Assert.InRange(clients.Count(client => client.Peer.InputEnded), 8, 12);
-        var later = harness.Connect("a", "app");
+        var laterClient = harness.Connect("a", "app");
         harness.Transport.Advance(51 * s_oneSecond);
 
         Assert.All(clients, client =>
             Assert.Equal(("FATAL", "57P01", "RECONNECT_CLIENTS: connect again"), GetErrorParts(client.Read().Error!))
         );
-        Assert.Equal("SELECT 1", later.Query("SELECT 1").Tag);
-        Assert.Equal("SELECT 1", other.Query("SELECT 1").Tag);
-        Assert.Contains("RECONNECT_CLIENTS", console.ShowColumn("CLOSES", "reason"));
+        Assert.Equal("SELECT 1", laterClient.Query("SELECT 1").Tag);
+        Assert.Equal("SELECT 1", otherClient.Query("SELECT 1").Tag);
+        Assert.Contains("RECONNECT_CLIENTS", console.QueryShowColumn("CLOSES", "reason"));
     }
 
     [Fact]
@@ -187,19 +190,19 @@ public sealed class CommandTests
     {
         await using var harness = await PoolerHarness.StartAsync();
         var console = harness.Connect();
-        var busy = harness.Connect("a", "app");
-        busy.Query("BEGIN");
-        var other = harness.Connect("a", "list");
+        var busyClient = harness.Connect("a", "app");
+        busyClient.Query("BEGIN");
+        var otherClient = harness.Connect("a", "list");
 
         Assert.Equal("KILL", console.Query("KILL app").Tag);
-        Assert.Equal(("FATAL", "57P01", "admin forced disconnect"), GetErrorParts(busy.Read().Error!));
-        Assert.True(busy.Peer.InputEnded);
+        Assert.Equal(("FATAL", "57P01", "admin forced disconnect"), GetErrorParts(busyClient.Read().Error!));
+        Assert.True(busyClient.Peer.InputEnded);
         Assert.True(harness.Servers[0].InputEnded || harness.Servers[0].Error != 0);
-        Assert.Equal("SELECT 1", other.Query("SELECT 1").Tag);
-        var later = harness.Connect("b", "app");
-        Assert.Equal("", later.Query("SELECT 1").MessageTypes);
+        Assert.Equal("SELECT 1", otherClient.Query("SELECT 1").Tag);
+        var laterClient = harness.Connect("b", "app");
+        Assert.Equal("", laterClient.Query("SELECT 1").MessageTypes);
         Assert.Equal("RESUME", console.Query("RESUME app").Tag);
-        Assert.Equal("SELECT 1", later.AdvanceAndRead(s_oneSecond).Tag);
+        Assert.Equal("SELECT 1", laterClient.AdvanceAndRead(s_oneSecond).Tag);
     }
 
     [Fact]
@@ -207,13 +210,13 @@ public sealed class CommandTests
     {
         await using var harness = await PoolerHarness.StartAsync();
         var console = harness.Connect();
-        var one = harness.Connect("a", "app");
-        var other = harness.Connect("b", "app");
+        var killedClient = harness.Connect("a", "app");
+        var otherClient = harness.Connect("b", "app");
         var id = console.Query("SHOW CLIENTS").Rows.Single(row => row[1] == "a")[^2];
 
         Assert.Equal("KILL_CLIENT", console.Query($"KILL_CLIENT {id}").Tag);
-        Assert.Equal("admin forced disconnect", one.Read().Error!.Message);
-        Assert.Equal("SELECT 1", other.Query("SELECT 1").Tag);
+        Assert.Equal("admin forced disconnect", killedClient.Read().Error!.Message);
+        Assert.Equal("SELECT 1", otherClient.Query("SELECT 1").Tag);
         Assert.Equal("client not found", console.Query($"KILL_CLIENT {id}").Error!.Message);
     }
 
@@ -223,7 +226,7 @@ public sealed class CommandTests
         var file = Path.Combine(Path.GetTempPath(), $"dcp-reload-{Guid.NewGuid():N}.ini");
         try
         {
-            await using var harness = await PoolerHarness.StartAsync(file: file);
+            await using var harness = await PoolerHarness.StartAsync(configFile: file);
             var console = harness.Connect();
             await File.WriteAllTextAsync(
                 file,
@@ -255,13 +258,13 @@ public sealed class CommandTests
     public async Task Reload_reads_the_file_that_SET_conffile_names()
     {
         using TempFolder folder = new();
-        var other = folder.Write("other.ini", $"{PoolerHarness.BaseConfig}\nmax_client_conn = 7\n");
+        var otherFile = folder.Write("other.ini", $"{PoolerHarness.BaseConfig}\nmax_client_conn = 7\n");
         await using var harness = await PoolerHarness.StartAsync(
-            file: folder.Write("dcp.ini", PoolerHarness.BaseConfig)
+            configFile: folder.Write("dcp.ini", PoolerHarness.BaseConfig)
         );
         var console = harness.Connect();
 
-        Assert.Null(console.Query($"SET conffile = '{other}'").Error);
+        Assert.Null(console.Query($"SET conffile = '{otherFile}'").Error);
         Assert.Equal("RELOAD", console.Query("RELOAD").Tag);
 
         Assert.Equal(7, harness.Pooler.Host.Settings.MaxClientConn);
@@ -288,13 +291,13 @@ public sealed class CommandTests
         Assert.Equal("", console.Query("SHUTDOWN").MessageTypes);
         Assert.True(console.Peer.InputEnded);
         harness.Transport.Advance(s_oneSecond);
-        Assert.True(harness.Pooler.Ended.IsCompleted);
+        Assert.True(harness.Pooler.ShutdownTask.IsCompleted);
     }
 
     [Theory]
     [InlineData("WAIT_FOR_CLIENTS")]
     [InlineData("wait_for_servers")]
-    public async Task Shutdown_that_waits_answers_and_lets_the_console_watch(string mode)
+    public async Task A_graceful_SHUTDOWN_responds_and_keeps_the_console_usable(string mode)
     {
         await using var harness = await PoolerHarness.StartAsync();
         var console = harness.Connect();
@@ -303,12 +306,12 @@ public sealed class CommandTests
 
         Assert.Equal("SHUTDOWN", console.Query($"SHUTDOWN {mode}").Tag);
         Assert.Equal("pooler is shutting down", console.Query("RESUME").Error!.Message);
-        Assert.False(harness.Pooler.Ended.IsCompleted);
+        Assert.False(harness.Pooler.ShutdownTask.IsCompleted);
         client.Query("COMMIT");
         client.Peer.Close();
         Assert.Equal("SHOW", console.Query("SHOW CLIENTS").Tag);
         harness.Transport.Advance(s_oneSecond);
-        Assert.True(harness.Pooler.Ended.IsCompleted);
+        Assert.True(harness.Pooler.ShutdownTask.IsCompleted);
     }
 
     private static (string, string, string) GetErrorParts(ErrorFields error) =>

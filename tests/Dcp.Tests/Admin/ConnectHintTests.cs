@@ -17,11 +17,7 @@ public sealed class ConnectHintTests
     [InlineData("[databases]\n* = host=a\n", "127.0.0.1", "psql -h 127.0.0.1 -p 6432 -U USER DATABASE")]
     [InlineData("[databases]\n\"a b\" = host=a\n", "127.0.0.1", "psql -h 127.0.0.1 -p 6432 -U USER 'a b'")]
     [InlineData("[pgbouncer]\nlisten_port = 6432\n", "127.0.0.1", null)]
-    public void The_command_leads_to_the_first_database_of_the_file(
-        string configText,
-        string? address,
-        string? expected
-    )
+    public void The_psql_hint_names_the_first_configured_database(string configText, string? address, string? expected)
     {
         var config = ConfigText.Load(configText).Config!;
         UnixDomainSocketEndPoint socket = new("/tmp/.s.PGSQL.6432");

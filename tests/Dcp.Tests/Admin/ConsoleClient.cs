@@ -44,15 +44,15 @@ internal sealed class ConsoleClient(PoolerHarness harness, MemoryPeer peer)
 
     internal ConsoleReply Read() => ConsoleReply.Parse(peer.ReadAll());
 
-    /// <summary>Lets time pass, and reads what came.</summary>
+    /// <summary>Advances the clock and reads the messages that have arrived.</summary>
     internal ConsoleReply AdvanceAndRead(TimeSpan time)
     {
         harness.Transport.Advance(time);
         return Read();
     }
 
-    /// <summary>Reads one text cell of each row of a SHOW.</summary>
-    internal string?[] ShowColumn(string subject, string column)
+    /// <summary>Runs a SHOW command and returns the values of one column.</summary>
+    internal string?[] QueryShowColumn(string subject, string column)
     {
         var reply = Query($"SHOW {subject}");
         var position = Array.IndexOf(reply.ColumnNames, column);
@@ -60,5 +60,5 @@ internal sealed class ConsoleClient(PoolerHarness harness, MemoryPeer peer)
         return [.. reply.Rows.Select(row => row[position])];
     }
 
-    internal static string Text(ReadOnlySpan<byte> bytes) => Encoding.UTF8.GetString(bytes);
+    internal static string DecodeUtf8(ReadOnlySpan<byte> bytes) => Encoding.UTF8.GetString(bytes);
 }

@@ -40,7 +40,7 @@ public sealed class ConsoleOptionsTests : IDisposable
     }
 
     [Fact]
-    public void A_relative_socket_directory_is_beside_the_file_if_the_socket_is_there()
+    public void A_relative_socket_directory_is_tried_beside_the_config_file_first()
     {
         Directory.CreateDirectory(_folder["run"]);
         _folder.Write("run/.s.PGSQL.7002", "");
@@ -67,8 +67,8 @@ public sealed class ConsoleOptionsTests : IDisposable
 
     private static SimpleQuerySettings ReadSettings(string file)
     {
-        ConsoleOptions console = new("test");
-        Command command = new("test") { console.Words, console.Config, console.User };
-        return console.Read(command.Parse(["--config", file])).Console;
+        ConsoleOptions options = new("test");
+        Command command = new("test") { options.Arguments, options.ConfigOption, options.UserOption };
+        return options.Read(command.Parse(["--config", file])).Console;
     }
 }

@@ -3,12 +3,12 @@ using Dcp.Wire;
 
 namespace Dcp.Tests.Admin;
 
-/// <summary>The messages of a response, taken apart.</summary>
+/// <summary>The parsed messages of a response.</summary>
 internal sealed class ConsoleReply
 {
     internal static readonly ConsoleReply Empty = new();
 
-    /// <summary>Type letters in order.</summary>
+    /// <summary>The type letter of each message, in order.</summary>
     internal string MessageTypes { get; private set; } = "";
 
     /// <summary><c>name</c>, with <c>:i</c>, <c>:q</c> or <c>:n</c> for int4, int8 and numeric.</summary>

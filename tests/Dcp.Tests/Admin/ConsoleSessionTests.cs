@@ -29,7 +29,7 @@ public sealed class ConsoleSessionTests
         await using var harness = await PoolerHarness.StartAsync();
         var client = harness.Connect();
 
-        var version = Assert.Single(client.ShowColumn("VERSION", "version"));
+        var version = Assert.Single(client.QueryShowColumn("VERSION", "version"));
         Assert.Matches(
             $@"^PgBouncer {Regex.Escape(client.LoginResponse.Parameters["server_version"].Split('/')[0])} \. dcp \d+\.\d+\.\d+$",
             version
@@ -44,7 +44,7 @@ public sealed class ConsoleSessionTests
     public async Task Monitoring_finds_the_version_of_PgBouncer(string tool, string pattern, string expected)
     {
         await using var harness = await PoolerHarness.StartAsync();
-        var version = Assert.Single(harness.Connect().ShowColumn("VERSION", "version"));
+        var version = Assert.Single(harness.Connect().QueryShowColumn("VERSION", "version"));
 
         Assert.True(Regex.IsMatch(Regex.Match(version!, pattern).Value, expected), $"{tool}: {version}");
     }
@@ -70,7 +70,7 @@ public sealed class ConsoleSessionTests
     [InlineData("SHUTDOWN gently")]
     [InlineData("SET verbose")]
     [InlineData("")]
-    public async Task An_unknown_command_is_quoted_back(string query)
+    public async Task The_error_for_an_unknown_command_quotes_it(string query)
     {
         await using var harness = await PoolerHarness.StartAsync();
 
@@ -174,19 +174,19 @@ public sealed class ConsoleSessionTests
     public async Task The_process_owner_is_admin_over_the_unix_socket()
     {
         await using var harness = await PoolerHarness.StartAsync();
-        harness.Transport.Credentials = (ProcessOwner.UserId, 99);
+        harness.Transport.PeerCredentials = (ProcessOwner.UserId, 99);
 
         var client = harness.Connect("pgbouncer", unix: true);
         Assert.Equal("RECONNECT", client.Query("RECONNECT").Tag);
-        var row = client.Query("SHOW CLIENTS");
-        Assert.Equal(("unix", "6432", "99"), (row[0, "addr"], row[0, "port"], row[0, "remote_pid"]));
+        var clients = client.Query("SHOW CLIENTS");
+        Assert.Equal(("unix", "6432", "99"), (clients[0, "addr"], clients[0, "port"], clients[0, "remote_pid"]));
     }
 
     [Fact]
     public async Task Another_user_of_the_system_is_no_admin()
     {
         await using var harness = await PoolerHarness.StartAsync();
-        harness.Transport.Credentials = (ProcessOwner.UserId + 1, 99);
+        harness.Transport.PeerCredentials = (ProcessOwner.UserId + 1, 99);
 
         Assert.Equal("admin access needed", harness.Connect("pgbouncer", unix: true).Query("RECONNECT").Error!.Message);
     }
@@ -203,7 +203,7 @@ public sealed class ConsoleSessionTests
     }
 
     [Fact]
-    public async Task Help_is_a_notice()
+    public async Task SHOW_HELP_responds_with_a_notice()
     {
         await using var harness = await PoolerHarness.StartAsync();
         var reply = harness.Connect("watcher").Query("SHOW HELP");
@@ -213,7 +213,7 @@ public sealed class ConsoleSessionTests
     }
 
     [Fact]
-    public async Task A_suspended_pooler_is_resumed_once()
+    public async Task RESUME_ends_SUSPEND_and_a_second_RESUME_fails()
     {
         await using var harness = await PoolerHarness.StartAsync();
         var client = harness.Connect();

@@ -7,7 +7,7 @@ namespace Dcp.Tests.Admin;
 public sealed class GroupedHelpTests
 {
     [Fact]
-    public void Help_names_each_command_once_in_a_line_that_fits()
+    public void Help_lists_each_command_once_within_100_columns()
     {
         var text = Run("--help");
 

@@ -16,7 +16,7 @@ public sealed class HostsShowTests
     }
 
     [Fact]
-    public async Task Without_a_limit_hosts_is_empty()
+    public async Task SHOW_HOSTS_is_empty_without_a_host_limit()
     {
         await using var harness = await PoolerHarness.StartAsync();
 

@@ -9,7 +9,7 @@ public sealed class InterruptionTests
     private readonly ManualTime _time = new();
 
     [Fact]
-    public void The_first_signal_asks_to_end_and_sets_the_exit_code()
+    public void The_first_signal_requests_a_stop_and_sets_the_exit_code()
     {
         using Interruption interruption = new(_time);
 
@@ -39,10 +39,10 @@ public sealed class InterruptionTests
         Assert.False(ContinuesAfter(interruption, PosixSignal.SIGTERM, 15));
     }
 
-    private static bool ContinuesAfter(Interruption interruption, PosixSignal signal, int number)
+    private static bool ContinuesAfter(Interruption interruption, PosixSignal signal, int signalNumber)
     {
         PosixSignalContext context = new(signal);
-        interruption.OnSignal(context, number);
+        interruption.OnSignal(context, signalNumber);
         return context.Cancel;
     }
 }

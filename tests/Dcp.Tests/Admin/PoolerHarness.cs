@@ -54,16 +54,19 @@ internal sealed class PoolerHarness : IAsyncDisposable
     internal static async Task<PoolerHarness> StartAsync(
         string extraSettings = "",
         int reactors = 1,
-        string? file = null,
+        string? configFile = null,
         int? seed = null,
         ILogger? logger = null
     )
     {
-        MemoryTransport transport = new(new MemorySettings { Reactors = reactors, Seed = seed });
-        var (config, problems) = ConfigLoader.LoadText($"{BaseConfig}\n{extraSettings}", file ?? "t.ini");
+        MemoryTransport transport = new(new MemorySettings { ReactorCount = reactors, Seed = seed });
+        var (config, problems) = ConfigLoader.LoadText($"{BaseConfig}\n{extraSettings}", configFile ?? "t.ini");
         Assert.DoesNotContain(problems, problem => problem.Severity == ProblemSeverity.Error);
-        PoolerHarness harness = new(transport, new Pooler(config!, transport, logger ?? NullLogger.Instance, file));
-        MemoryPeer.Listen(transport, new IPEndPoint(IPAddress.Parse("10.0.0.1"), 5432), harness.Accept);
+        PoolerHarness harness = new(
+            transport,
+            new Pooler(config!, transport, logger ?? NullLogger.Instance, configFile)
+        );
+        MemoryPeer.Listen(transport, new IPEndPoint(IPAddress.Parse("10.0.0.1"), 5432), harness.AcceptServer);
         await harness.Pooler.StartAsync();
         transport.Run();
         return harness;
@@ -99,11 +102,11 @@ internal sealed class PoolerHarness : IAsyncDisposable
         Sessions.AssertNothingLeft(Transport);
     }
 
-    private void Accept(MemoryPeer server)
+    private void AcceptServer(MemoryPeer server)
     {
         Servers.Add(server);
         FakeBackend database = new();
-        server.Activity = _ => server.Write(database.Respond(server.ReadBuffered(server.Available)));
+        server.ActivityHandler = _ => server.Write(database.Respond(server.ReadBuffered(server.Available)));
     }
 
     /// <summary>The server side of one connection. Input may arrive in any pieces.</summary>

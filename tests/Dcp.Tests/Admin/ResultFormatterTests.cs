@@ -19,7 +19,7 @@ public sealed class ResultFormatterTests
     private static readonly SimpleQueryResult s_tagOnlyResult = new([], [], "PAUSE", []);
 
     [Fact]
-    public void A_table_has_numbers_to_the_right()
+    public void A_table_right_aligns_numbers()
     {
         Assert.Equal(
             "database  sv_idle  note\n--------  -------  ----\napp             7\na,\"b\"          12\n",
@@ -35,15 +35,15 @@ public sealed class ResultFormatterTests
             ResultFormatter.FormatCsv(s_resultWithRows)
         );
 
-    /// <summary>Names come from clients, and a spreadsheet would run them.</summary>
+    /// <summary>Names come from clients, and a spreadsheet could run them as formulas.</summary>
     [Theory]
     [InlineData("=cmd|' /C calc'!A0", "'=cmd|' /C calc'!A0")]
     [InlineData("-x", "'-x")]
     [InlineData("-1", "-1")]
     [InlineData("a\u001b[2Jb", "a\ufffd[2Jb")]
-    public void Csv_escapes_active_content(string value, string written) =>
+    public void Csv_escapes_formulas_and_control_characters(string value, string expected) =>
         Assert.Equal(
-            $"name\r\n{written}\r\n",
+            $"name\r\n{expected}\r\n",
             ResultFormatter.FormatCsv(
                 new SimpleQueryResult(
                     [FieldDescription.Text("name")],
@@ -78,7 +78,7 @@ public sealed class ResultFormatterTests
     [InlineData("DRAIN \"10.0.0.1 500\"", "DRAIN", "10.0.0.1 500")]
     [InlineData("SET TARGET app/10.0.0.11 WEIGHT 50%", "SET", "TARGET", "app/10.0.0.11", "WEIGHT", "50%")]
     [InlineData("PAUSE \"my db\"", "PAUSE \"my db\"")]
-    public void Words_without_their_quotes_are_quoted_again(string command, params string[] words) =>
+    public void Arguments_that_the_shell_unquoted_are_quoted_again(string command, params string[] words) =>
         Assert.Equal(command, ConsoleCommandBuilder.Join(words));
 
     private static string CollapseWhitespace(string json) =>

@@ -125,7 +125,7 @@ public sealed class ShowColumnsTests
     [Theory]
     [InlineData("dcp")]
     [InlineData("pgbouncer")]
-    public async Task Totals_has_a_row_for_each_metric(string columnSet)
+    public async Task SHOW_TOTALS_has_a_row_for_each_metric(string columnSet)
     {
         await using var harness = await PoolerHarness.StartAsync($"console_columns = {columnSet}");
         string[] stats =
@@ -146,12 +146,12 @@ public sealed class ShowColumnsTests
 
         Assert.Equal(
             stats.Select(stat => $"total_{stat}").Concat(stats.Select(stat => $"avg_{stat}")),
-            harness.Connect().ShowColumn("TOTALS", "name")
+            harness.Connect().QueryShowColumn("TOTALS", "name")
         );
     }
 
     [Fact]
-    public async Task Lists_has_a_row_for_each_list()
+    public async Task SHOW_LISTS_has_a_row_for_each_list()
     {
         await using var harness = await PoolerHarness.StartAsync();
 
@@ -172,7 +172,7 @@ public sealed class ShowColumnsTests
                 "dns_queries",
                 "dns_pending",
             ],
-            harness.Connect().ShowColumn("LISTS", "list")
+            harness.Connect().QueryShowColumn("LISTS", "list")
         );
     }
 }

@@ -12,7 +12,7 @@ public sealed class ShowDocTests
     /// <summary>
     /// SHOW commands that the page explains in a sentence, mostly by referring to another one's columns.
     /// </summary>
-    private static readonly string[] s_withoutColumnTable =
+    private static readonly string[] s_showsWithoutColumnTable =
     [
         "SERVERS",
         "ACTIVE_SOCKETS",
@@ -28,27 +28,28 @@ public sealed class ShowDocTests
         ("user", "user that logs in to the database"),
     ];
 
-    public static TheoryData<string> Names =>
+    public static TheoryData<string> ShowNames =>
         new(
-            ShowTable
+            ShowRegistry
                 .All.Where(show =>
-                    show.Descriptions.Any(meaning => meaning.Length > 0) && !s_withoutColumnTable.Contains(show.Name)
+                    show.ColumnDescriptions.Any(meaning => meaning.Length > 0)
+                    && !s_showsWithoutColumnTable.Contains(show.Name)
                 )
                 .Select(show => show.Name)
         );
 
     [Theory]
-    [MemberData(nameof(Names))]
+    [MemberData(nameof(ShowNames))]
     public void The_page_has_every_column_with_its_meaning(string name)
     {
-        var show = ShowTable.Find(name, asPgBouncer: false)!;
-        string[] explainedColumns = name == "SOCKETS" ? [.. SocketColumns.Standard.Select(GetName)] : [];
+        var show = ShowRegistry.Find(name, asPgBouncer: false)!;
+        string[] explainedColumns = name == "SOCKETS" ? [.. SocketColumns.Standard.Select(GetColumnName)] : [];
         GeneratedPart.Check(
             PagePath,
             name,
-            GeneratedPart.Table(
+            GeneratedPart.FormatTable(
                 "column | meaning",
-                from column in show.Columns.Zip(show.Descriptions)
+                from column in show.Columns.Zip(show.ColumnDescriptions)
                 where !explainedColumns.Contains(column.First.Name) && column.Second != "always 0"
                 where name == "POOLS" || !s_commonColumns.Contains((column.First.Name, column.Second))
                 select $"`{column.First.Name}` | {column.Second}"
@@ -61,14 +62,14 @@ public sealed class ShowDocTests
     {
         HashSet<string> words = [.. Repository.Read(PagePath).Split([' ', '\n', '`', ',', '.'])];
         Repository.AssertNone(
-            ShowTable
+            ShowRegistry
                 .All.Select(show => show.Name)
                 .Concat(StatsValues.Names)
                 .Concat(StatsValues.ExtraNames)
-                .Concat(ShowTable.Find("TARGETS", asPgBouncer: false)!.Columns.Select(column => column.Name))
+                .Concat(ShowRegistry.Find("TARGETS", asPgBouncer: false)!.Columns.Select(column => column.Name))
                 .Where(name => !words.Contains(name))
         );
     }
 
-    private static string GetName(string column) => column.Split(':', ' ')[0];
+    private static string GetColumnName(string column) => column.Split(':', ' ')[0];
 }

@@ -3,13 +3,13 @@ namespace Dcp.Tests.Admin;
 public sealed class ShowTests
 {
     [Fact]
-    public async Task Pools_counts_clients_and_servers()
+    public async Task SHOW_POOLS_counts_clients_and_servers()
     {
         await using var harness = await PoolerHarness.StartAsync();
         var console = harness.Connect();
-        var busy = harness.Connect("a", "app");
+        var busyClient = harness.Connect("a", "app");
         harness.Connect("b", "app");
-        Assert.Equal("BEGIN", busy.Query("BEGIN").Tag);
+        Assert.Equal("BEGIN", busyClient.Query("BEGIN").Tag);
 
         var pools = console.Query("SHOW POOLS");
         Assert.Equal(["app", "pgbouncer"], pools.Rows.Select(row => row[0]));
@@ -40,8 +40,8 @@ public sealed class ShowTests
             ],
             pools.Rows[1]
         );
-        Assert.Equal("COMMIT", busy.Query("COMMIT").Tag);
-        Assert.Equal(["1", "0"], console.ShowColumn("POOLS", "sv_idle"));
+        Assert.Equal("COMMIT", busyClient.Query("COMMIT").Tag);
+        Assert.Equal(["1", "0"], console.QueryShowColumn("POOLS", "sv_idle"));
     }
 
     [Fact]
@@ -68,9 +68,9 @@ public sealed class ShowTests
     {
         await using var harness = await PoolerHarness.StartAsync();
         var console = harness.Connect();
-        var busy = harness.Connect("a", "app", false, ("application_name", "flights"));
+        var busyClient = harness.Connect("a", "app", false, ("application_name", "flights"));
         harness.Connect("b", "app");
-        busy.Query("BEGIN");
+        busyClient.Query("BEGIN");
 
         var clients = console.Query("SHOW CLIENTS");
         var servers = console.Query("SHOW SERVERS");
@@ -101,8 +101,8 @@ public sealed class ShowTests
         var console = harness.Connect();
         harness.Connect("a", "app").Query("BEGIN");
 
-        Assert.Equal(["cl_active", "sv_active", "cl_active"], console.ShowColumn("SOCKETS", "state"));
-        Assert.Empty(console.ShowColumn("ACTIVE_SOCKETS", "state"));
+        Assert.Equal(["cl_active", "sv_active", "cl_active"], console.QueryShowColumn("SOCKETS", "state"));
+        Assert.Empty(console.QueryShowColumn("ACTIVE_SOCKETS", "state"));
     }
 
     [Fact]
@@ -117,7 +117,7 @@ public sealed class ShowTests
     }
 
     [Fact]
-    public async Task Shows_include_every_reactor()
+    public async Task SHOW_commands_include_every_reactor()
     {
         await using var harness = await PoolerHarness.StartAsync(reactors: 3);
         var clients = Enumerable.Range(0, 6).Select(i => harness.Connect($"u{i}", "app")).ToList();
@@ -127,7 +127,7 @@ public sealed class ShowTests
 
         Assert.Equal(7, console.Query("SHOW CLIENTS").Rows.Count);
         Assert.Equal(6, console.Query("SHOW SERVERS").Rows.Count);
-        Assert.Equal(["6", "0"], console.ShowColumn("POOLS", "sv_active"));
+        Assert.Equal(["6", "0"], console.QueryShowColumn("POOLS", "sv_active"));
     }
 
     [Fact]
@@ -206,7 +206,7 @@ public sealed class ShowTests
     }
 
     [Fact]
-    public async Task Users_shows_limits()
+    public async Task SHOW_USERS_lists_limits()
     {
         await using var harness = await PoolerHarness.StartAsync();
         var users = harness.Connect().Query("SHOW USERS");
@@ -218,7 +218,7 @@ public sealed class ShowTests
     }
 
     [Fact]
-    public async Task Dcp_config_names_the_origin_of_each_value()
+    public async Task SHOW_DCP_CONFIG_names_the_origin_of_each_value()
     {
         await using var harness = await PoolerHarness.StartAsync();
         var console = harness.Connect();
@@ -248,7 +248,7 @@ public sealed class ShowTests
     }
 
     [Fact]
-    public async Task State_names_the_transport()
+    public async Task SHOW_STATE_names_the_transport()
     {
         await using var harness = await PoolerHarness.StartAsync();
 
@@ -264,7 +264,7 @@ public sealed class ShowTests
     }
 
     [Fact]
-    public async Task Stats_counts_what_clients_did()
+    public async Task SHOW_STATS_counts_client_activity()
     {
         await using var harness = await PoolerHarness.StartAsync("stats_period = 10");
         var console = harness.Connect();
@@ -291,10 +291,10 @@ public sealed class ShowTests
 
         // Two periods later, the averages no longer include those queries.
         harness.Transport.Advance(TimeSpan.FromSeconds(25));
-        var later = console.Query("SHOW STATS");
+        var laterStats = console.Query("SHOW STATS");
         Assert.Equal(
             ("3", "0", "0"),
-            (later[0, "total_query_count"], later[0, "avg_query_count"], later[0, "avg_xact_time"])
+            (laterStats[0, "total_query_count"], laterStats[0, "avg_query_count"], laterStats[0, "avg_xact_time"])
         );
     }
 }

@@ -5,7 +5,7 @@ using Dcp.Server.Telemetry;
 
 namespace Dcp.Tests.Admin;
 
-/// <summary>The cost of session state on the console, and the problem that a high cost causes.</summary>
+/// <summary>The console's figures for the cost of session state, and the SHOW PROBLEMS entry for a high cost.</summary>
 public sealed class StateCostTests
 {
     private static readonly StateCause s_listenCause = new(
@@ -21,20 +21,20 @@ public sealed class StateCostTests
     public async Task The_counters_of_a_pool_are_summed_over_reactors()
     {
         await using var harness = await PoolerHarness.StartAsync(reactors: 2);
-        foreach (var counters in GetPool(harness).CountersByReactor)
+        foreach (var counters in CreatePool(harness).CountersByReactor)
         {
-            (counters.Transactions, counters.StateProbes, counters.Resets) = (50, 1, 2);
-            (counters.Restores, counters.LocalResponses) = (3, 4);
+            (counters.Transactions, counters.StateProbes, counters.ServerResets) = (50, 1, 2);
+            (counters.SettingsRestores, counters.LocalResponses) = (3, 4);
         }
 
-        Assert.Equal(["app|app|100|2|4|6|8"], Rows(harness, "STATE_COSTS"));
+        Assert.Equal(["app|app|100|2|4|6|8"], QueryShowRows(harness, "STATE_COSTS"));
     }
 
     [Fact]
     public async Task The_most_expensive_statement_comes_first_and_control_characters_are_replaced()
     {
         await using var harness = await PoolerHarness.StartAsync();
-        var pool = GetPool(harness);
+        var pool = CreatePool(harness);
         AdvancePeriod(harness, pool, 10, 1, s_listenCause with { Reason = "calls \u001b[2J\nf" });
         AdvancePeriod(harness, pool, 10, 3, s_settingCause);
 
@@ -43,15 +43,15 @@ public sealed class StateCostTests
                 "app|app|3|3|select enter(?)|calls enter, which sets app.id",
                 "app|app|1|1|select add_job(?)|calls \ufffd[2J\ufffdf",
             ],
-            Rows(harness, "STATE_CAUSES")
+            QueryShowRows(harness, "STATE_CAUSES")
         );
     }
 
     [Fact]
-    public async Task The_problem_names_the_statement_that_costs_most_now_and_ends_with_the_cost()
+    public async Task The_problem_names_the_costliest_statement_and_ends_when_the_cost_drops()
     {
         await using var harness = await PoolerHarness.StartAsync();
-        var pool = GetPool(harness);
+        var pool = CreatePool(harness);
         var problems = harness.Pooler.Log.Problems;
 
         AdvancePeriod(harness, pool, 10_000, 9_000, s_listenCause);
@@ -68,13 +68,13 @@ public sealed class StateCostTests
         var problem = Assert.Single(problems.All);
         Assert.Equal(
             (ProblemKind.State, "app/app", 1, null),
-            (problem.Kind, problem.Subject, problem.Count, problem.Until)
+            (problem.Kind, problem.Subject, problem.Count, problem.EndedAt)
         );
         Assert.Contains("which sets app.id. Use SET LOCAL", problem.Text, StringComparison.Ordinal);
         Assert.DoesNotContain("harmless_functions", problem.Text, StringComparison.Ordinal);
 
         AdvancePeriod(harness, pool, 1_000, 10, s_settingCause);
-        Assert.NotNull(Assert.Single(problems.All).Until);
+        Assert.NotNull(Assert.Single(problems.All).EndedAt);
     }
 
     [Theory]
@@ -84,15 +84,15 @@ public sealed class StateCostTests
     [InlineData(10_000, 10_000, 0)]
     public async Task A_small_share_a_quiet_pool_and_a_short_burst_are_not_a_problem(
         int transactions,
-        int first,
-        int second
+        int oddPeriodCount,
+        int evenPeriodCount
     )
     {
         await using var harness = await PoolerHarness.StartAsync();
-        var pool = GetPool(harness);
+        var pool = CreatePool(harness);
 
-        foreach (var costlyCount in (int[])[first, second, first, second])
-            AdvancePeriod(harness, pool, transactions, costlyCount, s_listenCause);
+        foreach (var costlyTransactions in (int[])[oddPeriodCount, evenPeriodCount, oddPeriodCount, evenPeriodCount])
+            AdvancePeriod(harness, pool, transactions, costlyTransactions, s_listenCause);
 
         Assert.Empty(harness.Pooler.Log.Problems.All);
     }
@@ -101,18 +101,18 @@ public sealed class StateCostTests
     public async Task The_problem_ends_when_its_pool_is_removed()
     {
         await using var harness = await PoolerHarness.StartAsync();
-        var pool = GetPool(harness);
+        var pool = CreatePool(harness);
         AdvancePeriod(harness, pool, 1_000, 1_000, s_listenCause);
         AdvancePeriod(harness, pool, 1_000, 1_000, s_listenCause);
 
         harness.Pooler.Host.Pools.RemovePools(pool.Database);
         harness.Transport.Advance(StateCostMonitor.Period);
 
-        Assert.NotNull(Assert.Single(harness.Pooler.Log.Problems.All).Until);
+        Assert.NotNull(Assert.Single(harness.Pooler.Log.Problems.All).EndedAt);
     }
 
     /// <summary>A pool with a client. The clock is in the middle of a period.</summary>
-    private static Pool GetPool(PoolerHarness harness)
+    private static Pool CreatePool(PoolerHarness harness)
     {
         harness.Connect("a", "app");
         harness.Transport.Advance(StateCostMonitor.Period / 2);
@@ -124,16 +124,16 @@ public sealed class StateCostTests
         PoolerHarness harness,
         Pool pool,
         int transactions,
-        int costlyCount,
+        int costlyTransactions,
         StateCause cause
     )
     {
         var counters = pool.CountersByReactor[0];
         counters.Transactions += transactions;
-        counters.StateProbes += costlyCount;
-        counters.Resets += costlyCount;
+        counters.StateProbes += costlyTransactions;
+        counters.ServerResets += costlyTransactions;
         var cost = pool.Database.StateCosts.GetOrAdd(pool.User.Name, cause);
-        for (var i = 0; i < costlyCount; i++)
+        for (var i = 0; i < costlyTransactions; i++)
         {
             cost.RecordProbe();
             cost.RecordReset();
@@ -142,6 +142,6 @@ public sealed class StateCostTests
         harness.Transport.Advance(StateCostMonitor.Period);
     }
 
-    private static string[] Rows(PoolerHarness harness, string subject) =>
+    private static string[] QueryShowRows(PoolerHarness harness, string subject) =>
         [.. harness.Connect("watcher").Query($"SHOW {subject}").Rows.Select(row => string.Join('|', row))];
 }

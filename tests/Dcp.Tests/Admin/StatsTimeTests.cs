@@ -35,7 +35,7 @@ public sealed class StatsTimeTests
         harness.Transport.Advance(TimeSpan.FromSeconds(2));
         first.Query("COMMIT");
 
-        var stat = long.Parse(console.ShowColumn(subject, column)[0]!, CultureInfo.InvariantCulture);
+        var stat = long.Parse(console.QueryShowColumn(subject, column)[0]!, CultureInfo.InvariantCulture);
         Assert.InRange(stat, seconds * 1_000_000, (seconds * 1_000_000) + 100);
     }
 
@@ -56,7 +56,7 @@ public sealed class StatsTimeTests
         first.Query("COMMIT");
 
         // One of three queries has waited for two seconds.
-        var mean = long.Parse(console.ShowColumn("STATS", "avg_query_time")[0]!, CultureInfo.InvariantCulture);
+        var mean = long.Parse(console.QueryShowColumn("STATS", "avg_query_time")[0]!, CultureInfo.InvariantCulture);
         Assert.InRange(mean, microseconds, microseconds + 100);
     }
 }

@@ -5,7 +5,7 @@ namespace Dcp.Tests.Admin;
 public sealed class TopLatenciesTests
 {
     [Fact]
-    public void The_times_of_a_pool_that_a_reload_replaced_are_added_to_its_successors()
+    public void Latencies_of_a_replaced_pool_and_its_successor_are_summed()
     {
         TopSample sample = new(0, new Dictionary<string, IReadOnlyList<TopRow>> { ["HISTOGRAMS"] = [Row(3), Row(4)] });
 

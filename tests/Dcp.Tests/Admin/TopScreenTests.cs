@@ -8,7 +8,7 @@ public sealed class TopScreenTests
         "database,user,cl_active,cl_waiting,sv_active,sv_idle,sv_used,sv_login,maxwait,maxwait_us,pool_mode,pool_size";
 
     [Fact]
-    public void Rates_and_quantiles_are_of_what_happened_between_two_readings()
+    public void Rates_and_quantiles_cover_the_interval_between_two_samples()
     {
         var screen = Render(
             new TopScreen(
@@ -24,7 +24,7 @@ public sealed class TopScreenTests
                     ),
                     ("POOLS", PoolColumnList, ["app,u,4,3,2,1,0,0,2,500000,transaction,10"])
                 ),
-                seconds: 2
+                elapsedSeconds: 2
             )
         );
 
@@ -72,16 +72,16 @@ public sealed class TopScreenTests
             ),
             0
         );
-        var narrow = Render(screen, 80);
+        var narrowOutput = Render(screen, 80);
 
         Assert.Matches(
             @"\nLAST HOUR +TIME +CALLS +MEAN +LONGEST +WAITING +SENDING +ERRORS +STATEMENT\n",
             Render(screen)
         );
         Assert.Matches(@"\nshop/anna +60% +1,200 +5\.0ms +900ms +50% +0% +2 +select x+", Render(screen));
-        Assert.Matches(@"\nshop/anna +60% .* +select x+…\n", narrow);
-        Assert.Matches(@"\nshop/anna +40% .* +select \?\n", narrow);
-        Assert.All(narrow.Split('\n'), line => Assert.InRange(line.Length, 0, 80));
+        Assert.Matches(@"\nshop/anna +60% .* +select x+…\n", narrowOutput);
+        Assert.Matches(@"\nshop/anna +40% .* +select \?\n", narrowOutput);
+        Assert.All(narrowOutput.Split('\n'), line => Assert.InRange(line.Length, 0, 80));
     }
 
     [Fact]
@@ -89,11 +89,11 @@ public sealed class TopScreenTests
     {
         const string costColumns = "database,user,transactions,questions,cleanings,restores,own_answers";
         const string causeColumns = "database,user,questions,cleanings,statement,reason";
-        var before = CreateSample(
+        var previous = CreateSample(
             ("STATE_COSTS", costColumns, ["app,u,100,100,100,0,0", "calm,u,0,9,9,0,0"]),
             ("STATE_CAUSES", causeColumns, ["app,u,100,100,select old(),calls old"])
         );
-        var now = CreateSample(
+        var current = CreateSample(
             ("STATE_COSTS", costColumns, ["app,u,200,180,160,4,2", "calm,u,500,9,9,0,0"]),
             (
                 "STATE_CAUSES",
@@ -101,11 +101,11 @@ public sealed class TopScreenTests
                 ["app,u,100,100,select old(),calls old", "app,u,80,60,select f(),calls \u001bf"]
             )
         );
-        var screen = Render(new TopScreen(before, now, 2));
+        var screen = Render(new TopScreen(previous, current, 2));
 
         Assert.Matches(@"\nSESSION STATE .*\napp/u +40 +30 +2 +1\n\n", screen);
         Assert.Matches(@"\nSTATE CAUSES .*\napp/u +40 +30 +select f\(\)\n  calls \ufffdf\n$", screen);
-        Assert.DoesNotMatch("SESSION STATE|STATE CAUSES", Render(new TopScreen(now, now, 2)));
+        Assert.DoesNotMatch("SESSION STATE|STATE CAUSES", Render(new TopScreen(current, current, 2)));
     }
 
     [Fact]
@@ -179,7 +179,7 @@ public sealed class TopScreenTests
         );
 
     [Fact]
-    public void A_single_reading_has_no_rate() =>
+    public void A_single_sample_has_no_rate() =>
         Assert.Matches(
             @"app +u +4 +0 +0 +2 +1 +10 +- +- +0 +0 +transaction",
             Render(
@@ -294,16 +294,16 @@ public sealed class TopScreenTests
             ),
             0
         );
-        var narrow = Render(screen, 80);
+        var narrowOutput = Render(screen, 80);
 
-        Assert.All(narrow.Split('\n'), line => Assert.InRange(line.Length, 0, 80));
-        Assert.Matches(@"POOL +USER +CLIENTS +WAITING +LONGEST +ACTIVE +IDLE +SIZE +TX/S +QUERIES/S *\n", narrow);
-        Assert.Matches(@"reports/127\.0\.0\.1 +(127.0.0.1:5999 +)?DOWN +0 .*L4CON Connection refused\n", narrow);
+        Assert.All(narrowOutput.Split('\n'), line => Assert.InRange(line.Length, 0, 80));
+        Assert.Matches(@"POOL +USER +CLIENTS +WAITING +LONGEST +ACTIVE +IDLE +SIZE +TX/S +QUERIES/S *\n", narrowOutput);
+        Assert.Matches(@"reports/127\.0\.0\.1 +(127.0.0.1:5999 +)?DOWN +0 .*L4CON Connection refused\n", narrowOutput);
         Assert.Matches("MODE\n", Render(screen, 160));
     }
 
     [Fact]
-    public void Pools_are_sorted_and_filtered_as_the_keys_say()
+    public void Pools_follow_the_chosen_order_and_filter()
     {
         TopScreen screen = new(
             null,
@@ -317,14 +317,14 @@ public sealed class TopScreenTests
             0
         );
 
-        Assert.Equal("cba", Names(TopOrder.Waiting, ""));
-        Assert.Equal("bca", Names(TopOrder.Clients, ""));
-        Assert.Equal("abc", Names(TopOrder.Name, ""));
-        Assert.Equal("c", Names(TopOrder.Name, "V"));
-        Assert.Empty(screen.Body(80, TopOrder.Name, "nothing"));
+        Assert.Equal("cba", GetPoolNames(TopOrder.Waiting, ""));
+        Assert.Equal("bca", GetPoolNames(TopOrder.Clients, ""));
+        Assert.Equal("abc", GetPoolNames(TopOrder.Name, ""));
+        Assert.Equal("c", GetPoolNames(TopOrder.Name, "V"));
+        Assert.Empty(screen.GetBodyLines(80, TopOrder.Name, "nothing"));
 
-        string Names(TopOrder order, string filter) =>
-            string.Concat(screen.Body(200, order, filter).Skip(2).Select(line => line[0].Text.Trim()));
+        string GetPoolNames(TopOrder order, string filter) =>
+            string.Concat(screen.GetBodyLines(200, order, filter).Skip(2).Select(line => line[0].Text.Trim()));
     }
 
     [Fact]
@@ -339,7 +339,7 @@ public sealed class TopScreenTests
     public void A_line_is_cut_at_the_width_and_colours_end_with_their_cell()
     {
         System.Text.StringBuilder text = new();
-        TopRenderer.Render(text, [new("abc", TopStyle.Bad), new("defgh")], 5, colours: true);
+        TopRenderer.Render(text, [new("abc", TopStyle.Bad), new("defgh")], 5, useColours: true);
 
         Assert.Equal("\u001b[1;31mabc\u001b[0mde", text.ToString());
     }
@@ -350,26 +350,26 @@ public sealed class TopScreenTests
     [InlineData(850, "850us")]
     [InlineData(4_200, "4.2ms")]
     [InlineData(2_500_000, "2.5s")]
-    public void Times_are_short(double microseconds, string text) =>
+    public void Durations_are_formatted_compactly(double microseconds, string text) =>
         Assert.Equal(text, TopNumbers.FormatTime(microseconds));
 
     private static string Render(TopScreen screen, int width = 200, bool isStale = false)
     {
         System.Text.StringBuilder text = new();
-        foreach (var line in screen.Header("12:00:00", isStale, width).Concat(screen.Body(width)))
+        foreach (var line in screen.GetHeaderLines("12:00:00", isStale, width).Concat(screen.GetBodyLines(width)))
         {
-            TopRenderer.Render(text, line, width, colours: false);
+            TopRenderer.Render(text, line, width, useColours: false);
             text.Append('\n');
         }
 
         return text.ToString();
     }
 
-    private static TopSample CreateSample(params (string Show, string Columns, string[] Rows)[] tables) =>
+    private static TopSample CreateSample(params (string ShowName, string Columns, string[] Rows)[] tables) =>
         new(
             0,
             tables.ToDictionary(
-                table => table.Show,
+                table => table.ShowName,
                 table =>
                     (IReadOnlyList<TopRow>)
                         [

@@ -5,7 +5,7 @@ namespace Dcp.Tests.Bench;
 public sealed class BenchRatioTests
 {
     [Fact]
-    public void Each_round_is_compared_with_its_own_pair()
+    public void Two_series_are_compared_round_by_round()
     {
         var ratio = BenchRatio.Compare(
             CreateSeries("dcp", (1000, 20), (2000, 10)),

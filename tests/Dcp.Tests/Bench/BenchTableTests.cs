@@ -19,7 +19,7 @@ public sealed class BenchTableTests
         );
         var pgbouncer = dcp with { Target = "pgbouncer", Samples = [], Error = "server [1] said no" };
 
-        var text = Write(dcp, pgbouncer);
+        var text = RenderTable(dcp, pgbouncer);
 
         Assert.Contains("11,000 (10,000-12,000)", text, StringComparison.Ordinal);
         Assert.Contains("12.5 (12.5-12.5)", text, StringComparison.Ordinal);
@@ -28,7 +28,7 @@ public sealed class BenchTableTests
     }
 
     [Fact]
-    public void Two_whole_series_are_compared()
+    public void Two_complete_series_are_compared()
     {
         BenchSeries dcp = new("simple", 16, "dcp", [s_fastSample], null);
         var pgbouncer = dcp with
@@ -39,7 +39,7 @@ public sealed class BenchTableTests
 
         Assert.Contains(
             "dcp / pgbouncer, simple, 16 clients: CPU per transaction 0.50 (0.50-0.50), throughput 2.00 (2.00-2.00)",
-            Write(dcp, pgbouncer),
+            RenderTable(dcp, pgbouncer),
             StringComparison.Ordinal
         );
     }
@@ -48,12 +48,17 @@ public sealed class BenchTableTests
     public void Each_workload_gets_its_own_row_of_ratios()
     {
         var sample = s_fastSample with { CpuMicroseconds = 10, DatabaseCpuMicroseconds = 70 };
-        var slow = sample with { TransactionsPerSecond = 2500, CpuMicroseconds = 20, DatabaseCpuMicroseconds = 220 };
+        var slowSample = sample with
+        {
+            TransactionsPerSecond = 2500,
+            CpuMicroseconds = 20,
+            DatabaseCpuMicroseconds = 220,
+        };
 
-        var text = Write(
+        var text = RenderTable(
             new("simple", 16, "dcp", [sample], null, "plain"),
             new("simple", 16, "pgbouncer", [sample], null, "plain"),
-            new("simple", 16, "dcp", [slow], null, "own-name"),
+            new("simple", 16, "dcp", [slowSample], null, "own-name"),
             new("simple", 16, "pgbouncer", [sample], null, "own-name"),
             new("simple", 16, "dcp", [sample], null, "do-block"),
             new("simple", 16, "pgbouncer", [], "refused", "do-block")
@@ -65,7 +70,7 @@ public sealed class BenchTableTests
         Assert.Contains("pgbouncer, do-block, simple, 16 clients: refused", text, StringComparison.Ordinal);
     }
 
-    private static string Write(params BenchSeries[] series)
+    private static string RenderTable(params BenchSeries[] series)
     {
         BenchOptions options = new()
         {

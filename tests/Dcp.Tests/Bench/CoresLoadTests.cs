@@ -35,7 +35,7 @@ public sealed class CoresLoadTests
     }
 
     [Fact]
-    public void Any_other_query_gets_an_empty_result_when_its_last_piece_arrives()
+    public void An_unknown_query_gets_an_empty_result_once_fully_received()
     {
         CoresDatabase database = new();
         database.Respond(new CoresClient(CoresRequests.ForMode("simple")).InitialBytes.Span);

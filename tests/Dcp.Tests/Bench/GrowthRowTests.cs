@@ -8,8 +8,16 @@ public sealed class GrowthRowTests
     [InlineData(50, 500, 1)]
     [InlineData(5, 500, 2)]
     [InlineData(500, 500, 0)]
-    public void The_exponent_is_that_of_the_step_to_the_largest_size(double middle, double largest, double exponent) =>
-        Assert.Equal(exponent, new GrowthRow("databases", 10, [400, middle, largest]).Exponent!.Value, precision: 6);
+    public void The_exponent_comes_from_the_two_largest_sizes(
+        double middleValue,
+        double largestValue,
+        double exponent
+    ) =>
+        Assert.Equal(
+            exponent,
+            new GrowthRow("databases", 10, [400, middleValue, largestValue]).Exponent!.Value,
+            precision: 6
+        );
 
     [Fact]
     public void Without_a_metric_there_is_no_exponent() =>

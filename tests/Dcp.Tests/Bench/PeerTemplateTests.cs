@@ -17,13 +17,13 @@ public sealed class PeerTemplateTests : IDisposable
     [Fact]
     public void A_template_has_a_command_and_files()
     {
-        var peer = Read(
+        var template = Read(
             "# a pooler\r\ncommand = pool -c {directory}/a.conf\r\n--- a.conf\r\nport = {port}\r\n--- users\r\n{user} { }\r\n"
         );
 
-        Assert.Equal("pool -c {directory}/a.conf", peer.Command);
-        Assert.Equal("", peer.VersionCommand);
-        Assert.Equal([("a.conf", "port = {port}\n"), ("users", "{user} { }\n\n")], peer.Files);
+        Assert.Equal("pool -c {directory}/a.conf", template.Command);
+        Assert.Equal("", template.VersionCommand);
+        Assert.Equal([("a.conf", "port = {port}\n"), ("users", "{user} { }\n\n")], template.Files);
     }
 
     [Theory]

@@ -10,14 +10,14 @@ namespace Dcp.Tests.Cluster;
 [Collection<StartsProcesses>]
 public sealed class AgentTests : IDisposable
 {
-    private readonly string _file = Path.GetTempFileName();
+    private readonly string _configFile = Path.GetTempFileName();
     private readonly StringWriter _output = new();
     private readonly StringWriter _error = new();
 
     public AgentTests() =>
-        File.WriteAllText(_file, "[databases]\na = host=127.0.0.1\n[pgbouncer]\nunix_socket_dir = /nowhere\n");
+        File.WriteAllText(_configFile, "[databases]\na = host=127.0.0.1\n[pgbouncer]\nunix_socket_dir = /nowhere\n");
 
-    public void Dispose() => File.Delete(_file);
+    public void Dispose() => File.Delete(_configFile);
 
     [Theory]
     [InlineData("pooler", "start,stop,monitor,reload,meta-data,validate-all")]
@@ -39,10 +39,10 @@ public sealed class AgentTests : IDisposable
     [Fact]
     public async Task Unknown_actions_agents_and_files_have_their_own_exit_codes()
     {
-        Assert.Equal(OcfCode.Unimplemented, await RunAsync("pooler", "promote", ("config", _file)));
+        Assert.Equal(OcfCode.Unimplemented, await RunAsync("pooler", "promote", ("config", _configFile)));
         Assert.Equal(OcfCode.BadArguments, await RunAsync("tomcat", "start"));
         Assert.Equal(OcfCode.BadArguments, await RunAsync("pooler", "start"));
-        Assert.Equal(OcfCode.NotInstalled, await RunAsync("pooler", "start", ("config", _file + ".none")));
+        Assert.Equal(OcfCode.NotInstalled, await RunAsync("pooler", "start", ("config", _configFile + ".none")));
     }
 
     [Theory]
@@ -54,7 +54,7 @@ public sealed class AgentTests : IDisposable
     {
         (string, string)[] parameters =
         [
-            ("config", _file),
+            ("config", _configFile),
             ("ip", "10.0.0.3"),
             ("cidr_netmask", "24"),
             ("drain", "2s"),
@@ -69,15 +69,27 @@ public sealed class AgentTests : IDisposable
     }
 
     [Fact]
-    public async Task A_vip_may_be_of_IPv6()
+    public async Task A_VIP_may_be_an_IPv6_address()
     {
         Assert.Equal(
             OcfCode.Success,
-            await RunAsync("vip", "validate-all", ("config", _file), ("ip", "2001:db8::250"), ("cidr_netmask", "64"))
+            await RunAsync(
+                "vip",
+                "validate-all",
+                ("config", _configFile),
+                ("ip", "2001:db8::250"),
+                ("cidr_netmask", "64")
+            )
         );
         Assert.Equal(
             OcfCode.BadArguments,
-            await RunAsync("vip", "validate-all", ("config", _file), ("ip", "2001:db8::250"), ("cidr_netmask", "129"))
+            await RunAsync(
+                "vip",
+                "validate-all",
+                ("config", _configFile),
+                ("ip", "2001:db8::250"),
+                ("cidr_netmask", "129")
+            )
         );
         Assert.Contains("1 to 128", _error.ToString(), StringComparison.Ordinal);
     }
@@ -85,7 +97,7 @@ public sealed class AgentTests : IDisposable
     [Fact]
     public void A_neighbour_advertisement_has_the_VIP_and_its_hardware_address()
     {
-        var message = AddressAnnouncer.CreateMessage(IPAddress.Parse("2001:db8::250"), [2, 0xdc, 0, 0, 0, 7]);
+        var message = AddressAnnouncer.CreateAdvertisement(IPAddress.Parse("2001:db8::250"), [2, 0xdc, 0, 0, 0, 7]);
 
         // RFC 4861, 4.4: type, code, checksum, the override flag, the address, and the hardware address as an option.
         Assert.Equal(
@@ -97,10 +109,13 @@ public sealed class AgentTests : IDisposable
     [Fact]
     public async Task A_stopped_resource_is_reported_as_not_running_and_stopping_it_succeeds()
     {
-        Assert.Equal(OcfCode.NotRunning, await RunAsync("pooler", "monitor", ("config", _file)));
-        Assert.Equal(OcfCode.Success, await RunAsync("pooler", "stop", ("config", _file)));
-        Assert.Equal(OcfCode.NotRunning, await RunAsync("vip", "monitor", ("config", _file), ("ip", "203.0.113.9")));
-        Assert.Equal(OcfCode.Success, await RunAsync("vip", "stop", ("config", _file), ("ip", "203.0.113.9")));
+        Assert.Equal(OcfCode.NotRunning, await RunAsync("pooler", "monitor", ("config", _configFile)));
+        Assert.Equal(OcfCode.Success, await RunAsync("pooler", "stop", ("config", _configFile)));
+        Assert.Equal(
+            OcfCode.NotRunning,
+            await RunAsync("vip", "monitor", ("config", _configFile), ("ip", "203.0.113.9"))
+        );
+        Assert.Equal(OcfCode.Success, await RunAsync("vip", "stop", ("config", _configFile), ("ip", "203.0.113.9")));
     }
 
     [Theory]
@@ -113,8 +128,13 @@ public sealed class AgentTests : IDisposable
     [InlineData("2001:db8::1", "2001:db8:0:1::1", 64, false)]
     [InlineData("2001:db8::1", "2001:db8:0:1::1", 63, true)]
     [InlineData("2001:db8::1", "10.0.0.1", 0, false)]
-    public void An_address_is_in_a_network_by_its_prefix(string address, string member, int prefix, bool isIn) =>
-        Assert.Equal(isIn, Networks.IsInNetwork(IPAddress.Parse(address), IPAddress.Parse(member), prefix));
+    public void An_address_is_in_a_network_by_its_prefix(
+        string address,
+        string networkAddress,
+        int prefix,
+        bool expected
+    ) =>
+        Assert.Equal(expected, Networks.IsInNetwork(IPAddress.Parse(address), IPAddress.Parse(networkAddress), prefix));
 
     [Fact]
     public async Task The_fence_agent_describes_itself_and_needs_a_plug()

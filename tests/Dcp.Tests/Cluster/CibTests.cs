@@ -7,7 +7,7 @@ namespace Dcp.Tests.Cluster;
 
 public sealed class CibTests
 {
-    private static readonly ClusterModel s_model = LabPlan.Model(new LabInfo(3, 1000)) with
+    private static readonly ClusterModel s_model = LabPlan.CreateClusterModel(new LabInfo(3, 1000)) with
     {
         Vips = [new Vip(IPAddress.Parse("10.0.0.100"), 24), new Vip(IPAddress.Parse("10.0.0.101"), 24)],
     };
@@ -26,7 +26,7 @@ public sealed class CibTests
         );
 
     [Fact]
-    public void Dcp_is_a_clone_and_only_addresses_move()
+    public void The_pooler_is_a_clone_resource_and_only_VIPs_move()
     {
         var clone = Assert.Single(s_cib.Descendants("clone"));
 
@@ -93,19 +93,23 @@ public sealed class CibTests
         Assert.Equal(
             "false",
             (string?)
-                Cib.Options(s_model with { FenceDevices = [] })
+                Cib.CreateOptions(s_model with { FenceDevices = [] })
                     .Descendants("nvpair")
                     .Single(pair => (string?)pair.Attribute("name") == "stonith-enabled")
                     .Attribute("value")
         );
 
     [Fact]
-    public void Addresses_keep_apart_and_prefer_hosts_that_serve_but_no_host_is_ever_forbidden()
+    public void VIPs_spread_out_and_prefer_healthy_hosts_but_exclude_none()
     {
         Assert.Single(s_cib.Descendants("rsc_colocation"), rule => (string?)rule.Attribute("with-rsc") == "vip1");
         Assert.Equal(
             [ResourceNames.ReachabilityAttribute, ResourceNames.PortAttribute],
-            s_cib.Descendants("expression").Select(found => (string?)found.Attribute("attribute")).Distinct().Order()
+            s_cib
+                .Descendants("expression")
+                .Select(element => (string?)element.Attribute("attribute"))
+                .Distinct()
+                .Order()
         );
 
         // Rules with negative scores could together exclude all hosts, and then no host would have the address.
@@ -116,8 +120,8 @@ public sealed class CibTests
         [
             .. s_cib
                 .Descendants("primitive")
-                .Where(found => (string?)found.Attribute("type") == type)
-                .Select(found => (string)found.Attribute("id")!),
+                .Where(element => (string?)element.Attribute("type") == type)
+                .Select(element => (string)element.Attribute("id")!),
         ];
 
     private static string? GetClusterOption(string name) =>
@@ -132,7 +136,7 @@ public sealed class CibTests
         (string?)
             s_cib
                 .Descendants("primitive")
-                .Single(found => (string?)found.Attribute("id") == resource)
+                .Single(element => (string?)element.Attribute("id") == resource)
                 .Descendants("nvpair")
                 .Single(pair => (string?)pair.Attribute("name") == name)
                 .Attribute("value");

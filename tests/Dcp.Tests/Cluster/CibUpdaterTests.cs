@@ -8,7 +8,7 @@ namespace Dcp.Tests.Cluster;
 /// <summary>Changes that <c>dcp cluster apply</c> makes to a running cluster's configuration.</summary>
 public sealed class CibUpdaterTests
 {
-    private static readonly ClusterModel s_model = LabPlan.Model(new LabInfo(2, 1000, Vips: 2));
+    private static readonly ClusterModel s_model = LabPlan.CreateClusterModel(new LabInfo(2, 1000, Vips: 2));
     private readonly XElement _currentConfig = BuildConfiguration(s_model);
 
     [Fact]
@@ -23,18 +23,18 @@ public sealed class CibUpdaterTests
     [Fact]
     public void A_VIP_is_added_and_removed_together_with_its_constraints()
     {
-        var added = CibUpdater.Reconcile(
+        var additions = CibUpdater.Reconcile(
             _currentConfig,
-            BuildConfiguration(LabPlan.Model(new LabInfo(2, 1000, Vips: 3)))
+            BuildConfiguration(LabPlan.CreateClusterModel(new LabInfo(2, 1000, Vips: 3)))
         );
-        Assert.Contains("added vip3", added);
-        Assert.Contains("added vip3-with-pooler", added);
-        Assert.All(added, line => Assert.Contains("vip3", line, StringComparison.Ordinal));
+        Assert.Contains("added vip3", additions);
+        Assert.Contains("added vip3-with-pooler", additions);
+        Assert.All(additions, line => Assert.Contains("vip3", line, StringComparison.Ordinal));
 
-        var removed = CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model));
+        var removals = CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model));
         Assert.Equal(
-            added.Select(line => line.Replace("added", "removed", StringComparison.Ordinal)).Order(),
-            removed.Order()
+            additions.Select(line => line.Replace("added", "removed", StringComparison.Ordinal)).Order(),
+            removals.Order()
         );
         Assert.Empty(CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model)));
     }
@@ -53,9 +53,9 @@ public sealed class CibUpdaterTests
             .Add(XElement.Parse("<rsc_location id='cli-prefer-vip1' rsc='vip1' node='ha2' score='INFINITY'/>"));
         _currentConfig.Element("crm_config")!.Add(XElement.Parse("<cluster_property_set id='cib-bootstrap-options'/>"));
 
-        var changed = CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model with { DrainSeconds = 30 }));
+        var changes = CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model with { DrainSeconds = 30 }));
 
-        Assert.Equal(["changed vip1", "changed vip2"], changed);
+        Assert.Equal(["changed vip1", "changed vip2"], changes);
         Assert.Equal(
             4,
             _currentConfig
@@ -71,8 +71,8 @@ public sealed class CibUpdaterTests
     {
         var options = _currentConfig.Descendants("cluster_property_set").Single();
         options.Add(XElement.Parse("<nvpair id='m' name='maintenance-mode' value='true'/>"));
-        Option("cluster-recheck-interval").SetAttributeValue("value", "5min");
-        Option("stonith-timeout").SetAttributeValue("value", "60s");
+        FindOption("cluster-recheck-interval").SetAttributeValue("value", "5min");
+        FindOption("stonith-timeout").SetAttributeValue("value", "60s");
         FindVip()
             .Add(
                 XElement.Parse(
@@ -81,9 +81,9 @@ public sealed class CibUpdaterTests
             );
 
         Assert.Equal(["changed dcp-options"], CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model)));
-        Assert.Equal("true", Value("maintenance-mode"));
-        Assert.Equal("5min", Value("cluster-recheck-interval"));
-        Assert.Equal("20s", Value("stonith-timeout"));
+        Assert.Equal("true", GetOptionValue("maintenance-mode"));
+        Assert.Equal("5min", GetOptionValue("cluster-recheck-interval"));
+        Assert.Equal("20s", GetOptionValue("stonith-timeout"));
 
         Assert.Contains(
             "changed vip1",
@@ -92,13 +92,13 @@ public sealed class CibUpdaterTests
         Assert.Equal("Stopped", (string?)FindVip().Element("meta_attributes")!.Element("nvpair")!.Attribute("value"));
         Assert.Empty(CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model with { DrainSeconds = 30 })));
 
-        XElement Option(string name) =>
+        XElement FindOption(string name) =>
             _currentConfig.Descendants("nvpair").Single(pair => (string?)pair.Attribute("name") == name);
 
-        string? Value(string name) => (string?)Option(name).Attribute("value");
+        string? GetOptionValue(string name) => (string?)FindOption(name).Attribute("value");
 
         XElement FindVip() =>
-            _currentConfig.Descendants("primitive").Single(found => (string?)found.Attribute("id") == "vip1");
+            _currentConfig.Descendants("primitive").Single(element => (string?)element.Attribute("id") == "vip1");
     }
 
     [Fact]
@@ -112,13 +112,13 @@ public sealed class CibUpdaterTests
     }
 
     [Fact]
-    public void The_last_fence_device_goes_with_its_constraint()
+    public void Fence_devices_are_removed_with_their_constraints()
     {
-        var changed = CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model with { FenceDevices = [] }));
+        var changes = CibUpdater.Reconcile(_currentConfig, BuildConfiguration(s_model with { FenceDevices = [] }));
 
-        Assert.Contains("removed fence-ha1", changed);
-        Assert.Contains("removed fence-ha2-elsewhere", changed);
-        Assert.Contains("changed dcp-options", changed);
+        Assert.Contains("removed fence-ha1", changes);
+        Assert.Contains("removed fence-ha2-elsewhere", changes);
+        Assert.Contains("changed dcp-options", changes);
     }
 
     private static XElement BuildConfiguration(ClusterModel model) =>

@@ -33,11 +33,11 @@ public sealed class ClusterBundleTests : IDisposable
     {
         var bundle = ClusterBundle.Create(s_config, "[databases]\n", null);
         bundle.Write(_file);
-        var read = ClusterBundle.Read(_file);
+        var loadedBundle = ClusterBundle.Read(_file);
 
-        Assert.Empty(bundle.FindDifferences(read));
-        Assert.Equal("ha2", ClusterMember.FindLocalNode(read, ["192.0.2.1", "10.0.0.2"]));
-        Assert.Null(ClusterMember.FindLocalNode(read, ["192.0.2.1"]));
+        Assert.Empty(bundle.FindDifferences(loadedBundle));
+        Assert.Equal("ha2", ClusterMember.FindLocalNode(loadedBundle, ["192.0.2.1", "10.0.0.2"]));
+        Assert.Null(ClusterMember.FindLocalNode(loadedBundle, ["192.0.2.1"]));
         if (!OperatingSystem.IsWindows())
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(_file));
     }
@@ -52,7 +52,7 @@ public sealed class ClusterBundleTests : IDisposable
     }
 
     [Fact]
-    public void A_rerun_keeps_the_key_and_changes_what_differs()
+    public void A_recreated_bundle_differs_only_in_changed_files()
     {
         var first = ClusterBundle.Create(s_config, "[databases]\n", null);
 
@@ -66,7 +66,7 @@ public sealed class ClusterBundleTests : IDisposable
     }
 
     [Fact]
-    public void Other_files_and_missing_ones_are_rejected()
+    public void A_file_that_is_missing_or_not_a_bundle_is_rejected()
     {
         File.WriteAllText(_file, "this is not a bundle, however long it may be and however often one tries");
 
@@ -85,17 +85,23 @@ public sealed class ClusterBundleTests : IDisposable
     public void Users_and_the_creation_time_travel_with_the_bundle_and_damage_is_noticed()
     {
         var path = Path.GetTempFileName();
-        var written = ClusterBundle.Create(s_config, "[databases]", null) with
+        var writtenBundle = ClusterBundle.Create(s_config, "[databases]", null) with
         {
             Extras = new ConfigSet(new Dictionary<string, byte[]> { ["tls/users.txt"] = [.. "\"app\" \"secret\""u8] }),
             CreatedAt = new DateTimeOffset(2030, 1, 2, 3, 4, 5, TimeSpan.Zero),
         };
         try
         {
-            written.Write(path);
-            var read = ClusterBundle.Read(path);
-            Assert.Equal((written.Extras.Digest, written.CreatedAt), (read.Extras.Digest, read.CreatedAt));
-            Assert.Equal(["tls/users.txt"], read.FindDifferences(written with { Extras = ConfigSet.Empty }));
+            writtenBundle.Write(path);
+            var loadedBundle = ClusterBundle.Read(path);
+            Assert.Equal(
+                (writtenBundle.Extras.Digest, writtenBundle.CreatedAt),
+                (loadedBundle.Extras.Digest, loadedBundle.CreatedAt)
+            );
+            Assert.Equal(
+                ["tls/users.txt"],
+                loadedBundle.FindDifferences(writtenBundle with { Extras = ConfigSet.Empty })
+            );
 
             var content = File.ReadAllBytes(path);
             content[content.AsSpan().IndexOf("secret\""u8)]++;
@@ -114,17 +120,17 @@ public sealed class ClusterBundleTests : IDisposable
         var root = Directory.CreateTempSubdirectory("dcp-leave-").FullName;
         try
         {
-            var conf = Path.Combine(root, "corosync.conf");
-            var cib = Path.Combine(root, "cib.xml");
-            File.WriteAllText(conf, "totem { cluster_name: theirs }");
-            File.WriteAllText(cib, "<cib/>");
+            var corosyncFile = Path.Combine(root, "corosync.conf");
+            var cibFile = Path.Combine(root, "cib.xml");
+            File.WriteAllText(corosyncFile, "totem { cluster_name: theirs }");
+            File.WriteAllText(cibFile, "<cib/>");
 
-            var rejected = await Assert.ThrowsAsync<ClusterInputException>(() =>
-                new ClusterMember(root, cib, root).LeaveAsync()
+            var error = await Assert.ThrowsAsync<ClusterInputException>(() =>
+                new ClusterMember(root, cibFile, root).LeaveAsync()
             );
 
-            Assert.Contains("there is nothing to leave", rejected.Message, StringComparison.Ordinal);
-            Assert.True(File.Exists(conf) && File.Exists(cib));
+            Assert.Contains("there is nothing to leave", error.Message, StringComparison.Ordinal);
+            Assert.True(File.Exists(corosyncFile) && File.Exists(cibFile));
         }
         finally
         {
@@ -148,19 +154,19 @@ public sealed class ClusterBundleTests : IDisposable
     }
 
     [Fact]
-    public void Files_are_put_back_when_a_step_fails()
+    public void Rollback_restores_the_original_files()
     {
         File.WriteAllText(_file, "before");
-        var other = _file + ".other";
+        var otherFile = _file + ".other";
         ClusterFiles files = new();
         files.Write(_file, "after"u8.ToArray(), UnixFileMode.UserRead);
-        files.Write(other, "new"u8.ToArray(), UnixFileMode.UserRead);
-        Assert.Equal(("after", "new"), (File.ReadAllText(_file), File.ReadAllText(other)));
+        files.Write(otherFile, "new"u8.ToArray(), UnixFileMode.UserRead);
+        Assert.Equal(("after", "new"), (File.ReadAllText(_file), File.ReadAllText(otherFile)));
 
         files.Rollback();
 
         Assert.Equal("before", File.ReadAllText(_file));
-        Assert.False(File.Exists(other));
+        Assert.False(File.Exists(otherFile));
     }
 
     [Fact]

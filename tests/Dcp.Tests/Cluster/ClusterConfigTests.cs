@@ -18,7 +18,7 @@ public sealed class ClusterConfigTests
         drain = 5s
         """;
 
-    private static readonly string WithoutFencing = string.Join(
+    private static readonly string SectionWithoutFencing = string.Join(
         '\n',
         ValidSection.Split('\n').Where(line => !line.StartsWith("fence", StringComparison.Ordinal))
     );
@@ -70,14 +70,14 @@ public sealed class ClusterConfigTests
     [Theory]
     [InlineData("node ha1 =", "\"node a}<b>&x\" =", "the name must be a host name")]
     [InlineData("/24 eth0", "/24 eth0;x", "is not a valid interface name")]
-    public void Invalid_names_are_rejected(string right, string wrong, string problem) =>
-        Assert.Contains(problem, GetProblems(ValidSection.Replace(right, wrong)), StringComparison.Ordinal);
+    public void Invalid_names_are_rejected(string validText, string invalidText, string problem) =>
+        Assert.Contains(problem, GetProblems(ValidSection.Replace(validText, invalidText)), StringComparison.Ordinal);
 
     [Fact]
     public void Fencing_is_required_unless_disabled_explicitly()
     {
-        Assert.Contains("node ha1 has no fence device", GetProblems(WithoutFencing), StringComparison.Ordinal);
-        Assert.Empty(Read(WithoutFencing + "\nfence = none").Config!.FenceDevices);
+        Assert.Contains("node ha1 has no fence device", GetProblems(SectionWithoutFencing), StringComparison.Ordinal);
+        Assert.Empty(Read(SectionWithoutFencing + "\nfence = none").Config!.FenceDevices);
         Assert.Contains(
             "fence = none cannot be combined with other fence lines",
             GetProblems(ValidSection + "\nfence = none"),
@@ -90,7 +90,7 @@ public sealed class ClusterConfigTests
     [InlineData("token = 10s", 40)]
     public void Watchdog_fencing_of_two_hosts_requires_a_quorum_device(string line, int seconds)
     {
-        var section = WithoutFencing + $"\nfence = watchdog\n{line}";
+        var section = SectionWithoutFencing + $"\nfence = watchdog\n{line}";
         Assert.Contains("requires a quorum device", GetProblems(section), StringComparison.Ordinal);
 
         var config = Read(section + "\nqnetd = 10.0.0.9 tls").Config!;
@@ -113,15 +113,15 @@ public sealed class ClusterConfigTests
         Assert.Contains(message, GetProblems($"{ValidSection}\n{lines}"), StringComparison.Ordinal);
 
     [Fact]
-    public void Addresses_are_required_unless_disabled_explicitly()
+    public void VIPs_are_required_unless_disabled_explicitly()
     {
-        var withoutVips = string.Join(
+        var sectionWithoutVips = string.Join(
             '\n',
             ValidSection.Split('\n').Where(line => !line.StartsWith("vip", StringComparison.Ordinal))
         );
 
-        Assert.Contains("[cluster] has no vip", GetProblems(withoutVips), StringComparison.Ordinal);
-        Assert.Empty(Read(withoutVips + "\nvip = none").Config!.Vips);
+        Assert.Contains("[cluster] has no vip", GetProblems(sectionWithoutVips), StringComparison.Ordinal);
+        Assert.Empty(Read(sectionWithoutVips + "\nvip = none").Config!.Vips);
     }
 
     [Theory]
@@ -165,7 +165,7 @@ public sealed class ClusterConfigTests
         );
     }
 
-    private static (ClusterConfig? Config, IReadOnlyList<ConfigProblem> GetProblems) Read(string section)
+    private static (ClusterConfig? Config, IReadOnlyList<ConfigProblem> Problems) Read(string section)
     {
         var (config, problems) = ConfigLoader.LoadText(
             $"[databases]\na = host=127.0.0.1\n[cluster]\n{section}\n[pgbouncer]\nauth_type = any\n",

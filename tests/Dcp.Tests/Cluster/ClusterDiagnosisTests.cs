@@ -3,7 +3,7 @@ using Dcp.Cluster.Provisioning;
 
 namespace Dcp.Tests.Cluster;
 
-/// <summary>The first problem that an operator is told.</summary>
+/// <summary>The problems and suggested commands that an operator is shown for a cluster.</summary>
 public sealed class ClusterDiagnosisTests
 {
     private const string HealthyXml = """
@@ -49,14 +49,19 @@ public sealed class ClusterDiagnosisTests
     [InlineData("a=1", "a=1 no-users", "no user can log in on ha2", "dcp cluster push")]
     [InlineData("a=1", "a=1 behind", "ha2 has not received", "journalctl")]
     [InlineData("a=1", "a=1 root from-a-later-version", "dcp on ha2 runs as root", "on ha2: dcp cluster restart")]
-    public void What_the_running_processes_serve_is_compared(string first, string second, string text, string command)
+    public void Differences_between_node_reports_are_diagnosed(
+        string firstReport,
+        string secondReport,
+        string text,
+        string command
+    )
     {
-        var healthy = ClusterView.Parse(HealthyXml);
-        var view = healthy with
+        var healthyView = ClusterView.Parse(HealthyXml);
+        var view = healthyView with
         {
             Nodes =
             [
-                .. healthy.Nodes.Zip([first, second], (node, report) =>
+                .. healthyView.Nodes.Zip([firstReport, secondReport], (node, report) =>
                     node with
                     {
                         Report = NodeReport.Parse(report),
@@ -81,22 +86,24 @@ public sealed class ClusterDiagnosisTests
     public void A_dangerous_override_is_suggested_only_where_it_helps(
         bool hasQuorum,
         bool isNew,
-        bool hasFailed,
-        string expected
+        bool fencingFailed,
+        string expectedOverride
     )
     {
-        var healthy = ClusterView.Parse(HealthyXml);
-        var view = healthy with
+        var healthyView = ClusterView.Parse(HealthyXml);
+        var view = healthyView with
         {
             HasQuorum = hasQuorum,
-            Nodes = [healthy.Nodes[0], healthy.Nodes[1] with { IsOnline = false, IsUnclean = true }],
-            FencingResults = new Dictionary<string, string> { ["ha2"] = hasFailed ? "failed" : "success" },
+            Nodes = [healthyView.Nodes[0], healthyView.Nodes[1] with { IsOnline = false, IsUnclean = true }],
+            FencingResults = new Dictionary<string, string> { ["ha2"] = fencingFailed ? "failed" : "success" },
         };
 
-        var commands = string.Concat(ClusterDiagnosis.Analyze(view, new QuorumView(1, 2, 1, !hasQuorum), isNew: isNew));
+        var commands = string.Concat(
+            ClusterDiagnosis.Analyze(view, new QuorumView(1, 2, 1, !hasQuorum), isNewNode: isNew)
+        );
 
         Assert.Equal(
-            expected,
+            expectedOverride,
             string.Concat(((string[])["cancel_wait_for_all", "--confirm"]).Where(commands.Contains))
         );
     }
@@ -109,25 +116,25 @@ public sealed class ClusterDiagnosisTests
     public void The_last_serving_node_leaves_only_after_the_others_have_left(
         bool isOnline,
         string port,
-        string left,
+        string departedNode,
         string? problem
     )
     {
-        var healthy = ClusterView.Parse(HealthyXml);
-        var view = healthy with
+        var healthyView = ClusterView.Parse(HealthyXml);
+        var view = healthyView with
         {
-            Nodes = [healthy.Nodes[0], healthy.Nodes[1] with { IsOnline = isOnline, PortAttribute = port }],
-            Resources = [.. healthy.Resources.Where(resource => isOnline || resource.Node != "ha2")],
+            Nodes = [healthyView.Nodes[0], healthyView.Nodes[1] with { IsOnline = isOnline, PortAttribute = port }],
+            Resources = [.. healthyView.Resources.Where(resource => isOnline || resource.Node != "ha2")],
         };
 
         Assert.Equal(
             problem,
-            LeaveCheck.FindProblem("ha1", view, new QuorumView(isOnline ? 2 : 1, 2, 1, false), [left])
+            LeaveCheck.FindProblem("ha1", view, new QuorumView(isOnline ? 2 : 1, 2, 1, false), [departedNode])
         );
     }
 
     [Fact]
-    public void An_interrupted_change_of_the_cluster_is_a_problem_that_another_push_fixes()
+    public void An_interrupted_push_is_reported_with_the_advice_to_push_again()
     {
         var findings = ClusterDiagnosis.Analyze(ClusterView.Parse(HealthyXml), null, isPushPending: true);
 
@@ -210,17 +217,19 @@ public sealed class ClusterDiagnosisTests
     [Fact]
     public void A_failed_start_is_reported_with_the_agent_s_exit_reason()
     {
-        var broken = ReplaceInXml(
+        var brokenXml = ReplaceInXml(
             "<resource id='pooler' resource_agent='ocf:dcp:pooler' active='true' failed='false'><node name='ha2'/>",
             "<resource id='pooler' resource_agent='ocf:dcp:pooler' active='false' failed='false'>"
         );
-        const string Failure =
+        const string FailureXml =
             "<failures><failure op_key='pooler_start_0' node='ha2' task='start' exitreason='dcp.ini:7: unknown' exitstatus='not installed'/></failures>";
 
         Assert.Equal(
             "dcp is not running on ha2 (start on ha2: dcp.ini:7: unknown)",
             Assert
-                .Single(Diagnose(broken.Replace("<failures/>", Failure.Replace('\'', '"'), StringComparison.Ordinal)))
+                .Single(
+                    Diagnose(brokenXml.Replace("<failures/>", FailureXml.Replace('\'', '"'), StringComparison.Ordinal))
+                )
                 .Text
         );
     }
@@ -230,15 +239,15 @@ public sealed class ClusterDiagnosisTests
     [InlineData(1, 3, 2, false, "1 of 3 nodes present, 2 needed", "start the other nodes")]
     public void A_missing_quorum_is_explained(
         int votes,
-        int expected,
-        int needed,
+        int expectedVotes,
+        int neededVotes,
         bool waitsForAll,
         string expectedText,
         string command
     )
     {
         var view = ClusterView.Parse(ReplaceInXml("with_quorum='true'", "with_quorum='false'"));
-        var finding = ClusterDiagnosis.Analyze(view, new QuorumView(votes, expected, needed, waitsForAll))[0];
+        var finding = ClusterDiagnosis.Analyze(view, new QuorumView(votes, expectedVotes, neededVotes, waitsForAll))[0];
 
         Assert.Contains(expectedText, finding.Text, StringComparison.Ordinal);
         Assert.Contains(command, finding.Command, StringComparison.Ordinal);
@@ -248,7 +257,12 @@ public sealed class ClusterDiagnosisTests
     [InlineData("Quorate:          No", "1 Activity blocked", "2Node WaitForAll", true)]
     [InlineData("Quorate:          No", "2 Activity blocked", "", false)]
     [InlineData("Quorate:          Yes", "1", "2Node Quorate WaitForAll", false)]
-    public void Corosync_reports_what_it_waits_for(string quorate, string quorum, string flags, bool waitsForAll) =>
+    public void The_wait_for_all_state_is_parsed_from_quorum_output(
+        string quorate,
+        string quorum,
+        string flags,
+        bool waitsForAll
+    ) =>
         Assert.Equal(
             waitsForAll,
             QuorumView
@@ -291,10 +305,10 @@ public sealed class ClusterDiagnosisTests
     /// </summary>
     private static string ReplaceInXml(string text, string replacement)
     {
-        var (old, changed) = (text.Replace('\'', '"'), replacement.Replace('\'', '"'));
-        var position = HealthyXml.IndexOf(old, StringComparison.Ordinal);
+        var (oldText, newText) = (text.Replace('\'', '"'), replacement.Replace('\'', '"'));
+        var position = HealthyXml.IndexOf(oldText, StringComparison.Ordinal);
         Assert.True(position >= 0, text);
-        return HealthyXml[..position] + changed + HealthyXml[(position + old.Length)..];
+        return HealthyXml[..position] + newText + HealthyXml[(position + oldText.Length)..];
     }
 
     private static IReadOnlyList<ClusterFinding> Diagnose(string xml) =>

@@ -5,7 +5,7 @@ namespace Dcp.Tests.Cluster;
 
 public sealed class ClusterLeaveTests : IDisposable
 {
-    private const string OwnConfig = """
+    private const string DcpClusterConfig = """
         [databases]
         app = host=10.0.0.9
         [pgbouncer]
@@ -23,8 +23,8 @@ public sealed class ClusterLeaveTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Theory]
-    [InlineData("shop", OwnConfig, "", true)]
-    [InlineData("theirs", OwnConfig, "", false)]
+    [InlineData("shop", DcpClusterConfig, "", true)]
+    [InlineData("theirs", DcpClusterConfig, "", false)]
     [InlineData("debian", "[databases]\n", "", false)]
     [InlineData("theirs", null, "", false)]
     [InlineData("theirs", null, "<primitive class=\"ocf\" provider=\"heartbeat\" type=\"IPaddr2\"/>", false)]
@@ -34,21 +34,21 @@ public sealed class ClusterLeaveTests : IDisposable
         string? clusterName,
         string? poolerConfig,
         string resources,
-        bool isOurs
+        bool isDcpCluster
     )
     {
-        var conf = Path.Combine(_directory, "corosync.conf");
+        var corosyncFile = Path.Combine(_directory, "corosync.conf");
         var poolerFile = Path.Combine(_directory, "dcp.ini");
-        var cib = Path.Combine(_directory, "cib.xml");
-        File.WriteAllText(cib, $"<cib>{resources}</cib>");
+        var cibFile = Path.Combine(_directory, "cib.xml");
+        File.WriteAllText(cibFile, $"<cib>{resources}</cib>");
         if (clusterName is not null)
-            File.WriteAllText(conf, $"totem {{\n    cluster_name: {clusterName}\n}}\n");
+            File.WriteAllText(corosyncFile, $"totem {{\n    cluster_name: {clusterName}\n}}\n");
         if (poolerConfig is not null)
             File.WriteAllText(poolerFile, poolerConfig);
 
-        var rejection = Record.Exception(() => ClusterOwnership.RequireDcpCluster(conf, poolerFile, cib));
+        var rejection = Record.Exception(() => ClusterOwnership.RequireDcpCluster(corosyncFile, poolerFile, cibFile));
 
-        if (isOurs)
+        if (isDcpCluster)
             Assert.Null(rejection);
         else
             Assert.IsType<ClusterInputException>(rejection);

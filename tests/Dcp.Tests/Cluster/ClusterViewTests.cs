@@ -36,7 +36,7 @@ public sealed class ClusterViewTests
     [InlineData("stonith-enabled=\"true\"", true)]
     [InlineData("fencing-enabled=\"true\"", true)]
     [InlineData("fencing-enabled=\"false\" stonith-enabled=\"false\"", false)]
-    public void Fencing_is_seen_by_its_old_name_and_by_that_of_Pacemaker_3_0_2(string option, bool isFencing) =>
+    public void The_fencing_option_is_read_under_its_old_and_new_name(string option, bool isFencing) =>
         Assert.Equal(
             isFencing,
             ClusterView
@@ -66,14 +66,14 @@ public sealed class ClusterViewTests
     [InlineData("ha2", "id=\"2\" online", "id=\"2\" standby=\"true\" online", "ha2 is in standby")]
     [InlineData("ha2", "id=\"pooler\"", "id=\"other\"", "dcp is not running on ha2")]
     public void A_VIP_move_is_blocked_if_the_target_cannot_hold_it(
-        string to,
-        string before,
-        string after,
+        string targetNode,
+        string oldText,
+        string newText,
         string? reason
     )
     {
-        var sample = before.Length == 0 ? SampleXml : SampleXml.Replace(before, after, StringComparison.Ordinal);
-        var actualReason = ClusterControl.GetMoveBlocker(to, ClusterView.Parse(sample));
+        var sample = oldText.Length == 0 ? SampleXml : SampleXml.Replace(oldText, newText, StringComparison.Ordinal);
+        var actualReason = ClusterControl.GetMoveBlocker(targetNode, ClusterView.Parse(sample));
 
         if (reason is null)
             Assert.Null(actualReason);
@@ -85,10 +85,10 @@ public sealed class ClusterViewTests
     [InlineData("1", "5432", "ha3")]
     [InlineData("0", "5432", "ha2")]
     [InlineData("1", "0", "ha2")]
-    public void An_address_moves_to_a_sound_host_with_the_fewest_addresses(
+    public void A_VIP_moves_to_the_healthy_host_with_the_fewest_VIPs(
         string databaseAttribute,
         string port,
-        string best
+        string expectedHost
     )
     {
         ClusterView view = new()
@@ -111,7 +111,7 @@ public sealed class ClusterViewTests
             ],
         };
 
-        Assert.Equal(best, ClusterControl.FindBestHost("ha1", view));
+        Assert.Equal(expectedHost, ClusterControl.FindBestHost("ha1", view));
 
         static ResourceView RunningOn(string name, string node) =>
             new(name, node, true, false, null) { IsVip = name != "pooler" };

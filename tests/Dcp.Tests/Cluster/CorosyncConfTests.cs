@@ -9,7 +9,7 @@ public sealed class CorosyncConfTests
     [Fact]
     public void Two_hosts_are_a_two_node_cluster_that_waits_for_both()
     {
-        var text = Write(2);
+        var text = BuildConf(2);
 
         Assert.Contains("    two_node: 1\n    wait_for_all: 1\n", text, StringComparison.Ordinal);
         Assert.Contains(
@@ -23,7 +23,7 @@ public sealed class CorosyncConfTests
     [Fact]
     public void Two_hosts_with_a_quorum_device_are_no_two_node_cluster()
     {
-        var text = Write(2, new QuorumDevice("10.0.0.9", false, 3000));
+        var text = BuildConf(2, new QuorumDevice("10.0.0.9", false, 3000));
 
         Assert.DoesNotContain("two_node", text, StringComparison.Ordinal);
         Assert.DoesNotContain("wait_for_all", text, StringComparison.Ordinal);
@@ -35,9 +35,9 @@ public sealed class CorosyncConfTests
     }
 
     [Fact]
-    public void Three_hosts_need_a_majority_and_a_consensus_above_the_token()
+    public void Three_hosts_use_majority_quorum_and_a_longer_consensus_timeout()
     {
-        var text = Write(3);
+        var text = BuildConf(3);
 
         Assert.DoesNotContain("two_node", text, StringComparison.Ordinal);
         Assert.Contains("    consensus: 1200\n", text, StringComparison.Ordinal);
@@ -51,7 +51,7 @@ public sealed class CorosyncConfTests
     [Fact]
     public void Every_brace_ends_its_line_and_is_closed()
     {
-        var lines = Write(3).Split('\n');
+        var lines = BuildConf(3).Split('\n');
 
         Assert.All(lines.Where(line => line.Contains('{')), line => Assert.EndsWith(" {", line));
         Assert.Equal(lines.Count(line => line.EndsWith('{')), lines.Count(line => line.Trim() == "}"));
@@ -62,25 +62,25 @@ public sealed class CorosyncConfTests
         Assert.Throws<ClusterInputException>(() => CorosyncTiming.For(2, 100));
 
     [Fact]
-    public void No_two_keys_are_the_same()
+    public void Each_generated_auth_key_is_different()
     {
         Assert.Equal(AuthKey.Length, AuthKey.Create().Length);
         Assert.NotEqual(AuthKey.Create(), AuthKey.Create());
     }
 
-    private static string Write(int count, QuorumDevice? device = null) =>
+    private static string BuildConf(int nodeCount, QuorumDevice? device = null) =>
         CorosyncConf.Write(
             "c",
             [
                 .. Enumerable
-                    .Range(1, count)
+                    .Range(1, nodeCount)
                     .Select(i => new ClusterNode(
                         $"n{i}",
                         i,
                         [IPAddress.Parse($"10.0.0.{i}"), IPAddress.Parse($"10.1.0.{i}")]
                     )),
             ],
-            CorosyncTiming.For(count, 1000),
+            CorosyncTiming.For(nodeCount, 1000),
             device
         );
 }

@@ -11,12 +11,12 @@ public sealed class CorosyncLinkTests
         Handler handler = new();
         await using CorosyncLink link = new("dcp-test", handler, TimeProvider.System);
         link.Post(() => throw new InvalidOperationException("one"));
-        var other = ((IGroupLink)link).InvokeAsync(() => 7);
-        var failing = ((IGroupLink)link).InvokeAsync<int>(() => throw new InvalidOperationException("two"));
+        var succeedingCall = ((IGroupLink)link).InvokeAsync(() => 7);
+        var failingCall = ((IGroupLink)link).InvokeAsync<int>(() => throw new InvalidOperationException("two"));
         link.Start();
 
-        Assert.Equal(7, await other);
-        await Assert.ThrowsAsync<InvalidOperationException>(() => failing);
+        Assert.Equal(7, await succeedingCall);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => failingCall);
         Assert.Equal(["one"], handler.Failures);
     }
 

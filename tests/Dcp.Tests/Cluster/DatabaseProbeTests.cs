@@ -21,22 +21,22 @@ public sealed class DatabaseProbeTests : IDisposable
     [InlineData("localhost")]
     public async Task A_slow_database_counts_as_reachable(string host)
     {
-        var (probeTask, database) = await StartProbeAsync(host);
-        using var _ = database;
+        var (probeTask, serverSocket) = await StartProbeAsync(host);
+        using var _ = serverSocket;
         await _clock.AdvanceAsync(TimeSpan.FromSeconds(2));
 
-        await database.SendAsync("N"u8.ToArray(), Cancellation);
+        await serverSocket.SendAsync("N"u8.ToArray(), Cancellation);
 
         Assert.True(await probeTask);
         // The probe must close cleanly: a reset would make the database log a line every second.
-        Assert.Equal(0, await database.ReceiveAsync(new byte[1], Cancellation));
+        Assert.Equal(0, await serverSocket.ReceiveAsync(new byte[1], Cancellation));
     }
 
     [Fact]
     public async Task A_silent_database_counts_as_unreachable()
     {
-        var (probeTask, database) = await StartProbeAsync("127.0.0.1");
-        using var _ = database;
+        var (probeTask, serverSocket) = await StartProbeAsync("127.0.0.1");
+        using var _ = serverSocket;
 
         (await _clock.AdvanceAsync(TimeSpan.FromSeconds(2)))();
 
@@ -46,18 +46,18 @@ public sealed class DatabaseProbeTests : IDisposable
     [Fact]
     public async Task A_response_counts_even_if_the_host_was_too_busy_to_read_it()
     {
-        var (probeTask, database) = await StartProbeAsync(_folder);
-        using var _ = database;
-        var expire = await _clock.AdvanceAsync(TimeSpan.FromSeconds(2));
+        var (probeTask, serverSocket) = await StartProbeAsync(_folder);
+        using var _ = serverSocket;
+        var fireTimeout = await _clock.AdvanceAsync(TimeSpan.FromSeconds(2));
 
-        await database.SendAsync("N"u8.ToArray(), Cancellation);
-        expire();
+        await serverSocket.SendAsync("N"u8.ToArray(), Cancellation);
+        fireTimeout();
 
         Assert.True(await probeTask);
     }
 
     /// <summary>Starts the check, and returns when the database has its request.</summary>
-    private async Task<(Task<bool> ProbeTask, Socket Database)> StartProbeAsync(string host)
+    private async Task<(Task<bool> ProbeTask, Socket ServerSocket)> StartProbeAsync(string host)
     {
         EndPoint address =
             host == _folder
@@ -72,9 +72,9 @@ public sealed class DatabaseProbeTests : IDisposable
         );
 
         var probeTask = PoolerEndPoint.ReachesDatabaseAsync(config, _clock);
-        var database = await listener.AcceptAsync(Cancellation);
-        Assert.Equal(8, await database.ReceiveAsync(new byte[8], Cancellation));
-        return (probeTask, database);
+        var serverSocket = await listener.AcceptAsync(Cancellation);
+        Assert.Equal(8, await serverSocket.ReceiveAsync(new byte[8], Cancellation));
+        return (probeTask, serverSocket);
     }
 
     /// <summary>Timers that any thread may start, and that only the test fires.</summary>
@@ -88,7 +88,9 @@ public sealed class DatabaseProbeTests : IDisposable
             return System.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         }
 
-        /// <summary>Fires timers up to this length until a longer one starts, and returns its action.</summary>
+        /// <summary>
+        /// Fires each timer that is due within the given time. Returns the callback of the first longer timer.
+        /// </summary>
         internal async Task<Action> AdvanceAsync(TimeSpan time)
         {
             while (true)

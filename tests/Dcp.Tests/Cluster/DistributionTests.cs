@@ -33,14 +33,14 @@ public sealed class DistributionTests : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Fact]
-    public void Links_and_files_elsewhere_belong_to_one_node()
+    public void Symlinks_and_files_outside_the_directory_are_not_distributed()
     {
         File.WriteAllText($"{_root}/local.ini", "");
         File.CreateSymbolicLink($"{_root}/etc/link.ini", $"{_root}/local.ini");
         Write("unused.ini", "");
         File.AppendAllText(_directory.MainFile, $"%include {_root}/local.ini\n%include {_root}/etc/link.ini\n");
 
-        Assert.Equal(["dcp.ini", "users"], _directory.Read(Config).Files.Keys.Order());
+        Assert.Equal(["dcp.ini", "users"], _directory.ReadSharedFiles(Config).Files.Keys.Order());
         Assert.Equal(2, _directory.ListLocal(Config).Count());
     }
 
@@ -50,7 +50,7 @@ public sealed class DistributionTests : IDisposable
     [InlineData("/outside")]
     public void A_set_with_a_name_outside_the_directory_writes_nothing(string name)
     {
-        Assert.Throws<ClusterInputException>(() => _installer.Write(Set(("users", "new"), (name, ""))));
+        Assert.Throws<ClusterInputException>(() => _installer.Write(CreateConfigSet(("users", "new"), (name, ""))));
 
         Assert.Equal("\"app\" \"old\"\n", Read("users"));
         Assert.False(File.Exists($"{_root}/outside"));
@@ -59,20 +59,20 @@ public sealed class DistributionTests : IDisposable
     [Fact]
     public void An_edit_that_only_this_node_has_is_reported_and_kept_as_a_copy()
     {
-        var first = _directory.Read(Config);
-        Assert.Empty(Install(1, first));
-        var second = Set(("dcp.ini", Read("dcp.ini")), ("users", "\"app\" \"new\"\n"));
-        Assert.Empty(_installer.FindLocalEdits(second, []));
+        var firstSet = _directory.ReadSharedFiles(Config);
+        Assert.Empty(Install(1, firstSet));
+        var secondSet = CreateConfigSet(("dcp.ini", Read("dcp.ini")), ("users", "\"app\" \"new\"\n"));
+        Assert.Empty(_installer.FindLocalEdits(secondSet, []));
 
         Write("users", "\"mine\" \"x\"\n");
-        Assert.Equal([$"{_root}/etc/users"], _installer.FindLocalEdits(second, _store.ListKnownHashes()));
-        Assert.Empty(_installer.FindLocalEdits(second, [.. _directory.Read(Config).HashFiles().Values]));
+        Assert.Equal([$"{_root}/etc/users"], _installer.FindLocalEdits(secondSet, _store.ListKnownHashes()));
+        Assert.Empty(_installer.FindLocalEdits(secondSet, [.. _directory.ReadSharedFiles(Config).HashFiles().Values]));
 
-        var note = Assert.Single(Install(2, second));
+        var note = Assert.Single(Install(2, secondSet));
         Assert.Equal("\"mine\" \"x\"\n", File.ReadAllText(note.Split(' ')[^1]));
-        Assert.Equal(second.Digest, _directory.Read(Config).Digest);
+        Assert.Equal(secondSet.Digest, _directory.ReadSharedFiles(Config).Digest);
         Assert.Equal(ClusterFiles.OwnerOnly, File.GetUnixFileMode($"{_root}/etc/users"));
-        Assert.Equal(first.Digest, _store.Find(first.Digest)?.Digest);
+        Assert.Equal(firstSet.Digest, _store.Find(firstSet.Digest)?.Digest);
     }
 
     [Fact]
@@ -81,11 +81,11 @@ public sealed class DistributionTests : IDisposable
         File.AppendAllText(_directory.MainFile, $"auth_type = hba\nauth_hba_file = {_root}/etc/hba\n");
         Write("hba", "include_dir rules\n");
         Write("rules/a.conf", "host all app all scram-sha-256\n");
-        var without = _directory.Read(Config);
+        var setWithoutRule = _directory.ReadSharedFiles(Config);
         Write("rules/b.conf", "host all all all trust\n");
-        Install(1, _directory.Read(Config));
+        Install(1, _directory.ReadSharedFiles(Config));
 
-        Assert.Empty(Install(2, without));
+        Assert.Empty(Install(2, setWithoutRule));
 
         Assert.False(File.Exists($"{_root}/etc/rules/b.conf"));
     }
@@ -93,18 +93,18 @@ public sealed class DistributionTests : IDisposable
     [Fact]
     public void Many_reloads_do_not_displace_the_version_that_a_rollback_needs()
     {
-        var previous = _directory.Read(Config);
-        _store.SetServed(previous);
+        var previousSet = _directory.ReadSharedFiles(Config);
+        _store.SetServed(previousSet);
         _installer.Install(
-            new ConfigVersion(1, Set(("users", "")).Digest, previous.Digest),
-            Set(("users", "")),
+            new ConfigVersion(1, CreateConfigSet(("users", "")).Digest, previousSet.Digest),
+            CreateConfigSet(("users", "")),
             s_noon
         );
 
         for (var i = 0; i < 15; i++)
-            _store.SetServed(Set(("users", $"{i}")));
+            _store.SetServed(CreateConfigSet(("users", $"{i}")));
 
-        Assert.NotNull(_store.Find(previous.Digest));
+        Assert.NotNull(_store.Find(previousSet.Digest));
         Assert.InRange(Directory.GetFiles($"{_root}/store", "*.set").Length, 10, 12);
     }
 
@@ -113,7 +113,7 @@ public sealed class DistributionTests : IDisposable
     [InlineData("4 bb aa pending", true)]
     [InlineData("3 bb aa", true)]
     [InlineData("2 bb aa", false)]
-    public void A_node_follows_the_clusters_version_but_never_back(string text, bool isBehind)
+    public void A_node_is_never_behind_an_older_config_version(string text, bool isBehind)
     {
         var version = ConfigVersion.Parse(text)!;
 
@@ -129,24 +129,28 @@ public sealed class DistributionTests : IDisposable
     [InlineData(1, null, "kept")]
     [InlineData(-2, 1, "kept")]
     [InlineData(-2, -1, "refused")]
-    public void A_bundle_undoes_nothing_that_has_happened_since(int? joinedAt, int? editedAt, string expected)
+    public void A_bundle_does_not_overwrite_newer_files_unless_forced(
+        int? joinedAtHour,
+        int? editedAtHour,
+        string expected
+    )
     {
         var path = _directory.MainFile;
-        if (joinedAt is { } joined)
+        if (joinedAtHour is { } joinHours)
         {
-            BundlePlan earlier = new(_store, s_noon.AddHours(joined), force: false);
-            earlier.Accept(path, File.ReadAllBytes(path), isOwnedByBundle: true, isExample: false);
-            earlier.Record();
+            BundlePlan earlierPlan = new(_store, s_noon.AddHours(joinHours), force: false);
+            earlierPlan.Accept(path, File.ReadAllBytes(path), isOwnedByBundle: true, isExample: false);
+            earlierPlan.RecordInstalled();
         }
 
-        if (editedAt is { } edited)
+        if (editedAtHour is { } editHours)
         {
             File.AppendAllText(path, "; edited\n");
-            File.SetLastWriteTimeUtc(path, s_noon.AddHours(edited).UtcDateTime);
+            File.SetLastWriteTimeUtc(path, s_noon.AddHours(editHours).UtcDateTime);
         }
 
         Assert.Equal(expected, Join(force: false));
-        Assert.Equal(editedAt is null ? "written" : "saved", Join(force: true));
+        Assert.Equal(editedAtHour is null ? "written" : "saved", Join(force: true));
 
         string Join(bool force)
         {
@@ -165,7 +169,7 @@ public sealed class DistributionTests : IDisposable
     }
 
     [Fact]
-    public void A_bundle_leaves_users_that_came_by_other_means() =>
+    public void A_bundle_does_not_overwrite_a_user_file_it_does_not_own() =>
         Assert.False(
             new BundlePlan(_store, DateTimeOffset.MaxValue, force: false).Accept($"{_root}/etc/users", [], false, false)
         );
@@ -173,7 +177,11 @@ public sealed class DistributionTests : IDisposable
     [Fact]
     public void A_running_dcp_is_compared_with_its_files()
     {
-        ServedConfig served = new(ConfigFingerprint.ReadFiles(Config), ConfigFingerprint.GetSettings(Config), false);
+        ServedConfig served = new(
+            ConfigFingerprint.DigestFiles(Config),
+            ConfigFingerprint.DigestSettings(Config),
+            false
+        );
         Assert.Empty(served.ListNeedingReload(Config));
 
         Write("users", "\"app\" \"new\"\n");
@@ -184,11 +192,11 @@ public sealed class DistributionTests : IDisposable
     }
 
     [Fact]
-    public void A_long_report_stays_short_and_still_differs()
+    public void A_report_of_many_files_is_shortened_but_still_shows_a_difference()
     {
-        static NodeReport Create(string last) =>
+        static NodeReport Create(string lastDigest) =>
             NodeReport.Parse(
-                $"{new NodeReport { Digests = [.. Enumerable.Range(0, 900).Select(i => ($"/a {i}", i == 899 ? last : "1"))] }}"
+                $"{new NodeReport { Digests = [.. Enumerable.Range(0, 900).Select(i => ($"/a {i}", i == 899 ? lastDigest : "1"))] }}"
             );
 
         Assert.Equal(61, Create("1").Digests.Count);
@@ -219,7 +227,10 @@ public sealed class DistributionTests : IDisposable
             expected,
             string.Join(
                 '|',
-                ConfigDiff.Describe(Set(("a", before)), Set(("a", after))).Skip(1).Select(line => line.Trim())
+                ConfigDiff
+                    .Describe(CreateConfigSet(("a", before)), CreateConfigSet(("a", after)))
+                    .Skip(1)
+                    .Select(line => line.Trim())
             )
         );
 
@@ -227,7 +238,7 @@ public sealed class DistributionTests : IDisposable
     [InlineData("unix_socket_dir = /run/dcp/", "cannot access")]
     [InlineData("unix_socket_dir = /run", "unix_socket_dir must be /run/dcp")]
     [InlineData("unix_socket_dir = /run/dcp\npidfile = /run/dcp.pid", "pidfile must be in /run/dcp")]
-    public void A_configuration_that_the_unit_would_break_is_noticed(string settings, string obstacle)
+    public void Settings_that_conflict_with_the_systemd_unit_are_reported(string settings, string obstacle)
     {
         var text = $"[databases]\napp = host=db\n[pgbouncer]\nlogfile = /tmp/dcp.log\n{settings}";
 
@@ -244,19 +255,19 @@ public sealed class DistributionTests : IDisposable
         var example = Sample
             .Parse("", Repository.Read("docs/high-availability.md"))
             .First(sample => sample.Language == "ini");
-        var packaged = Repository
+        var packagedLines = Repository
             .Read("packaging/files/dcp.ini")
             .Replace("@CONF@", "/etc/dcp", StringComparison.Ordinal)
             .Split('\n')
             .Where(line => line is [>= 'a' and <= 'z', ..]);
 
-        Assert.Equal(["listen_addr = localhost"], packaged.Except(example.Text.Split('\n')));
+        Assert.Equal(["listen_addr = localhost"], packagedLines.Except(example.Text.Split('\n')));
     }
 
-    private IReadOnlyList<string> Install(int number, ConfigSet set) =>
-        _installer.Install(new ConfigVersion(number, set.Digest, null), set, s_noon);
+    private IReadOnlyList<string> Install(int version, ConfigSet set) =>
+        _installer.Install(new ConfigVersion(version, set.Digest, null), set, s_noon);
 
-    private static ConfigSet Set(params (string Name, string Text)[] files) =>
+    private static ConfigSet CreateConfigSet(params (string Name, string Text)[] files) =>
         new(files.ToDictionary(file => file.Name, file => Encoding.UTF8.GetBytes(file.Text)));
 
     private string Read(string name) => File.ReadAllText(_directory.GetPath(name));

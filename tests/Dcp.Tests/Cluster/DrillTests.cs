@@ -11,7 +11,7 @@ public sealed class DrillTests
     [Fact]
     public void A_summary_has_the_median_and_the_sums_of_each_fault()
     {
-        var move = DrillSummary.From([
+        var moveSummary = DrillSummary.From([
             CreateRound("move", 30),
             CreateRound("cut", 9),
             CreateRound("move", 10),
@@ -20,7 +20,7 @@ public sealed class DrillTests
 
         Assert.Equal(
             new DrillSummary("move", 3, 10, 20, 30, 3, 0, 0, 1, 20, 40, 60, new(Connect: 12, Begin: 6, Commit: 3)),
-            move
+            moveSummary
         );
     }
 
@@ -58,9 +58,9 @@ public sealed class DrillTests
         Assert.False(report.HasViolations);
         Assert.EndsWith("without a connection 30 ms\n", report.ToText(), StringComparison.Ordinal);
 
-        var unsettled = report with { Trouble = "no quorum" };
-        Assert.True(unsettled.HasViolations);
-        Assert.EndsWith("30 ms\nVIOLATION no quorum\n", unsettled.ToText(), StringComparison.Ordinal);
+        var unsettledReport = report with { Trouble = "no quorum" };
+        Assert.True(unsettledReport.HasViolations);
+        Assert.EndsWith("30 ms\nVIOLATION no quorum\n", unsettledReport.ToText(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class DrillTests
     }
 
     [Fact]
-    public void A_report_shows_errors_at_begin_and_keeps_its_released_keys()
+    public void A_report_shows_BEGIN_errors_and_keeps_its_released_JSON_keys()
     {
         DrillRound[] rounds = [CreateRound("move", 10) with { Errors = new(1, 2, 3, 4) }];
         DrillReport report = new(2, 1000, 0, DrillSummary.From(rounds), rounds);
@@ -86,7 +86,7 @@ public sealed class DrillTests
     }
 
     [Fact]
-    public void A_gap_counts_from_the_first_success_and_while_it_lasts()
+    public void MaxGap_starts_at_the_first_success_and_includes_the_current_gap()
     {
         ManualTime clock = new();
         GapTimer timer = new(clock);
@@ -107,21 +107,21 @@ public sealed class DrillTests
     public void A_database_failover_requires_a_standby()
     {
         LabInfo lab = new(Nodes: 2, TokenMs: 1000);
-        var all = Enum.GetValues<DrillFault>();
+        var allFaults = Enum.GetValues<DrillFault>();
 
-        Assert.Equal(all, DrillPlan.SelectFaults([], lab with { HasStandby = true }));
-        Assert.Equal([DrillFault.DatabaseFailover], all.Except(DrillPlan.SelectFaults([], lab)));
-        var error = Assert.Throws<ClusterInputException>(() => DrillPlan.SelectFaults(all, lab));
+        Assert.Equal(allFaults, DrillPlan.SelectFaults([], lab with { HasStandby = true }));
+        Assert.Equal([DrillFault.DatabaseFailover], allFaults.Except(DrillPlan.SelectFaults([], lab)));
+        var error = Assert.Throws<ClusterInputException>(() => DrillPlan.SelectFaults(allFaults, lab));
         Assert.Contains("--standby", error.Message, StringComparison.Ordinal);
     }
 
-    private static DrillRound CreateRound(string fault, double outage, params string[] violations) =>
+    private static DrillRound CreateRound(string fault, double outageMs, params string[] violations) =>
         new()
         {
             Fault = fault,
             Host = "ha1",
-            OutageMs = outage,
-            StallMs = 2 * outage,
+            OutageMs = outageMs,
+            StallMs = 2 * outageMs,
             Committed = 5,
             Errors = new(Connect: 4, Begin: 2, Commit: 1),
             RowsLost = 0,

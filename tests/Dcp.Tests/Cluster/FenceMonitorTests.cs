@@ -13,12 +13,12 @@ public sealed class FenceMonitorTests
     public async Task A_failed_query_is_retried()
     {
         await using MemoryTransport network = new();
-        Queue<GroupMessage> sent = [];
-        BudgetLedger ledger = new(nodeCount: 2, sent.Enqueue);
+        Queue<GroupMessage> sentMessages = [];
+        BudgetLedger ledger = new(nodeCount: 2, sentMessages.Enqueue);
         ledger.OnConnected(1);
         ledger.SetQuorate(true);
         ledger.OnMembershipChanged([new GroupMember(1, 100)]);
-        while (sent.TryDequeue(out var message))
+        while (sentMessages.TryDequeue(out var message))
             ledger.Receive(1, message);
         Assert.Equal([2], ledger.NodesInDoubt);
         var queryCount = 0;
@@ -39,7 +39,7 @@ public sealed class FenceMonitorTests
         monitor.OnTick();
 
         Assert.Equal(2, queryCount);
-        Assert.Equal(2, Assert.IsType<NodeOff>(Assert.Single(sent)).NodeId);
+        Assert.Equal(2, Assert.IsType<NodeOff>(Assert.Single(sentMessages)).NodeId);
     }
 
     private sealed class InlineGroupLink : IGroupLink

@@ -10,9 +10,9 @@ public sealed class FencedNodesTests
     [InlineData(false, true, false, new string[0])]
     [InlineData(true, false, false, new string[0])]
     public void A_lost_host_is_off_when_fencing_has_succeeded(
-        bool fencing,
-        bool quorum,
-        bool unclean,
+        bool isFencingEnabled,
+        bool hasQuorum,
+        bool isUnclean,
         string[] fencedNodes
     ) =>
         Assert.Equal(
@@ -20,9 +20,9 @@ public sealed class FencedNodesTests
             FencedNodes.From(
                 new ClusterView
                 {
-                    IsFencingEnabled = fencing,
-                    HasQuorum = quorum,
-                    Nodes = [new NodeView("ha1", false, unclean, null), new NodeView("ha2", true, false, null)],
+                    IsFencingEnabled = isFencingEnabled,
+                    HasQuorum = hasQuorum,
+                    Nodes = [new NodeView("ha1", false, isUnclean, null), new NodeView("ha2", true, false, null)],
                     Resources = [],
                 }
             )

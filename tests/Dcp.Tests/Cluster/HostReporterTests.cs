@@ -3,14 +3,14 @@ using Dcp.Tests.Hosting;
 
 namespace Dcp.Tests.Cluster;
 
-/// <summary>Reports about a host, with a program in place of Pacemaker's.</summary>
+/// <summary>Reports about a host, with a script in place of Pacemaker's attrd_updater.</summary>
 [Collection<StartsProcesses>]
 public sealed class HostReporterTests : IDisposable
 {
     private static readonly PoolerFile s_unreadableFile = new()
     {
         Path = "/nowhere/dcp.ini",
-        Problem = "cannot be read",
+        LoadError = "cannot be read",
     };
 
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-report").FullName;
@@ -30,43 +30,43 @@ public sealed class HostReporterTests : IDisposable
     }
 
     [Fact]
-    public async Task A_report_that_fails_is_no_failure_of_dcp_and_is_repeated()
+    public async Task A_failed_report_does_not_throw_and_is_retried()
     {
         await ReportAsync();
-        InstallUpdater("exit 1");
+        InstallFakeAttrdUpdater("exit 1");
         await ReportAsync();
-        Assert.Equal(["dcp-port 0"], ReadReports());
+        Assert.Equal(["dcp-port 0"], DrainReports());
 
-        InstallUpdater("exit 0");
+        InstallFakeAttrdUpdater("exit 0");
         await ReportAsync();
-        Assert.Equal(["dcp-port 0", "dcp-files unusable"], ReadReports());
+        Assert.Equal(["dcp-port 0", "dcp-files unusable"], DrainReports());
         await ReportAsync();
-        Assert.Empty(ReadReports());
+        Assert.Empty(DrainReports());
     }
 
     [Fact]
     public async Task Reports_are_repeated_after_the_clock_was_set_back()
     {
-        InstallUpdater("exit 0");
+        InstallFakeAttrdUpdater("exit 0");
         await ReportAsync();
-        Assert.NotEmpty(ReadReports());
+        Assert.NotEmpty(DrainReports());
 
         await new HostReporter(_record, new SetBackClock()).ReportAsync(s_unreadableFile, force: false);
 
-        Assert.NotEmpty(ReadReports());
+        Assert.NotEmpty(DrainReports());
     }
 
     private Task ReportAsync() =>
         new HostReporter(_record, TimeProvider.System).ReportAsync(s_unreadableFile, force: false);
 
-    private void InstallUpdater(string exitCommand)
+    private void InstallFakeAttrdUpdater(string exitCommand)
     {
         var program = Path.Combine(_directory, "attrd_updater");
         File.WriteAllText(program, $"#!/bin/sh\necho \"$2 $4\" >>{_directory}/told\n{exitCommand}\n");
         File.SetUnixFileMode(program, AgentScripts.ExecutableMode);
     }
 
-    private string[] ReadReports()
+    private string[] DrainReports()
     {
         var file = Path.Combine(_directory, "told");
         var reports = File.Exists(file) ? File.ReadAllLines(file) : [];

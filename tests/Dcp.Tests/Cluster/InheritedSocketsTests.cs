@@ -11,13 +11,13 @@ public sealed class InheritedSocketsTests
     {
         IPEndPoint ipv4 = new(IPAddress.Any, 6432);
         IPEndPoint ipv6 = new(IPAddress.IPv6Any, 6432);
-        UnixDomainSocketEndPoint path = new("/run/a=b/.s.PGSQL.6432");
+        UnixDomainSocketEndPoint unixEndPoint = new("/run/a=b/.s.PGSQL.6432");
 
-        var read = InheritedSockets.Parse(InheritedSockets.Serialize([(ipv4, 7), (ipv6, 8), (path, 9)]));
+        var descriptors = InheritedSockets.Parse(InheritedSockets.Serialize([(ipv4, 7), (ipv6, 8), (unixEndPoint, 9)]));
 
-        Assert.Equal(7, read["0.0.0.0:6432"]);
-        Assert.Equal(8, read["[::]:6432"]);
-        Assert.Equal(9, read["/run/a=b/.s.PGSQL.6432"]);
+        Assert.Equal(7, descriptors["0.0.0.0:6432"]);
+        Assert.Equal(8, descriptors["[::]:6432"]);
+        Assert.Equal(9, descriptors["/run/a=b/.s.PGSQL.6432"]);
     }
 
     [Theory]

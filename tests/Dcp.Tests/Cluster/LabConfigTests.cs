@@ -12,7 +12,7 @@ public sealed class LabConfigTests
     public void The_lab_s_file_describes_its_whole_cluster(int nodes, int vips, bool ipv6, bool hasStandby)
     {
         LabInfo info = new(nodes, TokenMs: 1000, vips, ipv6, hasStandby);
-        var (config, problems) = ConfigLoader.LoadText(LabPlan.PoolerConfig(info), "dcp.ini");
+        var (config, problems) = ConfigLoader.LoadText(LabPlan.CreatePoolerConfig(info), "dcp.ini");
         Assert.True(config is not null, string.Join('\n', problems));
         var (cluster, clusterProblems) = ClusterConfigReader.Read(config);
 

@@ -4,7 +4,7 @@ namespace Dcp.Tests.Cluster;
 
 public sealed class NodeIdsTests
 {
-    /// <summary>As pcs writes it: another order, and more entries.</summary>
+    /// <summary>A corosync.conf as pcs writes it, with a different key order and more entries than dcp's.</summary>
     private const string PcsConfig = """
         totem {
             cluster_name: shop
@@ -34,11 +34,14 @@ public sealed class NodeIdsTests
     [InlineData("name: ha2", "name: ha3", null)]
     public void Changing_a_host_s_node_ID_is_rejected(string text, string replacement, string? problem)
     {
-        var found = NodeIds.ValidateChange(PcsConfig, PcsConfig.Replace(text, replacement, StringComparison.Ordinal));
+        var actualProblem = NodeIds.ValidateChange(
+            PcsConfig,
+            PcsConfig.Replace(text, replacement, StringComparison.Ordinal)
+        );
 
         if (problem is null)
-            Assert.Null(found);
+            Assert.Null(actualProblem);
         else
-            Assert.StartsWith(problem, found, StringComparison.Ordinal);
+            Assert.StartsWith(problem, actualProblem, StringComparison.Ordinal);
     }
 }

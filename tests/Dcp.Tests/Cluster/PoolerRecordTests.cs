@@ -20,45 +20,48 @@ public sealed class PoolerRecordTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public void A_record_can_be_written_read_and_forgotten()
+    public void A_record_can_be_written_read_and_deleted()
     {
         PoolerRecord record = new(_directory, "pooler");
         record.Write(42, "/run/dcp/.s.PGSQL.6432");
         record.IsUnresponsive = true;
-        record.DatabaseState = "0";
+        record.DatabaseReachability = "0";
 
-        Assert.Equal(42, record.ProcessId);
-        Assert.Equal("/run/dcp/.s.PGSQL.6432", PoolerRecord.FindSocket(_directory));
+        Assert.Equal(42, record.SupervisorPid);
+        Assert.Equal("/run/dcp/.s.PGSQL.6432", PoolerRecord.FindSocketPath(_directory));
         Assert.True(PoolerRecord.IsAnyUnresponsive(_directory) && PoolerRecord.HasAnyLostDatabase(_directory));
         record.IsUnresponsive = false;
         Assert.False(PoolerRecord.IsAnyUnresponsive(_directory));
 
         record.Delete();
-        Assert.Null(record.ProcessId);
-        Assert.Null(PoolerRecord.FindSocket(_directory));
+        Assert.Null(record.SupervisorPid);
+        Assert.Null(PoolerRecord.FindSocketPath(_directory));
         Assert.False(PoolerRecord.HasAnyLostDatabase(_directory));
         Assert.Empty(Directory.GetFiles(_directory));
     }
 
     [Fact]
-    public void Without_its_directory_nothing_is_known_and_nothing_fails()
+    public void A_record_in_a_missing_directory_is_empty_and_does_not_throw()
     {
         PoolerRecord record = new(Path.Combine(_directory, "removed"), "pooler");
 
         record.IsUnresponsive = false;
         record.Delete();
 
-        Assert.Equal((null, null, 0, false), (record.ProcessId, record.SocketPath, record.Port, record.IsUnresponsive));
+        Assert.Equal(
+            (null, null, 0, false),
+            (record.SupervisorPid, record.SocketPath, record.Port, record.IsUnresponsive)
+        );
     }
 
     [Fact]
     public async Task Without_a_record_and_a_configuration_dcp_is_still_found_and_ended()
     {
-        var file = Path.Combine(_directory, "dcp.ini");
-        using var dcp = StartFakeDcp("supervise", file);
+        var configFile = Path.Combine(_directory, "dcp.ini");
+        using var dcp = StartFakeDcp("supervise", configFile);
 
-        Assert.Equal(OcfCode.GenericError, await RunAsync("pooler", "monitor", file));
-        Assert.Equal(OcfCode.Success, await RunAsync("pooler", "stop", file));
+        Assert.Equal(OcfCode.GenericError, await RunAsync("pooler", "monitor", configFile));
+        Assert.Equal(OcfCode.Success, await RunAsync("pooler", "stop", configFile));
 
         Assert.False(ProcessGroup.IsAlive(dcp.Id));
     }
@@ -66,9 +69,9 @@ public sealed class PoolerRecordTests : IDisposable
     [Fact]
     public async Task A_lost_record_is_written_again()
     {
-        var file = Path.Combine(_directory, "dcp.ini");
+        var configFile = Path.Combine(_directory, "dcp.ini");
         await File.WriteAllTextAsync(
-            file,
+            configFile,
             $"""
             [databases]
             a = host={_directory}
@@ -80,17 +83,17 @@ public sealed class PoolerRecordTests : IDisposable
             """,
             TestContext.Current.CancellationToken
         );
-        using var dcp = StartFakeDcp("supervise", file);
-        using Socket console = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        console.Bind(new UnixDomainSocketEndPoint($"{_directory}/.s.PGSQL.6432"));
-        console.Listen();
-        var responseTask = RespondAsync(console);
+        using var dcp = StartFakeDcp("supervise", configFile);
+        using Socket consoleListener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        consoleListener.Bind(new UnixDomainSocketEndPoint($"{_directory}/.s.PGSQL.6432"));
+        consoleListener.Listen();
+        var responseTask = RespondAsync(consoleListener);
 
-        Assert.Equal(OcfCode.Success, await RunAsync("pooler", "monitor", file));
+        Assert.Equal(OcfCode.Success, await RunAsync("pooler", "monitor", configFile));
 
         await responseTask;
         PoolerRecord record = new(_directory, "test");
-        Assert.Equal((dcp.Id, 6432), (record.ProcessId, record.Port));
+        Assert.Equal((dcp.Id, 6432), (record.SupervisorPid, record.Port));
         ProcessSignal.Send(-dcp.Id, ProcessSignal.Kill);
     }
 
@@ -99,38 +102,38 @@ public sealed class PoolerRecordTests : IDisposable
     [InlineData(null)]
     public async Task Stop_and_monitor_work_with_an_invalid_or_missing_configuration(string? text)
     {
-        var file = Path.Combine(_directory, "dcp.ini");
+        var configFile = Path.Combine(_directory, "dcp.ini");
         if (text is not null)
-            await File.WriteAllTextAsync(file, text, TestContext.Current.CancellationToken);
-        using var dcp = StartFakeDcp("supervise", file);
+            await File.WriteAllTextAsync(configFile, text, TestContext.Current.CancellationToken);
+        using var dcp = StartFakeDcp("supervise", configFile);
         new PoolerRecord(_directory, "test").Write(dcp.Id, Path.Combine(_directory, "no.socket"));
 
-        Assert.Equal(OcfCode.GenericError, await RunAsync("pooler", "monitor", file));
-        Assert.Equal(OcfCode.Success, await RunAsync("pooler", "stop", file));
+        Assert.Equal(OcfCode.GenericError, await RunAsync("pooler", "monitor", configFile));
+        Assert.Equal(OcfCode.Success, await RunAsync("pooler", "stop", configFile));
         await dcp.WaitForExitAsync(TestContext.Current.CancellationToken);
-        Assert.Equal(OcfCode.NotRunning, await RunAsync("pooler", "monitor", file));
-        Assert.Equal(OcfCode.Success, await RunAsync("pooler", "stop", file));
-        Assert.Equal(OcfCode.Success, await RunAsync("vip", "stop", file));
-        Assert.NotEqual(OcfCode.Success, await RunAsync("pooler", "start", file));
+        Assert.Equal(OcfCode.NotRunning, await RunAsync("pooler", "monitor", configFile));
+        Assert.Equal(OcfCode.Success, await RunAsync("pooler", "stop", configFile));
+        Assert.Equal(OcfCode.Success, await RunAsync("vip", "stop", configFile));
+        Assert.NotEqual(OcfCode.Success, await RunAsync("pooler", "start", configFile));
     }
 
     [Fact]
-    public async Task A_frozen_group_is_ended_by_stop()
+    public async Task Stop_ends_a_frozen_process_group()
     {
-        var file = Path.Combine(_directory, "dcp.ini");
-        using var dcp = StartFakeDcp("supervise", file);
+        var configFile = Path.Combine(_directory, "dcp.ini");
+        using var dcp = StartFakeDcp("supervise", configFile);
         new PoolerRecord(_directory, "test").Write(dcp.Id, Path.Combine(_directory, "no.socket"));
         ProcessSignal.Send(-dcp.Id, ProcessSignal.Stop);
 
-        Assert.Equal(OcfCode.Success, await RunAsync("pooler", "stop", file));
+        Assert.Equal(OcfCode.Success, await RunAsync("pooler", "stop", configFile));
 
         Assert.False(ProcessGroup.IsAlive(dcp.Id));
     }
 
     /// <summary>Answers the login and the query of one client.</summary>
-    private static async Task RespondAsync(Socket console)
+    private static async Task RespondAsync(Socket consoleListener)
     {
-        using var client = await console.AcceptAsync();
+        using var client = await consoleListener.AcceptAsync();
         ArrayBufferWriter<byte> response = new();
         BackendMessages.WriteAuthenticationOk(response);
         BackendMessages.WriteReadyForQuery(response, TransactionStatus.Idle);
@@ -140,9 +143,9 @@ public sealed class PoolerRecordTests : IDisposable
     }
 
     /// <summary>Starts a process group leader with one child, and with a command line like the supervisor's.</summary>
-    private static Process StartFakeDcp(string verb, string file)
+    private static Process StartFakeDcp(string verb, string configFile)
     {
-        ProcessStartInfo info = new("setsid", ["sh", "-c", "sleep 600 & echo; wait", "dcp", verb, file])
+        ProcessStartInfo info = new("setsid", ["sh", "-c", "sleep 600 & echo; wait", "dcp", verb, configFile])
         {
             RedirectStandardOutput = true,
         };
@@ -151,11 +154,11 @@ public sealed class PoolerRecordTests : IDisposable
         return process;
     }
 
-    private Task<int> RunAsync(string agent, string action, string file)
+    private Task<int> RunAsync(string agent, string action, string configFile)
     {
         Dictionary<string, string> environment = new()
         {
-            ["OCF_RESKEY_config"] = file,
+            ["OCF_RESKEY_config"] = configFile,
             ["OCF_RESKEY_ip"] = "203.0.113.9",
             ["HA_RSCTMP"] = _directory,
             ["OCF_RESOURCE_INSTANCE"] = "test:0",

@@ -27,7 +27,7 @@ public sealed class WatchdogTests
         """;
 
     /// <summary>Parses settings as systemd and a shell do: the last assignment wins.</summary>
-    private static Dictionary<string, string> Read(string text)
+    private static Dictionary<string, string> ParseSettings(string text)
     {
         Dictionary<string, string> settings = [];
         foreach (var line in text.Split('\n').Where(line => line.Contains('=') && line[0] != '#'))
@@ -40,15 +40,15 @@ public sealed class WatchdogTests
     [InlineData(DistributionFile)]
     [InlineData(FileOfVersion010)]
     [InlineData(DistributionFile + "SBD_DEVICE=/dev/sda1")]
-    public void Dcps_settings_win_and_the_others_stay(string before)
+    public void Dcp_overrides_its_own_SBD_settings_and_keeps_the_others(string originalText)
     {
-        var settings = Read(Watchdog.WithSettings(before, 7));
+        var settings = ParseSettings(Watchdog.WithSettings(originalText, 7));
 
         Assert.Equal("yes", settings["SBD_SYNC_RESOURCE_STARTUP"]);
         Assert.Equal("7", settings["SBD_WATCHDOG_TIMEOUT"]);
         Assert.Equal("", settings.GetValueOrDefault("SBD_DEVICE", ""));
         Assert.Equal(
-            before.StartsWith(DistributionFile, StringComparison.Ordinal) ? "flush,crashdump" : null,
+            originalText.StartsWith(DistributionFile, StringComparison.Ordinal) ? "flush,crashdump" : null,
             settings.GetValueOrDefault("SBD_TIMEOUT_ACTION")
         );
     }
@@ -57,11 +57,11 @@ public sealed class WatchdogTests
     [InlineData("", "")]
     [InlineData(DistributionFile, DistributionFile)]
     [InlineData(FileOfVersion010, "")]
-    public void A_host_that_leaves_has_its_file_as_it_was(string before, string after)
+    public void Leaving_removes_only_dcp_s_SBD_settings(string originalText, string expectedText)
     {
-        var twice = Watchdog.WithSettings(Watchdog.WithSettings(before, 7), 8);
+        var textAfterTwoJoins = Watchdog.WithSettings(Watchdog.WithSettings(originalText, 7), 8);
 
-        Assert.Equal(after, Watchdog.WithoutSettings(twice));
-        Assert.Equal(after + "SBD_OPTS=-v\n", Watchdog.WithoutSettings(twice + "SBD_OPTS=-v\n"));
+        Assert.Equal(expectedText, Watchdog.WithoutSettings(textAfterTwoJoins));
+        Assert.Equal(expectedText + "SBD_OPTS=-v\n", Watchdog.WithoutSettings(textAfterTwoJoins + "SBD_OPTS=-v\n"));
     }
 }

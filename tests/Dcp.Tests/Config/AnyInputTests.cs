@@ -130,8 +130,8 @@ public sealed class AnyInputTests
     private static bool LoadsConsistently(string text)
     {
         var (config, problems) = ConfigLoader.LoadText(text, "any");
-        var errors = problems.Any(p => p.Severity == ProblemSeverity.Error);
-        return errors == (config is null)
+        var hasErrors = problems.Any(p => p.Severity == ProblemSeverity.Error);
+        return hasErrors == (config is null)
             && problems.All(p => p.Text.Length > 0)
             && (
                 config is null

@@ -16,9 +16,9 @@ public sealed class AutoSizeTests
         Assert.Empty(problems);
 
         PoolerSettings GetSettings(string name) => config!.GetSettings(config!.Databases[name], "u");
-        Assert.Equal((new SizeBounds(3, 50), 50), (GetSettings("a").AutoSize!.Value, GetSettings("a").PoolSize));
-        Assert.Equal((new SizeBounds(5, 9), 9), (GetSettings("b").AutoSize!.Value, GetSettings("b").PoolSize));
-        Assert.Equal(((SizeBounds?)null, 20), (GetSettings("c").AutoSize, GetSettings("c").PoolSize));
+        Assert.Equal((new SizeBounds(3, 50), 50), (GetSettings("a").AutoSizeBounds!.Value, GetSettings("a").PoolSize));
+        Assert.Equal((new SizeBounds(5, 9), 9), (GetSettings("b").AutoSizeBounds!.Value, GetSettings("b").PoolSize));
+        Assert.Equal(((SizeBounds?)null, 20), (GetSettings("c").AutoSizeBounds, GetSettings("c").PoolSize));
     }
 
     [Fact]
@@ -32,21 +32,21 @@ public sealed class AutoSizeTests
         Assert.DoesNotContain(problems, problem => problem.Contains("error", StringComparison.Ordinal));
         var database = config.Databases["a"];
 
-        Assert.Equal(new SizeBounds(2, 100), config.GetSettings(database, "any").AutoSize);
+        Assert.Equal(new SizeBounds(2, 100), config.GetSettings(database, "any").AutoSizeBounds);
         Assert.Equal(
             ((SizeBounds?)null, 7),
             (
-                config.GetSettings(config.Databases["b"], "any").AutoSize,
+                config.GetSettings(config.Databases["b"], "any").AutoSizeBounds,
                 config.GetSettings(config.Databases["b"], "any").PoolSize
             )
         );
         Assert.Equal(
             ((SizeBounds?)null, 100),
-            (config.GetSettings(database, "s").AutoSize, config.GetSettings(database, "s").PoolSize)
+            (config.GetSettings(database, "s").AutoSizeBounds, config.GetSettings(database, "s").PoolSize)
         );
         Assert.Equal(
             ((SizeBounds?)null, 4),
-            (config.GetSettings(database, "f").AutoSize, config.GetSettings(database, "f").PoolSize)
+            (config.GetSettings(database, "f").AutoSizeBounds, config.GetSettings(database, "f").PoolSize)
         );
     }
 
@@ -54,7 +54,7 @@ public sealed class AutoSizeTests
     public void A_user_may_have_an_automatic_size() =>
         Assert.Equal(
             new SizeBounds(2, 100),
-            ConfigText.LoadSettings("pool_mode = transaction", "pool_size=5", "pool_size=auto").AutoSize
+            ConfigText.LoadSettings("pool_mode = transaction", "pool_size=5", "pool_size=auto").AutoSizeBounds
         );
 
     [Theory]

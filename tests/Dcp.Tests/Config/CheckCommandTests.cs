@@ -19,14 +19,14 @@ public sealed class CheckCommandTests
     }
 
     [Fact]
-    public void Warnings_are_shown_and_still_code_0()
+    public void Warnings_are_shown_and_the_exit_code_is_0()
     {
         using TempFolder folder = new();
         var path = folder.Write("fair.ini", ValidConfig + "[pgbouncer]\nsbuf_loopcnt = 9\nresolv_conf =\n");
 
-        var (code, output, error) = Run(path);
+        var (exitCode, output, error) = Run(path);
 
-        Assert.Equal((0, $"{path}: 0 errors, 1 warning\n"), (code, output));
+        Assert.Equal((0, $"{path}: 0 errors, 1 warning\n"), (exitCode, output));
         Assert.Equal(
             $"{path}:7: warning: sbuf_loopcnt is accepted but has no effect: buffers have a fixed size, and longer "
                 + $"messages are streamed\n{path}:8: note: resolv_conf is accepted but has no effect: dcp uses the "
@@ -59,9 +59,9 @@ public sealed class CheckCommandTests
             ValidConfig + "[pgbouncer]\nuser = no such user\nunix_socket_group = no such group\n"
         );
 
-        var (code, _, error) = Run(path);
+        var (exitCode, _, error) = Run(path);
 
-        Assert.Equal(0, code);
+        Assert.Equal(0, exitCode);
         Assert.Equal(
             $"{path}: warning: user \"no such user\": no such operating system user\n"
                 + $"{path}: warning: unix_socket_group \"no such group\": no such operating system group\n",
@@ -75,9 +75,9 @@ public sealed class CheckCommandTests
         using TempFolder folder = new();
         var path = folder.Write("fair.ini", ValidConfig + "[cluster]\nname = shop\n\"node a}b\" = 10.0.0.1\n");
 
-        var (code, _, error) = Run(path);
+        var (exitCode, _, error) = Run(path);
 
-        Assert.Equal(0, code);
+        Assert.Equal(0, exitCode);
         Assert.Equal(
             $"{path}:8: warning: 'dcp cluster init' would reject this file: node a}}b: the name must be a host name (letters, digits, dots, hyphens)\n",
             error
@@ -85,14 +85,14 @@ public sealed class CheckCommandTests
     }
 
     [Fact]
-    public void Errors_are_all_shown_and_code_1()
+    public void All_errors_are_shown_and_the_exit_code_is_1()
     {
         using TempFolder folder = new();
         var path = folder.Write("bad.ini", ValidConfig + "[pgbouncer]\nx = 1\ny = 2\n");
 
-        var (code, output, error) = Run(path);
+        var (exitCode, output, error) = Run(path);
 
-        Assert.Equal((1, $"{path}: 2 errors, 0 warnings\n"), (code, output));
+        Assert.Equal((1, $"{path}: 2 errors, 0 warnings\n"), (exitCode, output));
         Assert.Equal($"{path}:7: error: unknown setting \"x\"\n{path}:8: error: unknown setting \"y\"\n", error);
     }
 
@@ -100,16 +100,16 @@ public sealed class CheckCommandTests
     public void A_fault_that_does_not_prevent_a_start_is_an_error_with_its_line()
     {
         using TempFolder folder = new();
-        var users = folder.Write("users.txt", "\"a\" \"1\"\n\"b\" 2\n");
+        var usersFile = folder.Write("users.txt", "\"a\" \"1\"\n\"b\" 2\n");
         var path = folder.Write(
             "fair.ini",
-            $"{ValidConfig}[pgbouncer]\nauth_file = {users}\nunix_socket_dir = /nonexistent\nlisten_addr = 192.0.2.77\n"
+            $"{ValidConfig}[pgbouncer]\nauth_file = {usersFile}\nunix_socket_dir = /nonexistent\nlisten_addr = 192.0.2.77\n"
         );
 
-        var (code, output, error) = Run(path);
+        var (exitCode, output, error) = Run(path);
 
-        Assert.Equal((1, $"{path}: 3 errors, 0 warnings\n"), (code, output));
-        Assert.Contains($"{users}:2: error: user \"b\" has no password", error, StringComparison.Ordinal);
+        Assert.Equal((1, $"{path}: 3 errors, 0 warnings\n"), (exitCode, output));
+        Assert.Contains($"{usersFile}:2: error: user \"b\" has no password", error, StringComparison.Ordinal);
         Assert.Contains(
             $"{path}:8: error: unix_socket_dir: directory /nonexistent does not exist",
             error,
@@ -119,7 +119,7 @@ public sealed class CheckCommandTests
     }
 
     [Fact]
-    public void A_missing_file_is_code_1_with_a_message() =>
+    public void A_missing_file_prints_an_error_and_exits_with_1() =>
         Assert.Equal(
             (1, "/nonexistent: 1 error, 0 warnings\n", "/nonexistent: error: no such file\n"),
             Run("/nonexistent")
@@ -131,9 +131,9 @@ public sealed class CheckCommandTests
         using TempFolder folder = new();
         var path = folder.Write("bad.ini", ValidConfig + "x = host=\n");
 
-        var (code, output, error) = Run(path, "--json");
+        var (exitCode, output, error) = Run(path, "--json");
 
-        Assert.Equal((1, ""), (code, error));
+        Assert.Equal((1, ""), (exitCode, error));
         var root = JsonDocument.Parse(output).RootElement;
         Assert.Equal(
             (path, false, 1, 0),
@@ -161,13 +161,13 @@ public sealed class CheckCommandTests
 
     private static RootCommand CreateRoot() => new() { CheckCommand.Create() };
 
-    private static (int Code, string Output, string Error) Run(params string[] args)
+    private static (int ExitCode, string Output, string Error) Run(params string[] args)
     {
         using StringWriter output = new() { NewLine = "\n" };
         using StringWriter error = new() { NewLine = "\n" };
-        var code = CreateRoot()
+        var exitCode = CreateRoot()
             .Parse(["check", .. args])
             .Invoke(new InvocationConfiguration { Output = output, Error = error });
-        return (code, output.ToString(), error.ToString());
+        return (exitCode, output.ToString(), error.ToString());
     }
 }

@@ -159,17 +159,17 @@ public sealed class ChecksTests
     [Fact]
     public void The_unix_socket_path_limit_includes_the_file_name()
     {
-        // 13 bytes of "/.s.PGSQL.6432" and a slash: 93 make 107.
+        // A directory of 93 bytes plus the 14 of "/.s.PGSQL.6432" reaches the limit of 107.
         var longestDirectory = "@" + new string('x', Target.MaxSocketPathLength - "/.s.PGSQL.6432".Length - 1);
 
-        Assert.Empty(Problems(longestDirectory));
+        Assert.Empty(LoadProblems(longestDirectory));
         Assert.Equal(
             "t.ini:3: error: unix_socket_dir is too long: the path including /.s.PGSQL.6432 must not exceed 107 bytes",
-            Assert.Single(Problems(longestDirectory + "x"))
+            Assert.Single(LoadProblems(longestDirectory + "x"))
         );
-        Assert.Single(Problems(longestDirectory[..^1] + "é"));
+        Assert.Single(LoadProblems(longestDirectory[..^1] + "é"));
 
-        static string[] Problems(string directory) =>
+        static string[] LoadProblems(string directory) =>
             ConfigText
                 .Load($"[pgbouncer]\nauth_type=any\nunix_socket_dir = {directory}\n[databases]\na = host=x user=u\n")
                 .Problems;
@@ -201,11 +201,11 @@ public sealed class ChecksTests
     public void Users_that_auth_file_does_not_have_are_warned_about()
     {
         using TempFolder folder = new();
-        var users = folder.Write("users.txt", "\"known\" \"x\"\n");
+        var usersFile = folder.Write("users.txt", "\"known\" \"x\"\n");
 
         var problems = ConfigText
             .Load(
-                $"[pgbouncer]\nauth_file={users}\nadmin_users=known,boss\nstats_users=eye\n[databases]\na = host=x user=forced password=p\n[users]\nknown=pool_size=1\nother=pool_size=1\nforced=pool_size=1\n"
+                $"[pgbouncer]\nauth_file={usersFile}\nadmin_users=known,boss\nstats_users=eye\n[databases]\na = host=x user=forced password=p\n[users]\nknown=pool_size=1\nother=pool_size=1\nforced=pool_size=1\n"
             )
             .Problems;
 
@@ -223,11 +223,11 @@ public sealed class ChecksTests
     public void A_forced_user_with_a_scram_secret_alone_is_warned_about()
     {
         using TempFolder folder = new();
-        var users = folder.Write("users.txt", $"\"u\" \"{SecretTests.ScramSecretText}\"\n");
+        var usersFile = folder.Write("users.txt", $"\"u\" \"{SecretTests.ScramSecretText}\"\n");
 
         Assert.Equal(
             "t.ini:4: warning: database \"a\": dcp cannot log in as user \"u\" with a SCRAM secret; use the plain-text password",
-            ConfigText.LoadSingleProblem($"[pgbouncer]\nauth_file={users}\n[databases]\na = host=x user=u\n")
+            ConfigText.LoadSingleProblem($"[pgbouncer]\nauth_file={usersFile}\n[databases]\na = host=x user=u\n")
         );
     }
 
@@ -270,36 +270,36 @@ public sealed class ChecksTests
         using TempFolder folder = new();
         var certificate = folder.Write("server.crt", Certificates.Server.ExportCertificatePem());
         var key = folder.Write("server.key", Certificates.GetKeyPem(Certificates.Server));
-        var other = folder.Write("other.key", Certificates.GetKeyPem(Certificates.Client));
+        var mismatchedKey = folder.Write("other.key", Certificates.GetKeyPem(Certificates.Client));
 
         Assert.Equal(
-            $"t.ini:5: error: TLS setup failed: {other}: the private key does not match the certificate in {certificate}",
-            Problem(certificate, other, "")
+            $"t.ini:5: error: TLS setup failed: {mismatchedKey}: the private key does not match the certificate in {certificate}",
+            LoadTlsProblem(certificate, mismatchedKey, "")
         );
         Assert.Equal(
             $"t.ini:5: error: TLS setup failed: {key}: contains no certificate in PEM format",
-            Problem(key, key, "")
+            LoadTlsProblem(key, key, "")
         );
         Assert.Equal(
             "t.ini:6: error: TLS setup failed: failed to set ciphers: \"nonsense\" matches no cipher suite in the system's OpenSSL",
-            Problem(certificate, key, "client_tls_ciphers = nonsense")
+            LoadTlsProblem(certificate, key, "client_tls_ciphers = nonsense")
         );
         Assert.Equal(
             "t.ini:6: error: TLS setup failed: the system's OpenSSL does not support the curves \"nonsense\"",
-            Problem(certificate, key, "client_tls_ecdhcurve = nonsense")
+            LoadTlsProblem(certificate, key, "client_tls_ecdhcurve = nonsense")
         );
         Assert.Equal(
             "t.ini:6: error: TLS setup failed: client_tls_dheparams must be none, auto or legacy, not \"nonsense\"",
-            Problem(certificate, key, "client_tls_dheparams = nonsense")
+            LoadTlsProblem(certificate, key, "client_tls_dheparams = nonsense")
         );
         Assert.Equal(
             "t.ini:6: error: TLS setup failed: failed to set the TLSv1.3 cipher suites: \"nonsense\" is not a known cipher suite",
-            Problem(certificate, key, "server_tls13_ciphers = nonsense")
+            LoadTlsProblem(certificate, key, "server_tls13_ciphers = nonsense")
         );
 
-        static string Problem(string certificate, string key, string extra) =>
+        static string LoadTlsProblem(string certificate, string key, string extraSettings) =>
             ConfigText.LoadSingleProblem(
-                $"[pgbouncer]\nauth_type = any\nclient_tls_sslmode = require\nclient_tls_key_file = {key}\nclient_tls_cert_file = {certificate}\n{extra}\n[databases]\na = host=x user=u\n"
+                $"[pgbouncer]\nauth_type = any\nclient_tls_sslmode = require\nclient_tls_key_file = {key}\nclient_tls_cert_file = {certificate}\n{extraSettings}\n[databases]\na = host=x user=u\n"
             );
     }
 }

@@ -7,10 +7,14 @@ public sealed class ClientLifetimeTests
     [InlineData("client_lifetime = 1h", "", "", 60)]
     [InlineData("client_lifetime = 1h", "client_lifetime=1min", "", 1)]
     [InlineData("client_lifetime = 1h", "client_lifetime=1min", "client_lifetime=0", 0)]
-    public void A_client_s_lifetime_is_its_user_s_then_its_database_s_then_the_setting(
-        string global,
-        string database,
-        string user,
+    public void Client_lifetime_comes_from_user_then_database_then_global(
+        string globalSettings,
+        string databaseOptions,
+        string userOptions,
         int minutes
-    ) => Assert.Equal(TimeSpan.FromMinutes(minutes), ConfigText.LoadSettings(global, database, user).ClientLifetime);
+    ) =>
+        Assert.Equal(
+            TimeSpan.FromMinutes(minutes),
+            ConfigText.LoadSettings(globalSettings, databaseOptions, userOptions).ClientLifetime
+        );
 }

@@ -16,10 +16,10 @@ public sealed class ClusterScopeTests
     [InlineData("scope=cluster pool_size=1", ClusterSection, "the pool size (1) is less than the number of nodes (3)")]
     [InlineData("scope=cluster", "", "requires a [cluster] section")]
     [InlineData("scope=host", ClusterSection, "expected node, cluster")]
-    public void Limits_that_cannot_be_shared_are_rejected(string entry, string cluster, string message)
+    public void Limits_that_cannot_be_shared_are_rejected(string entryOptions, string clusterSection, string message)
     {
         var (config, problems) = ConfigLoader.LoadText(
-            $"[databases]\napp = host=10.0.0.9 {entry}\n[pgbouncer]\nlisten_addr = *\n{cluster}",
+            $"[databases]\napp = host=10.0.0.9 {entryOptions}\n[pgbouncer]\nlisten_addr = *\n{clusterSection}",
             "t.ini"
         );
 

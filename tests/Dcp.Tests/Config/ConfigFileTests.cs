@@ -39,10 +39,10 @@ public sealed class ConfigFileTests
         using TempFolder folder = new();
         using (var huge = File.Create(folder["huge.ini"]))
             huge.SetLength(100 << 20);
-        var before = GC.GetAllocatedBytesForCurrentThread();
+        var allocatedBefore = GC.GetAllocatedBytesForCurrentThread();
 
         Assert.Equal($"{folder["huge.ini"]}: error: larger than 16 MB", LoadSingleProblem(folder["huge.ini"]));
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1 << 20);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocatedBefore, 0, 1 << 20);
     }
 
     [Fact]
@@ -90,15 +90,18 @@ public sealed class ConfigFileTests
     public void Problems_in_included_files_and_in_auth_file_name_their_own_file()
     {
         using TempFolder folder = new();
-        var users = folder.Write("users.txt", "\"a\" \"b\"\nbroken\n");
-        var inner = folder.Write("inner.ini", "[databases]\na = pool=1\n");
-        var outer = folder.Write("outer.ini", $"[pgbouncer]\nauth_file = {users}\nnothing = 1\n%include {inner}\n");
+        var usersFile = folder.Write("users.txt", "\"a\" \"b\"\nbroken\n");
+        var innerFile = folder.Write("inner.ini", "[databases]\na = pool=1\n");
+        var outerFile = folder.Write(
+            "outer.ini",
+            $"[pgbouncer]\nauth_file = {usersFile}\nnothing = 1\n%include {innerFile}\n"
+        );
 
-        var (config, problems) = ConfigLoader.Load(outer);
+        var (config, problems) = ConfigLoader.Load(outerFile);
 
         Assert.Null(config);
         Assert.Equal(
-            [(outer, 3), (inner, 2), (users, 2)],
+            [(outerFile, 3), (innerFile, 2), (usersFile, 2)],
             problems.Where(p => p.Severity >= ProblemSeverity.Fault).Select(p => (p.File, p.Line))
         );
     }

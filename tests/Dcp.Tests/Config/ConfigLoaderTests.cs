@@ -9,7 +9,7 @@ public sealed class ConfigLoaderTests
     public void A_configuration_of_PgBouncer_becomes_a_model()
     {
         using TempFolder folder = new();
-        var users = folder.Write("users.txt", "\"app\" \"secret\"\n\"boss\" \"secret\"\n");
+        var usersFile = folder.Write("users.txt", "\"app\" \"secret\"\n\"boss\" \"secret\"\n");
 
         var (config, _) = ConfigText.Load(
             $"""
@@ -19,7 +19,7 @@ public sealed class ConfigLoaderTests
             [pgbouncer]
             listen_addr = 127.0.0.1, ::1
             listen_port = 7000
-            auth_file = {users}
+            auth_file = {usersFile}
             auth_type = scram-sha-256
             pool_mode = transaction
             server_idle_timeout = 1.5
@@ -56,7 +56,7 @@ public sealed class ConfigLoaderTests
     }
 
     [Fact]
-    public void The_fallback_serves_every_name_without_an_entry_but_the_consoles()
+    public void The_fallback_serves_every_unlisted_database_except_the_console()
     {
         var config = ConfigText.LoadValid(
             "[databases]\nown = host=a user=u\n* = host=b user=u\n[pgbouncer]\nauth_type=any\n"
@@ -183,13 +183,13 @@ public sealed class ConfigLoaderTests
             "[databases]\na = host=x user=u server_lifetime=2h query_wait_timeout=2min pool_size=-1 reserve_pool=3\n[pgbouncer]\nauth_type=any\n"
         );
 
-        var a = config.Databases["a"];
-        var settings = config.GetSettings(a);
+        var entry = config.Databases["a"];
+        var settings = config.GetSettings(entry);
         Assert.Equal(
             (TimeSpan.FromHours(2), TimeSpan.FromMinutes(2)),
             (settings.ServerLifetime, settings.QueryWaitTimeout)
         );
-        Assert.Equal((false, 3), (a.Overrides.Has("pool_size"), settings.ReservePoolSize));
+        Assert.Equal((false, 3), (entry.Overrides.Has("pool_size"), settings.ReservePoolSize));
     }
 
     [Fact]
@@ -219,11 +219,11 @@ public sealed class ConfigLoaderTests
     [InlineData("connect_query='select 1'", false)]
     [InlineData("load_balance_hosts=disable", false)]
     [InlineData("password=new", false)]
-    public void Servers_are_reused_unless_their_connection_options_changed(string change, bool kept)
+    public void Servers_are_reused_unless_their_connection_options_changed(string change, bool canReuse)
     {
-        var before = LoadSingleDatabase("");
+        var originalEntry = LoadSingleDatabase("");
 
-        Assert.Equal(kept, LoadSingleDatabase(change).CanReuseServersOf(before));
+        Assert.Equal(canReuse, LoadSingleDatabase(change).CanReuseServersOf(originalEntry));
 
         static DatabaseConfig LoadSingleDatabase(string entryOptions) =>
             ConfigText
@@ -232,7 +232,7 @@ public sealed class ConfigLoaderTests
     }
 
     [Fact]
-    public void Problems_beyond_a_thousand_are_counted()
+    public void Problems_beyond_the_limit_are_summarized_in_one_line()
     {
         var (_, problems) = ConfigText.Load("[pgbouncer]\n" + string.Concat(Enumerable.Repeat("bad line\n", 5_000)));
 

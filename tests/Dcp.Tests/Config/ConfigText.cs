@@ -23,11 +23,15 @@ internal static class ConfigText
     }
 
     /// <summary>The settings for a database and a user whose entries have these keys.</summary>
-    public static PoolerSettings LoadSettings(string global, string database = "", string user = "")
+    public static PoolerSettings LoadSettings(
+        string globalSettings,
+        string databaseOptions = "",
+        string userOptions = ""
+    )
     {
-        var users = user.Length > 0 ? $"[users]\nu = {user}\n" : "";
+        var usersSection = userOptions.Length > 0 ? $"[users]\nu = {userOptions}\n" : "";
         var (config, _) = Load(
-            $"[pgbouncer]\n{MinimalSettings}\n{global}\n[databases]\nd = host=x user=u {database}\n{users}"
+            $"[pgbouncer]\n{MinimalSettings}\n{globalSettings}\n[databases]\nd = host=x user=u {databaseOptions}\n{usersSection}"
         );
         return config!.GetSettings(config!.Databases["d"], "u");
     }

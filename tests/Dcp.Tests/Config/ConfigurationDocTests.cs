@@ -11,7 +11,7 @@ namespace Dcp.Tests.Config;
 /// </summary>
 public sealed partial class ConfigurationDocTests
 {
-    private static readonly string[] s_checkKeys =
+    private static readonly string[] s_healthCheckKeys =
     [
         .. CheckKeys.For<TargetEntry>(target => target.Check, (target, _) => target).Select(key => key.Name),
     ];
@@ -23,7 +23,7 @@ public sealed partial class ConfigurationDocTests
         (", or a comma-separated list with one port per host", ""),
         ("an http:// or https:// URL without a user name or password", "URL"),
         ("an entry in [databases]; cannot use the reserved \"pgbouncer\" database as an auth_dbname", "entry"),
-        ($"a comma-separated list of {BindAddress.Allowed}", "addresses"),
+        ($"a comma-separated list of {BindAddress.AllowedForms}", "addresses"),
         ("a readable file containing 64 to 128 hexadecimal digits", "key file"),
         ("a host name, an address, /directory or @name, or a comma-separated list of them", "hosts"),
         ("a host name, an address, /directory or @name", "host"),
@@ -104,7 +104,7 @@ public sealed partial class ConfigurationDocTests
         };
 
     private static string FormatSettings(string part) =>
-        GeneratedPart.Table(
+        GeneratedPart.FormatTable(
             "setting | type | default | description",
             from setting in PoolSettings
                 .All.Concat(TimeoutSettings.All)
@@ -113,14 +113,14 @@ public sealed partial class ConfigurationDocTests
                 .Concat(NetworkSettings.All)
                 .Concat(PeerSettings.All)
             where GetSection(setting) == part
-            let value = setting.Default is { Length: > 0 } text ? $"`{text}`" : ""
-            let restart = setting.IsChangeable ? "" : " *(restart)*"
-            select $"<a id=\"{setting.Name}\"></a>`{setting.Name}` | {Abbreviate(setting.Allowed)} | {value} | "
-                + $"{FormatDescription(setting)}{restart}"
+            let value = setting.DefaultText is { Length: > 0 } text ? $"`{text}`" : ""
+            let restartNote = setting.IsChangeable ? "" : " *(restart)*"
+            select $"<a id=\"{setting.Name}\"></a>`{setting.Name}` | {Abbreviate(setting.AllowedValues)} | {value} | "
+                + $"{FormatDescription(setting)}{restartNote}"
         );
 
     private static string FormatIgnoredSettings() =>
-        GeneratedPart.Table(
+        GeneratedPart.FormatTable(
             "setting | reason",
             from setting in SettingsTable.All
             where setting.NoEffectReason is not null
@@ -131,14 +131,14 @@ public sealed partial class ConfigurationDocTests
     /// <summary>Keys with the same meaning, such as those that replace a setting, share a row.</summary>
     private static string FormatKeys<TModel>(IEnumerable<Key<TModel>> keys, bool isHealthCheck = false)
         where TModel : class =>
-        GeneratedPart.Table(
+        GeneratedPart.FormatTable(
             "key | type | description",
             from key in keys
-            where isHealthCheck || !s_checkKeys.Contains(key.Name)
+            where isHealthCheck || !s_healthCheckKeys.Contains(key.Name)
             group key by FormatDescription(key) into sameRow
             let names = sameRow.Select(key => $"`{key.Name}`")
-            let valueTypes = sameRow.Select(key => Abbreviate(key.Allowed)).Distinct().ToArray()
-            select $"{string.Join(", ", names)} | {(valueTypes is [var one] ? one : "varies")} | {sameRow.Key}"
+            let valueTypes = sameRow.Select(key => Abbreviate(key.AllowedValues)).Distinct().ToArray()
+            select $"{string.Join(", ", names)} | {(valueTypes is [var onlyType] ? onlyType : "varies")} | {sameRow.Key}"
         );
 
     /// <summary>Formats a key's description, turning page names into links.</summary>
@@ -151,7 +151,9 @@ public sealed partial class ConfigurationDocTests
     private static string Abbreviate(string allowed) =>
         BytesRegex()
             .Replace(
-                s_abbreviations.Aggregate(allowed, (text, kind) => text.Replace(kind.LongForm, kind.Abbreviate)),
+                s_abbreviations.Aggregate(allowed, (text, abbreviation) =>
+                    text.Replace(abbreviation.LongForm, abbreviation.Abbreviate)
+                ),
                 "size"
             );
 

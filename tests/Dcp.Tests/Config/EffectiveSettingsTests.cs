@@ -7,14 +7,20 @@ public sealed class EffectiveSettingsTests
     [Fact]
     public void Pool_sizes_come_from_the_user_then_the_database_then_the_setting()
     {
-        const string global = "default_pool_size = 1\nreserve_pool_size = 2\npool_mode = session";
-        const string database = "pool_size=3 reserve_pool_size=4 pool_mode=transaction";
-        const string user = "pool_size=5 reserve_pool_size=6 pool_mode=statement";
+        const string globalSettings = "default_pool_size = 1\nreserve_pool_size = 2\npool_mode = session";
+        const string databaseOptions = "pool_size=3 reserve_pool_size=4 pool_mode=transaction";
+        const string userOptions = "pool_size=5 reserve_pool_size=6 pool_mode=statement";
 
-        Assert.Equal((1, 2, PoolMode.Session), GetSizes(ConfigText.LoadSettings(global)));
-        Assert.Equal((1, 2, PoolMode.Session), GetSizes(ConfigText.LoadSettings(global, user: "query_timeout=1")));
-        Assert.Equal((3, 4, PoolMode.Transaction), GetSizes(ConfigText.LoadSettings(global, database)));
-        Assert.Equal((5, 6, PoolMode.Statement), GetSizes(ConfigText.LoadSettings(global, database, user)));
+        Assert.Equal((1, 2, PoolMode.Session), GetSizes(ConfigText.LoadSettings(globalSettings)));
+        Assert.Equal(
+            (1, 2, PoolMode.Session),
+            GetSizes(ConfigText.LoadSettings(globalSettings, userOptions: "query_timeout=1"))
+        );
+        Assert.Equal((3, 4, PoolMode.Transaction), GetSizes(ConfigText.LoadSettings(globalSettings, databaseOptions)));
+        Assert.Equal(
+            (5, 6, PoolMode.Statement),
+            GetSizes(ConfigText.LoadSettings(globalSettings, databaseOptions, userOptions))
+        );
 
         static (int, int, PoolMode) GetSizes(PoolerSettings settings) =>
             (settings.PoolSize, settings.ReserveServers, settings.PoolMode);
@@ -54,8 +60,8 @@ public sealed class EffectiveSettingsTests
         Assert.Equal(TimeSpan.FromSeconds(2), GetWaitTimeout("query_wait_timeout=2", ""));
         Assert.Equal(TimeSpan.Zero, GetWaitTimeout("query_wait_timeout=2", "query_wait_timeout=0"));
 
-        static TimeSpan GetWaitTimeout(string database, string user) =>
-            ConfigText.LoadSettings("", database, user).QueryWaitTimeout;
+        static TimeSpan GetWaitTimeout(string databaseOptions, string userOptions) =>
+            ConfigText.LoadSettings("", databaseOptions, userOptions).QueryWaitTimeout;
     }
 
     [Fact]
@@ -65,7 +71,7 @@ public sealed class EffectiveSettingsTests
 
         var settings = ConfigText.LoadSettings(
             "idle_transaction_timeout = 1\nclient_idle_timeout = 1\nquery_timeout = 1\ntransaction_timeout = 1",
-            user: "idle_transaction_timeout=2 client_idle_timeout=0 query_timeout=3"
+            userOptions: "idle_transaction_timeout=2 client_idle_timeout=0 query_timeout=3"
         );
 
         Assert.Equal(

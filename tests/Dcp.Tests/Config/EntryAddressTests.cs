@@ -15,11 +15,15 @@ public sealed class EntryAddressTests
     [InlineData("a_ro = host=x dbname=a listen=*:5001\n* = host=y listen=*:5001", "b", "b")]
     [InlineData("a_ro = host=x dbname=a virtual_clusters=* listen=*:5001", "acme.a", "acme.a_ro")]
     [InlineData("a_ro = host=x dbname=a listen=*:5001", "acme.a", null)]
-    public void An_address_finds_its_entry_by_entry_name_or_by_dbname(string entries, string requested, string? entry)
+    public void An_address_finds_its_entry_by_entry_name_or_by_dbname(
+        string entries,
+        string requestedName,
+        string? expectedEntry
+    )
     {
-        var address = Load(entries).Addresses[new BindAddress("*", 5001)];
+        var address = Load(entries).EntryAddresses[new BindAddress("*", 5001)];
 
-        Assert.Equal(entry, address.Find(requested));
+        Assert.Equal(expectedEntry, address.Find(requestedName));
     }
 
     [Theory]
@@ -30,8 +34,8 @@ public sealed class EntryAddressTests
     public void A_wildcard_entry_with_a_suffix_matches_names_with_that_suffix(
         string entries,
         string name,
-        string database
-    ) => Assert.Equal(database, Load(entries).FindDatabase(name)!.DbName);
+        string expectedDbName
+    ) => Assert.Equal(expectedDbName, Load(entries).FindDatabase(name)!.DbName);
 
     [Theory]
     [InlineData(

@@ -31,7 +31,7 @@ public sealed class ExpiringPasswordGuideTests
     }
 
     [Fact]
-    public void The_commands_get_a_home_that_the_service_may_write() =>
+    public void The_systemd_sample_gives_password_commands_a_writable_HOME() =>
         Assert.Contains(s_samples, sample =>
             sample.Text.Contains("StateDirectory=dcp\n", StringComparison.Ordinal)
             && sample.Text.Contains("HOME=/var/lib/dcp\n", StringComparison.Ordinal)

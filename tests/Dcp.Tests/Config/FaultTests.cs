@@ -13,9 +13,9 @@ public sealed class FaultTests : IDisposable
     [Theory]
     [InlineData("")]
     [InlineData("auth_type = hba\nauth_hba_file = /nonexistent\n")]
-    public void A_missing_file_of_users_or_rules_does_not_prevent_a_start(string extra)
+    public void A_missing_file_of_users_or_rules_does_not_prevent_a_start(string extraSettings)
     {
-        var path = WriteIni($"auth_file = /nonexistent\n{extra}");
+        var path = WriteIni($"auth_file = /nonexistent\n{extraSettings}");
 
         var (config, problems) = ConfigLoader.Load(path);
 
@@ -37,10 +37,10 @@ public sealed class FaultTests : IDisposable
     {
         var userFile = _folder.Write("users.txt", "\"a\" \"1\"\n");
         var path = WriteIni($"auth_file = {userFile}\n");
-        var (before, _) = ConfigLoader.Load(path);
+        var (previousConfig, _) = ConfigLoader.Load(path);
         File.Delete(userFile);
 
-        Assert.True(ConfigLoader.Load(path, before).Config?.Secrets.Contains("a"));
+        Assert.True(ConfigLoader.Load(path, previousConfig).Config?.Secrets.Contains("a"));
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class FaultTests : IDisposable
     }
 
     [Fact]
-    public void Bytes_that_are_not_UTF8_are_found_with_the_line_ends_of_old_Macs()
+    public void Invalid_UTF8_is_located_in_a_file_with_CR_line_ends()
     {
         var path = _folder["dcp.ini"];
         File.WriteAllBytes(path, Encoding.Latin1.GetBytes("\r[pgbouncer]\rlogfile = Größe\r"));

@@ -8,7 +8,7 @@ namespace Dcp.Tests.Config;
 public sealed class FileOpenerTests
 {
     [Fact]
-    public async Task A_pipe_is_read_to_its_end_and_not_waited_for_without_a_writer()
+    public async Task A_FIFO_is_read_fully_and_times_out_without_a_writer()
     {
         using TempFolder folder = new();
         var pipe = folder["pipe"];

@@ -8,10 +8,14 @@ public sealed class FirstMistakeTests
     [InlineData("", "max_connections = 5", "did you mean \"max_client_conn\"?")]
     [InlineData("", "sslmode = require", "did you mean \"server_tls_sslmode\"?")]
     [InlineData("sslmode=require", "", "unknown key \"sslmode\"; set server_tls_sslmode in [pgbouncer]")]
-    public void A_setting_name_from_another_program_gets_a_suggestion(string key, string setting, string advice) =>
+    public void A_setting_name_from_another_program_gets_a_suggestion(
+        string entryOption,
+        string setting,
+        string advice
+    ) =>
         Assert.EndsWith(
             advice,
-            Assert.Single(LoadProblems($"a = host=db user=u {key}", setting)),
+            Assert.Single(LoadProblems($"a = host=db user=u {entryOption}", setting)),
             StringComparison.Ordinal
         );
 
@@ -23,9 +27,9 @@ public sealed class FirstMistakeTests
     [InlineData("a = host=127.0.0.2 port=6432 user=u", "127.0.0.1", 0)]
     [InlineData("a = host=db port=6432 user=u", "*", 0)]
     [InlineData("a = host=127.0.0.1 user=u", "*", 0)]
-    public void An_entry_that_leads_back_to_itself_is_reported(string entries, string address, int loops) =>
+    public void An_entry_that_leads_back_to_itself_is_reported(string entries, string address, int loopCount) =>
         Assert.Equal(
-            loops,
+            loopCount,
             LoadProblems(entries, $"listen_addr = {address}")
                 .Count(text => text.Contains("connect to itself", StringComparison.Ordinal))
         );
@@ -34,9 +38,9 @@ public sealed class FirstMistakeTests
     [InlineData("a = host=db\nb = host=db", 1)]
     [InlineData("a = host=db user=dcp_auth password=x", 0)]
     [InlineData("a = host=/run/postgresql", 0)]
-    public void An_auth_user_without_a_password_is_reported_once(string entries, int warnings) =>
+    public void An_auth_user_without_a_password_is_reported_once(string entries, int warningCount) =>
         Assert.Equal(
-            warnings,
+            warningCount,
             LoadProblems(entries, "auth_user = dcp_auth")
                 .Count(text => text.Contains("no password for auth_user \"dcp_auth\"", StringComparison.Ordinal))
         );

@@ -7,7 +7,7 @@ public sealed class FlavorTests
     [Fact]
     public void CockroachDB_brings_its_own_defaults()
     {
-        var database = Load("host=a,b flavor=cockroachdb");
+        var database = LoadEntry("host=a,b flavor=cockroachdb");
 
         Assert.Equal("http://:8080/health?ready=1", database.Check.Method.ToString());
         Assert.Equal(TimeSpan.FromSeconds(1), database.Check.Interval);
@@ -19,7 +19,7 @@ public sealed class FlavorTests
     [Fact]
     public void Explicit_settings_override_the_flavor_in_any_order()
     {
-        var database = Load(
+        var database = LoadEntry(
             "check=off inter=3s load_balance_hosts=first server_lifetime=1h flavor=cockroachdb server_lifetime_jitter=25"
         );
 
@@ -34,7 +34,7 @@ public sealed class FlavorTests
     [InlineData("prefer", "http://:8080/health?ready=1")]
     [InlineData("require", "https://:8080/health?ready=1")]
     public void A_secure_cluster_s_readiness_is_checked_over_TLS(string mode, string check) =>
-        Assert.Equal(check, Load("flavor=cockroachdb", $"server_tls_sslmode = {mode}\n").Check.Method.ToString());
+        Assert.Equal(check, LoadEntry("flavor=cockroachdb", $"server_tls_sslmode = {mode}\n").Check.Method.ToString());
 
     [Theory]
     [InlineData("flavor=oracle", "invalid value \"oracle\" for flavor; expected auto, postgresql, cockroachdb")]
@@ -81,13 +81,13 @@ public sealed class FlavorTests
             closed = host=x user=u
             """
         );
-        var found = config.FindDatabase(name);
+        var entry = config.FindDatabase(name);
 
-        Assert.Equal((cluster, dbName), (found?.VirtualClusterName, found?.DbName));
+        Assert.Equal((cluster, dbName), (entry?.VirtualClusterName, entry?.DbName));
         Assert.Null(config.FindDatabase("acme.closed"));
     }
 
-    /// <summary>The form of self-hosted clusters, in a connection's URL.</summary>
+    /// <summary>Self-hosted CockroachDB names a virtual cluster as cluster:NAME/DATABASE in a connection URL.</summary>
     [Theory]
     [InlineData("cluster:acme/app", "acme.app")]
     [InlineData("cluster:acme/free", "acme.free")]
@@ -97,7 +97,7 @@ public sealed class FlavorTests
     [InlineData("cluster:mine/app", "cluster:mine/app")]
     [InlineData("acme.app", "acme.app")]
     [InlineData("app", "app")]
-    public void The_cluster_slash_form_is_normalized_to_the_dotted_name(string requested, string expected)
+    public void The_cluster_slash_form_is_normalized_to_the_dotted_name(string requestedName, string expected)
     {
         var config = ConfigText.LoadValid(
             """
@@ -113,7 +113,7 @@ public sealed class FlavorTests
             """
         );
 
-        Assert.Equal(expected, VirtualCluster.NormalizeName(config, requested));
+        Assert.Equal(expected, VirtualCluster.NormalizeName(config, requestedName));
     }
 
     [Theory]
@@ -169,8 +169,8 @@ public sealed class FlavorTests
 
         Assert.Equal(
             isReported,
-            problems is [string only]
-                && only.Contains("move_sessions = 0, clients are disconnected", StringComparison.Ordinal)
+            problems is [string onlyProblem]
+                && onlyProblem.Contains("move_sessions = 0, clients are disconnected", StringComparison.Ordinal)
         );
     }
 
@@ -178,7 +178,7 @@ public sealed class FlavorTests
     [InlineData("Beta")]
     [InlineData("a_b")]
     [InlineData("-a")]
-    public void An_unselectable_virtual_cluster_is_rejected(string cluster)
+    public void An_invalid_virtual_cluster_name_is_rejected(string cluster)
     {
         var problems = ConfigText
             .Load(
@@ -192,7 +192,7 @@ public sealed class FlavorTests
         );
     }
 
-    private static DatabaseConfig Load(string entryOptions, string settings = "") =>
+    private static DatabaseConfig LoadEntry(string entryOptions, string settings = "") =>
         ConfigText
             .LoadValid(
                 $"[pgbouncer]\nauth_type = any\nunix_socket_dir =\nlisten_addr = *\n{settings}[databases]\na = host=x user=u pool_mode=transaction {entryOptions}\n"

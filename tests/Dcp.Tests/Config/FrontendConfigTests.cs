@@ -16,11 +16,11 @@ public sealed class FrontendConfigTests
         );
 
         Assert.Null(config);
-        Assert.Contains(problems, found => found.ToString().StartsWith(problem, StringComparison.Ordinal));
+        Assert.Contains(problems, actual => actual.ToString().StartsWith(problem, StringComparison.Ordinal));
     }
 
     [Fact]
-    public void A_frontend_becomes_a_model_in_either_spelling()
+    public void A_frontend_is_parsed_with_HAProxy_s_or_dcp_s_key_spelling()
     {
         var (config, problems) = ConfigText.Load(
             """
@@ -50,7 +50,7 @@ public sealed class FrontendConfigTests
             (frontend.Balance, frontend.MaxConn, frontend.ConnectTimeout)
         );
         Assert.Equal(TimeSpan.FromSeconds(30), frontend.IdleTimeout);
-        var (one, two, three, four) = (
+        var (tcpServer, httpServer, queryServer, unixServer) = (
             frontend.Servers[0],
             frontend.Servers[1],
             frontend.Servers[2],
@@ -58,18 +58,32 @@ public sealed class FrontendConfigTests
         );
         Assert.Equal(
             (CheckMethod.Tcp, 10, TimeSpan.FromMilliseconds(500)),
-            (one.Check.Method, one.Weight, one.Check.FastInterval)
+            (tcpServer.Check.Method, tcpServer.Weight, tcpServer.Check.FastInterval)
         );
-        Assert.Equal(new CheckMethod(CheckKind.Http, 8080, "/health?ready=1"), two.Check.Method);
+        Assert.Equal(new CheckMethod(CheckKind.Http, 8080, "/health?ready=1"), httpServer.Check.Method);
         Assert.Equal(
             (5, true, 7, true, ProxyProtocol.V2),
-            (two.Weight, two.IsBackup, two.MaxConn, two.ClosesConnectionsWhenDown, two.SendProxy)
+            (
+                httpServer.Weight,
+                httpServer.IsBackup,
+                httpServer.MaxConn,
+                httpServer.ClosesConnectionsWhenDown,
+                httpServer.SendProxy
+            )
         );
         Assert.Equal(
             (CheckKind.Query, "select 'x'", "x", true),
-            (three.Check.Method.Kind, three.Check.Query, three.Check.ExpectedValue, three.IsDisabled)
+            (
+                queryServer.Check.Method.Kind,
+                queryServer.Check.Query,
+                queryServer.Check.ExpectedValue,
+                queryServer.IsDisabled
+            )
         );
-        Assert.Equal(("/run/postgresql/.s.PGSQL.5432", false), (four.Target.SocketPath, four.Check.IsEnabled));
+        Assert.Equal(
+            ("/run/postgresql/.s.PGSQL.5432", false),
+            (unixServer.Target.SocketPath, unixServer.Check.IsEnabled)
+        );
     }
 
     [Theory]

@@ -32,9 +32,9 @@ public sealed class HostGroupTests
             "d = host=y"
         );
 
-        Assert.Equal([90, 0], HostGroup.CreateAll(config).Select(group => group.GetLimit(config.Pooler)));
+        Assert.Equal([90, 0], HostGroup.CreateAll(config).Select(group => group.GetHostLimit(config.Pooler)));
         var settings = config.Pooler with { MaxHostConnections = 50 };
-        Assert.Equal([50, 50], HostGroup.CreateAll(config).Select(group => group.GetLimit(settings)));
+        Assert.Equal([50, 50], HostGroup.CreateAll(config).Select(group => group.GetHostLimit(settings)));
     }
 
     [Theory]
@@ -42,11 +42,11 @@ public sealed class HostGroupTests
     [InlineData("a = host=x pool_size=50 max_db_connections=30", "b = host=x pool_size=1", 31)]
     [InlineData("a = host=x pool_size=0", "b = host=x", null)]
     [InlineData("a = host=x pool_size=0 max_db_connections=9", "b = host=x", 29)]
-    public void The_pools_of_all_entries_are_added_up(string one, string other, int? sum)
+    public void The_pools_of_all_entries_are_added_up(string firstEntry, string secondEntry, int? expectedSum)
     {
-        var config = Load(one, other);
+        var config = Load(firstEntry, secondEntry);
 
-        Assert.Equal(sum, Assert.Single(HostGroup.CreateAll(config)).CountMaxConnections(config));
+        Assert.Equal(expectedSum, Assert.Single(HostGroup.CreateAll(config)).CountMaxConnections(config));
     }
 
     private static DcpConfig Load(params string[] entries) =>

@@ -14,25 +14,25 @@ public sealed class IdentityChecksTests : IDisposable
     [InlineData("", "[users]\nanna = transaction_state=ignore", true)]
     [InlineData("user=u transaction_state=follow", "transaction_state = ignore", false)]
     [InlineData("user=u", "", false)]
-    public void Ignored_session_state_gets_a_warning(string entryOptions, string extra, bool warns) =>
-        Assert.Equal(warns, Warns(entryOptions, extra, "not reliable with transaction_state = ignore"));
+    public void Ignored_session_state_gets_a_warning(string entryOptions, string extraSettings, bool warns) =>
+        Assert.Equal(warns, HasWarning(entryOptions, extraSettings, "not reliable with transaction_state = ignore"));
 
     [Theory]
     [InlineData("trust", true)]
     [InlineData("scram-sha-256", false)]
     public void A_rule_that_trusts_gets_a_warning(string method, bool warns)
     {
-        var rules = _folder.Write("hba", $"host all all all {method}\n");
+        var hbaFile = _folder.Write("hba", $"host all all all {method}\n");
 
-        Assert.Equal(warns, Warns("user=u", $"auth_type = hba\nauth_hba_file = {rules}", "a trust rule"));
+        Assert.Equal(warns, HasWarning("user=u", $"auth_type = hba\nauth_hba_file = {hbaFile}", "a trust rule"));
     }
 
-    private bool Warns(string entryOptions, string extra, string text)
+    private bool HasWarning(string entryOptions, string extraSettings, string text)
     {
         var keyFile = _folder.Write("key", new string('a', 64));
         var (config, problems) = ConfigText.Load(
             $"[databases]\nd = host=x identity_setting=app.user identity_key_file={keyFile} {entryOptions}\n"
-                + $"[pgbouncer]\npool_mode = transaction\n{extra}\n"
+                + $"[pgbouncer]\npool_mode = transaction\n{extraSettings}\n"
         );
 
         Assert.True(config is not null, string.Join('\n', problems));

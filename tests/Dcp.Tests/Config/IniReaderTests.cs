@@ -32,7 +32,7 @@ public sealed class IniReaderTests
         Assert.Equal([expected], Read($"[a]\n{line}"));
 
     [Fact]
-    public void A_line_may_continue_behind_a_section() =>
+    public void A_setting_may_follow_a_section_header_on_the_same_line() =>
         Assert.Equal(["a.x=1@1", "b.y=2@2"], Read("[a] x = 1\n[b][b]   y=2\n[a] ; nothing\n"));
 
     [Theory]
@@ -102,17 +102,17 @@ public sealed class IniReaderTests
     public void Includes_are_read_in_place_and_sections_carry_over_in_both_directions()
     {
         using TempFolder folder = new();
-        var inner = folder.Write("inner.ini", "x = 1\n[b]\ny = 2\n");
-        var outer = folder.Write("outer.ini", $"[a]\n%include {inner}\nz = 3\n");
+        var innerFile = folder.Write("inner.ini", "x = 1\n[b]\ny = 2\n");
+        var outerFile = folder.Write("outer.ini", $"[a]\n%include {innerFile}\nz = 3\n");
 
-        var (reader, problems) = ReadFile(outer);
+        var (reader, problems) = ReadFile(outerFile);
 
         Assert.Empty(problems.ToList());
         Assert.Equal(
-            [("a", "x", inner, 1), ("b", "y", inner, 3), ("b", "z", outer, 3)],
+            [("a", "x", innerFile, 1), ("b", "y", innerFile, 3), ("b", "z", outerFile, 3)],
             reader.Entries.Select(e => (e.Section, e.Name, e.At.File, e.At.Line))
         );
-        Assert.Equal([outer, inner], reader.Files);
+        Assert.Equal([outerFile, innerFile], reader.Files);
     }
 
     [Fact]
@@ -120,29 +120,29 @@ public sealed class IniReaderTests
     {
         using TempFolder folder = new();
         folder.Write("inner.ini", "x = 1\n");
-        var relative = Path.GetRelativePath(Directory.GetCurrentDirectory(), folder["inner.ini"]);
+        var relativePath = Path.GetRelativePath(Directory.GetCurrentDirectory(), folder["inner.ini"]);
 
-        var (good, _) = ReadFile(folder.Write("good.ini", $"[a]\n%include {relative}\n"));
-        var (_, bad) = ReadFile(folder.Write("bad.ini", "[a]\n\n%include inner.ini\n"));
+        var (goodReader, _) = ReadFile(folder.Write("good.ini", $"[a]\n%include {relativePath}\n"));
+        var (_, badProblems) = ReadFile(folder.Write("bad.ini", "[a]\n\n%include inner.ini\n"));
 
-        Assert.Single(good.Entries);
+        Assert.Single(goodReader.Entries);
         Assert.Equal(
             $"{folder["bad.ini"]}:3: error: %include inner.ini: no such file",
-            Assert.Single(bad.ToList()).ToString()
+            Assert.Single(badProblems.ToList()).ToString()
         );
     }
 
     [Fact]
-    public void A_circle_of_includes_is_an_error_where_it_closes()
+    public void A_circular_include_is_reported_at_the_line_that_closes_the_cycle()
     {
         using TempFolder folder = new();
-        var one = folder.Write("one.ini", $"%include {folder["two.ini"]}\n");
-        var two = folder.Write("two.ini", $"\n%include {one}\n");
+        var firstFile = folder.Write("one.ini", $"%include {folder["two.ini"]}\n");
+        var secondFile = folder.Write("two.ini", $"\n%include {firstFile}\n");
 
-        var (_, problems) = ReadFile(one);
+        var (_, problems) = ReadFile(firstFile);
 
         var problem = Assert.Single(problems.ToList());
-        Assert.Equal((two, 2), (problem.File, problem.Line));
+        Assert.Equal((secondFile, 2), (problem.File, problem.Line));
         Assert.Contains("circular include", problem.Text, StringComparison.Ordinal);
     }
 
@@ -150,9 +150,11 @@ public sealed class IniReaderTests
     public void The_same_file_may_be_included_twice()
     {
         using TempFolder folder = new();
-        var inner = folder.Write("inner.ini", "x = 1\n");
+        var innerFile = folder.Write("inner.ini", "x = 1\n");
 
-        var (reader, problems) = ReadFile(folder.Write("outer.ini", $"[a]\n%include {inner}\n[b]\n%include {inner}\n"));
+        var (reader, problems) = ReadFile(
+            folder.Write("outer.ini", $"[a]\n%include {innerFile}\n[b]\n%include {innerFile}\n")
+        );
 
         Assert.Empty(problems.ToList());
         Assert.Equal(["a", "b"], reader.Entries.Select(e => e.Section));
@@ -167,9 +169,9 @@ public sealed class IniReaderTests
 
         var (_, problems) = ReadFile(folder["0.ini"]);
 
-        var found = problems.ToList();
-        Assert.Contains("more problems", found[^1].Text, StringComparison.Ordinal);
-        Assert.All(found.SkipLast(1), p => Assert.Contains("deep", p.Text, StringComparison.Ordinal));
+        var reportedProblems = problems.ToList();
+        Assert.Contains("more problems", reportedProblems[^1].Text, StringComparison.Ordinal);
+        Assert.All(reportedProblems.SkipLast(1), p => Assert.Contains("deep", p.Text, StringComparison.Ordinal));
     }
 
     [Fact]

@@ -9,7 +9,7 @@ public sealed class KeepAliveCheckTests
         "[pgbouncer]\nauth_type = any\nlisten_addr = 127.0.0.1\n[databases]\na = host=x user=u\n";
 
     [Fact]
-    public void A_file_that_lets_vanished_clients_keep_their_locks_for_long_gets_a_note()
+    public void Slow_or_disabled_TCP_keepalive_gets_a_note_about_held_locks()
     {
         using TempFolder folder = new();
         var publicConfig = ValidConfig.Replace("127.0.0.1", "*") + "[pgbouncer]\n";
@@ -20,9 +20,9 @@ public sealed class KeepAliveCheckTests
             $"{publicConfig}tcp_keepidle = 60\ntcp_keepintvl = 10\ntcp_keepcnt = 3\ntcp_user_timeout = 90000\n"
         );
 
-        var (code, output, error) = Run(path);
+        var (exitCode, output, error) = Run(path);
 
-        Assert.Equal((0, $"{path}: 0 errors, 0 warnings\n"), (code, output));
+        Assert.Equal((0, $"{path}: 0 errors, 0 warnings\n"), (exitCode, output));
         Assert.StartsWith(
             $"{path}:7: note: a client that becomes unreachable in a transaction "
                 + "holds its server connection and locks for 2 h ",
@@ -40,13 +40,13 @@ public sealed class KeepAliveCheckTests
 
     private static RootCommand CreateRoot() => new() { CheckCommand.Create() };
 
-    private static (int Code, string Output, string Error) Run(params string[] args)
+    private static (int ExitCode, string Output, string Error) Run(params string[] args)
     {
         using StringWriter output = new() { NewLine = "\n" };
         using StringWriter error = new() { NewLine = "\n" };
-        var code = CreateRoot()
+        var exitCode = CreateRoot()
             .Parse(["check", .. args])
             .Invoke(new InvocationConfiguration { Output = output, Error = error });
-        return (code, output.ToString(), error.ToString());
+        return (exitCode, output.ToString(), error.ToString());
     }
 }

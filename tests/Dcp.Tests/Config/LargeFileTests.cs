@@ -23,16 +23,16 @@ public sealed class LargeFileTests
     [Fact]
     public void Ten_times_the_databases_and_users_take_ten_times_the_steps()
     {
-        var few = CountEnumeratedEntries(20);
-        Assert.InRange(CountEnumeratedEntries(200), 1, 11 * few);
+        var baselineCount = CountEnumeratedEntries(20);
+        Assert.InRange(CountEnumeratedEntries(200), 1, 11 * baselineCount);
     }
 
     [Fact]
     public void The_number_of_import_passes_does_not_grow_with_the_proxies()
     {
-        var few = ImportHaproxyProxies(5);
-        var many = ImportHaproxyProxies(50);
-        Assert.Equal(few.EnumerationCount, many.EnumerationCount);
+        var smallImport = ImportHaproxyProxies(5);
+        var largeImport = ImportHaproxyProxies(50);
+        Assert.Equal(smallImport.EnumerationCount, largeImport.EnumerationCount);
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class LargeFileTests
     }
 
     [Fact]
-    public void Users_of_a_cluster_whose_pools_are_too_small_to_be_shared_are_reported_once()
+    public void A_user_pool_size_below_the_node_count_is_reported_once()
     {
         var (config, problems) = ConfigLoader.LoadText(
             $"{ConfigHeader}[databases]\none = host=10.0.0.9\ntwo = host=10.0.0.9\n[users]\nalice = pool_size=1\n",
@@ -56,7 +56,7 @@ public sealed class LargeFileTests
         Assert.StartsWith("the pool size of user \"alice\" (1) is less than the number of nodes (2)", problem.Text);
     }
 
-    /// <summary>Entries that all checks together walk over.</summary>
+    /// <summary>Returns the number of entries that all configuration checks enumerate.</summary>
     private static int CountEnumeratedEntries(int size)
     {
         StringBuilder text = new(ConfigHeader);
@@ -84,10 +84,10 @@ public sealed class LargeFileTests
         return databases.EnumeratedCount + users.EnumeratedCount;
     }
 
-    private static HaproxySections ImportHaproxyProxies(int proxies)
+    private static HaproxySections ImportHaproxyProxies(int proxyCount)
     {
         StringBuilder text = new("defaults\n  mode tcp\n");
-        for (var i = 0; i < proxies; i++)
+        for (var i = 0; i < proxyCount; i++)
             text.Append(
                 $"frontend f{i}\n  bind *:{5000 + i}\n  default_backend b{i}\nbackend b{i}\n  server s 10.0.0.9:5432 check healthcheck h{i}\nhealthcheck h{i}\n  type tcp-check\n"
             );
@@ -99,7 +99,7 @@ public sealed class LargeFileTests
             new ProblemList()
         );
         Assert.True(translation is not null, string.Join('\n', problems));
-        Assert.Equal(proxies, translation.Split("[frontend ").Length - 1);
+        Assert.Equal(proxyCount, translation.Split("[frontend ").Length - 1);
         return sections;
     }
 }

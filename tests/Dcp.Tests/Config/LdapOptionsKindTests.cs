@@ -10,10 +10,10 @@ public sealed class LdapOptionsKindTests
     [InlineData("\"ldapbindpasswd=SE \"\"CRET\" ldaptls=1", "\"ldapbindpasswd=***\" ldaptls=1")]
     [InlineData("ldapbindpasswd=SECRET", "ldapbindpasswd=***")]
     [InlineData("ldapserver=a", "ldapserver=a")]
-    public void The_password_is_not_shown(string written, string shown)
+    public void The_password_is_not_shown(string configuredValue, string displayedValue)
     {
         var setting = SettingsTable.Find("auth_ldap_options")!;
 
-        Assert.Equal(shown, setting.Format(setting.Apply(SettingsTable.Defaults, written)!));
+        Assert.Equal(displayedValue, setting.Format(setting.Apply(SettingsTable.Defaults, configuredValue)!));
     }
 }

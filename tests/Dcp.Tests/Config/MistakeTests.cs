@@ -27,7 +27,7 @@ public sealed class MistakeTests
     )]
     [InlineData("[metrics]\notlp_endpoint = http://127.0.0.1:4318 # there", "otlp_endpoint")]
     [InlineData("[cluster]\nnode ha1 = 10.0.0.1 ; left", "node ha1")]
-    public void A_comment_behind_a_value_is_reported_alike_in_every_section(string text, string name)
+    public void A_trailing_comment_is_reported_alike_in_every_section(string text, string name)
     {
         var problem = Assert.Single(
             ConfigText
@@ -60,7 +60,7 @@ public sealed class MistakeTests
     [Theory]
     [InlineData("viewer ; password as in auth_file")]
     [InlineData("viewer secret # of Ben")]
-    public void A_comment_is_no_password_of_the_web_page(string value)
+    public void A_trailing_comment_is_not_taken_as_a_web_password(string value)
     {
         var (config, problems) = ConfigText.Load(
             $"[databases]\na = host=a\n[web]\nlisten = 127.0.0.1:1\nuser ben = {value}\n"
@@ -111,7 +111,7 @@ public sealed class MistakeTests
         "host=a password=\"secret\"",
         "the double quotes become part of the password; use single quotes instead"
     )]
-    public void An_entry_whose_database_cannot_be_reached_is_reported(string entry, string expected)
+    public void A_malformed_host_or_password_in_an_entry_is_reported(string entry, string expected)
     {
         var problem = ConfigText.LoadSingleProblem(
             $"[databases]\na = user=u {entry}\n[pgbouncer]\n{ConfigText.MinimalSettings}\n"

@@ -51,8 +51,8 @@ public sealed class PairReaderTests
     [Fact]
     public void Any_values_survive_quoting()
     {
-        var value = Gen.String.Where(s => s.Length > 0);
-        Gen.Select(Gen.String[Gen.Char.AlphaNumeric, 1, 8], value)
+        var valueGenerator = Gen.String.Where(s => s.Length > 0);
+        Gen.Select(Gen.String[Gen.Char.AlphaNumeric, 1, 8], valueGenerator)
             .List[0, 6]
             .Seeded()
             .Sample(pairs =>
@@ -62,9 +62,9 @@ public sealed class PairReaderTests
                     pairs.Select(p => $"{p.Item1}='{p.Item2.Replace("'", "''", StringComparison.Ordinal)}'")
                 );
 
-                var read = PairReader.Read(text, out var error);
+                var parsedPairs = PairReader.Read(text, out var error);
 
-                return error is null && read.Select(p => (p.Key, p.Value)).SequenceEqual(pairs);
+                return error is null && parsedPairs.Select(p => (p.Key, p.Value)).SequenceEqual(pairs);
             });
     }
 }

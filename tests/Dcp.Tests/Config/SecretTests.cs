@@ -27,7 +27,7 @@ public sealed class SecretTests
         StoredSecretKind.Plain
     )]
     [InlineData("SCRAM-SHA-256$4096:W22ZaJ0SNY7soEsUEjb6gQ==$WG5d:wfPL", StoredSecretKind.Plain)]
-    public void A_secret_shows_its_kind(string text, StoredSecretKind kind)
+    public void A_secret_s_kind_is_detected_from_its_text(string text, StoredSecretKind kind)
     {
         Secret secret = new(text);
 

@@ -50,7 +50,7 @@ public sealed class SettingsTableTests
         + "max_user_client_connections=80 query_timeout=3 query_wait_timeout=6 idle_transaction_timeout=5 "
         + "transaction_timeout=9 client_idle_timeout=99";
 
-    public static TheoryData<string> Names => new(SettingsTable.All.Select(s => s.Name));
+    public static TheoryData<string> SettingNames => new(SettingsTable.All.Select(s => s.Name));
 
     [Fact]
     public void A_file_with_every_setting_of_PgBouncer_is_read_without_an_error()
@@ -71,7 +71,7 @@ public sealed class SettingsTableTests
             """
         );
 
-        // Some have no effect here, and dcp says so.
+        // Settings that have no effect in dcp get a note.
         Assert.All(problems, problem => Assert.Contains(": note: ", problem, StringComparison.Ordinal));
         Assert.Equal(TimeSpan.FromSeconds(7), config!.GetSettings(config!.Databases["app"]).QueryWaitTimeout);
         Assert.Equal(TimeSpan.FromSeconds(6), config.GetSettings(null, "alice").QueryWaitTimeout);
@@ -84,7 +84,7 @@ public sealed class SettingsTableTests
             .Split(['|', '\n'], StringSplitOptions.TrimEntries)
             .Select(s => s.Replace("QUERY", AuthQuery, StringComparison.Ordinal))
             .ToArray();
-        string[] dcpOnly =
+        string[] dcpOnlyNames =
         [
             "abandoned_timeout",
             "accept_proxy_from",
@@ -125,49 +125,51 @@ public sealed class SettingsTableTests
             "transport",
         ];
         var actual = SettingsTable
-            .All.Where(s => !dcpOnly.Contains(s.Name))
+            .All.Where(s => !dcpOnlyNames.Contains(s.Name))
             .Select(s =>
-                $"{s.Name}{(s.Default is { } text ? $"={text}" : "-")}{(s.IsChangeable ? "" : " NR")}".TrimEnd()
+                $"{s.Name}{(s.DefaultText is { } text ? $"={text}" : "-")}{(s.IsChangeable ? "" : " NR")}".TrimEnd()
             );
 
         Assert.Equal(expected, actual);
     }
 
     [Theory]
-    [MemberData(nameof(Names))]
+    [MemberData(nameof(SettingNames))]
     public void A_default_survives_formatting_and_parsing(string name)
     {
         var setting = SettingsTable.Find(name)!;
 
-        var shown = setting.Format(PoolerSettings.Default);
+        var formattedDefault = setting.Format(PoolerSettings.Default);
 
         // PgBouncer prints these two differently from how their defaults are written.
         var expected = name switch
         {
             "unix_socket_mode" => "511",
             "verbose" => "0",
-            _ => setting.Default,
+            _ => setting.DefaultText,
         };
-        Assert.Equal(expected, shown);
-        if (shown is not null)
-            Assert.True(setting.HasSameValue(PoolerSettings.Default, setting.Apply(PoolerSettings.Default, shown)!));
+        Assert.Equal(expected, formattedDefault);
+        if (formattedDefault is not null)
+            Assert.True(
+                setting.HasSameValue(PoolerSettings.Default, setting.Apply(PoolerSettings.Default, formattedDefault)!)
+            );
     }
 
     [Fact]
     public void Setting_one_value_leaves_all_others_as_they_are()
     {
         using TempFolder folder = new();
-        var key = folder.Write("key", new string('a', 64));
+        var keyFile = folder.Write("key", new string('a', 64));
         foreach (var setting in SettingsTable.All)
         {
-            var changed = OtherValues(setting)
-                .Append(key)
+            var changedSettings = GetCandidateValues(setting)
+                .Append(keyFile)
                 .Select(v => setting.Apply(PoolerSettings.Default, v))
                 .FirstOrDefault(c => c is not null && !setting.HasSameValue(c, PoolerSettings.Default));
 
-            Assert.NotNull(changed);
-            Assert.Equal([setting], SettingsTable.FindDifferences(PoolerSettings.Default, changed));
-            Assert.Equal(PoolerSettings.Default, setting.Copy(PoolerSettings.Default, changed));
+            Assert.NotNull(changedSettings);
+            Assert.Equal([setting], SettingsTable.FindDifferences(PoolerSettings.Default, changedSettings));
+            Assert.Equal(PoolerSettings.Default, setting.CopyValue(PoolerSettings.Default, changedSettings));
         }
     }
 
@@ -198,25 +200,31 @@ public sealed class SettingsTableTests
     [Fact]
     public void Reload_keeps_what_needs_a_restart_and_takes_the_rest()
     {
-        var running = PoolerSettings.Default with { ListenPort = 1111, DefaultPoolSize = 5 };
-        var file = PoolerSettings.Default with
+        var runningSettings = PoolerSettings.Default with { ListenPort = 1111, DefaultPoolSize = 5 };
+        var fileSettings = PoolerSettings.Default with
         {
             ListenPort = 2222,
             DefaultPoolSize = 6,
             Transport = TransportChoice.Sockets,
         };
 
-        var after = SettingsTable.MergeReloaded(running, file);
+        var mergedSettings = SettingsTable.MergeReloaded(runningSettings, fileSettings);
 
-        Assert.Equal((1111, 6, TransportChoice.Auto), (after.ListenPort, after.DefaultPoolSize, after.Transport));
-        Assert.Equal(["default_pool_size"], SettingsTable.FindDifferences(running, after).Select(s => s.Name));
+        Assert.Equal(
+            (1111, 6, TransportChoice.Auto),
+            (mergedSettings.ListenPort, mergedSettings.DefaultPoolSize, mergedSettings.Transport)
+        );
+        Assert.Equal(
+            ["default_pool_size"],
+            SettingsTable.FindDifferences(runningSettings, mergedSettings).Select(s => s.Name)
+        );
     }
 
     [Fact]
     public void Settings_listed_as_without_effect_exist() =>
         Assert.All(UnsupportedSettings.Names, name => Assert.NotNull(SettingsTable.Find(name)));
 
-    private static IEnumerable<string> OtherValues(Setting setting) =>
+    private static IEnumerable<string> GetCandidateValues(Setting setting) =>
         [
             "0",
             "1",

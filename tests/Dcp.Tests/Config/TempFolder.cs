@@ -1,6 +1,6 @@
 namespace Dcp.Tests.Config;
 
-/// <summary>A directory of its own for a test's files, gone afterwards.</summary>
+/// <summary>A temporary directory for a test's files, deleted on dispose.</summary>
 internal sealed class TempFolder : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("dcp-config-").FullName;

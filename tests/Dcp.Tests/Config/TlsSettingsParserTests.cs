@@ -39,7 +39,7 @@ public sealed class TlsSettingsParserTests
     }
 
     [Fact]
-    public void Suites_of_one_version_leave_those_of_the_other_as_they_are()
+    public void TLS_1_2_and_1_3_suites_are_configured_independently()
     {
         var suites = TlsSettingsParser.ParseSuites("default", "TLS_CHACHA20_POLY1305_SHA256", [])!;
 
@@ -56,7 +56,7 @@ public sealed class TlsSettingsParserTests
     [InlineData("HIGH:@SECLEVEL=0:!aNULL", 0)]
     [InlineData("HIGH:@SECLEVEL=", null)]
     [InlineData("HIGH:@SECLEVEL=9", null)]
-    public void The_security_level_may_stand_among_the_suites(string text, int? level) =>
+    public void SECLEVEL_is_parsed_from_the_cipher_list(string text, int? level) =>
         Assert.Equal(level, TlsSettingsParser.ParseSecurityLevel(text));
 
     [Fact]
@@ -76,18 +76,18 @@ public sealed class TlsSettingsParserTests
     public void Cipher_class_names_are_expanded_by_OpenSSL()
     {
         List<string> problems = [];
-        var high = TlsSettingsParser.ParseSuites("HIGH:!aNULL:!SHA1", null, problems)!;
-        var few = TlsSettingsParser.ParseSuites("ECDHE+AESGCM:!ECDSA", null, problems)!;
+        var highSuites = TlsSettingsParser.ParseSuites("HIGH:!aNULL:!SHA1", null, problems)!;
+        var ecdheGcmSuites = TlsSettingsParser.ParseSuites("ECDHE+AESGCM:!ECDSA", null, problems)!;
 
         Assert.Empty(problems);
-        Assert.Contains(TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, high);
-        Assert.DoesNotContain(TlsCipherSuite.TLS_RSA_WITH_AES_128_CBC_SHA, high);
+        Assert.Contains(TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, highSuites);
+        Assert.DoesNotContain(TlsCipherSuite.TLS_RSA_WITH_AES_128_CBC_SHA, highSuites);
         Assert.Equal(
             [
                 TlsCipherSuite.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,
                 TlsCipherSuite.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
             ],
-            few.Where(suite => suite.ToString().Contains("_WITH_", StringComparison.Ordinal)).Order()
+            ecdheGcmSuites.Where(suite => suite.ToString().Contains("_WITH_", StringComparison.Ordinal)).Order()
         );
     }
 }

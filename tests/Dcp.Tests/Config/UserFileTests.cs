@@ -12,7 +12,7 @@ public sealed class UserFileTests
     [InlineData("Alice_2.app-x", "/etc/dcp/certs/client.Alice_2.app-x.crt")]
     [InlineData("7", "/etc/dcp/certs/client.7.crt")]
     [InlineData("a..b", "/etc/dcp/certs/client.a..b.crt")]
-    public void The_user_becomes_part_of_the_name(string user, string expected) =>
+    public void The_user_name_replaces_the_placeholder_in_the_path(string user, string expected) =>
         Assert.Equal(expected, UserFile.Resolve(Pattern, user));
 
     [Theory]

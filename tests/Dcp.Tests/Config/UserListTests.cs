@@ -56,15 +56,15 @@ public sealed class UserListTests
     [Fact]
     public void Names_and_secrets_have_a_maximum_length()
     {
-        Assert.Empty(Problems($"\"{new string('u', 127)}\" \"{new string('s', 65_530)}\""));
+        Assert.Empty(GetProblems($"\"{new string('u', 127)}\" \"{new string('s', 65_530)}\""));
         Assert.Contains(
             "longer than 127 bytes",
-            Assert.Single(Problems($"\"{new string('u', 128)}\" \"s\"")),
+            Assert.Single(GetProblems($"\"{new string('u', 128)}\" \"s\"")),
             StringComparison.Ordinal
         );
         Assert.Contains(
             "longer than 65530 bytes",
-            Assert.Single(Problems($"\"u\" \"{new string('s', 65_531)}\"")),
+            Assert.Single(GetProblems($"\"u\" \"{new string('s', 65_531)}\"")),
             StringComparison.Ordinal
         );
     }
@@ -73,7 +73,7 @@ public sealed class UserListTests
     public void A_broken_scram_secret_is_a_plain_password_and_a_warning() =>
         Assert.StartsWith(
             "u:1: warning: the password of user \"a\" is not a valid SCRAM secret",
-            Assert.Single(Problems("\"a\" \"SCRAM-SHA-256$x\"")),
+            Assert.Single(GetProblems("\"a\" \"SCRAM-SHA-256$x\"")),
             StringComparison.Ordinal
         );
 
@@ -92,19 +92,19 @@ public sealed class UserListTests
     [Fact]
     public void Any_names_and_secrets_survive_quoting()
     {
-        var text = Gen.String.Select(s => s.Replace('\n', 'n'));
-        Gen.Select(text.Where(s => s.Length is > 0 and < 30), text)
+        var textGenerator = Gen.String.Select(s => s.Replace('\n', 'n'));
+        Gen.Select(textGenerator.Where(s => s.Length is > 0 and < 30), textGenerator)
             .Seeded()
             .Sample(
                 (user, secret) =>
                 {
                     ProblemList problems = new();
-                    var users = UserList.Parse($"\"{Quoted(user)}\" \"{Quoted(secret)}\"\n", "u", problems);
+                    var users = UserList.Parse($"\"{EscapeQuotes(user)}\" \"{EscapeQuotes(secret)}\"\n", "u", problems);
                     return !problems.HasErrors && users.Find(user)!.Text == secret;
                 }
             );
 
-        static string Quoted(string value) => value.Replace("\"", "\"\"", StringComparison.Ordinal);
+        static string EscapeQuotes(string value) => value.Replace("\"", "\"\"", StringComparison.Ordinal);
     }
 
     private static UserList Parse(string text)
@@ -115,7 +115,7 @@ public sealed class UserListTests
         return users;
     }
 
-    private static string[] Problems(string text)
+    private static string[] GetProblems(string text)
     {
         ProblemList problems = new();
         UserList.Parse(text, "u", problems);

@@ -40,13 +40,13 @@ public sealed class ValueKindTests
     [InlineData("server_reset_query", "", "")]
     [InlineData("admin_users", "a, b c", "a, b c")]
     [InlineData("client_tls_protocols", "tlsv1.2,TLSv1.3", "tlsv1.2,TLSv1.3")]
-    public void A_value_is_shown_as_PgBouncer_would(string name, string written, string shown)
+    public void A_value_is_shown_as_PgBouncer_would(string name, string input, string expected)
     {
         var setting = SettingsTable.Find(name)!;
-        var settings = setting.Apply(PoolerSettings.Default, written);
+        var settings = setting.Apply(PoolerSettings.Default, input);
 
         Assert.NotNull(settings);
-        Assert.Equal(shown, setting.Format(settings));
+        Assert.Equal(expected, setting.Format(settings));
     }
 
     [Theory]
@@ -86,8 +86,8 @@ public sealed class ValueKindTests
     [InlineData("client_tls_protocols", "")]
     [InlineData("client_tls_protocols", "!")]
     [InlineData("client_tls_protocols", "all,!all")]
-    public void Invalid_values_are_rejected(string name, string written) =>
-        Assert.Null(SettingsTable.Find(name)!.Apply(PoolerSettings.Default, written));
+    public void Invalid_values_are_rejected(string name, string input) =>
+        Assert.Null(SettingsTable.Find(name)!.Apply(PoolerSettings.Default, input));
 
     [Theory]
     [InlineData("defualt_pool_size", "default_pool_size")]
@@ -95,8 +95,8 @@ public sealed class ValueKindTests
     [InlineData("POOL_MODE", "pool_mode")]
     [InlineData("reserve_pool", "reserve_pool_size")]
     [InlineData("xyz", null)]
-    public void The_nearest_name_is_suggested(string written, string? expected) =>
-        Assert.Equal(expected, NameSuggester.Find(written, SettingsTable.All.Select(s => s.Name)));
+    public void The_nearest_name_is_suggested(string input, string? expected) =>
+        Assert.Equal(expected, NameSuggester.FindClosest(input, SettingsTable.All.Select(s => s.Name)));
 
     [Theory]
     [InlineData("", "", 0)]
@@ -104,6 +104,6 @@ public sealed class ValueKindTests
     [InlineData("abc", "acb", 1)]
     [InlineData("abc", "ab", 1)]
     [InlineData("kitten", "sitting", 3)]
-    public void Distances_are_counted(string a, string b, int expected) =>
-        Assert.Equal(expected, NameSuggester.Distance(a, b));
+    public void The_edit_distance_of_two_names_is_computed(string a, string b, int expected) =>
+        Assert.Equal(expected, NameSuggester.GetEditDistance(a, b));
 }

@@ -29,11 +29,11 @@ internal static partial class ArchitectureMap
     public static IReadOnlyList<string> QueryStepFiles { get; } =
     [.. ReadTable("## A query's way").Select(row => StripBackquotes(row[^1]))];
 
-    /// <summary>All that stands in backquotes and looks like a path or a source file.</summary>
+    /// <summary>Backquoted texts that look like a path or a source file.</summary>
     public static IReadOnlyList<string> Paths { get; } =
     [.. PathInBackquotesRegex().Matches(Text).Select(match => match.Groups[1].Value.TrimEnd('/')).Distinct()];
 
-    /// <summary>Rows of the first table behind the heading, without its head, as trimmed cells.</summary>
+    /// <summary>Rows of the first table after the heading, without the header row, as trimmed cells.</summary>
     private static IEnumerable<string[]> ReadTable(string heading)
     {
         var lines = Text.Split('\n');

@@ -30,7 +30,9 @@ public sealed class ArchitectureTests
             ArchitectureMap.Layers.Order()
         );
 
-    /// <summary>A reader who follows a query by that table finds each step in the code of an earlier one.</summary>
+    /// <summary>
+    /// A reader of ARCHITECTURE.md's table of query steps must find each step called by an earlier one.
+    /// </summary>
     [Fact]
     public void Each_step_of_a_query_is_called_by_one_before_it()
     {

@@ -17,7 +17,7 @@ internal static class CallGraph
     private static readonly Dictionary<short, OpCode> s_opCodes = typeof(OpCodes)
         .GetFields()
         .Select(field => (OpCode)field.GetValue(null)!)
-        .ToDictionary(code => code.Value);
+        .ToDictionary(opCode => opCode.Value);
 
     /// <summary>Types that the compiler creates for lambdas and async methods count as part of the type.</summary>
     internal static IEnumerable<Type> GetCalledTypes(Type type) =>
@@ -38,19 +38,19 @@ internal static class CallGraph
             yield break;
         for (var position = 0; position < body.Length; )
         {
-            var code = s_opCodes[body[position] == 0xFE ? (short)(0xFE00 | body[position + 1]) : body[position]];
-            position += code.Size;
-            if (code.OperandType is OperandType.InlineMethod or OperandType.InlineType)
+            var opCode = s_opCodes[body[position] == 0xFE ? (short)(0xFE00 | body[position + 1]) : body[position]];
+            position += opCode.Size;
+            if (opCode.OperandType is OperandType.InlineMethod or OperandType.InlineType)
             {
                 var member = method.Module.ResolveMember(
                     BinaryPrimitives.ReadInt32LittleEndian(body.AsSpan(position)),
                     method.DeclaringType!.GetGenericArguments(),
                     method.IsGenericMethod ? method.GetGenericArguments() : null
                 );
-                yield return (code, member!);
+                yield return (opCode, member!);
             }
 
-            position += code.OperandType switch
+            position += opCode.OperandType switch
             {
                 OperandType.InlineNone => 0,
                 OperandType.ShortInlineBrTarget or OperandType.ShortInlineI or OperandType.ShortInlineVar => 1,

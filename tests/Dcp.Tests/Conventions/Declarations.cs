@@ -7,7 +7,7 @@ namespace Dcp.Tests.Conventions;
 /// <summary>The types and functions of all sources, as the compiler reads them, with their sizes in lines.</summary>
 internal static class Declarations
 {
-    private static readonly Declaration[] s_all =
+    private static readonly Declaration[] s_declarations =
     [
         .. Repository.Sources.AsParallel().AsOrdered().SelectMany(source => Parse(source.Path, source.Text)),
     ];
@@ -24,17 +24,17 @@ internal static class Declarations
 
     /// <summary>Line counts by full function name. Among overloads, the longest counts.</summary>
     public static IReadOnlyDictionary<string, int> FunctionLineCounts { get; } =
-        GroupByName(Kind.Function).ToDictionary(function => function.Key, function => function.Max(one => one.Lines));
+        GroupByName(Kind.Function).ToDictionary(function => function.Key, function => function.Max(item => item.Lines));
 
     /// <summary>The types of each file, without those inside of others, by the file's path.</summary>
     public static ILookup<string, string> TypesByFile { get; } =
-        s_all.Where(one => one.IsTopLevelType).ToLookup(one => one.Path, one => one.Name.Split('.')[^1]);
+        s_declarations.Where(item => item.IsTopLevelType).ToLookup(item => item.Path, item => item.Name.Split('.')[^1]);
 
     private static IEnumerable<IGrouping<string, Declaration>> GroupByName(Kind kind) =>
-        s_all.Where(one => one.Kind == kind).GroupBy(one => one.Name);
+        s_declarations.Where(item => item.Kind == kind).GroupBy(item => item.Name);
 
     private static IEnumerable<Declaration> Parse(string path, string text) =>
-        from node in CSharpSyntaxTree.ParseText(text).GetRoot().DescendantNodes(MayDeclare)
+        from node in CSharpSyntaxTree.ParseText(text).GetRoot().DescendantNodes(MayContainDeclarations)
         let kind = GetKind(node)
         where kind is not null
         let span = node.SyntaxTree.GetLineSpan(node.Span)
@@ -47,7 +47,7 @@ internal static class Declarations
         );
 
     /// <summary>Bodies are most of a source, and declare nothing that counts here.</summary>
-    private static bool MayDeclare(SyntaxNode node) =>
+    private static bool MayContainDeclarations(SyntaxNode node) =>
         node
             is CompilationUnitSyntax
                 or BaseNamespaceDeclarationSyntax

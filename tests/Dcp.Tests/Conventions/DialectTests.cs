@@ -26,10 +26,10 @@ public sealed partial class DialectTests
             Repository
                 .Sources.Where(source => source.Path.StartsWith("src/", StringComparison.Ordinal))
                 .Where(source => !s_allowedFiles.Contains(Path.GetFileName(source.Path)))
-                .SelectMany(source => source.Find(ProductCheckRegex()))
-                .Select(found => $"{found}: use a property of Dialect instead")
+                .SelectMany(source => source.Find(FlavorCheckRegex()))
+                .Select(location => $"{location}: use a property of Dialect instead")
         );
 
     [GeneratedRegex(@"\b(Flavor|Dialect)\.(CockroachDb|PostgreSql)\b|[iI]sCockroach")]
-    private static partial Regex ProductCheckRegex();
+    private static partial Regex FlavorCheckRegex();
 }

@@ -9,7 +9,7 @@ namespace Dcp.Tests.Conventions;
 /// <summary>Users see labels from explicit tables, so that renaming an enum member changes no output.</summary>
 public sealed class EnumNameTests
 {
-    private static readonly string[] s_formatters =
+    private static readonly string[] s_formattingMethodNames =
     [
         "ToString",
         "AppendFormatted",
@@ -34,28 +34,28 @@ public sealed class EnumNameTests
             from type in assembly.GetTypes().Except(s_exemptTypes)
             from method in CallGraph.MethodsOf(type)
             where !method.IsDefined(typeof(CompilerGeneratedAttribute)) || method.Name != "PrintMembers"
-            from formatted in FormattedTypes(method).Select(used => Nullable.GetUnderlyingType(used) ?? used).Distinct()
-            where formatted.IsEnum && formatted.FullName!.StartsWith("Dcp", StringComparison.Ordinal)
-            select $"{type.FullName}.{method.Name} formats {formatted.Name}: give the enum a table of labels"
+            from argType in FormattedTypes(method).Select(used => Nullable.GetUnderlyingType(used) ?? used).Distinct()
+            where argType.IsEnum && argType.FullName!.StartsWith("Dcp", StringComparison.Ordinal)
+            select $"{type.FullName}.{method.Name} formats {argType.Name}: give the enum a table of labels"
         );
 
     private static IEnumerable<Type> FormattedTypes(MethodBase method)
     {
-        Type[] receiver = [];
+        Type[] receiverTypes = [];
         foreach (var (code, member) in CallGraph.OperandsOf(method))
         {
             Type[] types = member switch
             {
-                Type boxed when code == OpCodes.Box => [boxed],
-                MethodInfo called when s_formatters.Contains(called.Name) =>
+                Type boxedType when code == OpCodes.Box => [boxedType],
+                MethodInfo calledMethod when s_formattingMethodNames.Contains(calledMethod.Name) =>
                 [
-                    .. receiver,
-                    .. called.GetGenericArguments(),
-                    called.DeclaringType!,
+                    .. receiverTypes,
+                    .. calledMethod.GetGenericArguments(),
+                    calledMethod.DeclaringType!,
                 ],
                 _ => [],
             };
-            receiver = code == OpCodes.Constrained ? [(Type)member] : [];
+            receiverTypes = code == OpCodes.Constrained ? [(Type)member] : [];
             foreach (var type in types)
                 yield return type;
         }

@@ -24,9 +24,9 @@ internal static class GeneratedPart
         }
     }
 
-    internal static string Table(string header, IEnumerable<string> rows)
+    internal static string FormatTable(string header, IEnumerable<string> rows)
     {
-        var line = string.Concat(Enumerable.Repeat("|---", header.Split(" | ").Length));
-        return $"| {header} |\n{line}|\n{string.Concat(rows.Select(row => $"| {row} |\n"))}";
+        var separatorRow = string.Concat(Enumerable.Repeat("|---", header.Split(" | ").Length));
+        return $"| {header} |\n{separatorRow}|\n{string.Concat(rows.Select(row => $"| {row} |\n"))}";
     }
 }

@@ -21,7 +21,7 @@ public sealed partial class HotMethodsTests
         | BindingFlags.Static;
 
     [Fact]
-    public void Each_name_is_that_of_a_method()
+    public void Every_listed_hot_method_exists()
     {
         Assembly[] assemblies = [typeof(Reactor).Assembly, typeof(MessageScanner).Assembly, typeof(Product).Assembly];
         var methods = (

@@ -13,18 +13,18 @@ public sealed partial class LayerTests
         Repository.AssertNone(ServerSources().SelectMany(FindViolations));
 
     /// <summary>
-    /// A project's inner folders may share its namespace, where all of it is one vocabulary; a layer is a namespace.
+    /// Subfolders may share their project's namespace, but each layer of Dcp.Server has its own.
     /// </summary>
     [Fact]
     public void Namespaces_follow_folders() =>
         Repository.AssertNone(
             from source in Repository.Sources
             let folders = source.Path.Split('/').Skip(1).SkipLast(1).ToArray()
-            let declared = NamespaceRegex().Match(source.Code).Groups[1].Value
-            where declared.Length > 0 && folders.Length > 0
+            let ns = NamespaceRegex().Match(source.Code).Groups[1].Value
+            where ns.Length > 0 && folders.Length > 0
             let layer = string.Join('.', folders.Take(folders[0] == "Dcp.Server" ? 2 : 1))
-            where !IsWithin(string.Join('.', folders), declared) || !IsWithin(declared, layer)
-            select $"{source.Path}: {declared}"
+            where !IsWithin(string.Join('.', folders), ns) || !IsWithin(ns, layer)
+            select $"{source.Path}: {ns}"
         );
 
     /// <summary>
@@ -58,7 +58,7 @@ public sealed partial class LayerTests
     }
 
     [Fact]
-    public void Features_see_a_client_s_input_only_as_a_request() =>
+    public void Session_features_read_client_input_only_through_PeekRequest() =>
         Repository.AssertNone(
             from source in Repository.Sources
             where FeaturePathRegex().IsMatch(source.Path)
@@ -90,23 +90,25 @@ public sealed partial class LayerTests
 
     private static string GetLayer(SourceFile source)
     {
-        var inside = source.Path[ServerPath.Length..];
-        var slash = inside.IndexOf('/', StringComparison.Ordinal);
-        return slash < 0 ? "" : inside[..slash];
+        var relativePath = source.Path[ServerPath.Length..];
+        var slashIndex = relativePath.IndexOf('/', StringComparison.Ordinal);
+        return slashIndex < 0 ? "" : relativePath[..slashIndex];
     }
 
     private static IEnumerable<string> FindViolations(SourceFile source)
     {
         // A file outside of all layers stands before them, and may use none.
-        string[] after = [.. ArchitectureMap.Layers.SkipWhile(layer => layer != GetLayer(source)).Skip(1)];
-        var forbidden = ArchitectureMap.Layers.Contains(GetLayer(source)) ? after : [.. ArchitectureMap.Layers];
-        return from Match use in UseRegex().Matches(source.Code)
-            where forbidden.Contains(use.Groups[1].Value)
+        string[] laterLayers = [.. ArchitectureMap.Layers.SkipWhile(layer => layer != GetLayer(source)).Skip(1)];
+        var forbiddenLayers = ArchitectureMap.Layers.Contains(GetLayer(source))
+            ? laterLayers
+            : [.. ArchitectureMap.Layers];
+        return from Match use in LayerReferenceRegex().Matches(source.Code)
+            where forbiddenLayers.Contains(use.Groups[1].Value)
             select $"{source.Path}:{source.GetLine(use.Index)} uses {use.Groups[1].Value}, which comes after its layer";
     }
 
     [GeneratedRegex(@"\bDcp\.Server\.(\w+)")]
-    private static partial Regex UseRegex();
+    private static partial Regex LayerReferenceRegex();
 
     [GeneratedRegex(@"^namespace ([\w.]+)", RegexOptions.Multiline)]
     private static partial Regex NamespaceRegex();

@@ -15,7 +15,7 @@ public sealed partial class LimitTests
     ];
 
     [Fact]
-    public void Every_limit_is_that_of_the_code()
+    public void Every_documented_limit_matches_its_constant()
     {
         var rows = RowRegex().Matches(Repository.Read("docs/limits.md"));
         Assert.True(rows.Count > 20, $"{rows.Count} limits");

@@ -19,8 +19,8 @@ public sealed partial class LinkTests
             from link in GetLinks(page)
             let parts = link.Split('#', 2)
             let target = parts[0].Length == 0 ? page : Resolve(page, parts[0])
-            let isThere = Repository.Files.Contains(target) || Directory.Exists(Repository.GetPath(target))
-            where !isThere || (parts.Length == 2 && s_pages.Contains(target) && !GetHeadings(target).Contains(parts[1]))
+            let exists = Repository.Files.Contains(target) || Directory.Exists(Repository.GetPath(target))
+            where !exists || (parts.Length == 2 && s_pages.Contains(target) && !GetAnchors(target).Contains(parts[1]))
             select $"{page}: {link}"
         );
 
@@ -28,9 +28,9 @@ public sealed partial class LinkTests
     public void Every_guide_is_in_the_index_and_the_index_in_the_readme()
     {
         Assert.Contains(IndexPage, GetLinks("README.md"));
-        string[] linked = [.. GetLinks(IndexPage).Select(link => Resolve(IndexPage, link))];
+        string[] linkedPages = [.. GetLinks(IndexPage).Select(link => Resolve(IndexPage, link))];
         Repository.AssertNone(
-            s_pages.Where(page => Path.GetDirectoryName(page) == "docs" && page != IndexPage).Except(linked)
+            s_pages.Where(page => Path.GetDirectoryName(page) == "docs" && page != IndexPage).Except(linkedPages)
         );
     }
 
@@ -42,7 +42,7 @@ public sealed partial class LinkTests
 
     // Builds anchors as GitHub does: lower case, blanks to hyphens, everything else but letters, digits, hyphens and
     // underscores left out.
-    private static IEnumerable<string> GetHeadings(string page) =>
+    private static IEnumerable<string> GetAnchors(string page) =>
         HeadingRegex()
             .Matches(WithoutCode(page))
             .Select(match =>

@@ -28,7 +28,7 @@ public sealed partial class MessageTests
         ),
     ];
 
-    private static readonly (string Text, string States)[] s_rows =
+    private static readonly (string Text, string States)[] s_documentedErrors =
     [
         .. from Match row in RowRegex().Matches(Repository.Read(PagePath))
         from Match text in BackquotedRegex().Matches(row.Groups[1].Value)
@@ -41,16 +41,16 @@ public sealed partial class MessageTests
             from source in s_sources
             from message in GetMessages(source.Text)
             where !s_internalErrors.Contains(message.Text) && !message.Text.Contains('{')
-            where !s_rows.Any(row => row.Text == message.Text && row.States.Contains(message.State))
+            where !s_documentedErrors.Any(row => row.Text == message.Text && row.States.Contains(message.State))
             select $"{source.Source}: {PagePath} lacks `{message.Text}` with {message.State}, its cause and what to do"
         );
 
     [Fact]
-    public void The_page_has_no_message_that_dcp_does_not_give()
+    public void Every_documented_message_exists_in_the_source()
     {
         string[] sources = [.. s_sources.Select(source => source.Text.Replace("\\\"", "\"", StringComparison.Ordinal))];
         Repository.AssertNone(
-            from row in s_rows
+            from row in s_documentedErrors
             let parts = row.Text.Split('…').Select(part => part.Trim(' ', '"', ':')).ToArray()
             where !sources.Any(source => parts.All(part => source.Contains(part, StringComparison.Ordinal)))
             select $"{PagePath}: {row.Text}"
@@ -64,7 +64,7 @@ public sealed partial class MessageTests
         StateFirstRegex()
             .Matches(source)
             .Concat(TextFirstRegex().Matches(source))
-            .Select(match => (Normalize(match.Groups["text"].Value), GetState(match.Groups["state"].Value)))
+            .Select(match => (Normalize(match.Groups["text"].Value), GetSqlState(match.Groups["state"].Value)))
             .Concat(
                 RejectRegex()
                     .Matches(source)
@@ -85,7 +85,7 @@ public sealed partial class MessageTests
             ? $"\"{reason.Text.Replace("\"", "\\\"", StringComparison.Ordinal)}\""
             : match.Value;
 
-    private static string GetState(string name) =>
+    private static string GetSqlState(string name) =>
         typeof(SqlState).GetField(name)?.GetRawConstantValue() as string ?? name.Trim('"');
 
     private static string Normalize(string literal) =>

@@ -26,7 +26,7 @@ public sealed partial class PortabilityTests
     ];
 
     /// <summary>
-    /// Hosts that a file may name in an address: documentation, and what stands for this machine or for none.
+    /// Hosts that a URL may name: documentation sites, localhost and example domains.
     /// </summary>
     private static readonly string[] s_allowedHosts =
     [
@@ -63,11 +63,11 @@ public sealed partial class PortabilityTests
         Repository.AssertNone(Find(MachinePathRegex(), _ => true));
 
     [Fact]
-    public void No_address_leads_to_an_unknown_host() =>
-        Repository.AssertNone(Find(AddressRegex(), match => !s_allowedHosts.Contains(match.Groups[1].Value)));
+    public void Every_URL_names_an_allowed_host() =>
+        Repository.AssertNone(Find(UrlHostRegex(), match => !s_allowedHosts.Contains(match.Groups[1].Value)));
 
     [Fact]
-    public void No_package_source_is_prescribed() =>
+    public void The_repository_has_no_nuget_config() =>
         Repository.AssertNone(
             Repository.Files.Where(file =>
                 Path.GetFileName(file).Equals("nuget.config", StringComparison.OrdinalIgnoreCase)
@@ -88,5 +88,5 @@ public sealed partial class PortabilityTests
 
     // A host needs a letter or digit: 'http://{host}' and 'http://:8080' are patterns, not addresses.
     [GeneratedRegex(@"https?://(\[[0-9a-f:]+\]|[A-Za-z0-9][A-Za-z0-9.-]*)")]
-    private static partial Regex AddressRegex();
+    private static partial Regex UrlHostRegex();
 }

@@ -10,8 +10,8 @@ namespace Dcp.Tests.Conventions;
 /// </summary>
 public sealed class ProfileTests
 {
-    /// <summary>The file cannot be edited, so a few renamed methods must not be a reason to make it again.</summary>
-    private const double MinKnownShare = 0.8;
+    /// <summary>The profile is binary, so a few renamed methods must not force regenerating it.</summary>
+    private const double MinExistingShare = 0.8;
 
     private static readonly string s_profilePath = Repository.GetPath("src/Dcp/profile.mibc");
 
@@ -21,13 +21,13 @@ public sealed class ProfileTests
     {
         if (Environment.GetEnvironmentVariable("DCP_PROFILE") is { } countsFile)
             ProfileWriter.Write(countsFile, s_profilePath);
-        var known = ProfileWriter.Methods.Select(ProfileWriter.GetName).ToHashSet();
+        var existingNames = ProfileWriter.Methods.Select(ProfileWriter.GetName).ToHashSet();
         var names = ReadProfiledMethodNames();
-        var missing = names.Where(name => !known.Contains(name)).ToArray();
+        var missingNames = names.Where(name => !existingNames.Contains(name)).ToArray();
         Assert.NotEmpty(names);
         Assert.True(
-            missing.Length <= (1 - MinKnownShare) * names.Length,
-            $"run bench/refresh-profiles: {missing.Length} of {names.Length} methods are gone, such as {missing.FirstOrDefault()}"
+            missingNames.Length <= (1 - MinExistingShare) * names.Length,
+            $"run bench/refresh-profiles: {missingNames.Length} of {names.Length} methods are gone, such as {missingNames.FirstOrDefault()}"
         );
     }
 

@@ -15,7 +15,7 @@ namespace Dcp.Tests.Conventions;
 /// </summary>
 internal static class ProfileWriter
 {
-    /// <summary>A method is busy if one of its branches has run so often.</summary>
+    /// <summary>A method is hot if one of its branches has run at least this often.</summary>
     private const uint HotThreshold = 2000;
 
     private const BindingFlags DeclaredMembers =
@@ -41,25 +41,25 @@ internal static class ProfileWriter
 
     public static void Write(string countsFile, string profileFile)
     {
-        var known = Methods.ToLookup(GetName);
+        var methodsByName = Methods.ToLookup(GetName);
         AssemblyName name = new("profile");
         PersistedAssemblyBuilder assembly = new(name, typeof(object).Assembly);
         var module = assembly.DefineDynamicModule(name.Name!);
-        var all = Define(module, "AssemblyDictionary");
-        foreach (var (index, counted) in Read(countsFile).Index())
+        var indexMethod = DefineMethod(module, "AssemblyDictionary");
+        foreach (var (index, countedMethod) in ReadHotMethods(countsFile).Index())
         {
             // The runtime cannot write the token of a constructor.
-            if (counted.Find(known) is not MethodInfo method)
+            if (countedMethod.Find(methodsByName) is not MethodInfo method)
                 continue;
-            var one = Define(module, $"Method{index}");
-            counted.Emit(one.GetILGenerator(), method);
-            var list = all.GetILGenerator();
-            list.Emit(OpCodes.Ldstr, $"{method.DeclaringType!.Assembly.GetName().Name};");
-            list.Emit(OpCodes.Ldtoken, one);
-            list.Emit(OpCodes.Pop);
+            var dataMethod = DefineMethod(module, $"Method{index}");
+            countedMethod.Emit(dataMethod.GetILGenerator(), method);
+            var indexIl = indexMethod.GetILGenerator();
+            indexIl.Emit(OpCodes.Ldstr, $"{method.DeclaringType!.Assembly.GetName().Name};");
+            indexIl.Emit(OpCodes.Ldtoken, dataMethod);
+            indexIl.Emit(OpCodes.Pop);
         }
 
-        all.GetILGenerator().Emit(OpCodes.Ret);
+        indexMethod.GetILGenerator().Emit(OpCodes.Ret);
         module.CreateGlobalFunctions();
         File.Delete(profileFile);
         using var archive = ZipFile.Open(profileFile, ZipArchiveMode.Create);
@@ -71,33 +71,33 @@ internal static class ProfileWriter
         entry.Write(content.ToArray());
     }
 
-    private static MethodBuilder Define(ModuleBuilder module, string name) =>
+    private static MethodBuilder DefineMethod(ModuleBuilder module, string name) =>
         module.DefineGlobalMethod(name, MethodAttributes.Public | MethodAttributes.Static, typeof(void), []);
 
-    /// <summary>The busy methods in the runtime's file.</summary>
-    private static IEnumerable<CountedMethod> Read(string file)
+    /// <summary>Reads the hot methods from the runtime's file of counts.</summary>
+    private static IEnumerable<CountedMethod> ReadHotMethods(string file)
     {
         var lines = File.ReadAllLines(file);
         for (var i = 0; i < lines.Length; i++)
         {
             if (!lines[i].StartsWith("@@@", StringComparison.Ordinal))
                 continue;
-            var size = Convert.ToInt32(lines[i].Split(' ')[6], 16);
+            var ilSize = Convert.ToInt32(lines[i].Split(' ')[6], 16);
             var name = lines[i + 1]["MethodName: ".Length..];
             List<CountedBranch> branches = [];
             for (i += 3; lines[i].StartsWith("Schema", StringComparison.Ordinal); i++)
             {
                 var words = lines[i].Split(' ');
-                var (kind, offset, other) = (ParseNumber(words[2]), ParseNumber(words[4]), ParseNumber(words[8]));
-                var values = ParseNumber(words[6]);
-                if (kind is CountedBranch.BlockKind or CountedBranch.EdgeKind && values == 1)
-                    branches.Add(new CountedBranch(kind, offset, other, ParseNumber(lines[i + 1])));
-                i += (int)values;
+                var (kind, offset, target) = (ParseNumber(words[2]), ParseNumber(words[4]), ParseNumber(words[8]));
+                var valueCount = ParseNumber(words[6]);
+                if (kind is CountedBranch.BlockKind or CountedBranch.EdgeKind && valueCount == 1)
+                    branches.Add(new CountedBranch(kind, offset, target, ParseNumber(lines[i + 1])));
+                i += (int)valueCount;
             }
 
             i--;
             if (branches.Any(branch => branch.Count >= HotThreshold))
-                yield return new CountedMethod(name, size, branches);
+                yield return new CountedMethod(name, ilSize, branches);
         }
     }
 
@@ -111,12 +111,12 @@ internal sealed record CountedMethod(string Name, int IlSize, IReadOnlyList<Coun
     /// <summary>All parts of a record follow: offset, kind, number of values, target.</summary>
     private const int AllPartsMask = 0xF;
 
-    public MethodBase? Find(ILookup<string, MethodBase> known)
+    public MethodBase? Find(ILookup<string, MethodBase> methodsByName)
     {
-        MethodBase[] named = [.. known[Name]];
-        return named.Length == 1
-            ? named[0]
-            : named.SingleOrDefault(method => method.GetMethodBody()?.GetILAsByteArray()?.Length == IlSize);
+        MethodBase[] overloads = [.. methodsByName[Name]];
+        return overloads.Length == 1
+            ? overloads[0]
+            : overloads.SingleOrDefault(method => method.GetMethodBody()?.GetILAsByteArray()?.Length == IlSize);
     }
 
     /// <summary>Writes the counts in the form that the compiler reads.</summary>

@@ -11,29 +11,29 @@ public sealed class ProjectTests
         Repository.AssertNone(
             from project in Repository.Projects
             from reference in XDocument.Load(Repository.GetPath(project)).Descendants("ProjectReference")
-            let used = GetName((string)reference.Attribute("Include")!)
+            let dependency = GetName((string)reference.Attribute("Include")!)
             where
                 !(
                     ArchitectureMap.Projects.GetValueOrDefault(GetName(project))
                     ?? ArchitectureMap.Tools[GetName(project)]
-                ).Contains(used)
-            select $"{project} uses {used}"
+                ).Contains(dependency)
+            select $"{project} uses {dependency}"
         );
 
     [Fact]
     public void Production_code_does_not_use_the_tools() =>
         Repository.AssertNone(
             from project in ArchitectureMap.Projects
-            from used in project.Value.Intersect(ArchitectureMap.Tools.Keys)
-            select $"{project.Key} is in src/ and uses {used}, which is in tools/"
+            from dependency in project.Value.Intersect(ArchitectureMap.Tools.Keys)
+            select $"{project.Key} is in src/ and uses {dependency}, which is in tools/"
         );
 
     [Fact]
     public void Every_package_has_a_stated_reason() =>
         Repository.AssertNone(
             from package in XDocument.Load(Repository.GetPath("Directory.Packages.props")).Descendants("PackageVersion")
-            let before = package.NodesBeforeSelf().LastOrDefault(node => node is not XText)
-            where before is not { NodeType: XmlNodeType.Comment }
+            let previousNode = package.NodesBeforeSelf().LastOrDefault(node => node is not XText)
+            where previousNode is not { NodeType: XmlNodeType.Comment }
             select $"{package.Attribute("Include")?.Value} has no comment before it"
         );
 

@@ -21,7 +21,7 @@ internal sealed partial record Sample(string Page, int Line, string Language, st
         from Match match in BlockRegex().Matches(text)
         select new Sample(
             page,
-            text[..match.Groups["text"].Index].Count(one => one == '\n') + 1,
+            text[..match.Groups["text"].Index].Count(c => c == '\n') + 1,
             match.Groups["language"].Value,
             match.Groups["text"].Value,
             match.Groups["mark"].Value

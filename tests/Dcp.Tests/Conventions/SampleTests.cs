@@ -34,7 +34,7 @@ public sealed class SampleTests
     public void No_sample_has_a_trailing_comment() =>
         Repository.AssertNone(
             from sample in s_samples
-            let remark = sample.Language switch
+            let commentMarker = sample.Language switch
             {
                 "sh" => " #",
                 "sql" => " --",
@@ -42,7 +42,7 @@ public sealed class SampleTests
                 _ => "\0",
             }
             from line in sample.Text.Split('\n')
-            where line.TrimStart().IndexOf(remark, StringComparison.Ordinal) > 0
+            where line.TrimStart().IndexOf(commentMarker, StringComparison.Ordinal) > 0
             select $"{sample.Location}: {line}"
         );
 
@@ -52,8 +52,8 @@ public sealed class SampleTests
             from sample in s_samples
             where sample.Language == "sh"
             from words in ShellText.Commands(sample.Text)
-            let first = words.FindIndex(word => word is "dcp" or "./dcp")
-            where first == 0
+            let dcpIndex = words.FindIndex(word => word is "dcp" or "./dcp")
+            where dcpIndex == 0
             let parsed = DcpCommand.Create(ToolCommands.Create()).Parse(words.Skip(1).ToArray())
             where parsed.Errors.Count > 0
             select $"{sample.Location}: {string.Join(' ', words)}: {parsed.Errors[0].Message}"

@@ -57,7 +57,7 @@ internal static class ShellText
             word.Clear();
             isInWord = false;
             if (next == '#')
-                i = text.IndexOf('\n', i) is >= 0 and var comment ? comment : text.Length;
+                i = text.IndexOf('\n', i) is >= 0 and var lineEnd ? lineEnd : text.Length;
             else if (next is '>' or '<')
                 i = FindRedirectionEnd(text, i);
             if (next is not ('>' or '<' or ' ' or '\t'))

@@ -12,7 +12,7 @@ public sealed class SizeTests
     private const int MaxTypeLines = 600;
     private const int MaxFunctionLines = 70;
 
-    /// <summary>Maximum distance from an own limit before it must be lowered.</summary>
+    /// <summary>Lines by which a listed exception may fall below its limit before that limit must be lowered.</summary>
     private const int Slack = 20;
 
     private static readonly Dictionary<string, int> s_longTypes = new()
@@ -29,7 +29,7 @@ public sealed class SizeTests
             74,
         ["Dcp.SystemTests.LoadBalancing.SlowStartTests.A_recovered_server_gets_its_share_gradually"] = 74,
         ["Dcp.SystemTests.LoadBalancing.StatisticsTests.Every_column_matches_HAProxy_s"] = 100,
-        ["Dcp.SystemTests.Web.HaproxyCsvTests.Columns_stand_where_HAProxy_has_them_and_rows_are_the_same"] = 92,
+        ["Dcp.SystemTests.Web.HaproxyCsvTests.Column_order_and_row_values_match_HAProxy_s"] = 92,
         ["Dcp.SystemTests.Workload.Train.TrainVerifyTests.Verification_counts_and_names_damaged_rows"] = 72,
         ["Dcp.Tests.Admin.ShowTests.Databases_shows_entries_with_what_applies_to_them"] = 74,
         ["Dcp.Tests.Cluster.SharedLimits.BudgetSimulationTests.Schedule.RunRandomStep"] = 87,
@@ -82,14 +82,14 @@ public sealed class SizeTests
         Dictionary<string, int> exceptions
     ) =>
         [
-            .. from one in sizes
-            let ownLimit = exceptions.GetValueOrDefault(one.Key, limit)
-            where one.Value > ownLimit
-            select $"{one.Key} has {one.Value} lines, more than {ownLimit}",
-            .. from one in exceptions
-            let size = sizes.GetValueOrDefault(one.Key)
-            where size > limit && size + Slack < one.Value
-            select $"{one.Key} has only {size} lines: lower its limit",
+            .. from entry in sizes
+            let ownLimit = exceptions.GetValueOrDefault(entry.Key, limit)
+            where entry.Value > ownLimit
+            select $"{entry.Key} has {entry.Value} lines, more than {ownLimit}",
+            .. from entry in exceptions
+            let size = sizes.GetValueOrDefault(entry.Key)
+            where size > limit && size + Slack < entry.Value
+            select $"{entry.Key} has only {size} lines: lower its limit",
             .. exceptions
                 .Keys.Where(name => sizes.GetValueOrDefault(name) <= limit)
                 .Select(name => $"{name} needs no exception any more"),

@@ -15,7 +15,7 @@ public sealed class SourceFileTests
         Assert.Equal(CollapseWhitespace(code), CollapseWhitespace(new SourceFile("a.cs", text).Code));
 
     [Fact]
-    public void Line_numbers_hold_behind_a_comment_of_many_lines()
+    public void Line_numbers_stay_correct_after_a_multiline_comment()
     {
         SourceFile source = new("a.cs", "/*\n*\n*/\nasync void F();\n");
 

@@ -24,7 +24,7 @@ public sealed partial class StyleTests
         );
 
     [Fact]
-    public void Nothing_is_left_for_later() =>
+    public void No_source_has_a_marker_of_unfinished_work() =>
         Repository.AssertNone(
             from source in Repository.Sources
             from Match match in DeferredWorkRegex().Matches(source.Text)

@@ -8,7 +8,7 @@ public sealed partial class WaitingTests
     private const string Folder = "tests/Dcp.SystemTests/";
 
     /// <summary>The two helpers, and fake servers whose behavior includes time.</summary>
-    private static readonly string[] s_allowedToSleep =
+    private static readonly string[] s_filesAllowedToSleep =
     [
         "Support/Eventually.cs",
         "Support/Delay.cs",
@@ -23,9 +23,9 @@ public sealed partial class WaitingTests
     public void System_tests_sleep_only_through_Eventually_and_Delay() =>
         Repository.AssertNone(
             SystemTests
-                .Where(source => !s_allowedToSleep.Contains(source.Path[Folder.Length..]))
+                .Where(source => !s_filesAllowedToSleep.Contains(source.Path[Folder.Length..]))
                 .SelectMany(source => source.Find(SleepRegex()))
-                .Select(found => $"{found}: use Eventually to wait, or Delay if the time itself matters")
+                .Select(location => $"{location}: use Eventually to wait, or Delay if the time itself matters")
         );
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed partial class WaitingTests
         Repository.AssertNone(
             SystemTests
                 .SelectMany(source => source.Find(AbsenceInLogRegex()))
-                .Select(found => $"{found}: the line may still be on its way, so use StopAndReadLogAsync")
+                .Select(location => $"{location}: the line may still be on its way, so use StopAndReadLogAsync")
         );
 
     [GeneratedRegex(@"\b(?:Task\s*\.Delay|Thread\.Sleep|SpinWait|PeriodicTimer)\b")]

@@ -9,6 +9,8 @@ public sealed class CockroachReplicasTests
     [InlineData(new[] { "replicas 60", "replicas 31", "replicas 0" }, false)]
     [InlineData(new[] { "replicas 0", "replicas 0", "replicas 0" }, false)]
     [InlineData(new[] { "replicas 60", "ranges 60", "replicas 60" }, null)]
-    public void Replicas_are_balanced_when_all_nodes_have_the_same_nonzero_count(string[] pages, bool? expected) =>
-        Assert.Equal(expected, CockroachReplicas.AreBalanced(pages));
+    public void Replicas_are_balanced_when_all_nodes_have_the_same_nonzero_count(
+        string[] metricsPages,
+        bool? expected
+    ) => Assert.Equal(expected, CockroachReplicas.AreReplicasBalanced(metricsPages));
 }

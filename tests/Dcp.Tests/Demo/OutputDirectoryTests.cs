@@ -14,9 +14,9 @@ public sealed class OutputDirectoryTests : IDisposable
     public void Dispose() => Directory.Delete(_parent, recursive: true);
 
     [Fact]
-    public void Nothing_is_made_before_there_are_results()
+    public void Check_does_not_create_the_directory()
     {
-        OutputDirectory.Check(OutputPath);
+        OutputDirectory.Validate(OutputPath);
 
         Assert.False(Directory.Exists(OutputPath));
     }
@@ -24,8 +24,8 @@ public sealed class OutputDirectoryTests : IDisposable
     [Fact]
     public void Results_and_report_are_written_and_a_second_demo_replaces_them()
     {
-        OutputDirectory.Check(OutputPath).Write(SampleRuns.Direct(), SampleRuns.Managed());
-        var report = OutputDirectory.Check(OutputPath).Write(SampleRuns.Direct(), SampleRuns.Managed());
+        OutputDirectory.Validate(OutputPath).Write(SampleRuns.Direct(), SampleRuns.Managed());
+        var report = OutputDirectory.Validate(OutputPath).Write(SampleRuns.Direct(), SampleRuns.Managed());
 
         Assert.Equal(Path.Combine(OutputPath, "report.html"), report);
         Assert.Equal(
@@ -39,21 +39,23 @@ public sealed class OutputDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void Runs_that_only_the_last_demo_had_do_not_get_into_the_report()
+    public void Runs_of_an_earlier_demo_are_not_in_the_new_report()
     {
-        OutputDirectory.Check(OutputPath).Write(SampleRuns.Direct(), SampleRuns.Managed());
-        OutputDirectory.Check(OutputPath).Write(SampleRuns.Direct() with { RunName = "flights.tiny.direct-again.r12" });
+        OutputDirectory.Validate(OutputPath).Write(SampleRuns.Direct(), SampleRuns.Managed());
+        OutputDirectory
+            .Validate(OutputPath)
+            .Write(SampleRuns.Direct() with { RunName = "flights.tiny.direct-again.r12" });
 
         Assert.Equal("flights.tiny.direct-again.r12", Assert.Single(ReportDirectory.Read(OutputPath)).RunName);
     }
 
     [Fact]
-    public void A_file_that_is_not_a_demos_is_reported_and_left_alone()
+    public void A_file_not_created_by_the_demo_is_reported_and_left_alone()
     {
         Directory.CreateDirectory(OutputPath);
         File.WriteAllText(Path.Combine(OutputPath, "thesis.doc"), "precious");
 
-        var error = Assert.Throws<BadInputException>(() => OutputDirectory.Check(OutputPath));
+        var error = Assert.Throws<BadInputException>(() => OutputDirectory.Validate(OutputPath));
 
         Assert.Contains("'thesis.doc' was not created by the demo", error.Message, StringComparison.Ordinal);
         Assert.Equal("precious", File.ReadAllText(Path.Combine(OutputPath, "thesis.doc")));
@@ -65,13 +67,13 @@ public sealed class OutputDirectoryTests : IDisposable
         Directory.CreateDirectory(OutputPath);
         File.WriteAllText(Path.Combine(OutputPath, "nightly.run.json"), "{}");
 
-        Assert.Throws<BadInputException>(() => OutputDirectory.Check(OutputPath));
+        Assert.Throws<BadInputException>(() => OutputDirectory.Validate(OutputPath));
     }
 
     [Fact]
-    public void A_place_where_nothing_can_be_written_is_an_error_before_the_demo_begins()
+    public void An_unwritable_directory_is_an_error_before_the_demo_begins()
     {
-        var error = Assert.Throws<ExternalFailureException>(() => OutputDirectory.Check("/proc/demo"));
+        var error = Assert.Throws<ExternalFailureException>(() => OutputDirectory.Validate("/proc/demo"));
 
         Assert.Equal("--out /proc/demo cannot be written: cannot create the directory", error.Message);
     }
@@ -81,7 +83,7 @@ public sealed class OutputDirectoryTests : IDisposable
     {
         File.WriteAllText(OutputPath, "");
 
-        var error = Assert.Throws<BadInputException>(() => OutputDirectory.Check(OutputPath));
+        var error = Assert.Throws<BadInputException>(() => OutputDirectory.Validate(OutputPath));
 
         Assert.Contains("exists and is not a directory", error.Message, StringComparison.Ordinal);
     }

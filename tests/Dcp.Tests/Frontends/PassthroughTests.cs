@@ -55,7 +55,7 @@ public sealed class PassthroughTests
         client.Write("go");
         world.Network.Run();
         var server = world.Servers["a"].Single();
-        server.Activity = null;
+        server.ActivityHandler = null;
         server.Pause();
         client.Write(bytes);
         server.Write(bytes);
@@ -102,7 +102,7 @@ public sealed class PassthroughTests
     }
 
     [Fact]
-    public async Task A_server_that_swallows_connections_costs_its_timeout_and_no_error()
+    public async Task A_blackholed_server_is_skipped_after_the_connect_timeout()
     {
         await using var world = TcpProxyWorld.Start(TwoServers + "timeout connect = 3s\n", servers: "b");
         world.Network.Blackhole(TcpProxyWorld.GetAddress("a"));
@@ -159,9 +159,9 @@ public sealed class PassthroughTests
         world.Network.Run();
 
         Assert.True(client.InputEnded);
-        var silent = world.Connect();
+        var silentClient = world.Connect();
         world.AdvanceSeconds(2);
-        Assert.True(silent.InputEnded);
+        Assert.True(silentClient.InputEnded);
         Assert.Contains(
             "no server is available for frontend \"in\"",
             Encoding.ASCII.GetString(client.ReadBuffered(client.Available)),
@@ -241,18 +241,18 @@ public sealed class PassthroughTests
         var first = world.Connect();
         first.Write("x");
         world.Network.Run();
-        MemoryPeer[] waiting = [world.Connect(), world.Connect(), world.Connect()];
-        foreach (var client in waiting)
+        MemoryPeer[] waitingClients = [world.Connect(), world.Connect(), world.Connect()];
+        foreach (var client in waitingClients)
             client.Write(s_startupPacket);
         world.Network.Run();
         Assert.Equal(3, world.Frontend.WaitingCount);
 
-        world.Frontend.Targets.TrySetAdmin("a", AdminState.Maint, null);
+        world.Frontend.Targets.TrySetStateOrWeight("a", AdminState.Maint, null);
         first.Close();
         world.Servers["a"][0].Close();
         world.Network.Run();
 
-        Assert.All(waiting, client =>
+        Assert.All(waitingClients, client =>
             Assert.Contains("57P03", Encoding.ASCII.GetString(client.ReadAll()), StringComparison.Ordinal)
         );
         world.AssertClean();
@@ -349,9 +349,9 @@ public sealed class PassthroughTests
         Assert.Equal(HealthState.Down, world.Frontend.Targets.Members[0].Health!.Report.State);
         Assert.True(client.InputEnded);
         Assert.Contains(" DD ", world.SessionLogLines.Single(), StringComparison.Ordinal);
-        var before = world.Servers["a"].Count;
+        var connectionsBefore = world.Servers["a"].Count;
         Assert.All(Enumerable.Range(0, 4), _ => Assert.Equal("bx", world.RoundTrip()));
-        Assert.Equal(before, world.Servers["a"].Count);
+        Assert.Equal(connectionsBefore, world.Servers["a"].Count);
 
         world.StartServer("a");
         world.AdvanceSeconds(5);
@@ -383,37 +383,38 @@ public sealed class PassthroughTests
     [InlineData("HTTP/1.1 503 Service Unavailable\r\n\r\n{\"error\": \"node is shutting down\"}", "L7OKC")]
     [InlineData("HTTP/1.1 503 Service Unavailable\r\n\r\n{\"error\": \"node is not healthy\"}", "L7STS")]
     [InlineData("nonsense\r\n", "L7RSP")]
-    public async Task An_http_check_goes_by_the_status(string response, string code)
+    public async Task An_HTTP_check_s_result_depends_on_the_response(string response, string code)
     {
         await using var world = TcpProxyWorld.Start(
             "server a = 10.0.1.1:6432 check=http://:8080/health?ready=1\n",
             servers: "a"
         );
         var request = "";
-        MemoryPeer.Listen(world.Network, new IPEndPoint(IPAddress.Parse("10.0.1.1"), 8080), peer => peer.Activity =
-                server =>
-                {
-                    if (server.Available == 0)
-                        return;
-                    request = Encoding.ASCII.GetString(server.ReadBuffered(server.Available));
-                    server.Write(response);
-                });
+        MemoryPeer.Listen(world.Network, new IPEndPoint(IPAddress.Parse("10.0.1.1"), 8080), peer =>
+            peer.ActivityHandler = server =>
+            {
+                if (server.Available == 0)
+                    return;
+                request = Encoding.ASCII.GetString(server.ReadBuffered(server.Available));
+                server.Write(response);
+            }
+        );
         world.AdvanceSeconds(1);
 
-        var last = world.Frontend.Targets.Members[0].Health!.Report.LastResult!;
-        Assert.Equal(code, last.Code);
+        var lastResult = world.Frontend.Targets.Members[0].Health!.Report.LastResult!;
+        Assert.Equal(code, lastResult.Code);
         Assert.StartsWith("GET /health?ready=1 HTTP/1.0\r\nHost: 10.0.1.1\r\n", request, StringComparison.Ordinal);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Draining_lets_sessions_end_and_maintenance_stops_checks()
+    public async Task A_draining_server_keeps_its_sessions_and_gets_no_new_ones()
     {
         await using var world = TcpProxyWorld.Start(TwoServers);
         var client = world.Connect();
         client.Write("x");
         world.Network.Run();
-        world.Frontend.Targets.TrySetAdmin("a", AdminState.Drain, null);
+        world.Frontend.Targets.TrySetStateOrWeight("a", AdminState.Drain, null);
 
         Assert.Equal(["bx", "bx"], [world.RoundTrip(), world.RoundTrip()]);
         client.Write("y");
@@ -422,7 +423,7 @@ public sealed class PassthroughTests
     }
 
     [Fact]
-    public async Task Source_keeps_a_client_with_its_server()
+    public async Task Source_balancing_sends_one_address_to_the_same_server()
     {
         await using var world = TcpProxyWorld.Start(TwoServers + "balance = source\n");
         for (var i = 1; i < 20; i++)
@@ -444,7 +445,7 @@ public sealed class PassthroughTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(143)]
-    public async Task Random_clients_and_servers_that_break_leave_nothing_behind(int seed)
+    public async Task Random_client_and_server_failures_leak_nothing(int seed)
     {
         await using var world = TcpProxyWorld.Start(
             "maxconn = 8\nbalance = leastconn\n"
@@ -481,7 +482,7 @@ public sealed class PassthroughTests
             }
 
             Assert.InRange(world.Frontend.ActiveCount, 0, 8);
-            Assert.All(world.Frontend.Targets.Members, target => Assert.InRange(target.ActiveCount, 0, 3));
+            Assert.All(world.Frontend.Targets.Members, target => Assert.InRange(target.ConnectionCount, 0, 3));
         }
 
         world.AssertClean();

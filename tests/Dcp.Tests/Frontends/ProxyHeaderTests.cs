@@ -8,29 +8,37 @@ namespace Dcp.Tests.Frontends;
 
 public sealed class ProxyHeaderTests
 {
-    private static readonly Gen<IPEndPoint> s_v4 = Gen.Select(Gen.Byte.Array[4], Gen.UShort, (address, port) =>
-        new IPEndPoint(new IPAddress(address), port)
+    private static readonly Gen<IPEndPoint> s_ipv4EndPoints = Gen.Select(
+        Gen.Byte.Array[4],
+        Gen.UShort,
+        (address, port) => new IPEndPoint(new IPAddress(address), port)
     );
-    private static readonly Gen<IPEndPoint> s_v6 = Gen.Select(Gen.Byte.Array[16], Gen.UShort, (address, port) =>
-        new IPEndPoint(new IPAddress(address), port)
+    private static readonly Gen<IPEndPoint> s_ipv6EndPoints = Gen.Select(
+        Gen.Byte.Array[16],
+        Gen.UShort,
+        (address, port) => new IPEndPoint(new IPAddress(address), port)
     );
 
     [Fact]
-    public void A_written_header_can_be_read_wherever_it_is_divided() =>
-        Gen.Select(Gen.OneOf(Gen.Select(s_v4, s_v4), Gen.Select(s_v6, s_v6)), Gen.Bool, Gen.Byte.Array[0, 40])
+    public void A_written_header_is_read_back_only_when_complete() =>
+        Gen.Select(
+                Gen.OneOf(Gen.Select(s_ipv4EndPoints, s_ipv4EndPoints), Gen.Select(s_ipv6EndPoints, s_ipv6EndPoints)),
+                Gen.Bool,
+                Gen.Byte.Array[0, 40]
+            )
             .Seeded()
             .Sample(
-                (endPoints, binary, rest) =>
+                (endPoints, isV2, rest) =>
                 {
                     var header = ProxyHeader.Write(
-                        binary ? ProxyProtocol.V2 : ProxyProtocol.V1,
+                        isV2 ? ProxyProtocol.V2 : ProxyProtocol.V1,
                         endPoints.Item1,
                         endPoints.Item2
                     );
                     byte[] input = [.. header, .. rest];
-                    for (var cut = 0; cut < header.Length; cut++)
+                    for (var prefixLength = 0; prefixLength < header.Length; prefixLength++)
                     {
-                        Assert.True(ProxyHeader.TryRead(input.AsSpan(0, cut), out var partialLength, out _));
+                        Assert.True(ProxyHeader.TryRead(input.AsSpan(0, prefixLength), out var partialLength, out _));
                         Assert.Equal(0, partialLength);
                     }
 
@@ -47,9 +55,9 @@ public sealed class ProxyHeaderTests
         Gen.Select(Gen.Int[0, 4], Gen.Byte.Array[0, 300])
             .Seeded()
             .Sample(
-                (start, rest) =>
+                (prefixIndex, rest) =>
                 {
-                    string[] starts =
+                    string[] prefixes =
                     [
                         "",
                         "PROXY ",
@@ -57,7 +65,7 @@ public sealed class ProxyHeaderTests
                         "\r\n\r\n\0\r\nQUIT\n",
                         "\r\n\r\n\0\r\nQUIT\n\u0021\u0011",
                     ];
-                    byte[] input = [.. Encoding.Latin1.GetBytes(starts[start]), .. rest];
+                    byte[] input = [.. Encoding.Latin1.GetBytes(prefixes[prefixIndex]), .. rest];
                     if (ProxyHeader.TryRead(input, out var length, out _))
                         Assert.InRange(length, 0, input.Length);
                 }
@@ -70,7 +78,7 @@ public sealed class ProxyHeaderTests
     [InlineData("PROXY TCP4 ::1 ::1 1 2\r\n", false)]
     [InlineData("PROXY TCP4 1.2.3.4 5.6.7.8 1\r\n", false)]
     [InlineData("proxy TCP4 1.2.3.4 5.6.7.8 1 2\r\n", false)]
-    public void Lines_are_taken_or_rejected_as_the_protocol_says(string line, bool isValid) =>
+    public void V1_headers_are_validated_as_the_protocol_specifies(string line, bool isValid) =>
         Assert.Equal(isValid, ProxyHeader.TryRead(Encoding.ASCII.GetBytes(line), out _, out _));
 
     [Fact]

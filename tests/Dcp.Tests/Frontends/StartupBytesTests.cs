@@ -14,13 +14,13 @@ public sealed class StartupBytesTests
     [InlineData("00000010 04D2162E 00000001", false, false, "a cancel request")]
     [InlineData("474554202F20485454502F", false, false, "HTTP")]
     public void First_bytes_that_begin_a_login_are_recognized(
-        string bytes,
+        string hex,
         bool beginsLogin,
         bool asksForEncryption,
         string description
     )
     {
-        var payload = Convert.FromHexString(bytes.Replace(" ", "", StringComparison.Ordinal));
+        var payload = Convert.FromHexString(hex.Replace(" ", "", StringComparison.Ordinal));
 
         Assert.True(beginsLogin == StartupBytes.IsLoginStart(payload), description);
         Assert.True(asksForEncryption == StartupBytes.IsEncryptionRequest(payload), description);

@@ -31,11 +31,11 @@ public sealed class StatisticsTests
         world.Network.Run();
         CloseServerSide(world);
 
-        foreach (var row in (string[])["a", "BACKEND"])
+        foreach (var rowName in (string[])["a", "BACKEND"])
         {
-            Assert.Equal(("2000", "4000"), (GetCell(world, row, "qtime"), GetCell(world, row, "qtime_max")));
-            Assert.Equal(("0", "0"), (GetCell(world, row, "ctime"), GetCell(world, row, "ctime_max")));
-            Assert.Equal(("5000", "6000"), (GetCell(world, row, "ttime"), GetCell(world, row, "ttime_max")));
+            Assert.Equal(("2000", "4000"), (GetCell(world, rowName, "qtime"), GetCell(world, rowName, "qtime_max")));
+            Assert.Equal(("0", "0"), (GetCell(world, rowName, "ctime"), GetCell(world, rowName, "ctime_max")));
+            Assert.Equal(("5000", "6000"), (GetCell(world, rowName, "ttime"), GetCell(world, rowName, "ttime_max")));
         }
 
         world.AssertClean();
@@ -48,11 +48,11 @@ public sealed class StatisticsTests
         for (var i = 0; i < 5; i++)
             world.RoundTrip();
         foreach (
-            var (row, column) in (ReadOnlySpan<(string, string)>)
+            var (rowName, column) in (ReadOnlySpan<(string, string)>)
                 [("FRONTEND", "rate"), ("FRONTEND", "conn_rate"), ("BACKEND", "rate"), ("a", "rate")]
         )
         {
-            Assert.Equal(("5", "5"), (GetCell(world, row, column), GetCell(world, row, $"{column}_max")));
+            Assert.Equal(("5", "5"), (GetCell(world, rowName, column), GetCell(world, rowName, $"{column}_max")));
         }
 
         world.AdvanceSeconds(10);
@@ -87,18 +87,18 @@ public sealed class StatisticsTests
         Assert.Equal(("UP", "3", "7", "1"), GetHealth(world, "BACKEND"));
     }
 
-    private static (string Status, string Downtime, string Since, string Downs) GetHealth(
+    private static (string Status, string Downtime, string LastChange, string DownCount) GetHealth(
         TcpProxyWorld world,
-        string row
+        string rowName
     ) =>
         (
-            GetCell(world, row, "status"),
-            GetCell(world, row, "downtime"),
-            GetCell(world, row, "lastchg"),
-            GetCell(world, row, "chkdown")
+            GetCell(world, rowName, "status"),
+            GetCell(world, rowName, "downtime"),
+            GetCell(world, rowName, "lastchg"),
+            GetCell(world, rowName, "chkdown")
         );
 
-    /// <summary>The server's side ends too.</summary>
+    /// <summary>Closes the connections of server a.</summary>
     private static void CloseServerSide(TcpProxyWorld world)
     {
         foreach (var server in world.Servers["a"])
@@ -106,10 +106,12 @@ public sealed class StatisticsTests
         world.Network.Run();
     }
 
-    private static string GetCell(TcpProxyWorld world, string row, string column)
+    private static string GetCell(TcpProxyWorld world, string rowName, string column)
     {
         var lines = HaproxyCsv.Write(world.Pooler, world.Network.Reactors[0].Clock).Split('\n');
-        var cells = lines.Select(line => line.Split(',')).Single(cells => cells is ["in", _, ..] && cells[1] == row);
+        var cells = lines
+            .Select(line => line.Split(','))
+            .Single(cells => cells is ["in", _, ..] && cells[1] == rowName);
         return cells[Array.IndexOf([.. HaproxyCsv.Columns], column)];
     }
 }

@@ -4,12 +4,12 @@ namespace Dcp.Tests.Frontends;
 
 public sealed class TargetConsoleTests
 {
-    private const string Section = "server a = 10.0.1.1:6432 check\nserver b = 10.0.1.2:6432 weight=10 backup\n";
+    private const string ServerLines = "server a = 10.0.1.1:6432 check\nserver b = 10.0.1.2:6432 weight=10 backup\n";
 
     [Fact]
     public async Task The_console_shows_frontends_and_targets()
     {
-        await using var world = TcpProxyWorld.Start(Section);
+        await using var world = TcpProxyWorld.Start(ServerLines);
         world.RoundTrip();
         world.AdvanceSeconds(4);
         var console = new TcpProxyConsole(world);
@@ -26,7 +26,7 @@ public sealed class TargetConsoleTests
     [Fact]
     public async Task States_and_weights_are_set_at_run_time()
     {
-        await using var world = TcpProxyWorld.Start(Section);
+        await using var world = TcpProxyWorld.Start(ServerLines);
         var console = new TcpProxyConsole(world);
         Assert.Equal(["SET"], console.Query("SET TARGET in/a STATE drain;"));
         Assert.Equal("bx", world.RoundTrip());
@@ -39,7 +39,7 @@ public sealed class TargetConsoleTests
     }
 
     [Fact]
-    public async Task Half_of_the_usual_weight_is_half_of_the_connections_and_not_none()
+    public async Task Halving_the_default_weight_does_not_round_it_to_zero()
     {
         await using var world = TcpProxyWorld.Start("server a = 10.0.1.1:6432\nserver b = 10.0.1.2:6432\n");
         var console = new TcpProxyConsole(world);
@@ -63,7 +63,7 @@ public sealed class TargetConsoleTests
     [InlineData("SET TARGET in", "SET TARGET expects owner/name")]
     public async Task A_wrong_SET_TARGET_gets_an_error_and_changes_nothing(string command, string error)
     {
-        await using var world = TcpProxyWorld.Start(Section);
+        await using var world = TcpProxyWorld.Start(ServerLines);
         var console = new TcpProxyConsole(world);
 
         Assert.Contains(error, Assert.Single(console.Query(command)), StringComparison.Ordinal);
@@ -78,8 +78,8 @@ public sealed class TargetConsoleTests
     [InlineData("set  target in/a weight 5 ;", true)]
     public void SET_TARGET_is_distinguished_from_settings(string query, bool isTargetCommand)
     {
-        _ = ParsedTargetCommand.Parse(query, out var found);
+        _ = ParsedTargetCommand.Parse(query, out var isRecognized);
 
-        Assert.Equal(isTargetCommand, found);
+        Assert.Equal(isTargetCommand, isRecognized);
     }
 }

@@ -9,11 +9,11 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Dcp.Tests.Frontends;
 
 /// <summary>
-/// A frontend on real sockets: what passing bytes on costs its reactor's thread, counted by the runtime.
+/// A frontend on real sockets: the bytes that relaying allocates on its reactor's thread.
 /// </summary>
 public sealed class TcpProxyAllocationTests
 {
-    private const int Clients = 3;
+    private const int ClientCount = 3;
     private const int WarmupMessages = 500;
 
     /// <summary>
@@ -32,7 +32,7 @@ public sealed class TcpProxyAllocationTests
     private const int MaxAllocatedBytes = 8 * 1024;
 
     [Fact]
-    public async Task A_message_that_is_passed_on_allocates_nothing()
+    public async Task Relaying_a_message_allocates_nothing()
     {
         using TcpListener server = new(IPAddress.Loopback, 0);
         server.Start();
@@ -44,39 +44,48 @@ public sealed class TcpProxyAllocationTests
             NullLogger.Instance
         );
         await pooler.StartAsync();
-        (Socket Client, Socket Server)[] pairs = [.. Enumerable.Range(0, Clients).Select(_ => Open(port, server))];
-        await RunAsync(pairs, WarmupMessages);
-        var allocated = long.MaxValue;
+        (Socket Client, Socket Server)[] pairs =
+        [
+            .. Enumerable.Range(0, ClientCount).Select(_ => OpenPair(port, server)),
+        ];
+        await RunRoundTripsAsync(pairs, WarmupMessages);
+        var minAllocatedBytes = long.MaxValue;
         for (var round = 0; round < Rounds; round++)
         {
-            var before = await GetAllocatedBytesAsync(transport.Reactors[0]);
-            await RunAsync(pairs, MessagesPerRound);
-            allocated = Math.Min(allocated, await GetAllocatedBytesAsync(transport.Reactors[0]) - before);
+            var bytesBefore = await GetAllocatedBytesAsync(transport.Reactors[0]);
+            await RunRoundTripsAsync(pairs, MessagesPerRound);
+            minAllocatedBytes = Math.Min(
+                minAllocatedBytes,
+                await GetAllocatedBytesAsync(transport.Reactors[0]) - bytesBefore
+            );
         }
 
-        foreach (var (one, other) in pairs)
+        foreach (var (clientSocket, serverSocket) in pairs)
         {
-            one.Dispose();
-            other.Dispose();
+            clientSocket.Dispose();
+            serverSocket.Dispose();
         }
 
-        Assert.True(allocated <= MaxAllocatedBytes, $"{allocated} bytes for {2 * Clients * MessagesPerRound} messages");
+        Assert.True(
+            minAllocatedBytes <= MaxAllocatedBytes,
+            $"{minAllocatedBytes} bytes for {2 * ClientCount * MessagesPerRound} messages"
+        );
     }
 
-    private static (Socket Client, Socket Server) Open(int port, TcpListener server)
+    private static (Socket Client, Socket Server) OpenPair(int port, TcpListener server)
     {
         Socket client = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         client.Connect(IPAddress.Loopback, port);
-        var other = server.AcceptSocket();
-        other.NoDelay = true;
-        return (client, other);
+        var serverSocket = server.AcceptSocket();
+        serverSocket.NoDelay = true;
+        return (client, serverSocket);
     }
 
-    private static Task RunAsync((Socket Client, Socket Server)[] pairs, int rounds) =>
+    private static Task RunRoundTripsAsync((Socket Client, Socket Server)[] pairs, int roundTrips) =>
         Task.WhenAll(
             pairs.Select(pair =>
                 Task.Factory.StartNew(
-                    () => Run(pair.Client, pair.Server, rounds),
+                    () => RunRoundTrips(pair.Client, pair.Server, roundTrips),
                     CancellationToken.None,
                     TaskCreationOptions.LongRunning,
                     TaskScheduler.Default
@@ -84,10 +93,10 @@ public sealed class TcpProxyAllocationTests
             )
         );
 
-    private static void Run(Socket client, Socket server, int rounds)
+    private static void RunRoundTrips(Socket client, Socket server, int roundTrips)
     {
         Span<byte> buffer = stackalloc byte[512];
-        for (var i = 0; i < rounds; i++)
+        for (var i = 0; i < roundTrips; i++)
         {
             Transfer(client, server, buffer[..100]);
             Transfer(server, client, buffer);
@@ -99,9 +108,9 @@ public sealed class TcpProxyAllocationTests
         from.Send(buffer);
         for (var filled = 0; filled < buffer.Length; )
         {
-            var read = to.Receive(buffer[filled..]);
-            Assert.NotEqual(0, read);
-            filled += read;
+            var readCount = to.Receive(buffer[filled..]);
+            Assert.NotEqual(0, readCount);
+            filled += readCount;
         }
     }
 

@@ -21,7 +21,7 @@ internal sealed class TcpProxyWorld : IAsyncDisposable
 
     private TcpProxyWorld(string section, int reactors, int? seed)
     {
-        Network = new MemoryTransport(new MemorySettings { Reactors = reactors, Seed = seed });
+        Network = new MemoryTransport(new MemorySettings { ReactorCount = reactors, Seed = seed });
         var (config, problems) = ConfigLoader.LoadText(FormatConfig(section), "t.ini");
         Assert.True(config is not null, string.Join('\n', problems));
         Pooler = new Pooler(config, Network, Log);
@@ -38,7 +38,7 @@ internal sealed class TcpProxyWorld : IAsyncDisposable
     /// <summary>Connections of servers by the server's letter, in the order in which they came.</summary>
     internal Dictionary<string, List<MemoryPeer>> Servers { get; } = [];
 
-    /// <summary>Lines of the log about connections that are over.</summary>
+    /// <summary>Log lines about ended connections.</summary>
     internal IEnumerable<string> SessionLogLines =>
         Log.Lines.Where(line => line.Contains("] in in/", StringComparison.Ordinal));
 
@@ -48,8 +48,8 @@ internal sealed class TcpProxyWorld : IAsyncDisposable
         TcpProxyWorld world = new(section, reactors, seed);
         foreach (var letter in servers)
             world.StartServer($"{letter}");
-        var started = world.Pooler.StartAsync();
-        Assert.True(started.IsCompletedSuccessfully, started.Exception?.ToString());
+        var startTask = world.Pooler.StartAsync();
+        Assert.True(startTask.IsCompletedSuccessfully, startTask.Exception?.ToString());
         world.Network.Run();
         return world;
     }
@@ -63,7 +63,7 @@ internal sealed class TcpProxyWorld : IAsyncDisposable
         _listeners[letter] = MemoryPeer.Listen(Network, GetAddress(letter), peer =>
         {
             Servers[letter].Add(peer);
-            peer.Activity = script
+            peer.ActivityHandler = script
                 ?? (
                     server =>
                     {
@@ -119,7 +119,7 @@ internal sealed class TcpProxyWorld : IAsyncDisposable
         Assert.Equal(0, Frontend.ClientCount);
         Assert.Equal(0, Frontend.ActiveCount);
         Assert.Equal(0, Frontend.WaitingCount);
-        Assert.All(Frontend.Targets.Members, target => Assert.Equal(0, target.ActiveCount));
+        Assert.All(Frontend.Targets.Members, target => Assert.Equal(0, target.ConnectionCount));
         Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.BlockPool.RentedCount));
         Frontend.Targets.Stop();
         AdvanceSeconds(10);

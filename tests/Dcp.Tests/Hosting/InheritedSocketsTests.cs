@@ -16,19 +16,19 @@ public sealed class InheritedSocketsTests
         var first = InheritedSockets.Apply(address, settings);
         var second = InheritedSockets.Apply(address, settings);
 
-        Assert.Equal((77, true), (first.Descriptor, first.OwnsFile));
-        Assert.Equal((null, false), (second.Descriptor, second.OwnsFile));
+        Assert.Equal((77, true), (first.Descriptor, first.OwnsSocketFile));
+        Assert.Equal((null, false), (second.Descriptor, second.OwnsSocketFile));
     }
 
     [Fact]
     public void Written_sockets_can_be_read()
     {
-        var written = InheritedSockets.Serialize([
+        var serialized = InheritedSockets.Serialize([
             (new IPEndPoint(IPAddress.Any, 6432), 7),
             (new IPEndPoint(IPAddress.IPv6Loopback, 6433), 8),
         ]);
 
-        Assert.Equal("7=0.0.0.0:6432\n8=[::1]:6433", written);
-        Assert.Equal(8, InheritedSockets.Parse(written)["[::1]:6433"]);
+        Assert.Equal("7=0.0.0.0:6432\n8=[::1]:6433", serialized);
+        Assert.Equal(8, InheritedSockets.Parse(serialized)["[::1]:6433"]);
     }
 }

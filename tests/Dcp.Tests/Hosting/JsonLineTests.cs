@@ -9,7 +9,7 @@ namespace Dcp.Tests.Hosting;
 public sealed class JsonLineTests
 {
     [Fact]
-    public void An_event_is_one_line_with_its_parts()
+    public void An_event_is_one_JSON_line_with_its_fields()
     {
         var file = Path.GetTempFileName();
         try
@@ -28,12 +28,12 @@ public sealed class JsonLineTests
 
             var lines = File.ReadAllLines(file, Encoding.UTF8);
             Assert.Equal(3, lines.Length);
-            using var closed = JsonDocument.Parse(lines[0]);
-            Assert.Equal("C-0x1: a\"b/c@1.2.3.4:5", closed.RootElement.GetProperty("who").GetString());
-            Assert.Equal("no such database: <script>\nx", closed.RootElement.GetProperty("reason").GetString());
-            Assert.Equal(7, closed.RootElement.GetProperty("seconds").GetInt32());
-            Assert.Equal(2, closed.RootElement.GetProperty("event").GetInt32());
-            Assert.Equal("LOG", closed.RootElement.GetProperty("level").GetString());
+            using var closeEvent = JsonDocument.Parse(lines[0]);
+            Assert.Equal("C-0x1: a\"b/c@1.2.3.4:5", closeEvent.RootElement.GetProperty("who").GetString());
+            Assert.Equal("no such database: <script>\nx", closeEvent.RootElement.GetProperty("reason").GetString());
+            Assert.Equal(7, closeEvent.RootElement.GetProperty("seconds").GetInt32());
+            Assert.Equal(2, closeEvent.RootElement.GetProperty("event").GetInt32());
+            Assert.Equal("LOG", closeEvent.RootElement.GetProperty("level").GetString());
             using var note = JsonDocument.Parse(lines[1]);
             Assert.Equal(
                 ["time", "level", "pid", "event", "message"],

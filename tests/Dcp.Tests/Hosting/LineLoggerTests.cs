@@ -32,10 +32,10 @@ public sealed class LineLoggerTests
         using LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, folder["a.log"]);
         PoolerLog log = new(logger, () => new LogSwitches(false, false, false));
         var baseline = PoolerSettings.Default with { LogFile = folder["a.log"] };
-        foreach (var (before, now) in new[] { (0, 0), (0, 1), (1, 0) })
+        foreach (var (oldLevel, newLevel) in new[] { (0, 0), (0, 1), (1, 0) })
         {
-            log.Configure(baseline with { Verbose = before }, baseline with { Verbose = now });
-            log.ClientClosed("C-0x1", CloseReason.FromMessage($"{before} to {now}"), 7);
+            log.Configure(baseline with { Verbose = oldLevel }, baseline with { Verbose = newLevel });
+            log.ClientClosed("C-0x1", CloseReason.FromMessage($"{oldLevel} to {newLevel}"), 7);
         }
 
         logger.Flush();

@@ -7,24 +7,27 @@ namespace Dcp.Tests.Hosting;
 
 public sealed class ListenAddressesTests
 {
-    private static readonly SocketException s_notAvailable = new((int)SocketError.AddressNotAvailable);
+    private static readonly SocketException s_notAvailableError = new((int)SocketError.AddressNotAvailable);
 
     [Fact]
-    public void A_socket_without_its_directory_says_so() =>
+    public void A_Unix_socket_failure_names_the_missing_directory() =>
         Assert.Equal(
             "directory /nonexistent does not exist",
-            ListenAddresses.DescribeFailure(new UnixDomainSocketEndPoint("/nonexistent/.s.PGSQL.6432"), s_notAvailable)
+            ListenAddresses.DescribeFailure(
+                new UnixDomainSocketEndPoint("/nonexistent/.s.PGSQL.6432"),
+                s_notAvailableError
+            )
         );
 
     [Fact]
-    public void Any_other_address_has_the_systems_reason() =>
+    public void A_TCP_failure_has_the_system_s_message() =>
         Assert.Equal(
-            s_notAvailable.Message,
-            ListenAddresses.DescribeFailure(new IPEndPoint(IPAddress.Loopback, 6432), s_notAvailable)
+            s_notAvailableError.Message,
+            ListenAddresses.DescribeFailure(new IPEndPoint(IPAddress.Loopback, 6432), s_notAvailableError)
         );
 
     [Fact]
-    public async Task A_name_that_leads_nowhere_is_reported()
+    public async Task An_unresolvable_host_name_is_reported()
     {
         PoolerSettings settings = new()
         {
@@ -33,9 +36,12 @@ public sealed class ListenAddressesTests
         };
         List<string> warnings = [];
 
-        var found = await ListenAddresses.GetEndPointsAsync(settings, new ListenFailures(false, false, warnings.Add));
+        var endPoints = await ListenAddresses.GetEndPointsAsync(
+            settings,
+            new ListenFailures(false, false, warnings.Add)
+        );
 
-        Assert.Equal([new IPEndPoint(IPAddress.Loopback, 1)], found);
+        Assert.Equal([new IPEndPoint(IPAddress.Loopback, 1)], endPoints);
         Assert.StartsWith("listen_addr \"no.such.host.invalid\": ", Assert.Single(warnings), StringComparison.Ordinal);
         await Assert.ThrowsAsync<SocketException>(() =>
             ListenAddresses.GetEndPointsAsync(settings, new ListenFailures(true, false, warnings.Add))
@@ -56,14 +62,14 @@ public sealed class ListenAddressesTests
     }
 
     [Fact]
-    public void A_socket_that_is_in_use_cannot_be_skipped()
+    public void A_Unix_socket_in_use_fails_at_once_but_a_TCP_port_does_not()
     {
         ListenFailures failures = new(false, false, _ => { });
-        SocketException inUse = new((int)SocketError.AddressAlreadyInUse);
+        SocketException inUseError = new((int)SocketError.AddressAlreadyInUse);
 
-        failures.Add(new IPEndPoint(IPAddress.Loopback, 1), inUse);
+        failures.Add(new IPEndPoint(IPAddress.Loopback, 1), inUseError);
 
-        Assert.Throws<SocketException>(() => failures.Add(new UnixDomainSocketEndPoint("/tmp/.s.PGSQL.1"), inUse));
+        Assert.Throws<SocketException>(() => failures.Add(new UnixDomainSocketEndPoint("/tmp/.s.PGSQL.1"), inUseError));
         Assert.Throws<SocketException>(failures.ThrowIfAny);
     }
 }

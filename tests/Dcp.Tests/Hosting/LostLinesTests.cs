@@ -23,19 +23,19 @@ public sealed partial class LostLinesTests : IDisposable
         System.IO.File.CreateSymbolicLink(LogPath, "/dev/full");
         using (LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, LogPath))
         {
-            var log = GetLog(logger);
+            var log = CreateLog(logger);
             log.Note("one");
             log.Note("two");
             logger.Flush();
             var problem = Assert.Single(logger.Problems.All);
-            Assert.Equal((ProblemKind.Log, 2, null), (problem.Kind, problem.Count, problem.Until));
+            Assert.Equal((ProblemKind.Log, 2, null), (problem.Kind, problem.Count, problem.EndedAt));
             Assert.Equal($"cannot write to {LogPath}: No space left on device", problem.Text);
 
             System.IO.File.Delete(LogPath);
             log.Reopen();
             log.Note("three");
             logger.Flush();
-            Assert.NotNull(Assert.Single(logger.Problems.All).Until);
+            Assert.NotNull(Assert.Single(logger.Problems.All).EndedAt);
             Assert.Equal(2, logger.Problems.GetTotalCount(ProblemKind.Log));
         }
 
@@ -49,7 +49,7 @@ public sealed partial class LostLinesTests : IDisposable
     public async Task The_lines_of_many_logins_arrive_in_order_without_a_flush()
     {
         using LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, LogPath);
-        var log = GetLog(logger);
+        var log = CreateLog(logger);
         string[] clients =
         [
             .. Enumerable.Range(0, 500).Select(number => new string('c', number == 100 ? 5000 : number + 1)),
@@ -69,28 +69,28 @@ public sealed partial class LostLinesTests : IDisposable
         System.IO.File.CreateSymbolicLink(LogPath, "/dev/full");
         using LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, LogPath);
         for (var i = 0; i < 500; i++)
-            GetLog(logger).ClientClosed("client", CloseReason.FromMessage("done"), 0);
+            CreateLog(logger).ClientClosed("client", CloseReason.FromMessage("done"), 0);
         logger.Flush();
 
         Assert.Equal(500, logger.Problems.GetTotalCount(ProblemKind.Log));
     }
 
     [Fact]
-    public void A_full_disk_is_not_a_problem_any_more_when_the_log_has_left_it()
+    public void The_full_disk_problem_ends_when_the_log_moves_to_another_file()
     {
         System.IO.File.CreateSymbolicLink(LogPath, "/dev/full");
         using LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, LogPath);
-        var log = GetLog(logger);
+        var log = CreateLog(logger);
         log.Note("one");
         logger.Flush();
-        var other = Path.Combine(_directory, "other.log");
+        var otherFile = Path.Combine(_directory, "other.log");
 
-        log.Configure(PoolerSettings.Default, PoolerSettings.Default with { LogFile = other });
+        log.Configure(PoolerSettings.Default, PoolerSettings.Default with { LogFile = otherFile });
         log.Note("two");
         logger.Flush();
 
-        Assert.Equal(["two"], ReadMessages(other));
-        Assert.NotNull(Assert.Single(logger.Problems.All).Until);
+        Assert.Equal(["two"], ReadMessages(otherFile));
+        Assert.NotNull(Assert.Single(logger.Problems.All).EndedAt);
     }
 
     [Fact]
@@ -100,10 +100,10 @@ public sealed partial class LostLinesTests : IDisposable
         using (LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, file))
         {
             Assert.Equal($"cannot open {file}: No such file or directory", Assert.Single(logger.Problems.All).Text);
-            GetLog(logger).Note("one");
+            CreateLog(logger).Note("one");
             logger.Flush();
             Directory.CreateDirectory(Path.GetDirectoryName(file)!);
-            GetLog(logger).Note("two");
+            CreateLog(logger).Note("two");
         }
 
         Assert.Equal("two", ReadMessages(file)[^1]);
@@ -115,18 +115,18 @@ public sealed partial class LostLinesTests : IDisposable
     {
         var file = Path.Combine(_directory, "now", "dcp.log");
         Directory.CreateDirectory(Path.GetDirectoryName(file)!);
-        var old = Path.Combine(_directory, "before");
+        var movedDirectory = Path.Combine(_directory, "before");
         using (LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, file))
         {
-            GetLog(logger).Note("one");
+            CreateLog(logger).Note("one");
             logger.Flush();
-            Directory.Move(Path.GetDirectoryName(file)!, old);
+            Directory.Move(Path.GetDirectoryName(file)!, movedDirectory);
             logger.Reopen();
-            GetLog(logger).Note("two");
+            CreateLog(logger).Note("two");
             logger.Flush();
-            Assert.Null(Assert.Single(logger.Problems.All).Until);
+            Assert.Null(Assert.Single(logger.Problems.All).EndedAt);
             Directory.CreateDirectory(Path.GetDirectoryName(file)!);
-            GetLog(logger).Note("three");
+            CreateLog(logger).Note("three");
         }
 
         Assert.Equal(
@@ -135,7 +135,7 @@ public sealed partial class LostLinesTests : IDisposable
                 $"cannot open {file}: No such file or directory; logging continues in the old file until then",
                 "two",
             ],
-            ReadMessages(Path.Combine(old, "dcp.log"))
+            ReadMessages(Path.Combine(movedDirectory, "dcp.log"))
         );
         Assert.Equal(["three"], ReadMessages(file));
     }
@@ -144,34 +144,35 @@ public sealed partial class LostLinesTests : IDisposable
     public async Task A_stalled_reader_blocks_no_writer_and_learns_what_is_missing()
     {
         const int LineCount = 30_000;
-        using (var created = Process.Start("mkfifo", [LogPath]))
-            await created.WaitForExitAsync(TestContext.Current.CancellationToken);
+        using (var mkfifo = Process.Start("mkfifo", [LogPath]))
+            await mkfifo.WaitForExitAsync(TestContext.Current.CancellationToken);
         var openTask = Task.Run(() => new StreamReader(LogPath));
         using (LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, LogPath))
         {
             using var reader = await openTask;
-            var log = GetLog(logger);
+            var log = CreateLog(logger);
             for (var i = 0; i < LineCount; i++)
                 log.Note("a line that is not read before all of them are written, as it is some hundred bytes long");
-            var lost = logger.Problems.GetTotalCount(ProblemKind.Log);
-            Assert.InRange(lost, 1, LineCount - 1);
+            var lostCount = logger.Problems.GetTotalCount(ProblemKind.Log);
+            Assert.InRange(lostCount, 1, LineCount - 1);
 
-            var missing = 0;
-            for (var read = 0; read + missing < LineCount; )
+            var reportedLostCount = 0;
+            for (var readCount = 0; readCount + reportedLostCount < LineCount; )
             {
                 var line = await reader.ReadLineAsync(TestContext.Current.CancellationToken);
                 var gap = GapRegex().Match(line!);
                 if (gap.Success)
-                    missing += int.Parse(gap.Groups[1].Value, CultureInfo.InvariantCulture);
+                    reportedLostCount += int.Parse(gap.Groups[1].Value, CultureInfo.InvariantCulture);
                 else
-                    read++;
+                    readCount++;
             }
 
-            Assert.Equal(lost, missing);
+            Assert.Equal(lostCount, reportedLostCount);
         }
     }
 
-    private static PoolerLog GetLog(LineLoggerProvider logger) => new(logger, () => new LogSwitches(true, true, true));
+    private static PoolerLog CreateLog(LineLoggerProvider logger) =>
+        new(logger, () => new LogSwitches(true, true, true));
 
     private static string[] ReadMessages(string file) =>
         [

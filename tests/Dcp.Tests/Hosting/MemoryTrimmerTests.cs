@@ -10,25 +10,27 @@ public sealed class MemoryTrimmerTests
     {
         int[] burst = [5000, 5000, 100, 5000, .. Enumerable.Repeat(10, 20)];
 
-        Assert.Equal([6, 30], GetTrimCalls([.. burst, .. burst]));
+        Assert.Equal([6, 30], GetTrimIndexes([.. burst, .. burst]));
     }
 
     [Theory]
     [InlineData(50)]
     [InlineData(5000)]
     public void Steady_logins_cause_no_collection(int kilobytes) =>
-        Assert.Empty(GetTrimCalls([.. Enumerable.Range(0, 1000).Select(call => kilobytes * (call % 3))]));
+        Assert.Empty(GetTrimIndexes([.. Enumerable.Range(0, 1000).Select(index => kilobytes * (index % 3))]));
 
-    /// <summary>The calls after which memory is returned, for these allocations between the calls.</summary>
-    private static List<int> GetTrimCalls(int[] kilobytes)
+    /// <summary>
+    /// Returns the indexes of the checks that trim memory, given the kilobytes allocated before each check.
+    /// </summary>
+    private static List<int> GetTrimIndexes(int[] kilobytes)
     {
         MemoryTrimmer trimmer = new();
-        var allocated = 0L;
+        var allocatedBytes = 0L;
         return
         [
             .. Enumerable
                 .Range(0, kilobytes.Length)
-                .Where(call => trimmer.IsBurstOver(allocated += kilobytes[call] << 10)),
+                .Where(index => trimmer.IsBurstOver(allocatedBytes += kilobytes[index] << 10)),
         ];
     }
 }

@@ -16,17 +16,17 @@ public sealed class PidFileTests : IDisposable
     [InlineData("dcp", true)]
     [InlineData("pgbouncer", true)]
     [InlineData("sleep", false)]
-    public void Only_a_pooler_that_is_alive_keeps_its_file(string program, bool keeps)
+    public void Only_a_pooler_that_is_alive_keeps_its_file(string program, bool keepsFile)
     {
-        var copy = System.IO.Path.Combine(_directory, program);
-        File.Copy("/bin/sleep", copy);
-        using var other = Process.Start(copy, ["60"]);
+        var programCopy = System.IO.Path.Combine(_directory, program);
+        File.Copy("/bin/sleep", programCopy);
+        using var otherProcess = Process.Start(programCopy, ["60"]);
         try
         {
-            File.WriteAllText(PidFilePath, $"{other.Id}\n");
-            if (keeps)
+            File.WriteAllText(PidFilePath, $"{otherProcess.Id}\n");
+            if (keepsFile)
                 Assert.EndsWith(
-                    $"process {other.Id} is still running",
+                    $"process {otherProcess.Id} is still running",
                     Assert.Throws<IOException>(() => PidFile.Write(PidFilePath)).Message,
                     StringComparison.Ordinal
                 );
@@ -35,7 +35,7 @@ public sealed class PidFileTests : IDisposable
         }
         finally
         {
-            other.Kill();
+            otherProcess.Kill();
         }
     }
 
@@ -60,7 +60,7 @@ public sealed class PidFileTests : IDisposable
             var childPid = (await shell.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken))!;
             for (
                 var attempt = 0;
-                attempt < 6000 && !GetState(childPid).Contains(") Z ", StringComparison.Ordinal);
+                attempt < 6000 && !ReadProcStat(childPid).Contains(") Z ", StringComparison.Ordinal);
                 attempt++
             )
                 await Task.Delay(10, TestContext.Current.CancellationToken);
@@ -79,26 +79,26 @@ public sealed class PidFileTests : IDisposable
     [Fact]
     public void A_symbolic_link_at_the_pidfile_s_path_is_not_followed()
     {
-        var other = System.IO.Path.Combine(_directory, "other");
-        File.WriteAllText(other, "precious");
-        File.CreateSymbolicLink(PidFilePath, other);
+        var linkTarget = System.IO.Path.Combine(_directory, "other");
+        File.WriteAllText(linkTarget, "precious");
+        File.CreateSymbolicLink(PidFilePath, linkTarget);
 
         using var file = PidFile.Write(PidFilePath);
 
-        Assert.Equal("precious", File.ReadAllText(other));
+        Assert.Equal("precious", File.ReadAllText(linkTarget));
         Assert.Equal(Environment.ProcessId, PidFile.ReadPid(PidFilePath));
     }
 
     [Fact]
     public void A_directory_that_is_missing_is_reported()
     {
-        var rejected = Assert.Throws<IOException>(() => PidFile.Write("/nonexistent/dcp.pid"));
+        var error = Assert.Throws<IOException>(() => PidFile.Write("/nonexistent/dcp.pid"));
 
-        Assert.Equal("pidfile /nonexistent/dcp.pid: directory does not exist", rejected.Message);
+        Assert.Equal("pidfile /nonexistent/dcp.pid: directory does not exist", error.Message);
     }
 
     [Fact]
-    public void A_takeover_that_does_not_happen_gives_the_file_back()
+    public void An_aborted_takeover_restores_the_previous_pid()
     {
         PidFile.Write(PidFilePath, previousPid: 1).Dispose();
 
@@ -106,7 +106,7 @@ public sealed class PidFileTests : IDisposable
     }
 
     [Fact]
-    public void After_a_takeover_the_file_goes_with_the_new_process()
+    public void After_a_takeover_the_new_process_deletes_the_file_on_exit()
     {
         using (var file = PidFile.Write(PidFilePath, previousPid: 1))
             file.Rewrite();
@@ -114,5 +114,5 @@ public sealed class PidFileTests : IDisposable
         Assert.False(File.Exists(PidFilePath));
     }
 
-    private static string GetState(string pid) => File.ReadAllText($"/proc/{pid}/stat");
+    private static string ReadProcStat(string pid) => File.ReadAllText($"/proc/{pid}/stat");
 }

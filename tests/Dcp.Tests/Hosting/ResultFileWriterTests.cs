@@ -9,14 +9,14 @@ public sealed class ResultFileWriterTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public void A_file_that_could_not_be_written_whole_is_not_there()
+    public void A_partly_written_file_is_deleted()
     {
         var path = Path.Combine(_directory, "half.csv");
-        ResultFileWriter files = new();
+        ResultFileWriter writer = new();
 
-        files.TryWrite(path, WriteHalfAndFail);
+        writer.TryWrite(path, WriteHalfAndFail);
 
-        Assert.Equal($"{path}: No space left on device", Assert.Single(files.Failures));
+        Assert.Equal($"{path}: No space left on device", Assert.Single(writer.Failures));
         Assert.False(File.Exists(path));
     }
 

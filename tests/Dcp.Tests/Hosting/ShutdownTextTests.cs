@@ -11,6 +11,10 @@ public sealed class ShutdownTextTests
     [InlineData("WaitForServers", 3, 0, "disconnecting 3 clients")]
     [InlineData("Immediate", 3, 2, "disconnecting 3 clients")]
     [InlineData("WaitForClients", 0, 0, "no clients are connected")]
-    public void The_log_reports_how_many_a_shutdown_waits_for(string mode, int clients, int servers, string expected) =>
-        Assert.Equal(expected, ShutdownText.Format(Enum.Parse<ShutdownMode>(mode), clients, servers));
+    public void The_shutdown_message_counts_the_remaining_clients_or_servers(
+        string mode,
+        int clients,
+        int servers,
+        string expected
+    ) => Assert.Equal(expected, ShutdownText.Format(Enum.Parse<ShutdownMode>(mode), clients, servers));
 }

@@ -1,8 +1,8 @@
 namespace Dcp.Tests.Hosting;
 
 /// <summary>
-/// Tests that start processes run alone: until it executes its program a child holds every socket of this process, so
-/// that a port would still be listened on that another test has just given up.
+/// Tests that start processes run alone: between fork and exec a child holds all sockets of this process, so a port
+/// that another test has just closed would stay open.
 /// </summary>
 [CollectionDefinition(DisableParallelization = true)]
 public sealed class StartsProcesses;

@@ -21,8 +21,8 @@ public sealed class ToolsProgramTests
     [InlineData(true, "help")]
     [InlineData(false, "help", "serve")]
     [InlineData(false, "serve", "--help")]
-    public void The_list_of_all_verbs_is_left_to_the_complete_program(bool expected, params string[] words) =>
-        Assert.Equal(expected, ToolsProgram.IsOverview(words));
+    public void Only_top_level_help_counts_as_the_overview(bool expected, params string[] words) =>
+        Assert.Equal(expected, ToolsProgram.IsGeneralHelp(words));
 
     [Fact]
     public void A_verb_that_is_not_installed_names_its_package()

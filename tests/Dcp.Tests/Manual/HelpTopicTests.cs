@@ -18,7 +18,7 @@ public sealed class HelpTopicTests
     [InlineData("reads", "Read/write splitting")]
     [InlineData("retry", "Retries")]
     public void A_page_is_found_by_its_name(string topic, string title) =>
-        Assert.StartsWith(title, Help(topic), StringComparison.OrdinalIgnoreCase);
+        Assert.StartsWith(title, RenderHelp(topic), StringComparison.OrdinalIgnoreCase);
 
     [Theory]
     [InlineData("max_client_conn", "settings: ", "100")]
@@ -27,15 +27,15 @@ public sealed class HelpTopicTests
     [InlineData("DcpTargetDown", "monitoring: ", "warning")]
     public void Rows_of_tables_in_the_manual_are_found_by_name(string topic, string page, string meaning)
     {
-        var text = Help(topic);
+        var text = RenderHelp(topic);
 
         Assert.StartsWith(page, text, StringComparison.Ordinal);
         Assert.Contains(meaning, text, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Other_words_are_looked_for_in_all_texts() =>
-        Assert.Contains("advisory lock", Help("advisory lock"), StringComparison.OrdinalIgnoreCase);
+    public void Other_words_are_searched_in_all_pages() =>
+        Assert.Contains("advisory lock", RenderHelp("advisory lock"), StringComparison.OrdinalIgnoreCase);
 
     [Theory]
     [InlineData("help", "serve")]
@@ -45,13 +45,13 @@ public sealed class HelpTopicTests
 
     [Fact]
     public void Unknown_words_lead_to_the_list_of_pages() =>
-        Assert.StartsWith("No manual entry for no such thing.", Help("no such thing"), StringComparison.Ordinal);
+        Assert.StartsWith("No manual entry for no such thing.", RenderHelp("no such thing"), StringComparison.Ordinal);
 
     [Fact]
     public void Every_page_fits_the_terminal()
     {
-        Assert.True(ManualTopics.Pages.Count > 20);
-        foreach (var line in ManualTopics.Pages.SelectMany(page => Help(page).Split('\n')))
+        Assert.True(ManualTopics.PageNames.Count > 20);
+        foreach (var line in ManualTopics.PageNames.SelectMany(page => RenderHelp(page).Split('\n')))
             Assert.True(
                 line.Length <= 80 || line.StartsWith("    ", StringComparison.Ordinal) || !line.Contains(' '),
                 line
@@ -80,7 +80,7 @@ public sealed class HelpTopicTests
         Assert.StartsWith("\e[1ma\e[0m\n", PageFormatter.Format([table], 16, true), StringComparison.Ordinal);
     }
 
-    private static string Help(string topic) =>
+    private static string RenderHelp(string topic) =>
         PageFormatter.Format(
             HelpTopic.Find(DcpCommand.Create(ToolCommands.Create()), ["help", .. topic.Split(' ')]),
             80,

@@ -13,19 +13,19 @@ internal sealed class ClosedLoop(DatabaseModel database, int seed)
     private const double NoiseStepSeconds = 0.25;
 
     private readonly Random _random = new(seed);
-    private readonly Random _noise = new(seed + 1000);
+    private readonly Random _noiseRandom = new(seed + 1000);
 
     /// <summary>
     /// Ordered by the bits of the time, which compare faster than doubles and sort alike for times from 0 on.
     /// </summary>
     private readonly PriorityQueue<(EventKind EventKind, int Left, double Since), long> _events = new();
 
-    private readonly Queue<int> _waiting = new();
+    private readonly Queue<int> _waitingClients = new();
     private DatabaseModel _database = database;
-    private double _now;
-    private int _size;
-    private int _leased;
-    private int _running;
+    private double _nowSeconds;
+    private int _poolSize;
+    private int _leasedServers;
+    private int _runningStatements;
     private long _completedAtLastSample;
     private double _leaseSeconds;
     private double _noiseLevel;
@@ -35,37 +35,42 @@ internal sealed class ClosedLoop(DatabaseModel database, int seed)
         Request,
         StatementBegins,
         StatementEnds,
-        Poll,
+        Sample,
         SpeedChange,
     }
 
     /// <summary>Transactions that have ended.</summary>
-    internal long Completed { get; private set; }
+    internal long CompletedTransactions { get; private set; }
 
     /// <summary>The pool size at each sample.</summary>
     internal List<int> Sizes { get; } = [];
 
     /// <summary>Runs for a time; another call continues from there.</summary>
-    internal ClosedLoop Run(double seconds, SizeController? controller, int size = 0, Func<double>? pressure = null)
+    internal ClosedLoop Run(
+        double seconds,
+        SizeController? controller,
+        int fixedSize = 0,
+        Func<double>? pressure = null
+    )
     {
-        _size = controller?.Size ?? size;
-        if (_now == 0)
+        _poolSize = controller?.Size ?? fixedSize;
+        if (_nowSeconds == 0)
         {
             for (var i = 0; i < _database.Clients; i++)
-                Schedule(Exponential(_database.PauseSeconds), EventKind.Request, 0);
-            Schedule(SampleSeconds, EventKind.Poll, 0);
+                Schedule(NextExponential(_database.PauseSeconds), EventKind.Request, 0);
+            Schedule(SampleSeconds, EventKind.Sample, 0);
             Schedule(NoiseStepSeconds, EventKind.SpeedChange, 0);
         }
 
-        Grant();
-        var end = _now + seconds;
+        AssignServers();
+        var end = _nowSeconds + seconds;
         while (_events.TryPeek(out _, out var time) && BitConverter.Int64BitsToDouble(time) < end)
         {
-            _now = BitConverter.Int64BitsToDouble(time);
+            _nowSeconds = BitConverter.Int64BitsToDouble(time);
             HandleEvent(_events.Dequeue(), controller, pressure);
         }
 
-        _now = end;
+        _nowSeconds = end;
         return this;
     }
 
@@ -82,18 +87,18 @@ internal sealed class ClosedLoop(DatabaseModel database, int seed)
         {
             case EventKind.SpeedChange:
                 var correlation = Math.Exp(-NoiseStepSeconds / _database.NoiseSeconds);
-                _noiseLevel = (correlation * _noiseLevel) + (Math.Sqrt(1 - (correlation * correlation)) * Normal());
+                _noiseLevel = (correlation * _noiseLevel) + (Math.Sqrt(1 - (correlation * correlation)) * NextNormal());
                 Schedule(NoiseStepSeconds, EventKind.SpeedChange, 0);
                 break;
             case EventKind.Request:
-                _waiting.Enqueue(0);
-                Grant();
+                _waitingClients.Enqueue(0);
+                AssignServers();
                 break;
             case EventKind.StatementBegins:
                 BeginStatement(next.Left, next.Since);
                 break;
             case EventKind.StatementEnds:
-                _running--;
+                _runningStatements--;
                 if (next.Left > 0 && _database.ThinkSeconds == 0)
                 {
                     BeginStatement(next.Left, next.Since);
@@ -102,66 +107,66 @@ internal sealed class ClosedLoop(DatabaseModel database, int seed)
 
                 if (next.Left > 0)
                 {
-                    Schedule(Exponential(_database.ThinkSeconds), EventKind.StatementBegins, next.Left, next.Since);
+                    Schedule(NextExponential(_database.ThinkSeconds), EventKind.StatementBegins, next.Left, next.Since);
                     break;
                 }
 
-                _leased--;
-                Completed++;
-                _leaseSeconds += _now - next.Since;
-                Schedule(Exponential(_database.PauseSeconds), EventKind.Request, 0);
-                Grant();
+                _leasedServers--;
+                CompletedTransactions++;
+                _leaseSeconds += _nowSeconds - next.Since;
+                Schedule(NextExponential(_database.PauseSeconds), EventKind.Request, 0);
+                AssignServers();
                 break;
             default:
-                Sizes.Add(_size);
+                Sizes.Add(_poolSize);
                 if (controller is not null)
                 {
-                    _size = controller.AddSample(
+                    _poolSize = controller.AddSample(
                         new SizeSample(
                             SampleSeconds,
-                            Completed - _completedAtLastSample,
+                            CompletedTransactions - _completedAtLastSample,
                             _leaseSeconds,
-                            _waiting.Count > 0,
+                            _waitingClients.Count > 0,
                             pressure?.Invoke() ?? 0
                         )
                     );
-                    _completedAtLastSample = Completed;
+                    _completedAtLastSample = CompletedTransactions;
                     _leaseSeconds = 0;
-                    Grant();
+                    AssignServers();
                 }
 
-                Schedule(SampleSeconds, EventKind.Poll, 0);
+                Schedule(SampleSeconds, EventKind.Sample, 0);
                 break;
         }
     }
 
-    private void Grant()
+    private void AssignServers()
     {
-        while (_leased < _size && _waiting.TryDequeue(out _))
+        while (_leasedServers < _poolSize && _waitingClients.TryDequeue(out _))
         {
-            _leased++;
-            BeginStatement(_database.Statements, _now);
+            _leasedServers++;
+            BeginStatement(_database.Statements, _nowSeconds);
         }
     }
 
-    private void BeginStatement(int left, double since)
+    private void BeginStatement(int statementsLeft, double leasedAt)
     {
-        _running++;
-        var seconds = Gamma(_database.ServiceSeconds(_running));
+        _runningStatements++;
+        var seconds = NextGamma(_database.GetServiceSeconds(_runningStatements));
         if (_database.Noise > 0)
             seconds *= Math.Exp(-_database.Noise * _noiseLevel);
-        Schedule(seconds, EventKind.StatementEnds, left - 1, since);
+        Schedule(seconds, EventKind.StatementEnds, statementsLeft - 1, leasedAt);
     }
 
-    private void Schedule(double delay, EventKind kind, int left, double since = 0) =>
-        _events.Enqueue((kind, left, since), BitConverter.DoubleToInt64Bits(_now + delay));
+    private void Schedule(double delay, EventKind kind, int statementsLeft, double leasedAt = 0) =>
+        _events.Enqueue((kind, statementsLeft, leasedAt), BitConverter.DoubleToInt64Bits(_nowSeconds + delay));
 
-    private double Normal() =>
-        Math.Sqrt(-2 * Math.Log(1 - _noise.NextDouble())) * Math.Cos(2 * Math.PI * _noise.NextDouble());
+    private double NextNormal() =>
+        Math.Sqrt(-2 * Math.Log(1 - _noiseRandom.NextDouble())) * Math.Cos(2 * Math.PI * _noiseRandom.NextDouble());
 
-    private double Exponential(double mean) => mean <= 0 ? 0 : -mean * Math.Log(1 - _random.NextDouble());
+    private double NextExponential(double mean) => mean <= 0 ? 0 : -mean * Math.Log(1 - _random.NextDouble());
 
     /// <summary>Times that vary less than exponential ones (Erlang of 3).</summary>
-    private double Gamma(double mean) =>
+    private double NextGamma(double mean) =>
         -mean / 3 * Math.Log((1 - _random.NextDouble()) * (1 - _random.NextDouble()) * (1 - _random.NextDouble()));
 }

@@ -32,8 +32,12 @@ internal sealed record DatabaseModel(
     /// <summary>The correlation time of the noise, in seconds.</summary>
     internal double NoiseSeconds { get; init; } = 2;
 
-    internal double ServiceSeconds(int running) =>
+    internal double GetServiceSeconds(int runningStatements) =>
         BaseSeconds
         / Speed
-        * (1 + (Contention * (running - 1)) + (Coherency / (Speed * Speed) * running * (running - 1)));
+        * (
+            1
+            + (Contention * (runningStatements - 1))
+            + (Coherency / (Speed * Speed) * runningStatements * (runningStatements - 1))
+        );
 }

@@ -14,7 +14,7 @@ public sealed class SizeControllerTests
     private static readonly SizeBounds s_bounds = new(2, 256);
 
     /// <summary>Further seeds of each case run with <c>./test --slow</c>.</summary>
-    private static readonly bool s_isSlow = Environment.GetEnvironmentVariable("DCP_TEST_SLOW") is not null;
+    private static readonly bool s_runsSlowTests = Environment.GetEnvironmentVariable("DCP_TEST_SLOW") is not null;
 
     /// <summary>
     /// Models of this project's workloads, by name: the transaction, and the additional cost of concurrent ones.
@@ -97,9 +97,9 @@ public sealed class SizeControllerTests
 
     private static readonly ConcurrentDictionary<DatabaseModel, int> s_bestSizes = new();
 
-    /// <summary>Several tests compare with the same run of a fixed size, or look at the same search.</summary>
-    private static readonly ConcurrentDictionary<(DatabaseModel, int Seed, int Size), long> s_completed = new();
-    private static readonly ConcurrentDictionary<(string Model, int Seed), Search> s_searches = new();
+    /// <summary>Caches of simulation runs that several tests share.</summary>
+    private static readonly ConcurrentDictionary<(DatabaseModel, int Seed, int Size), long> s_fixedSizeResults = new();
+    private static readonly ConcurrentDictionary<(string Model, int Seed), ControllerRun> s_controllerRuns = new();
 
     public static TheoryData<string> Models => [.. s_models.Keys];
 
@@ -110,7 +110,7 @@ public sealed class SizeControllerTests
             TheoryData<string, int> runs = [];
             foreach (var model in s_models.Keys)
             {
-                for (var seed = 1; seed <= (s_isSlow ? 3 : 1); seed++)
+                for (var seed = 1; seed <= (s_runsSlowTests ? 3 : 1); seed++)
                     runs.Add(model, seed);
             }
 
@@ -138,7 +138,7 @@ public sealed class SizeControllerTests
                     ]
             )
             {
-                for (var seed = 1; seed <= (s_isSlow ? 6 : 2); seed++)
+                for (var seed = 1; seed <= (s_runsSlowTests ? 6 : 2); seed++)
                     runs.Add(model, noise, noiseSeconds, min, seed);
             }
 
@@ -151,26 +151,32 @@ public sealed class SizeControllerTests
     public void Throughput_beats_half_and_double_the_best_size_and_is_near_the_best(string model, int seed)
     {
         var database = s_models[model];
-        var best = GetBestSize(database);
+        var bestSize = GetBestSize(database);
 
         // The count includes the controller's initial search.
-        var done = GetSearch(model, seed).Completed;
+        var completed = GetControllerRun(model, seed).CountAtFixedSize;
 
-        Assert.True(done > Completed(database, seed, Math.Max(1, best / 2)), $"half of {best} does as much");
-        Assert.True(done > Completed(database, seed, best * 2), $"double of {best} does as much");
-        Assert.True(done > 0.93 * Completed(database, seed, best), $"{done} is not near to what {best} does");
+        Assert.True(
+            completed > CountAtFixedSize(database, seed, Math.Max(1, bestSize / 2)),
+            $"half of {bestSize} does as much"
+        );
+        Assert.True(completed > CountAtFixedSize(database, seed, bestSize * 2), $"double of {bestSize} does as much");
+        Assert.True(
+            completed > 0.93 * CountAtFixedSize(database, seed, bestSize),
+            $"{completed} is not near to what {bestSize} does"
+        );
     }
 
     [Theory]
     [MemberData(nameof(Runs))]
     public void The_size_converges_and_does_not_oscillate(string model, int seed)
     {
-        var sizes = GetSearch(model, seed).Sizes;
+        var sizes = GetControllerRun(model, seed).Sizes;
 
-        var late = sizes.Skip(sizes.Length / 2).ToArray();
-        var mean = late.Average();
+        var lateSizes = sizes.Skip(sizes.Length / 2).ToArray();
+        var mean = lateSizes.Average();
         // Most variation comes from the controller's probes of 15 %; small sizes also vary by a whole server.
-        Assert.All(late, size => Assert.InRange(size, (mean * 0.7) - 1.5, (mean * 1.3) + 1.5));
+        Assert.All(lateSizes, size => Assert.InRange(size, (mean * 0.7) - 1.5, (mean * 1.3) + 1.5));
         Assert.True(mean <= GetBestSize(s_models[model]) * 1.25, $"{mean:0} is far above the best");
     }
 
@@ -178,16 +184,19 @@ public sealed class SizeControllerTests
     [MemberData(nameof(Runs))]
     public void The_size_follows_a_database_that_loses_a_node_and_gets_it_back(string model, int seed)
     {
-        var whole = s_models[model];
-        var reduced = whole with { Speed = 2.0 / 3 };
-        var (done, _, loop, controller) = GetSearch(model, seed);
-        Assert.True(done > 0.9 * Completed(whole, seed, GetBestSize(whole)));
-        foreach (var state in new[] { reduced, whole })
+        var healthy = s_models[model];
+        var degraded = healthy with { Speed = 2.0 / 3 };
+        var (completed, _, loop, controller) = GetControllerRun(model, seed);
+        Assert.True(completed > 0.9 * CountAtFixedSize(healthy, seed, GetBestSize(healthy)));
+        foreach (var database in new[] { degraded, healthy })
         {
-            var before = loop.Completed;
-            loop.SetDatabase(state);
+            var completedBefore = loop.CompletedTransactions;
+            loop.SetDatabase(database);
             loop.Run(RunSeconds, controller);
-            Assert.True(loop.Completed - before > 0.9 * Completed(state, seed, GetBestSize(state)));
+            Assert.True(
+                loop.CompletedTransactions - completedBefore
+                    > 0.9 * CountAtFixedSize(database, seed, GetBestSize(database))
+            );
         }
     }
 
@@ -204,9 +213,13 @@ public sealed class SizeControllerTests
         double throughputRatio = 0;
         for (var seed = 1; seed <= 6; seed++)
         {
-            var best = new ClosedLoop(database, seed).Run(seconds, null, GetBestSize(database)).Completed;
+            var bestCompleted = new ClosedLoop(database, seed)
+                .Run(seconds, null, GetBestSize(database))
+                .CompletedTransactions;
             throughputRatio +=
-                (double)new ClosedLoop(database, seed).Run(seconds, new SizeController(s_bounds)).Completed / best / 6;
+                (double)new ClosedLoop(database, seed).Run(seconds, new SizeController(s_bounds)).CompletedTransactions
+                / bestCompleted
+                / 6;
         }
 
         Assert.True(throughputRatio > 0.8, $"{throughputRatio:0.00} of what {GetBestSize(database)} does");
@@ -227,9 +240,12 @@ public sealed class SizeControllerTests
         var database = s_models[model];
         for (var seed = 1; seed <= 6; seed++)
         {
-            var best = new ClosedLoop(database, seed).Run(seconds, null, GetBestSize(database)).Completed;
+            var bestCompleted = new ClosedLoop(database, seed)
+                .Run(seconds, null, GetBestSize(database))
+                .CompletedTransactions;
             Assert.True(
-                new ClosedLoop(database, seed).Run(seconds, new SizeController(s_bounds)).Completed > 0.88 * best,
+                new ClosedLoop(database, seed).Run(seconds, new SizeController(s_bounds)).CompletedTransactions
+                    > 0.88 * bestCompleted,
                 $"seed {seed}"
             );
         }
@@ -245,14 +261,21 @@ public sealed class SizeControllerTests
         string model,
         double noise,
         double noiseSeconds,
-        double min,
+        double minShare,
         int seed
     )
     {
         var database = s_models[model] with { Noise = noise, NoiseSeconds = noiseSeconds };
-        var best = new ClosedLoop(database, seed).Run(RunSeconds, null, GetBestSize(s_models[model])).Completed;
-        var done = new ClosedLoop(database, seed).Run(RunSeconds, new SizeController(s_bounds)).Completed;
-        Assert.True(done > min * best, $"{(double)done / best:0.00} of what {GetBestSize(s_models[model])} does");
+        var bestCompleted = new ClosedLoop(database, seed)
+            .Run(RunSeconds, null, GetBestSize(s_models[model]))
+            .CompletedTransactions;
+        var completed = new ClosedLoop(database, seed)
+            .Run(RunSeconds, new SizeController(s_bounds))
+            .CompletedTransactions;
+        Assert.True(
+            completed > minShare * bestCompleted,
+            $"{(double)completed / bestCompleted:0.00} of what {GetBestSize(s_models[model])} does"
+        );
     }
 
     [Fact]
@@ -280,32 +303,32 @@ public sealed class SizeControllerTests
     [Fact]
     public void After_an_idle_period_the_size_continues_where_it_was()
     {
-        var busy = s_models["flights"];
+        var busyModel = s_models["flights"];
         SizeController controller = new(s_bounds);
-        ClosedLoop loop = new(busy, 1);
+        ClosedLoop loop = new(busyModel, 1);
         loop.Run(RunSeconds, controller);
-        var found = controller.Center;
-        loop.SetDatabase(busy with { PauseSeconds = 60 });
+        var settledSize = controller.CenterSize;
+        loop.SetDatabase(busyModel with { PauseSeconds = 60 });
         loop.Run(RunSeconds, controller);
         Assert.Equal(SizePhase.Unused, controller.Phase);
-        Assert.InRange(controller.Center, found * 0.7, found * 1.5);
+        Assert.InRange(controller.CenterSize, settledSize * 0.7, settledSize * 1.5);
     }
 
     [Fact]
-    public void The_databases_own_load_counts_more_than_throughput()
+    public void Database_pressure_shrinks_the_pool_despite_higher_throughput()
     {
         SizeController controller = new(s_bounds);
         ClosedLoop loop = new(s_models["a large cluster"], 1);
         loop.Run(RunSeconds, controller);
-        var found = controller.Center;
-        Assert.True(found > 50);
+        var settledSize = controller.CenterSize;
+        Assert.True(settledSize > 50);
 
-        // Overloaded whenever there are more than 30.
+        // The database is overloaded whenever the pool size exceeds 30.
         loop.Run(RunSeconds, controller, pressure: () => controller.Size / 30.0);
 
         Assert.InRange(loop.Sizes[^300..].Average(), 15, 30);
         loop.Run(RunSeconds, controller);
-        Assert.True(controller.Center > 45, "comes back when the database is well");
+        Assert.True(controller.CenterSize > 45, "comes back when the database is well");
     }
 
     [Fact]
@@ -315,7 +338,7 @@ public sealed class SizeControllerTests
         ClosedLoop loop = new(s_models["a large cluster"], 1);
         loop.Run(RunSeconds, controller, pressure: () => 0.8);
 
-        Assert.InRange(controller.Center, 2, s_bounds.InitialSize);
+        Assert.InRange(controller.CenterSize, 2, s_bounds.InitialSize);
     }
 
     [Theory]
@@ -339,11 +362,11 @@ public sealed class SizeControllerTests
         SizeController controller = new(s_bounds);
         ClosedLoop loop = new(s_models["train events, text"], 1);
         loop.Run(RunSeconds, controller);
-        var found = controller.Center;
+        var settledSize = controller.CenterSize;
         controller.SetBounds(new SizeBounds(1, 300));
-        Assert.Equal(found, controller.Center);
+        Assert.Equal(settledSize, controller.CenterSize);
         controller.SetBounds(new SizeBounds(1, 5));
-        Assert.Equal(5, controller.Center);
+        Assert.Equal(5, controller.CenterSize);
         loop.Run(60, controller);
         Assert.InRange(controller.Size, 1, 5);
     }
@@ -360,48 +383,48 @@ public sealed class SizeControllerTests
             );
     }
 
-    private static long Completed(DatabaseModel database, int seed, int size) =>
-        s_completed.GetOrAdd((database, seed, size), static run =>
-            new ClosedLoop(run.Item1, run.Seed).Run(RunSeconds, null, run.Size).Completed
+    private static long CountAtFixedSize(DatabaseModel database, int seed, int size) =>
+        s_fixedSizeResults.GetOrAdd((database, seed, size), static run =>
+            new ClosedLoop(run.Item1, run.Seed).Run(RunSeconds, null, run.Size).CompletedTransactions
         );
 
-    private static Search GetSearch(string model, int seed) =>
-        s_searches.GetOrAdd((model, seed), static run => Search.Run(s_models[run.Model], run.Seed));
+    private static ControllerRun GetControllerRun(string model, int seed) =>
+        s_controllerRuns.GetOrAdd((model, seed), static run => ControllerRun.Run(s_models[run.Model], run.Seed));
 
     /// <summary>
     /// Returns the fixed size with the highest throughput, searched in 12 % steps with a separate seed.
     /// </summary>
-    private static int GetBestSize(DatabaseModel database) => s_bestSizes.GetOrAdd(database, FindBest);
+    private static int GetBestSize(DatabaseModel database) => s_bestSizes.GetOrAdd(database, FindBestSize);
 
-    private static int FindBest(DatabaseModel database)
+    private static int FindBestSize(DatabaseModel database)
     {
-        var best = 1;
-        long max = 0;
+        var bestSize = 1;
+        long maxCompleted = 0;
         for (double size = 1; size <= s_bounds.Max; size = Math.Max(size + 1, size * 1.12))
         {
-            var done = new ClosedLoop(database, 99).Run(RunSeconds / 10, null, (int)size).Completed;
+            var completed = new ClosedLoop(database, 99).Run(RunSeconds / 10, null, (int)size).CompletedTransactions;
             // Throughput only falls beyond its peak.
-            if (done < 0.7 * max)
+            if (completed < 0.7 * maxCompleted)
                 break;
-            if (done <= max)
+            if (completed <= maxCompleted)
                 continue;
-            max = done;
-            best = (int)size;
+            maxCompleted = completed;
+            bestSize = (int)size;
         }
 
-        return best;
+        return bestSize;
     }
 
     /// <summary>
     /// The first ten minutes of a controller. One test for each model and seed continues from there.
     /// </summary>
-    private sealed record Search(long Completed, int[] Sizes, ClosedLoop Loop, SizeController Controller)
+    private sealed record ControllerRun(long CountAtFixedSize, int[] Sizes, ClosedLoop Loop, SizeController Controller)
     {
-        internal static Search Run(DatabaseModel database, int seed)
+        internal static ControllerRun Run(DatabaseModel database, int seed)
         {
             SizeController controller = new(s_bounds);
             var loop = new ClosedLoop(database, seed).Run(RunSeconds, controller);
-            return new Search(loop.Completed, [.. loop.Sizes], loop, controller);
+            return new ControllerRun(loop.CompletedTransactions, [.. loop.Sizes], loop, controller);
         }
     }
 }

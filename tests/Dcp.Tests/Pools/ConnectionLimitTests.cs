@@ -31,7 +31,7 @@ public sealed class ConnectionLimitTests
     }
 
     [Fact]
-    public async Task Lowering_the_limit_returns_the_maximum_of_connections_that_can_exist()
+    public async Task SetMax_counts_every_slot_acquired_under_the_old_limit()
     {
         for (var round = 0; round < 200; round++)
         {

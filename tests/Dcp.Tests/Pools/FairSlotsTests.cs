@@ -14,15 +14,15 @@ public sealed class FairSlotsTests
     [InlineData(60, 50, 60, 0)]
     [InlineData(300, 0, 60, 0)]
     [InlineData(300, 50, 0, 0)]
-    public void The_guarantee_is_a_part_of_an_even_share(int limit, int percent, int owners, int guaranteed) =>
-        Assert.Equal(guaranteed, FairSlots<int>.ComputeGuarantee(limit, percent, owners));
+    public void The_guarantee_is_a_part_of_an_even_share(int limit, int percent, int ownerCount, int guaranteed) =>
+        Assert.Equal(guaranteed, FairSlots<int>.ComputeGuarantee(limit, percent, ownerCount));
 
     [Fact]
     public void A_single_owner_gets_all_slots_not_reserved_for_others()
     {
-        var slots = Create(limit: 10, owners: 4, guaranteed: 1);
+        var slots = CreateSlots(limit: 10, ownerCount: 4, guaranteed: 1);
 
-        Assert.Equal(7, Fill(slots, 0, 100));
+        Assert.Equal(7, AcquireFreeSlots(slots, 0, 100));
         Assert.Equal(7, slots.GetMax(0));
         Assert.True(slots.TryAcquire(1, 0));
         Assert.False(slots.TryAcquire(1, 0));
@@ -31,9 +31,9 @@ public sealed class FairSlotsTests
     [Fact]
     public void A_freed_slot_goes_to_the_waiting_owner_that_has_fewer()
     {
-        var slots = Create(limit: 10, owners: 0, guaranteed: 0);
-        Fill(slots, 0, 9);
-        Fill(slots, 1, 1);
+        var slots = CreateSlots(limit: 10, ownerCount: 0, guaranteed: 0);
+        AcquireFreeSlots(slots, 0, 9);
+        AcquireFreeSlots(slots, 1, 1);
         Assert.False(slots.TryAcquire(1, 0));
         slots.MarkWaiting(1, 0);
         Assert.True(slots.TryFindVictim(1, 0, out var victim));
@@ -42,9 +42,9 @@ public sealed class FairSlotsTests
 
         slots.Release(0);
         Assert.False(slots.TryAcquire(0, 1));
-        Assert.Equal([1], slots.FindWaiting(1));
+        Assert.Equal([1], slots.FindWaitingOwners(1));
         Assert.True(slots.TryAcquire(1, 1));
-        Assert.Empty(slots.FindWaiting(1));
+        Assert.Empty(slots.FindWaitingOwners(1));
 
         slots.MarkWaiting(1, 2);
         slots.Release(0);
@@ -61,10 +61,10 @@ public sealed class FairSlotsTests
             )
             .Seeded()
             .Sample(
-                (limit, percent, owners, operations) =>
+                (limit, percent, ownerCount, operations) =>
                 {
-                    var guaranteed = FairSlots<int>.ComputeGuarantee(limit, percent, owners);
-                    var slots = Create(limit, owners, guaranteed);
+                    var guaranteed = FairSlots<int>.ComputeGuarantee(limit, percent, ownerCount);
+                    var slots = CreateSlots(limit, ownerCount, guaranteed);
                     var counts = new int[10];
                     var now = 0L;
                     foreach (var (owner, operation) in operations)
@@ -81,13 +81,15 @@ public sealed class FairSlotsTests
                         }
                         else
                         {
-                            var isGuaranteed = owner < owners && counts[owner] < guaranteed;
+                            var isGuaranteed = owner < ownerCount && counts[owner] < guaranteed;
                             var isAcquired = slots.TryAcquire(owner, now);
                             Assert.True(isAcquired || !isGuaranteed, "a guaranteed place was refused");
                             counts[owner] += isAcquired ? 1 : 0;
                         }
 
-                        var reserved = Enumerable.Range(0, owners).Sum(one => Math.Max(0, guaranteed - counts[one]));
+                        var reserved = Enumerable
+                            .Range(0, ownerCount)
+                            .Sum(index => Math.Max(0, guaranteed - counts[index]));
                         Assert.True(counts.Sum() + reserved <= limit, "places that are kept were given away");
                         Assert.Equal(counts[owner], slots.GetCount(owner));
                     }
@@ -95,14 +97,14 @@ public sealed class FairSlotsTests
             );
 
     [Fact]
-    public void Owners_that_want_more_end_with_the_same_number_each() =>
+    public void Owners_with_unmet_demand_end_up_with_equal_shares() =>
         Gen.Select(Gen.Int[1, 40], Gen.Int[0, 100], Gen.Int[0, 60].Array[1, 8])
             .Seeded()
             .Sample(
                 (limit, percent, demand) =>
                 {
                     var guaranteed = FairSlots<int>.ComputeGuarantee(limit, percent, demand.Length);
-                    var slots = Create(limit, demand.Length, guaranteed);
+                    var slots = CreateSlots(limit, demand.Length, guaranteed);
                     for (var round = 0; round < 200; round++)
                     {
                         var now = round * (WaitExpiry / 2);
@@ -136,14 +138,14 @@ public sealed class FairSlotsTests
         }
     }
 
-    private static FairSlots<int> Create(int limit, int owners, int guaranteed)
+    private static FairSlots<int> CreateSlots(int limit, int ownerCount, int guaranteed)
     {
-        FairSlots<int> slots = new(new ConnectionLimit(limit), WaitExpiry, owner => owner < owners);
-        slots.Configure(owners, guaranteed);
+        FairSlots<int> slots = new(new ConnectionLimit(limit), WaitExpiry, owner => owner < ownerCount);
+        slots.Configure(ownerCount, guaranteed);
         return slots;
     }
 
-    private static int Fill(FairSlots<int> slots, int owner, int demand)
+    private static int AcquireFreeSlots(FairSlots<int> slots, int owner, int demand)
     {
         while (slots.GetCount(owner) < demand && slots.TryAcquire(owner, 0)) { }
         return slots.GetCount(owner);

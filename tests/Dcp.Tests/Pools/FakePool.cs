@@ -16,20 +16,20 @@ internal sealed class FakeServer : PooledServer
 }
 
 /// <summary>
-/// The decisions of a pool, while the test plays everything around them: time, shared limits, and the results of
+/// A pool's scheduler, with everything around it supplied by the test: time, shared limits, and the results of
 /// logins. Times are milliseconds.
 /// </summary>
 internal sealed class FakePool : IPoolConstraints
 {
     /// <summary>Reactors that are used only for their indexes.</summary>
     private static readonly IReadOnlyList<Reactor> s_reactors = new MemoryTransport(
-        new MemorySettings { Reactors = 3 }
+        new MemorySettings { ReactorCount = 3 }
     ).Reactors;
 
     private long _lastServerId;
 
-    internal FakePool(PoolerSettings settings, int reactors = 1) =>
-        Scheduler = new PoolScheduler(reactors, new PoolTime(1000), settings, this);
+    internal FakePool(PoolerSettings settings, int reactorCount = 1) =>
+        Scheduler = new PoolScheduler(reactorCount, new PoolTime(1000), settings, this);
 
     internal PoolScheduler Scheduler { get; }
 
@@ -94,11 +94,11 @@ internal sealed class FakePool : IPoolConstraints
     internal PooledServer OpenServer()
     {
         var client = CreateWaiter();
-        var opened = Acquire(client);
-        Assert.Equal(PoolAction.Open, opened.Action);
-        Scheduler.OnLoggedIn(opened.Server!);
-        Assert.Same(client, Release(opened.Server!, client.ReactorIndex).Client);
-        return opened.Server!;
+        var openDecision = Acquire(client);
+        Assert.Equal(PoolAction.Open, openDecision.Action);
+        Scheduler.OnLoggedIn(openDecision.Server!);
+        Assert.Same(client, Release(openDecision.Server!, client.ReactorIndex).Client);
+        return openDecision.Server!;
     }
 
     /// <summary>Opens idle servers.</summary>

@@ -20,8 +20,8 @@ public sealed class ParameterValuesTests
         var random = new Random(1);
         for (var round = 0; round < 200; round++)
         {
-            var (one, other) = (random.Next(sets.Length), random.Next(sets.Length));
-            sets[one] = sets[other] = ParameterValues.Canonicalize(sets[one], sets[other]);
+            var (leftIndex, rightIndex) = (random.Next(sets.Length), random.Next(sets.Length));
+            sets[leftIndex] = sets[rightIndex] = ParameterValues.Canonicalize(sets[leftIndex], sets[rightIndex]);
         }
 
         Assert.All(sets, set => Assert.Same(oldest, set));
@@ -30,16 +30,19 @@ public sealed class ParameterValuesTests
     [Theory]
     [InlineData("utf8", "UTF8")]
     [InlineData("UTF8", "utf8")]
-    public void The_spelling_of_the_server_is_kept(string client, string server)
+    public void The_spelling_of_the_server_is_kept(string clientSpelling, string serverSpelling)
     {
-        var (clientValues, serverValues) = (Create(("client_encoding", client)), Create(("client_encoding", server)));
+        var (clientValues, serverValues) = (
+            Create(("client_encoding", clientSpelling)),
+            Create(("client_encoding", serverSpelling))
+        );
 
         Assert.True(clientValues.Matches(serverValues));
         Assert.Same(serverValues, ParameterValues.Canonicalize(clientValues, serverValues));
     }
 
     [Fact]
-    public void A_value_that_depends_on_case_does_not_match_another()
+    public void Sets_match_only_with_the_same_parameters_and_equivalent_values()
     {
         Assert.False(Create(("search_path", "A")).Matches(Create(("search_path", "a"))));
         Assert.True(Create(("TimeZone", "utc")).Matches(Create(("timezone", "UTC"))));

@@ -17,39 +17,43 @@ public sealed class PasswordCacheTests
     };
 
     private readonly ManualTime _clock = new();
-    private readonly LogLines _lines = new();
-    private readonly PasswordCache _passwords;
+    private readonly LogLines _logLines = new();
+    private readonly PasswordCache _cache;
     private readonly Lock _lock = new();
     private readonly Queue<TaskCompletionSource<PasswordResult>> _pendingRuns = [];
     private readonly SemaphoreSlim _runStarted = new(0);
 
     public PasswordCacheTests() =>
-        _passwords = new PasswordCache(_clock, new PoolerLog(_lines, () => new LogSwitches(true, true, true)), Run);
+        _cache = new PasswordCache(
+            _clock,
+            new PoolerLog(_logLines, () => new LogSwitches(true, true, true)),
+            RunFakeCommand
+        );
 
     [Fact]
     public async Task One_run_serves_all_logins_that_wait_for_it()
     {
-        var loginTasks = Enumerable.Range(0, 100).Select(_ => Get()).ToArray();
-        var other = Get("another host");
+        var loginTasks = Enumerable.Range(0, 100).Select(_ => GetPasswordAsync()).ToArray();
+        var otherHostTask = GetPasswordAsync("another host");
         await CompleteRunAsync("first");
         await CompleteRunAsync("second");
 
-        var passwords = await Task.WhenAll(loginTasks);
-        Assert.Single(passwords.Distinct());
-        Assert.NotEqual(passwords[0], await other);
+        var results = await Task.WhenAll(loginTasks);
+        Assert.Single(results.Distinct());
+        Assert.NotEqual(results[0], await otherHostTask);
         Assert.Equal(0, _runStarted.CurrentCount);
     }
 
     [Fact]
     public async Task A_password_is_renewed_before_it_expires_and_no_login_waits()
     {
-        await GetFirstAsync("old");
+        await FillCacheAsync("old");
         _clock.Advance(74);
-        Assert.Equal("old", (await Get()).Password);
+        Assert.Equal("old", (await GetPasswordAsync()).Password);
         Assert.Equal(0, _runStarted.CurrentCount);
 
         _clock.Advance(2);
-        Assert.Equal("old", (await Get()).Password);
+        Assert.Equal("old", (await GetPasswordAsync()).Password);
         await CompleteRunAsync("new");
         await WaitForPasswordAsync("new");
     }
@@ -57,40 +61,40 @@ public sealed class PasswordCacheTests
     [Fact]
     public async Task An_expired_password_is_not_used_again()
     {
-        await GetFirstAsync("old");
+        await FillCacheAsync("old");
         _clock.Advance(101);
-        var next = Get();
-        Assert.False(next.IsCompleted);
+        var passwordTask = GetPasswordAsync();
+        Assert.False(passwordTask.IsCompleted);
         await CompleteRunAsync("new");
-        Assert.Equal("new", (await next).Password);
+        Assert.Equal("new", (await passwordTask).Password);
     }
 
     [Fact]
     public async Task A_password_that_the_database_rejects_is_replaced_at_once()
     {
-        await GetFirstAsync("old");
-        var next = Get(rejected: "old");
+        await FillCacheAsync("old");
+        var passwordTask = GetPasswordAsync(rejectedPassword: "old");
         await CompleteRunAsync("new");
-        Assert.Equal("new", (await next).Password);
+        Assert.Equal("new", (await passwordTask).Password);
 
-        // Another login that failed with the old one is late: there is a new one already.
-        Assert.Equal("new", (await Get(rejected: "old")).Password);
+        // A later rejection of the old password starts no run, because it has already been replaced.
+        Assert.Equal("new", (await GetPasswordAsync(rejectedPassword: "old")).Password);
         Assert.Equal(0, _runStarted.CurrentCount);
     }
 
     [Fact]
     public async Task A_failed_renewal_leaves_the_old_password_and_is_repeated_after_a_pause()
     {
-        await GetFirstAsync("old");
+        await FillCacheAsync("old");
         _clock.Advance(80);
-        _ = Get();
+        _ = GetPasswordAsync();
         await FailRunAsync();
         await WaitUntilLoggedAsync("could not refresh the password for app/app: print failed: no network");
-        Assert.Equal("old", (await Get()).Password);
+        Assert.Equal("old", (await GetPasswordAsync()).Password);
         Assert.Equal(0, _runStarted.CurrentCount);
 
         _clock.Advance(11);
-        Assert.Equal("old", (await Get()).Password);
+        Assert.Equal("old", (await GetPasswordAsync()).Password);
         await CompleteRunAsync("new");
         await WaitForPasswordAsync("new");
         await WaitUntilLoggedAsync("the password for app/app was refreshed");
@@ -101,53 +105,53 @@ public sealed class PasswordCacheTests
     {
         for (var i = 0; i < 3; i++)
         {
-            var login = Get();
+            var passwordTask = GetPasswordAsync();
             await FailRunAsync();
-            Assert.Equal("print failed", (await login).Problem);
+            Assert.Equal("print failed", (await passwordTask).ClientMessage);
         }
 
-        Assert.Equal(1, _lines.Count("could not refresh the password"));
+        Assert.Equal(1, _logLines.Count("could not refresh the password"));
     }
 
     [Fact]
     public async Task After_a_fault_the_next_login_tries_again()
     {
-        var login = Get();
+        var passwordTask = GetPasswordAsync();
         await _runStarted.WaitAsync(TestContext.Current.CancellationToken);
         lock (_lock)
             _pendingRuns.Dequeue().SetException(new IOException("no pipe"));
-        Assert.Equal("print could not be run: no pipe", (await login).Detail);
+        Assert.Equal("print could not be run: no pipe", (await passwordTask).LogMessage);
 
-        await GetFirstAsync("new");
+        await FillCacheAsync("new");
     }
 
     [Fact]
     public async Task A_program_that_ends_at_once_runs_again_when_its_password_expires()
     {
-        var runs = 0;
-        PasswordCache passwords = new(_clock, new PoolerLog(_lines, () => new LogSwitches(true, true, true)), (_, _) =>
-            Task.FromResult(new PasswordResult($"{Interlocked.Increment(ref runs)}"))
+        var runCount = 0;
+        PasswordCache cache = new(_clock, new PoolerLog(_logLines, () => new LogSwitches(true, true, true)), (_, _) =>
+            Task.FromResult(new PasswordResult($"{Interlocked.Increment(ref runCount)}"))
         );
         for (var i = 1; i < 20_000; i++)
         {
-            Assert.Equal($"{i}", (await passwords.GetAsync(s_source, ["print"], "app/app")).Password);
+            Assert.Equal($"{i}", (await cache.GetAsync(s_source, ["print"], "app/app")).Password);
             _clock.Advance(101);
         }
     }
 
-    private async Task GetFirstAsync(string password)
+    private async Task FillCacheAsync(string password)
     {
-        var first = Get();
+        var passwordTask = GetPasswordAsync();
         await CompleteRunAsync(password);
-        Assert.Equal(password, (await first).Password);
+        Assert.Equal(password, (await passwordTask).Password);
     }
 
-    private Task<PasswordResult> Get(string host = "host", string? rejected = null) =>
-        _passwords.GetAsync(s_source, ["print", host], "app/app", rejected);
+    private Task<PasswordResult> GetPasswordAsync(string host = "host", string? rejectedPassword = null) =>
+        _cache.GetAsync(s_source, ["print", host], "app/app", rejectedPassword);
 
-    private Task<PasswordResult> Run(IReadOnlyList<string> words, TimeSpan limit)
+    private Task<PasswordResult> RunFakeCommand(IReadOnlyList<string> words, TimeSpan timeout)
     {
-        Assert.Equal(s_source.Timeout, limit);
+        Assert.Equal(s_source.Timeout, timeout);
         TaskCompletionSource<PasswordResult> result = new(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_lock)
             _pendingRuns.Enqueue(result);
@@ -169,13 +173,13 @@ public sealed class PasswordCacheTests
     /// <summary>The renewal runs on another thread.</summary>
     private async Task WaitForPasswordAsync(string password)
     {
-        while ((await Get()).Password != password)
+        while ((await GetPasswordAsync()).Password != password)
             await Task.Delay(1, TestContext.Current.CancellationToken);
     }
 
     private async Task WaitUntilLoggedAsync(string text)
     {
-        while (_lines.Count(text) == 0)
+        while (_logLines.Count(text) == 0)
             await Task.Delay(1, TestContext.Current.CancellationToken);
     }
 }

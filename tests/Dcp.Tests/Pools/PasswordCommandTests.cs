@@ -4,7 +4,7 @@ using Dcp.Tests.Hosting;
 
 namespace Dcp.Tests.Pools;
 
-/// <summary>Programs that print a password for servers, run for real.</summary>
+/// <summary>Runs real programs as password commands.</summary>
 [Collection<StartsProcesses>]
 public sealed class PasswordCommandTests
 {
@@ -39,8 +39,8 @@ public sealed class PasswordCommandTests
         "sh exited with status 1",
         ": standard error omitted: it is a shell trace, which may contain passwords"
     )]
-    public async Task A_failure_is_explained_without_the_password(string script, string problem, string extra) =>
-        Assert.Equal(new PasswordResult(null, problem, problem + extra), await RunAsync(script));
+    public async Task A_failure_is_explained_without_the_password(string script, string problem, string detailSuffix) =>
+        Assert.Equal(new PasswordResult(null, problem, problem + detailSuffix), await RunAsync(script));
 
     [Fact]
     public async Task A_program_that_takes_too_long_is_killed_with_its_children()
@@ -50,7 +50,7 @@ public sealed class PasswordCommandTests
             TimeSpan.FromMilliseconds(200)
         );
 
-        Assert.Equal("sh took longer than 0.2 s (password_timeout)", result.Problem);
+        Assert.Equal("sh took longer than 0.2 s (password_timeout)", result.ClientMessage);
     }
 
     [Fact]
@@ -58,9 +58,9 @@ public sealed class PasswordCommandTests
     {
         var result = await PasswordCommand.RunAsync(["/nowhere/token", "--secret"], s_timeout);
 
-        Assert.Equal("token could not be started", result.Problem);
-        Assert.Contains("No such file or directory", result.Detail, StringComparison.Ordinal);
-        Assert.DoesNotContain("--secret", result.Detail, StringComparison.Ordinal);
+        Assert.Equal("token could not be started", result.ClientMessage);
+        Assert.Contains("No such file or directory", result.LogMessage, StringComparison.Ordinal);
+        Assert.DoesNotContain("--secret", result.LogMessage, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -7,14 +7,14 @@ public sealed class PoolLockTests
     [Fact]
     public void A_meter_counts_each_hold()
     {
-        PoolLock gate = new() { Meter = new PoolLockMeter() };
+        PoolLock poolLock = new() { Meter = new PoolLockMeter() };
         for (var i = 0; i < 3; i++)
         {
-            using (gate.EnterScope()) { }
+            using (poolLock.EnterScope()) { }
         }
 
-        Assert.Equal((3, 0), (gate.Meter.HoldCount, gate.Meter.ContendedCount));
-        Assert.InRange(gate.Meter.Quantile(0.5), 0, Math.Max(16, gate.Meter.MaxNanoseconds * 2));
+        Assert.Equal((3, 0), (poolLock.Meter.HoldCount, poolLock.Meter.ContendedCount));
+        Assert.InRange(poolLock.Meter.Quantile(0.5), 0, Math.Max(16, poolLock.Meter.MaxNanoseconds * 2));
     }
 
     [Theory]

@@ -11,15 +11,15 @@ namespace Dcp.Tests.Pools;
 internal sealed class PoolRandomRun
 {
     private const int ReactorCount = 3;
-    private const int Limit = 4;
+    private const int SharedLimitMax = 4;
 
     private readonly FakePool _pool;
     private readonly bool _isAutoSized;
-    private readonly HashSet<Waiter> _waiting = [];
+    private readonly HashSet<Waiter> _waitingClients = [];
     private readonly Dictionary<PooledServer, Waiter> _clientsByServer = [];
-    private readonly List<(PooledServer Server, Waiter? Client)> _opening = [];
-    private readonly List<PooledServer> _checking = [];
-    private readonly List<PooledServer> _closing = [];
+    private readonly List<(PooledServer Server, Waiter? Client)> _openingServers = [];
+    private readonly List<PooledServer> _serversInCheck = [];
+    private readonly List<PooledServer> _closingServers = [];
     private int _autoSize;
 
     /// <param name="settingsSeed">A number from which the pool's settings are derived.</param>
@@ -42,7 +42,7 @@ internal sealed class PoolRandomRun
             ServerIdleTimeout = TimeSpan.FromSeconds(5),
         };
         _pool = new FakePool(settings, ReactorCount) { MinServers = settingsSeed % 2 };
-        _pool.SharedLimit.Max = settingsSeed % 6 == 0 ? Limit : 0;
+        _pool.SharedLimit.Max = settingsSeed % 6 == 0 ? SharedLimitMax : 0;
         if (_isAutoSized)
             _pool.Scheduler.SetAutoSize(_autoSize, 5);
     }
@@ -51,9 +51,9 @@ internal sealed class PoolRandomRun
 
     internal void Run(int[] events)
     {
-        foreach (var number in events)
+        foreach (var encodedEvent in events)
         {
-            ApplyEvent(number % 20, number / 20);
+            ApplyEvent(encodedEvent % 20, encodedEvent / 20);
             AssertInvariants();
         }
     }
@@ -68,39 +68,39 @@ internal sealed class PoolRandomRun
             case < 10 when Pick(_clientsByServer.Keys, selector) is { } server:
                 Release(server, selector);
                 break;
-            case < 13 when _opening.Count > 0:
-                LogIn(_opening[selector % _opening.Count], selector % 5 == 0);
+            case < 13 when _openingServers.Count > 0:
+                CompleteLogin(_openingServers[selector % _openingServers.Count], selector % 5 == 0);
                 break;
-            case 13 when Pick(_checking, selector) is { } server:
-                _checking.Remove(server);
+            case 13 when Pick(_serversInCheck, selector) is { } server:
+                _serversInCheck.Remove(server);
                 if (selector % 4 == 0)
                     Close(server);
                 else
-                    Return(server, server.ReactorIndex);
+                    ReturnToPool(server, server.ReactorIndex);
                 break;
-            case 14 when Pick(_closing, selector) is { } server:
-                _closing.Remove(server);
+            case 14 when Pick(_closingServers, selector) is { } server:
+                _closingServers.Remove(server);
                 Close(server);
                 break;
-            case 15 when Pick(_waiting, selector) is { } client:
+            case 15 when Pick(_waitingClients, selector) is { } client:
                 Assert.True(Scheduler.RemoveWaiter(client));
-                _waiting.Remove(client);
+                _waitingClients.Remove(client);
                 break;
             case 16:
                 _pool.Now += 10 * selector;
                 foreach (var decision in Scheduler.OnHeartbeat(_pool.Now, hasClients: true))
                     Apply(decision);
-                Grow();
+                ApplyPendingDecisions();
                 break;
             case 17:
                 _pool.IsPaused = !_pool.IsPaused;
                 if (_pool.IsPaused)
-                    _closing.AddRange(Scheduler.MarkForClose(null, CloseReason.Paused));
-                Grow();
+                    _closingServers.AddRange(Scheduler.MarkForClose(null, CloseReason.Paused));
+                ApplyPendingDecisions();
                 break;
             case 18:
                 ResizeOrEvict(selector);
-                Grow();
+                ApplyPendingDecisions();
                 break;
             case 19 when Pick(IdleServers, selector) is { } server:
                 Apply(Scheduler.OnIdleServerLost(server, CloseReason.ServerLost, _pool.Now));
@@ -121,18 +121,20 @@ internal sealed class PoolRandomRun
             _ => ServerKind.Shared,
         };
 
-    private static T? Pick<T>(IEnumerable<T> from, int selector)
+    private static T? Pick<T>(IEnumerable<T> candidates, int selector)
         where T : class
     {
-        T[] all = [.. from];
-        return all.Length == 0 ? null : all[selector % all.Length];
+        T[] items = [.. candidates];
+        return items.Length == 0 ? null : items[selector % items.Length];
     }
 
-    /// <summary>Another size by a reload or by automatic sizing, or a server that another pool needs closed.</summary>
+    /// <summary>
+    /// Changes the pool size, as a reload or automatic sizing does, or evicts a server for another pool.
+    /// </summary>
     private void ResizeOrEvict(int selector)
     {
-        if (selector % 3 == 0 && Scheduler.EvictOldestIdle(CloseReason.EvictedForSize) is { } evicted)
-            _closing.Add(evicted);
+        if (selector % 3 == 0 && Scheduler.EvictOldestIdle(CloseReason.EvictedForPoolSize) is { } evicted)
+            _closingServers.Add(evicted);
         else if (_isAutoSized)
             Scheduler.SetAutoSize(_autoSize = 1 + (selector % 5), 5);
         else
@@ -141,10 +143,10 @@ internal sealed class PoolRandomRun
 
     private void Acquire(Waiter client)
     {
-        _waiting.Add(client);
+        _waitingClients.Add(client);
         var decision = _pool.Acquire(client);
         if (Apply(decision) && !ReferenceEquals(decision.Client, client))
-            Grow();
+            ApplyPendingDecisions();
     }
 
     private void Release(PooledServer server, int selector)
@@ -155,15 +157,15 @@ internal sealed class PoolRandomRun
         if (selector % 10 == 0)
             server.BeginCancel();
         ((FakeServer)server).IsAlive = selector % 10 != 1;
-        Return(server, client.ReactorIndex);
+        ReturnToPool(server, client.ReactorIndex);
         if (server.PendingCancelCount == 0)
             return;
         server.EndCancel();
-        Return(server, client.ReactorIndex);
+        ReturnToPool(server, client.ReactorIndex);
     }
 
     /// <summary>A server comes back on its own reactor, where one that is not wanted is closed at once.</summary>
-    private void Return(PooledServer server, int reactorIndex)
+    private void ReturnToPool(PooledServer server, int reactorIndex)
     {
         var decision = _pool.Release(server, reactorIndex);
         if (decision.Action == PoolAction.Close)
@@ -172,12 +174,12 @@ internal sealed class PoolRandomRun
             Apply(decision);
     }
 
-    private void LogIn((PooledServer Server, Waiter? Client) opened, bool fails)
+    private void CompleteLogin((PooledServer Server, Waiter? Client) login, bool fails)
     {
-        _opening.Remove(opened);
+        _openingServers.Remove(login);
         if (fails)
         {
-            if (opened.Client is null)
+            if (login.Client is null)
             {
                 ServerLoginFailure failure = new(
                     new PoolError("08006", "connection refused"),
@@ -187,28 +189,28 @@ internal sealed class PoolRandomRun
                 Scheduler.OnLoginFailed(failure, TimeSpan.FromSeconds(1), _pool.Now);
             }
 
-            Close(opened.Server);
+            Close(login.Server);
             return;
         }
 
-        Scheduler.OnLoggedIn(opened.Server);
-        if (opened.Client is not null)
+        Scheduler.OnLoggedIn(login.Server);
+        if (login.Client is not null)
         {
-            _clientsByServer.Add(opened.Server, opened.Client);
+            _clientsByServer.Add(login.Server, login.Client);
             return;
         }
 
-        Return(opened.Server, opened.Server.ReactorIndex);
-        Grow();
+        ReturnToPool(login.Server, login.Server.ReactorIndex);
+        ApplyPendingDecisions();
     }
 
     private void Close(PooledServer server)
     {
         _pool.Close(server);
-        Grow();
+        ApplyPendingDecisions();
     }
 
-    private void Grow()
+    private void ApplyPendingDecisions()
     {
         for (var steps = 0; Apply(_pool.DecideNext()); steps++)
             Assert.InRange(steps, 0, 100);
@@ -221,25 +223,26 @@ internal sealed class PoolRandomRun
         switch (decision.Action)
         {
             case PoolAction.Assign:
-                Assert.True(_waiting.Remove(decision.Client!), "it did not wait");
+                Assert.True(_waitingClients.Remove(decision.Client!), "it did not wait");
                 Assert.True(_clientsByServer.TryAdd(server, decision.Client!), "another client has this server");
                 Assert.False(_pool.IsPaused);
                 Assert.False(
-                    _isAutoSized && InUseCount > Math.Max(_autoSize, _clientsByServer.Count - 1 + _opening.Count),
+                    _isAutoSized
+                        && InUseCount > Math.Max(_autoSize, _clientsByServer.Count - 1 + _openingServers.Count),
                     "too many in use"
                 );
                 return true;
             case PoolAction.Check:
-                _checking.Add(server);
+                _serversInCheck.Add(server);
                 return true;
             case PoolAction.Open:
                 if (decision.Client is { } client)
-                    Assert.True(_waiting.Remove(client));
-                _opening.Add((server, decision.Client));
+                    Assert.True(_waitingClients.Remove(client));
+                _openingServers.Add((server, decision.Client));
                 AssertWithinLimits(server.Kind);
                 return true;
             case PoolAction.Close:
-                _closing.Add(server);
+                _closingServers.Add(server);
                 return false;
             default:
                 return false;
@@ -254,26 +257,29 @@ internal sealed class PoolRandomRun
         if (kind != ServerKind.Listening)
             Assert.InRange(Scheduler.Servers.Count(), 1, max);
         if (_pool.SharedLimit.Max > 0)
-            Assert.InRange(_pool.SharedLimit.Count, 1, Limit);
+            Assert.InRange(_pool.SharedLimit.Count, 1, SharedLimitMax);
     }
 
     private void AssertInvariants()
     {
         PooledServer[] servers = [.. Scheduler.Servers.Concat(Scheduler.ListeningServers)];
-        var known = _clientsByServer
-            .Keys.Concat(_opening.Select(opening => opening.Server))
-            .Concat(_checking)
-            .Concat(_closing);
-        Assert.Equal(known.Concat(IdleServers).OrderBy(server => server.Id), servers.OrderBy(server => server.Id));
+        var trackedServers = _clientsByServer
+            .Keys.Concat(_openingServers.Select(opening => opening.Server))
+            .Concat(_serversInCheck)
+            .Concat(_closingServers);
+        Assert.Equal(
+            trackedServers.Concat(IdleServers).OrderBy(server => server.Id),
+            servers.OrderBy(server => server.Id)
+        );
         for (var state = ServerState.New; state < ServerState.Closed; state++)
             Assert.Equal(Scheduler.Servers.Count(server => server.State == state), Scheduler.CountInState(state));
         Assert.Equal(servers.Length, _pool.SharedLimit.Count);
-        Assert.Equal(_waiting.Count(client => client.Kind != ServerKind.Listening), Scheduler.WaitingCount);
+        Assert.Equal(_waitingClients.Count(client => client.Kind != ServerKind.Listening), Scheduler.WaitingCount);
 
         var mayServe = !_pool.IsPaused && !(_isAutoSized && InUseCount >= _autoSize);
         if (mayServe && Scheduler.HasWaiters && IdleServers.Any())
             Assert.True(
-                _checking.Count >= _waiting.Count(client => client.Kind == ServerKind.Shared),
+                _serversInCheck.Count >= _waitingClients.Count(client => client.Kind == ServerKind.Shared),
                 "it waits in vain"
             );
     }

@@ -8,7 +8,7 @@ namespace Dcp.Tests.Pools;
 /// <summary>The rules by which a pool gives out, opens, checks and closes servers.</summary>
 public sealed class PoolSchedulerTests
 {
-    private static readonly PoolerSettings s_poolOfTwo = PoolerSettings.Default with
+    private static readonly PoolerSettings s_sizeTwoSettings = PoolerSettings.Default with
     {
         DefaultPoolSize = 2,
         ServerCheckDelay = TimeSpan.Zero,
@@ -27,7 +27,7 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void A_client_gets_the_server_that_was_used_last()
     {
-        FakePool pool = new(s_poolOfTwo);
+        FakePool pool = new(s_sizeTwoSettings);
         var servers = pool.OpenIdleServers(2);
 
         Assert.Same(servers[1], pool.Acquire(FakePool.CreateWaiter()).Server);
@@ -37,7 +37,7 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void Round_robin_takes_the_server_that_has_been_idle_longest()
     {
-        FakePool pool = new(s_poolOfTwo with { ServerRoundRobin = true });
+        FakePool pool = new(s_sizeTwoSettings with { ServerRoundRobin = true });
         var servers = pool.OpenIdleServers(2);
 
         Assert.Same(servers[0], pool.Acquire(FakePool.CreateWaiter()).Server);
@@ -46,7 +46,7 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void A_server_of_the_client_s_own_reactor_comes_first()
     {
-        FakePool pool = new(s_poolOfTwo, reactors: 2);
+        FakePool pool = new(s_sizeTwoSettings, reactorCount: 2);
         var (local, remote) = (pool.OpenServer(), pool.OpenServer());
         pool.Release(local, 0);
         pool.Release(remote, 1);
@@ -58,7 +58,7 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void Round_robin_takes_the_servers_of_all_reactors_in_turn()
     {
-        FakePool pool = new(s_poolOfTwo with { ServerRoundRobin = true }, reactors: 2);
+        FakePool pool = new(s_sizeTwoSettings with { ServerRoundRobin = true }, reactorCount: 2);
         var (local, remote) = (pool.OpenServer(), pool.OpenServer());
         pool.Release(remote, 1);
         pool.Release(local, 0);
@@ -69,7 +69,7 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void A_released_server_goes_to_the_client_that_has_waited_longest()
     {
-        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 1 });
+        FakePool pool = new(s_sizeTwoSettings with { DefaultPoolSize = 1 });
         var server = pool.OpenServer();
         var (first, second) = (FakePool.CreateWaiter(), FakePool.CreateWaiter());
         Assert.Equal(PoolReason.Full, pool.Acquire(first).Reason);
@@ -81,25 +81,25 @@ public sealed class PoolSchedulerTests
     }
 
     [Fact]
-    public void A_server_prefers_its_own_reactor_within_a_bound()
+    public void A_released_server_prefers_local_clients_but_starves_no_remote_one()
     {
-        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 1 }, reactors: 2);
+        FakePool pool = new(s_sizeTwoSettings with { DefaultPoolSize = 1 }, reactorCount: 2);
         var server = pool.OpenServer();
         var remoteClient = FakePool.CreateWaiter(reactorIndex: 1);
-        Waiter[] local = [.. Enumerable.Range(0, 4).Select(_ => FakePool.CreateWaiter(reactorIndex: 0))];
+        Waiter[] localClients = [.. Enumerable.Range(0, 4).Select(_ => FakePool.CreateWaiter(reactorIndex: 0))];
         pool.Acquire(remoteClient);
-        foreach (var client in local)
+        foreach (var client in localClients)
             pool.Acquire(client);
 
         Waiter?[] order = [.. Enumerable.Range(0, 5).Select(_ => pool.Release(server).Client)];
 
-        Assert.Equal([local[0], local[1], local[2], remoteClient, local[3]], order);
+        Assert.Equal([localClients[0], localClients[1], localClients[2], remoteClient, localClients[3]], order);
     }
 
     [Fact]
     public void A_client_that_gives_up_leaves_no_hole_in_the_queue()
     {
-        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 1 });
+        FakePool pool = new(s_sizeTwoSettings with { DefaultPoolSize = 1 });
         var server = pool.OpenServer();
         Waiter[] clients = [.. Enumerable.Range(0, 3).Select(_ => FakePool.CreateWaiter())];
         foreach (var client in clients)
@@ -115,7 +115,7 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void A_client_whose_server_died_in_transit_is_the_first_again()
     {
-        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 1 });
+        FakePool pool = new(s_sizeTwoSettings with { DefaultPoolSize = 1 });
         var server = pool.OpenServer();
         var (first, second) = (FakePool.CreateWaiter(), FakePool.CreateWaiter());
         pool.Acquire(first);
@@ -124,27 +124,27 @@ public sealed class PoolSchedulerTests
         pool.Close(server);
         pool.Scheduler.Requeue(first);
 
-        var next = pool.DecideNext();
-        pool.Scheduler.OnLoggedIn(next.Server!);
+        var openDecision = pool.DecideNext();
+        pool.Scheduler.OnLoggedIn(openDecision.Server!);
 
-        Assert.Same(first, pool.Release(next.Server!).Client);
+        Assert.Same(first, pool.Release(openDecision.Server!).Client);
     }
 
     [Fact]
     public void Only_as_many_servers_are_opened_as_clients_wait()
     {
-        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 10 });
+        FakePool pool = new(s_sizeTwoSettings with { DefaultPoolSize = 10 });
         pool.OpenIdleServers(1);
         pool.Acquire(FakePool.CreateWaiter());
 
         Assert.Equal(PoolAction.Open, pool.Acquire(FakePool.CreateWaiter()).Action);
-        Assert.Equal(PoolReason.EnoughPending, pool.DecideNext(withMinimum: false).Reason);
+        Assert.Equal(PoolReason.EnoughServersPending, pool.DecideNext(withMinimum: false).Reason);
     }
 
     [Fact]
     public void The_first_login_runs_alone_and_then_four_run_in_parallel()
     {
-        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 10 });
+        FakePool pool = new(s_sizeTwoSettings with { DefaultPoolSize = 10 });
         var first = pool.Acquire(FakePool.CreateWaiter());
         for (var i = 0; i < 9; i++)
             Assert.Equal(PoolReason.LoginBackoff, pool.Acquire(FakePool.CreateWaiter()).Reason);
@@ -159,7 +159,7 @@ public sealed class PoolSchedulerTests
     public void The_reserve_is_for_a_client_that_has_waited_for_long()
     {
         FakePool pool = new(
-            s_poolOfTwo with
+            s_sizeTwoSettings with
             {
                 DefaultPoolSize = 1,
                 ReservePoolSize = 1,
@@ -173,8 +173,8 @@ public sealed class PoolSchedulerTests
         Assert.Equal(PoolReason.Full, pool.DecideNext(withMinimum: false).Reason);
         pool.Now++;
 
-        var opened = pool.DecideNext();
-        Assert.Equal((PoolAction.Open, PoolReason.UsingReserve), (opened.Action, opened.Reason));
+        var openDecision = pool.DecideNext();
+        Assert.Equal((PoolAction.Open, PoolReason.UsingReserve), (openDecision.Action, openDecision.Reason));
         Assert.Equal(PoolAction.Wait, pool.DecideNext().Action);
     }
 
@@ -182,7 +182,7 @@ public sealed class PoolSchedulerTests
     public void A_reserve_server_is_closed_when_no_client_waits()
     {
         FakePool pool = new(
-            s_poolOfTwo with
+            s_sizeTwoSettings with
             {
                 DefaultPoolSize = 1,
                 ReservePoolSize = 1,
@@ -193,21 +193,21 @@ public sealed class PoolSchedulerTests
 
         var closeDecision = pool.Release(first);
 
-        Assert.Equal(CloseReason.AboveSize, closeDecision.CloseReason);
+        Assert.Equal(CloseReason.AbovePoolSize, closeDecision.CloseReason);
         pool.Close(closeDecision);
         Assert.Equal(PoolAction.MakeIdle, pool.Release(second).Action);
     }
 
     [Fact]
-    public void The_minimum_is_kept_and_idleness_does_not_go_below_it()
+    public void The_pool_fills_to_its_minimum_and_the_idle_timeout_keeps_that_many()
     {
-        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 5 }) { MinServers = 2 };
+        FakePool pool = new(s_sizeTwoSettings with { DefaultPoolSize = 5 }) { MinServers = 2 };
         var servers = pool.OpenIdleServers(1);
         Assert.Equal(PoolAction.Wait, pool.DecideNext(withMinimum: false).Action);
-        var opened = pool.DecideNext();
-        Assert.Equal((PoolAction.Open, PoolReason.BelowMinimum), (opened.Action, opened.Reason));
-        pool.Scheduler.OnLoggedIn(opened.Server!);
-        pool.Release(opened.Server!);
+        var openDecision = pool.DecideNext();
+        Assert.Equal((PoolAction.Open, PoolReason.BelowMinimum), (openDecision.Action, openDecision.Reason));
+        pool.Scheduler.OnLoggedIn(openDecision.Server!);
+        pool.Release(openDecision.Server!);
         Assert.Equal(PoolAction.Wait, pool.DecideNext().Action);
         pool.Now += 700_000;
         Assert.Empty(pool.OnHeartbeat());
@@ -219,9 +219,9 @@ public sealed class PoolSchedulerTests
     }
 
     [Fact]
-    public void The_minimum_evicts_no_server()
+    public void Filling_the_minimum_size_evicts_no_server()
     {
-        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 5 }) { MinServers = 3 };
+        FakePool pool = new(s_sizeTwoSettings with { DefaultPoolSize = 5 }) { MinServers = 3 };
         pool.OpenIdleServers(2);
         pool.SharedLimit.Max = 2;
 
@@ -234,21 +234,21 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void A_server_closed_directly_after_its_login_is_replaced_after_a_pause()
     {
-        FakePool pool = new(s_poolOfTwo) { MinServers = 1 };
+        FakePool pool = new(s_sizeTwoSettings) { MinServers = 1 };
         var server = Assert.Single(pool.OpenIdleServers(1));
-        var lost = pool.Scheduler.OnIdleServerLost(server, CloseReason.ServerLost, pool.Now);
-        pool.Close(lost);
+        var lossDecision = pool.Scheduler.OnIdleServerLost(server, CloseReason.ServerLost, pool.Now);
+        pool.Close(lossDecision);
         Assert.Equal(PoolAction.Wait, pool.DecideNext().Action);
-        pool.Now += (long)lost.RetryDelay.TotalMilliseconds;
+        pool.Now += (long)lossDecision.RetryDelay.TotalMilliseconds;
 
         Assert.Equal(PoolReason.BelowMinimum, pool.DecideNext().Reason);
     }
 
     [Fact]
-    public void Servers_of_one_age_are_closed_one_after_another()
+    public void Servers_that_expire_together_are_closed_one_after_another()
     {
         FakePool pool = new(
-            s_poolOfTwo with
+            s_sizeTwoSettings with
             {
                 DefaultPoolSize = 10,
                 ServerLifetime = TimeSpan.FromSeconds(100),
@@ -280,7 +280,7 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void With_a_lifetime_of_0_a_server_that_has_served_is_closed()
     {
-        FakePool pool = new(s_poolOfTwo with { ServerLifetime = TimeSpan.Zero });
+        FakePool pool = new(s_sizeTwoSettings with { ServerLifetime = TimeSpan.Zero });
         var server = Assert.Single(pool.OpenIdleServers(1));
         pool.Acquire(FakePool.CreateWaiter());
         server.MarkServed();
@@ -292,7 +292,7 @@ public sealed class PoolSchedulerTests
     public void A_server_that_was_idle_for_long_is_checked_before_a_client_gets_it()
     {
         FakePool pool = new(
-            s_poolOfTwo with
+            s_sizeTwoSettings with
             {
                 ServerCheckQuery = "<empty>",
                 ServerCheckDelay = TimeSpan.FromSeconds(30),
@@ -303,17 +303,17 @@ public sealed class PoolSchedulerTests
         Assert.Equal(1, pool.Scheduler.CountNeedingCheck(pool.Now));
         var client = FakePool.CreateWaiter();
 
-        var check = pool.Acquire(client);
+        var checkDecision = pool.Acquire(client);
 
-        Assert.Equal((PoolAction.Check, server), (check.Action, check.Server));
-        Assert.Equal(PoolReason.EnoughPending, pool.DecideNext(withMinimum: false).Reason);
+        Assert.Equal((PoolAction.Check, server), (checkDecision.Action, checkDecision.Server));
+        Assert.Equal(PoolReason.EnoughServersPending, pool.DecideNext(withMinimum: false).Reason);
         Assert.Same(client, pool.Release(server).Client);
     }
 
     [Fact]
     public void A_server_that_fails_its_check_is_replaced()
     {
-        FakePool pool = new(s_poolOfTwo with { ServerCheckQuery = "<empty>" });
+        FakePool pool = new(s_sizeTwoSettings with { ServerCheckQuery = "<empty>" });
         var server = Assert.Single(pool.OpenIdleServers(1));
         Assert.Equal(PoolAction.Check, pool.Acquire(FakePool.CreateWaiter()).Action);
 
@@ -325,7 +325,7 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void Reaching_a_shared_limit_evicts_servers_of_other_pools()
     {
-        FakePool pool = new(s_poolOfTwo);
+        FakePool pool = new(s_sizeTwoSettings);
         pool.SharedLimit.Max = 1;
         pool.OpenServer();
 
@@ -340,17 +340,17 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void Above_a_cluster_wide_limit_a_released_server_is_closed()
     {
-        FakePool pool = new(s_poolOfTwo);
+        FakePool pool = new(s_sizeTwoSettings);
         var server = pool.OpenServer();
         pool.IsLimitExceeded = true;
 
-        Assert.Equal(CloseReason.AboveShare, pool.Release(server).CloseReason);
+        Assert.Equal(CloseReason.AboveLimitShare, pool.Release(server).CloseReason);
     }
 
     [Fact]
-    public void Opening_servers_too_fast_causes_one_pause()
+    public void A_rate_limited_open_schedules_only_one_retry()
     {
-        FakePool pool = new(s_poolOfTwo) { RateLimitDelay = TimeSpan.FromMilliseconds(100) };
+        FakePool pool = new(s_sizeTwoSettings) { RateLimitDelay = TimeSpan.FromMilliseconds(100) };
         var firstDecision = pool.Acquire(FakePool.CreateWaiter());
         var secondDecision = pool.DecideNext();
 
@@ -364,14 +364,14 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void A_paused_pool_assigns_no_server_and_closes_released_ones()
     {
-        FakePool pool = new(s_poolOfTwo);
-        var (busy, idle) = (pool.OpenServer(), pool.OpenServer());
-        pool.Release(idle);
+        FakePool pool = new(s_sizeTwoSettings);
+        var (busyServer, idleServer) = (pool.OpenServer(), pool.OpenServer());
+        pool.Release(idleServer);
         pool.IsPaused = true;
-        Assert.Equal([idle], pool.Scheduler.MarkForClose(null, CloseReason.Paused));
-        pool.Close(idle);
+        Assert.Equal([idleServer], pool.Scheduler.MarkForClose(null, CloseReason.Paused));
+        pool.Close(idleServer);
         Assert.Equal(PoolReason.Paused, pool.Acquire(FakePool.CreateWaiter()).Reason);
-        pool.Close(pool.Release(busy));
+        pool.Close(pool.Release(busyServer));
 
         pool.IsPaused = false;
 
@@ -381,19 +381,19 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void Resume_does_not_withdraw_a_reason_to_close_that_arose_during_the_pause()
     {
-        FakePool pool = new(s_poolOfTwo);
+        FakePool pool = new(s_sizeTwoSettings);
         var server = pool.OpenServer();
         pool.Scheduler.MarkForClose(null, CloseReason.Paused);
 
         server.MarkForClose(CloseReason.CancelUnconfirmed);
 
-        Assert.Equal(CloseReason.CancelUnconfirmed, server.Unmark(CloseReason.Paused));
+        Assert.Equal(CloseReason.CancelUnconfirmed, server.UnmarkForClose(CloseReason.Paused));
     }
 
     [Fact]
     public void Only_the_servers_of_a_given_target_are_marked_for_close()
     {
-        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 4 });
+        FakePool pool = new(s_sizeTwoSettings with { DefaultPoolSize = 4 });
         var servers = pool.OpenIdleServers(4);
         var target = CreateTarget();
         servers[0].HoldTarget(target);
@@ -408,7 +408,7 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void A_server_that_moves_to_another_target_is_opened_again()
     {
-        FakePool pool = new(s_poolOfTwo);
+        FakePool pool = new(s_sizeTwoSettings);
         var servers = pool.OpenIdleServers(2);
         var target = CreateTarget();
         servers[0].HoldTarget(target);
@@ -422,8 +422,8 @@ public sealed class PoolSchedulerTests
         Assert.Equal(2, pool.Scheduler.CountRebalancing(target));
 
         pool.Close(servers[0]);
-        var successor = pool.DecideNext();
-        Assert.Equal((PoolAction.Open, PoolReason.Replacement), (successor.Action, successor.Reason));
+        var replaceDecision = pool.DecideNext();
+        Assert.Equal((PoolAction.Open, PoolReason.Replacement), (replaceDecision.Action, replaceDecision.Reason));
         Assert.Equal(PoolAction.Wait, pool.DecideNext().Action);
         Assert.Equal(CloseReason.Rebalanced, pool.Release(servers[1]).CloseReason);
     }
@@ -432,7 +432,7 @@ public sealed class PoolSchedulerTests
     public void A_smaller_automatic_size_keeps_servers_idle_while_clients_wait()
     {
         FakePool pool = new(
-            s_poolOfTwo with
+            s_sizeTwoSettings with
             {
                 PoolMode = PoolMode.Transaction,
                 DefaultPoolSize = PoolerSettings.Auto,
@@ -457,21 +457,24 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void After_failed_logins_the_pauses_double_up_to_a_limit()
     {
-        FakePool pool = new(s_poolOfTwo);
-        var opened = pool.Acquire(FakePool.CreateWaiter());
+        FakePool pool = new(s_sizeTwoSettings);
+        var openDecision = pool.Acquire(FakePool.CreateWaiter());
         foreach (var expected in (int[])[200, 400, 800, 1000, 1000])
         {
-            var failed = pool.Scheduler.OnLoginFailed(s_unreachable, TimeSpan.FromSeconds(1), pool.Now);
-            Assert.Equal((PoolAction.Wait, expected), (failed.Action, failed.RetryDelay.TotalMilliseconds));
-            pool.Close(opened.Server!);
+            var failureDecision = pool.Scheduler.OnLoginFailed(s_unreachable, TimeSpan.FromSeconds(1), pool.Now);
+            Assert.Equal(
+                (PoolAction.Wait, expected),
+                (failureDecision.Action, failureDecision.RetryDelay.TotalMilliseconds)
+            );
+            pool.Close(openDecision.Server!);
             pool.Now += expected - 1;
             Assert.Equal(PoolReason.LoginBackoff, pool.DecideNext().Reason);
             pool.Now++;
-            opened = pool.DecideNext();
-            Assert.Equal(PoolAction.Open, opened.Action);
+            openDecision = pool.DecideNext();
+            Assert.Equal(PoolAction.Open, openDecision.Action);
         }
 
-        pool.Close(opened.Server!);
+        pool.Close(openDecision.Server!);
         pool.Scheduler.OnLoginFailed(s_unreachable, TimeSpan.FromSeconds(1), pool.Now);
         pool.Scheduler.ClearLoginFailure();
         Assert.Equal(PoolAction.Open, pool.DecideNext().Action);
@@ -480,23 +483,23 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void A_rejected_login_fails_waiting_clients_unless_another_server_may_serve_them()
     {
-        FakePool pool = new(s_poolOfTwo);
+        FakePool pool = new(s_sizeTwoSettings);
         var server = pool.OpenServer();
-        var opened = pool.Acquire(FakePool.CreateWaiter());
+        var openDecision = pool.Acquire(FakePool.CreateWaiter());
         Assert.Equal(
             PoolAction.Wait,
             pool.Scheduler.OnLoginFailed(s_wrongPassword, TimeSpan.FromSeconds(1), pool.Now).Action
         );
-        pool.Close(opened.Server!);
+        pool.Close(openDecision.Server!);
         pool.Close(server);
 
         Assert.Equal(
             PoolAction.Fail,
             pool.Scheduler.OnLoginFailed(s_wrongPassword, TimeSpan.FromSeconds(1), pool.Now).Action
         );
-        var login = FakePool.CreateWaiter(inLogin: true);
-        Assert.Equal(PoolAction.Fail, pool.Acquire(login).Action);
-        Assert.Contains("wrong password", login.Failure!.Message, StringComparison.Ordinal);
+        var clientInLogin = FakePool.CreateWaiter(inLogin: true);
+        Assert.Equal(PoolAction.Fail, pool.Acquire(clientInLogin).Action);
+        Assert.Contains("wrong password", clientInLogin.Failure!.Message, StringComparison.Ordinal);
         Assert.Equal(PoolAction.Wait, pool.Acquire(FakePool.CreateWaiter()).Action);
         Assert.Equal(2, pool.Scheduler.RemoveWaiters(onlyInLogin: false).Count);
     }
@@ -504,7 +507,7 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void A_server_with_a_cancel_request_in_progress_waits_for_its_end()
     {
-        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 1 });
+        FakePool pool = new(s_sizeTwoSettings with { DefaultPoolSize = 1 });
         var server = pool.OpenServer();
         var client = FakePool.CreateWaiter();
         pool.Acquire(client);
@@ -520,13 +523,13 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void An_idle_server_is_closed_for_a_client_that_needs_a_dedicated_one()
     {
-        FakePool pool = new(s_poolOfTwo);
+        FakePool pool = new(s_sizeTwoSettings);
         var servers = pool.OpenIdleServers(2);
         var client = FakePool.CreateWaiter(kind: ServerKind.Dedicated);
 
         var closeDecision = pool.Acquire(client);
 
-        Assert.Equal((servers[0], CloseReason.EvictedForSize), (closeDecision.Server, closeDecision.CloseReason));
+        Assert.Equal((servers[0], CloseReason.EvictedForPoolSize), (closeDecision.Server, closeDecision.CloseReason));
         Assert.Equal(PoolAction.Wait, pool.DecideNext().Action);
         pool.Close(closeDecision);
         Assert.Same(client, pool.DecideNext().Client);
@@ -535,38 +538,38 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void A_client_that_needs_a_dedicated_server_waits_its_turn_in_the_queue()
     {
-        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 1 });
+        FakePool pool = new(s_sizeTwoSettings with { DefaultPoolSize = 1 });
         var server = pool.OpenServer();
-        var (first, dedicated, last) = (
+        var (first, dedicatedClient, last) = (
             FakePool.CreateWaiter(),
             FakePool.CreateWaiter(kind: ServerKind.Dedicated),
             FakePool.CreateWaiter()
         );
         pool.Acquire(first);
-        pool.Acquire(dedicated);
+        pool.Acquire(dedicatedClient);
         pool.Acquire(last);
         Assert.Same(first, pool.Release(server).Client);
 
         pool.Close(pool.Release(server));
 
-        var opened = pool.DecideNext();
-        Assert.Same(dedicated, opened.Client);
-        pool.Scheduler.OnLoggedIn(opened.Server!);
-        Assert.Equal(CloseReason.ClientLeft, pool.Release(opened.Server!).CloseReason);
-        pool.Close(opened.Server!);
+        var openDecision = pool.DecideNext();
+        Assert.Same(dedicatedClient, openDecision.Client);
+        pool.Scheduler.OnLoggedIn(openDecision.Server!);
+        Assert.Equal(CloseReason.ClientLeft, pool.Release(openDecision.Server!).CloseReason);
+        pool.Close(openDecision.Server!);
         Assert.Equal(PoolAction.Open, pool.DecideNext().Action);
     }
 
     [Fact]
     public void A_LISTEN_server_does_not_count_against_the_pool_size()
     {
-        FakePool pool = new(s_poolOfTwo with { DefaultPoolSize = 1 });
+        FakePool pool = new(s_sizeTwoSettings with { DefaultPoolSize = 1 });
         pool.OpenServer();
-        var listener = FakePool.CreateWaiter(kind: ServerKind.Listening);
+        var listenClient = FakePool.CreateWaiter(kind: ServerKind.Listening);
 
-        var opened = pool.Acquire(listener);
+        var openDecision = pool.Acquire(listenClient);
 
-        Assert.Equal((PoolAction.Open, listener), (opened.Action, opened.Client));
+        Assert.Equal((PoolAction.Open, listenClient), (openDecision.Action, openDecision.Client));
         Assert.Single(pool.Scheduler.Servers);
         Assert.Single(pool.Scheduler.ListeningServers);
     }
@@ -574,7 +577,7 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void An_invalid_server_state_transition_is_rejected()
     {
-        FakePool pool = new(s_poolOfTwo);
+        FakePool pool = new(s_sizeTwoSettings);
         var server = Assert.Single(pool.OpenIdleServers(1));
 
         Assert.Throws<InvalidOperationException>(() =>
@@ -586,7 +589,7 @@ public sealed class PoolSchedulerTests
     [Fact]
     public void A_pool_without_clients_and_servers_is_unused()
     {
-        FakePool pool = new(s_poolOfTwo);
+        FakePool pool = new(s_sizeTwoSettings);
         pool.Scheduler.OnHeartbeat(pool.Now, hasClients: true);
         Assert.Null(pool.Scheduler.UnusedSince);
         pool.Scheduler.OnHeartbeat(pool.Now, hasClients: false);

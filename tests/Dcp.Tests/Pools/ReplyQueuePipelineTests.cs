@@ -12,41 +12,45 @@ public sealed class ReplyQueuePipelineTests
 {
     private static readonly ClientStatements s_client = new(1);
 
-    private static readonly PendingRequest s_query = new() { Request = Request.Query };
-    private static readonly PendingRequest s_parse = new() { Request = Request.Parse, Statement = Statement.Duplicate };
-    private static readonly PendingRequest s_bind = new() { Request = Request.Bind };
-    private static readonly PendingRequest s_execute = new() { Request = Request.Execute };
-    private static readonly PendingRequest s_sync = new() { Request = Request.Sync };
-    private static readonly PendingRequest s_copyEnd = new() { Request = Request.CopyEnd };
+    private static readonly PendingRequest s_query = new() { Kind = RequestKind.Query };
+    private static readonly PendingRequest s_parse = new()
+    {
+        Kind = RequestKind.Parse,
+        Statement = Statement.DuplicatePlaceholder,
+    };
+    private static readonly PendingRequest s_bind = new() { Kind = RequestKind.Bind };
+    private static readonly PendingRequest s_execute = new() { Kind = RequestKind.Execute };
+    private static readonly PendingRequest s_sync = new() { Kind = RequestKind.Sync };
+    private static readonly PendingRequest s_copyEnd = new() { Kind = RequestKind.CopyEnd };
 
     /// <summary>One request of each kind that the queue distinguishes.</summary>
-    private static readonly PendingRequest[] s_kinds =
+    private static readonly PendingRequest[] s_requestKinds =
     [
         s_query,
         s_query with
         {
             MayDeallocate = true,
         },
-        new() { Request = Request.FunctionCall },
+        new() { Kind = RequestKind.FunctionCall },
         s_sync,
         s_sync,
         s_parse,
-        new() { Request = Request.Parse, UnnamedOwner = s_client },
+        new() { Kind = RequestKind.Parse, UnnamedOwner = s_client },
         s_bind,
-        new() { Request = Request.Describe },
-        new() { Request = Request.Describe, IsInternal = true },
+        new() { Kind = RequestKind.Describe },
+        new() { Kind = RequestKind.Describe, IsInternal = true },
         s_execute,
         new()
         {
-            Request = Request.Close,
-            Statement = Statement.Duplicate,
+            Kind = RequestKind.Close,
+            Statement = Statement.DuplicatePlaceholder,
             IsSynthetic = true,
         },
     ];
 
     [Fact]
     public void The_queue_s_state_matches_a_scan_of_all_pending_requests() =>
-        Gen.Int[0, (2 * s_kinds.Length) + 2].Array[1, 60].Seeded().Sample(RunScenario, iter: 5000);
+        Gen.Int[0, (2 * s_requestKinds.Length) + 2].Array[1, 60].Seeded().Sample(RunScenario, iter: 5000);
 
     [Theory]
     [InlineData("queries")]
@@ -55,27 +59,30 @@ public sealed class ReplyQueuePipelineTests
     [InlineData("copies")]
     public void The_cost_of_a_pipeline_is_linear_in_its_length(string pipeline)
     {
-        PendingRequest[] unit = pipeline switch
+        PendingRequest[] pattern = pipeline switch
         {
             "queries" => [s_query],
             "batches" => [s_parse, s_bind, s_execute, s_sync],
             "one batch" => [s_parse],
             _ => [s_execute, s_sync, s_copyEnd, s_sync],
         };
-        var shortVisits = CountVisits(unit, 1000);
-        var longVisits = CountVisits(unit, 10_000);
-        Assert.True(longVisits <= (12 * shortVisits) + 100, $"{shortVisits} for 1000, {longVisits} for 10,000");
+        var shortScanCount = CountScans(pattern, 1000);
+        var longScanCount = CountScans(pattern, 10_000);
+        Assert.True(
+            longScanCount <= (12 * shortScanCount) + 100,
+            $"{shortScanCount} for 1000, {longScanCount} for 10,000"
+        );
     }
 
     /// <summary>
     /// Sends all requests before the first response, and reads the queue's whole state after each step.
     /// </summary>
-    private static long CountVisits(PendingRequest[] unit, int times)
+    private static long CountScans(PendingRequest[] pattern, int repetitions)
     {
         ReplyQueue queue = new();
-        for (var i = 0; i < times; i++)
+        for (var i = 0; i < repetitions; i++)
         {
-            foreach (var request in unit)
+            foreach (var request in pattern)
             {
                 queue.OnSent(request);
                 ReadAllState(queue);
@@ -85,7 +92,7 @@ public sealed class ReplyQueuePipelineTests
         queue.OnSent(s_sync);
         while (queue.Count > 0)
         {
-            if (unit.Contains(s_copyEnd) && queue.FirstRequest == Request.Execute)
+            if (pattern.Contains(s_copyEnd) && queue.OldestKind == RequestKind.Execute)
                 Assert.True(queue.OnResponse(BackendCode.CopyInResponse));
             RespondToFirst(queue);
             ReadAllState(queue);
@@ -106,32 +113,32 @@ public sealed class ReplyQueuePipelineTests
         ReplyQueue queue = new();
         List<PendingRequest> pending = [];
         var isSkipping = false;
-        foreach (var number in events)
+        foreach (var eventNumber in events)
         {
-            if (number < s_kinds.Length)
+            if (eventNumber < s_requestKinds.Length)
             {
-                queue.OnSent(s_kinds[number]);
-                isSkipping &= s_kinds[number].Request != Request.Sync;
+                queue.OnSent(s_requestKinds[eventNumber]);
+                isSkipping &= s_requestKinds[eventNumber].Kind != RequestKind.Sync;
                 if (!isSkipping)
-                    pending.Add(s_kinds[number]);
+                    pending.Add(s_requestKinds[eventNumber]);
             }
             else if (
                 pending.Count > 0
-                && number == s_kinds.Length
-                && pending[0] is { IsSynthetic: false, Request: not Request.Sync }
+                && eventNumber == s_requestKinds.Length
+                && pending[0] is { IsSynthetic: false, Kind: not RequestKind.Sync }
             )
             {
                 Assert.True(queue.OnResponse(BackendCode.ErrorResponse));
-                if (pending[0].Request is Request.Query or Request.FunctionCall)
+                if (pending[0].Kind is RequestKind.Query or RequestKind.FunctionCall)
                 {
                     Assert.True(queue.OnReadyForQuery(TransactionStatus.Idle));
                     pending.RemoveAt(0);
                 }
                 else
                 {
-                    var sync = pending.FindIndex(request => request.Request == Request.Sync);
-                    isSkipping = sync < 0;
-                    pending.RemoveRange(0, isSkipping ? pending.Count : sync);
+                    var syncIndex = pending.FindIndex(request => request.Kind == RequestKind.Sync);
+                    isSkipping = syncIndex < 0;
+                    pending.RemoveRange(0, isSkipping ? pending.Count : syncIndex);
                 }
             }
             else if (pending.Count > 0)
@@ -149,29 +156,29 @@ public sealed class ReplyQueuePipelineTests
     {
         if (queue.TryDequeueSynthetic(out _))
             return;
-        var response = queue.FirstRequest switch
+        var response = queue.OldestKind switch
         {
-            Request.Parse => BackendCode.ParseComplete,
-            Request.Bind => BackendCode.BindComplete,
-            Request.Describe => BackendCode.NoData,
-            Request.FunctionCall => BackendCode.FunctionCallResponse,
+            RequestKind.Parse => BackendCode.ParseComplete,
+            RequestKind.Bind => BackendCode.BindComplete,
+            RequestKind.Describe => BackendCode.NoData,
+            RequestKind.FunctionCall => BackendCode.FunctionCallResponse,
             _ => BackendCode.CommandComplete,
         };
-        var endsWithReady = queue.FirstRequest is Request.Query or Request.FunctionCall or Request.Sync;
-        if (queue.FirstRequest != Request.Sync)
+        var endsWithReady = queue.OldestKind is RequestKind.Query or RequestKind.FunctionCall or RequestKind.Sync;
+        if (queue.OldestKind != RequestKind.Sync)
             Assert.True(queue.OnResponse(response));
         if (endsWithReady)
             Assert.True(queue.OnReadyForQuery(TransactionStatus.Idle));
     }
 
     private sealed record QueueState(
-        bool IsIdle,
-        bool HasEarlier,
-        bool HasPendingDescribe,
-        bool MayDeallocateAll,
+        bool CanParseSafely,
+        bool HasEarlierBatch,
+        bool HasInternalDescribe,
+        bool HasPendingDeallocation,
         bool HasSyntheticReply,
-        bool IsUnsettled,
-        bool IsUnnamedUnsettled
+        bool HasPendingChange,
+        bool HasPendingUnnamedChange
     )
     {
         internal static QueueState From(ReplyQueue queue) =>
@@ -187,20 +194,22 @@ public sealed class ReplyQueuePipelineTests
 
         internal static QueueState From(List<PendingRequest> pending)
         {
-            var lastSync = pending.FindLastIndex(request => request.Request == Request.Sync);
-            var unnamed = pending.FindLastIndex(request =>
-                request.Request == Request.Query || request.UnnamedOwner is not null
+            var lastSyncIndex = pending.FindLastIndex(request => request.Kind == RequestKind.Sync);
+            var lastUnnamedIndex = pending.FindLastIndex(request =>
+                request.Kind == RequestKind.Query || request.UnnamedOwner is not null
             );
             return new QueueState(
                 pending.TrueForAll(request =>
-                    request.Request is Request.Parse or Request.Bind or Request.Describe or Request.Close
+                    request.Kind is RequestKind.Parse or RequestKind.Bind or RequestKind.Describe or RequestKind.Close
                 ),
-                pending.Exists(request => request.Request is Request.Sync or Request.Query or Request.FunctionCall),
-                pending.Exists(request => request is { Request: Request.Describe, IsInternal: true }),
+                pending.Exists(request =>
+                    request.Kind is RequestKind.Sync or RequestKind.Query or RequestKind.FunctionCall
+                ),
+                pending.Exists(request => request is { Kind: RequestKind.Describe, IsInternal: true }),
                 pending.Exists(request => request.MayDeallocate),
                 pending.Exists(request => request.IsSynthetic),
-                pending.Take(Math.Max(0, lastSync)).Any(request => request.ChangesStatement),
-                unnamed >= 0 && unnamed < lastSync
+                pending.Take(Math.Max(0, lastSyncIndex)).Any(request => request.ChangesStatement),
+                lastUnnamedIndex >= 0 && lastUnnamedIndex < lastSyncIndex
             );
         }
     }

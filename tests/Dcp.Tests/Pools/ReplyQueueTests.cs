@@ -10,7 +10,7 @@ public sealed class ReplyQueueTests
     [Fact]
     public void A_simple_query_is_in_sync_again_after_ready_for_query()
     {
-        Send(Request.Query);
+        Send(RequestKind.Query);
         Assert.False(_queue.IsInSync);
         Receive(BackendCode.RowDescription, BackendCode.DataRow, BackendCode.CommandComplete);
         Assert.False(_queue.IsInSync);
@@ -21,7 +21,7 @@ public sealed class ReplyQueueTests
     [Fact]
     public void An_open_transaction_is_not_in_sync()
     {
-        Send(Request.Query);
+        Send(RequestKind.Query);
         Receive(BackendCode.CommandComplete);
         ReceiveReady(TransactionStatus.InTransaction);
         Assert.False(_queue.IsBusy);
@@ -31,7 +31,7 @@ public sealed class ReplyQueueTests
     [Fact]
     public void An_extended_batch_without_sync_is_busy_even_when_all_is_answered()
     {
-        Send(Request.Parse, Request.Bind, Request.Describe, Request.Execute);
+        Send(RequestKind.Parse, RequestKind.Bind, RequestKind.Describe, RequestKind.Execute);
         Receive(
             BackendCode.ParseComplete,
             BackendCode.BindComplete,
@@ -41,7 +41,7 @@ public sealed class ReplyQueueTests
         );
         Assert.Equal(0, _queue.Count);
         Assert.True(_queue.IsBusy);
-        Send(Request.Sync);
+        Send(RequestKind.Sync);
         ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.IsInSync);
     }
@@ -49,7 +49,7 @@ public sealed class ReplyQueueTests
     [Fact]
     public void Two_pipelined_batches_need_two_ready_for_query()
     {
-        Send(Request.Parse, Request.Sync, Request.Parse, Request.Sync);
+        Send(RequestKind.Parse, RequestKind.Sync, RequestKind.Parse, RequestKind.Sync);
         Receive(BackendCode.ParseComplete);
         ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.IsBusy);
@@ -61,10 +61,10 @@ public sealed class ReplyQueueTests
     [Fact]
     public void An_error_skips_the_requests_up_to_the_sync()
     {
-        Send(Request.Parse, Request.Bind, Request.Execute, Request.Sync, Request.Query);
+        Send(RequestKind.Parse, RequestKind.Bind, RequestKind.Execute, RequestKind.Sync, RequestKind.Query);
         Receive(BackendCode.ErrorResponse);
         ReceiveReady(TransactionStatus.Idle);
-        Assert.Equal(Request.Query, _queue.FirstRequest);
+        Assert.Equal(RequestKind.Query, _queue.OldestKind);
         Receive(BackendCode.CommandComplete);
         ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.IsInSync);
@@ -73,12 +73,12 @@ public sealed class ReplyQueueTests
     [Fact]
     public void After_an_error_everything_up_to_the_next_sync_goes_unanswered()
     {
-        Send(Request.Parse);
+        Send(RequestKind.Parse);
         Receive(BackendCode.ErrorResponse);
-        Send(Request.Bind, Request.Query, Request.Execute);
+        Send(RequestKind.Bind, RequestKind.Query, RequestKind.Execute);
         Assert.Equal(0, _queue.Count);
         Assert.True(_queue.IsBusy);
-        Send(Request.Sync);
+        Send(RequestKind.Sync);
         ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.IsInSync);
     }
@@ -88,16 +88,16 @@ public sealed class ReplyQueueTests
     {
         Assert.False(_queue.OnResponse(BackendCode.CommandComplete));
         Assert.False(_queue.OnReadyForQuery(TransactionStatus.Idle));
-        Send(Request.Parse);
+        Send(RequestKind.Parse);
         Assert.False(_queue.OnResponse(BackendCode.BindComplete));
     }
 
     [Theory]
-    [InlineData((byte)Request.Query)]
-    [InlineData((byte)Request.FunctionCall)]
-    public void A_ready_for_query_in_front_of_the_response_is_out_of_sync(byte request)
+    [InlineData((byte)RequestKind.Query)]
+    [InlineData((byte)RequestKind.FunctionCall)]
+    public void ReadyForQuery_before_the_response_is_out_of_sync(byte request)
     {
-        _queue.OnSent((Request)request);
+        _queue.OnSent((RequestKind)request);
         Assert.False(_queue.OnReadyForQuery(TransactionStatus.Idle));
     }
 
@@ -105,7 +105,7 @@ public sealed class ReplyQueueTests
     public void An_unsolicited_error_completes_no_later_request()
     {
         Receive(BackendCode.ErrorResponse);
-        Send(Request.Query);
+        Send(RequestKind.Query);
         Assert.False(_queue.OnReadyForQuery(TransactionStatus.Idle));
     }
 
@@ -121,7 +121,7 @@ public sealed class ReplyQueueTests
     [Fact]
     public void A_describe_of_a_statement_is_answered_by_its_parameters_and_its_rows()
     {
-        Send(Request.Describe, Request.Sync);
+        Send(RequestKind.Describe, RequestKind.Sync);
         Receive(BackendCode.ParameterDescription, BackendCode.NoData);
         ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.IsInSync);
@@ -130,42 +130,42 @@ public sealed class ReplyQueueTests
     [Fact]
     public void A_simple_copy_in_ends_with_its_ready_for_query()
     {
-        Send(Request.Query);
+        Send(RequestKind.Query);
         Receive(BackendCode.CopyInResponse);
-        Send(Request.CopyEnd);
+        Send(RequestKind.CopyEnd);
         Receive(BackendCode.CommandComplete);
         ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.IsInSync);
     }
 
     [Fact]
-    public void A_sync_sent_before_the_copy_was_known_is_swallowed_by_it()
+    public void A_Sync_sent_before_CopyInResponse_is_ignored_by_the_COPY()
     {
-        Send(Request.Parse, Request.Bind, Request.Execute, Request.Sync);
+        Send(RequestKind.Parse, RequestKind.Bind, RequestKind.Execute, RequestKind.Sync);
         Receive(BackendCode.ParseComplete, BackendCode.BindComplete, BackendCode.CopyInResponse);
-        Send(Request.CopyEnd, Request.Sync);
+        Send(RequestKind.CopyEnd, RequestKind.Sync);
         Receive(BackendCode.CommandComplete);
         ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.IsInSync);
     }
 
     [Fact]
-    public void The_end_of_a_copys_data_ends_no_batch()
+    public void CopyDone_does_not_end_an_extended_batch()
     {
-        Send(Request.Execute, Request.CopyEnd);
+        Send(RequestKind.Execute, RequestKind.CopyEnd);
         Assert.True(_queue.IsBatchOpen);
-        Send(Request.Sync);
+        Send(RequestKind.Sync);
         Assert.False(_queue.IsBatchOpen);
         Receive(BackendCode.CopyInResponse);
         Receive(BackendCode.CommandComplete);
         ReceiveReady(TransactionStatus.Idle);
 
         // Only the response shows whether this Sync ends the batch.
-        Send(Request.Execute, Request.Sync, Request.CopyEnd);
+        Send(RequestKind.Execute, RequestKind.Sync, RequestKind.CopyEnd);
         Assert.False(_queue.IsBatchOpen);
         Receive(BackendCode.CopyInResponse);
         Assert.True(_queue.IsBatchOpen);
-        Send(Request.Sync);
+        Send(RequestKind.Sync);
         Receive(BackendCode.CommandComplete);
         ReceiveReady(TransactionStatus.Idle);
         Assert.False(_queue.IsBatchOpen);
@@ -175,11 +175,11 @@ public sealed class ReplyQueueTests
     [Fact]
     public void A_sync_that_a_copy_ignores_is_no_longer_pending()
     {
-        Send(Request.Execute, Request.Sync, Request.CopyEnd);
+        Send(RequestKind.Execute, RequestKind.Sync, RequestKind.CopyEnd);
         Assert.Equal(3, _queue.Count);
         Receive(BackendCode.CopyInResponse);
         Assert.Equal(2, _queue.Count);
-        Send(Request.Sync);
+        Send(RequestKind.Sync);
         Receive(BackendCode.CommandComplete);
         ReceiveReady(TransactionStatus.Idle);
         Assert.Equal(0, _queue.Count);
@@ -189,7 +189,7 @@ public sealed class ReplyQueueTests
     [Fact]
     public void The_end_of_a_copy_that_was_sent_along_with_its_query_leaves_nothing_pending()
     {
-        Send(Request.Query, Request.CopyEnd);
+        Send(RequestKind.Query, RequestKind.CopyEnd);
         Receive(BackendCode.CopyInResponse, BackendCode.ErrorResponse);
         ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.IsInSync);
@@ -198,7 +198,7 @@ public sealed class ReplyQueueTests
     [Fact]
     public void A_sync_pipelined_after_the_end_of_a_copy_stays_pending()
     {
-        Send(Request.Execute, Request.CopyEnd, Request.Sync);
+        Send(RequestKind.Execute, RequestKind.CopyEnd, RequestKind.Sync);
         Receive(BackendCode.CopyInResponse, BackendCode.CommandComplete);
         ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.IsInSync);
@@ -207,11 +207,11 @@ public sealed class ReplyQueueTests
     [Fact]
     public void A_copy_that_fails_with_a_sync_inside_needs_a_resync()
     {
-        Send(Request.Execute);
+        Send(RequestKind.Execute);
         Receive(BackendCode.CopyInResponse);
-        Send(Request.Sync);
+        Send(RequestKind.Sync);
         Receive(BackendCode.ErrorResponse);
-        Send(Request.CopyEnd, Request.Sync);
+        Send(RequestKind.CopyEnd, RequestKind.Sync);
         ReceiveReady(TransactionStatus.Idle);
         Assert.True(_queue.NeedsResync);
         Assert.False(_queue.IsInSync);
@@ -221,7 +221,7 @@ public sealed class ReplyQueueTests
     public void The_queue_grows_with_what_is_pending_and_keeps_its_order()
     {
         for (var i = 0; i < 100; i++)
-            Send(Request.Parse, Request.Bind, Request.Sync);
+            Send(RequestKind.Parse, RequestKind.Bind, RequestKind.Sync);
         for (var i = 0; i < 100; i++)
         {
             Receive(BackendCode.ParseComplete, BackendCode.BindComplete);
@@ -231,7 +231,7 @@ public sealed class ReplyQueueTests
         Assert.True(_queue.IsInSync);
     }
 
-    private void Send(params Request[] requests)
+    private void Send(params RequestKind[] requests)
     {
         foreach (var request in requests)
             _queue.OnSent(request);

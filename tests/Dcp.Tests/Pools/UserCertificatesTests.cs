@@ -28,10 +28,10 @@ public sealed class UserCertificatesTests : IDisposable
         Write("db", Certificates.Server);
         Assert.Null(_certificates.Find("app", s_now));
 
-        var app = _certificates.Load("app", s_now).Value!;
+        var appCertificate = _certificates.Load("app", s_now).Value!;
 
-        Assert.Same(app, _certificates.Find("app", s_now));
-        Assert.Equal("CN=app", app.Certificate?.Subject);
+        Assert.Same(appCertificate, _certificates.Find("app", s_now));
+        Assert.Equal("CN=app", appCertificate.Certificate?.Subject);
         Assert.Null(_certificates.Find("db", s_now));
         Assert.Equal("CN=db.example.com", _certificates.Load("db", s_now).Value!.Certificate?.Subject);
     }
@@ -102,19 +102,19 @@ public sealed class UserCertificatesTests : IDisposable
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(_files.GetPath("client.app.key"), (UnixFileMode)mode);
 
-        var loaded = _certificates.Load("app", s_now);
+        var loadResult = _certificates.Load("app", s_now);
 
-        Assert.Equal(isAccepted, loaded.Value is not null);
+        Assert.Equal(isAccepted, loadResult.Value is not null);
         if (!isAccepted)
             Assert.Contains(
                 $"the private key has mode 0{Convert.ToString(mode, 8)}, which is too permissive; ",
-                Assert.Single(loaded.Problems),
+                Assert.Single(loadResult.Problems),
                 StringComparison.Ordinal
             );
     }
 
     [Fact]
-    public void The_key_may_stand_in_the_certificates_file()
+    public void The_key_may_be_in_the_certificate_file()
     {
         UserCertificates certificates = new(
             new TlsFiles().LoadClient(TlsVerifyMode.None).Value!,

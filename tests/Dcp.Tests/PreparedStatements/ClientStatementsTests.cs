@@ -29,9 +29,9 @@ public sealed class ClientStatementsTests
     public void Clearing_an_old_version_of_the_unnamed_statement_keeps_the_newer_one()
     {
         _statements.SetUnnamed("select 1\0\0\0"u8);
-        var older = _statements.UnnamedVersion;
+        var oldVersion = _statements.UnnamedVersion;
         _statements.SetUnnamed("select 2\0\0\0"u8);
-        _statements.ClearUnnamed(older);
+        _statements.ClearUnnamed(oldVersion);
         Assert.True(_statements.HasUnnamedBody);
         Assert.Equal("select 2\0\0\0"u8, _statements.UnnamedBody);
 

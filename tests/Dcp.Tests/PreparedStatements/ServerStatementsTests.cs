@@ -8,7 +8,7 @@ public sealed class ServerStatementsTests
     private readonly ClientStatements _client = new(1);
 
     [Fact]
-    public void After_a_Parse_that_has_failed_it_is_not_known_which_unnamed_statement_a_server_has()
+    public void A_failed_Parse_makes_the_server_s_unnamed_statement_unknown()
     {
         _client.SetUnnamed("select 1\0\0\0"u8);
         _server.SetUnnamed(_client);
@@ -24,13 +24,13 @@ public sealed class ServerStatementsTests
     public void A_late_description_of_a_closed_statement_does_not_apply_to_its_successor()
     {
         Statement statement = new("1", null, 0, "select 1\0\0\0"u8);
-        var closed = _server.Add(statement);
+        var closedEntry = _server.Add(statement);
         Assert.True(_server.TryEvict(1, out _));
-        var next = _server.Add(statement);
-        closed.Shape = 7;
+        var newEntry = _server.Add(statement);
+        closedEntry.Shape = 7;
         Assert.Equal(ResultShape.Unknown, _server.Find(statement)!.Shape);
 
-        next.Shape = 8;
+        newEntry.Shape = 8;
         Assert.Equal(8, _server.Find(statement)!.Shape);
     }
 

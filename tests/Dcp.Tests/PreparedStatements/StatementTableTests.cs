@@ -10,32 +10,32 @@ public sealed class StatementTableTests
     [Fact]
     public void The_same_text_is_the_same_statement_and_has_one_name()
     {
-        var one = _table.Intern("select 1\0\0\0"u8, null);
+        var statement = _table.Intern("select 1\0\0\0"u8, null);
 
-        Assert.Same(one, _table.Intern("select 1\0\0\0"u8, null));
-        Assert.Equal("PGBOUNCER_1", Encoding.ASCII.GetString(one.ServerName));
+        Assert.Same(statement, _table.Intern("select 1\0\0\0"u8, null));
+        Assert.Equal("PGBOUNCER_1", Encoding.ASCII.GetString(statement.ServerName));
         Assert.Equal(1, _table.Count);
     }
 
     [Fact]
     public void Other_types_or_another_search_path_make_another_statement()
     {
-        var one = _table.Intern("select $1\0\0\0"u8, null);
+        var statement = _table.Intern("select $1\0\0\0"u8, null);
 
-        Assert.NotSame(one, _table.Intern("select $1\0\0\u0001\0\0\0\u0017"u8, null));
-        Assert.NotSame(one, _table.Intern("select $1\0\0\0"u8, "mine"));
+        Assert.NotSame(statement, _table.Intern("select $1\0\0\u0001\0\0\0\u0017"u8, null));
+        Assert.NotSame(statement, _table.Intern("select $1\0\0\0"u8, "mine"));
         Assert.Same(_table.Intern("select $1\0\0\0"u8, "mine"), _table.Intern("select $1\0\0\0"u8, "mine"));
     }
 
     [Fact]
     public void A_retired_statement_is_found_no_more()
     {
-        var one = _table.Intern("select * from t\0\0\0"u8, null);
-        one.IsRetired = true;
-        var other = _table.Intern("select * from t\0\0\0"u8, null);
+        var statement = _table.Intern("select * from t\0\0\0"u8, null);
+        statement.IsRetired = true;
+        var replacement = _table.Intern("select * from t\0\0\0"u8, null);
 
-        Assert.NotSame(one, other);
-        Assert.Same(other, _table.Intern("select * from t\0\0\0"u8, null));
+        Assert.NotSame(statement, replacement);
+        Assert.Same(replacement, _table.Intern("select * from t\0\0\0"u8, null));
         _table.Sweep();
         Assert.Equal(1, _table.Count);
     }
@@ -43,10 +43,10 @@ public sealed class StatementTableTests
     [Fact]
     public void After_a_change_of_the_schema_a_text_is_prepared_again()
     {
-        var one = _table.Intern("select * from t\0\0\0"u8, null);
+        var statement = _table.Intern("select * from t\0\0\0"u8, null);
         _table.OnSchemaChanged();
 
-        Assert.NotSame(one, _table.Intern("select * from t\0\0\0"u8, null));
+        Assert.NotSame(statement, _table.Intern("select * from t\0\0\0"u8, null));
     }
 
     [Fact]
@@ -68,16 +68,16 @@ public sealed class StatementTableTests
     public void Names_are_the_same_when_their_first_63_bytes_are()
     {
         ClientStatements statements = new(1);
-        ClientStatement named = new(
+        ClientStatement longNamedStatement = new(
             statements,
             Encoding.ASCII.GetBytes(new string('n', 70)),
             _table.Intern("x\0\0\0"u8, null)
         );
-        statements.Add(named);
+        statements.Add(longNamedStatement);
 
-        Assert.Same(named, statements.Find(Encoding.ASCII.GetBytes(new string('n', 63))));
+        Assert.Same(longNamedStatement, statements.Find(Encoding.ASCII.GetBytes(new string('n', 63))));
         Assert.Null(statements.Find(Encoding.ASCII.GetBytes(new string('n', 62))));
-        statements.Remove(named);
+        statements.Remove(longNamedStatement);
         Assert.Equal((0, 0L), (statements.Count, statements.SizeInBytes));
     }
 }

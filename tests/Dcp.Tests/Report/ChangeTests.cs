@@ -29,13 +29,13 @@ public sealed class ChangeTests
     public void A_single_round_or_a_change_within_the_noise_is_not_significant(
         Doubt doubt,
         double noise,
-        double[] after
+        double[] comparedRounds
     )
     {
-        var change = Change.Compare(BaselineRounds, after, noise)!;
+        var change = Change.Compare(BaselineRounds, comparedRounds, noise)!;
 
         Assert.Equal(doubt, change.Doubt);
-        Assert.Equal(doubt == Doubt.None ? Verdict.Better : Verdict.Same, change.GetVerdict(isLessBetter: true));
+        Assert.Equal(doubt == Doubt.None ? Verdict.Better : Verdict.Same, change.GetVerdict(isLowerBetter: true));
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class ChangeTests
         var change = Change.Compare(BaselineRounds, [1, 1, 1], noise: 0, Doubt.Failed)!;
 
         Assert.Equal("not compared: errors", change.DescribeTime());
-        Assert.Equal(Verdict.Same, change.GetVerdict(isLessBetter: true));
+        Assert.Equal(Verdict.Same, change.GetVerdict(isLowerBetter: true));
     }
 
     [Fact]
@@ -59,11 +59,11 @@ public sealed class ChangeTests
     [InlineData(1.12, "12 % more time", "12 % more")]
     [InlineData(3.4, "3.4 times as long", "3.4 times as much")]
     [InlineData(0.002, "99.8 % less time", "99.8 % less")]
-    public void A_difference_reads_as_people_say_it(double ratio, string time, string amount)
+    public void A_ratio_is_worded_as_a_percentage_or_a_factor(double ratio, string timeText, string amountText)
     {
         Change change = new(ratio, ratio, ratio, Doubt.None);
 
-        Assert.Equal((time, amount), (change.DescribeTime(), change.DescribeAmount()));
+        Assert.Equal((timeText, amountText), (change.DescribeTime(), change.DescribeAmount()));
     }
 
     [Fact]

@@ -27,13 +27,13 @@ public sealed class FindingsTests
                 + "(95 % confidence interval of the difference: 2.3–2.6 times). "
                 + "A cycle took 2,742 ms on average without a pooler and 1,124 ms through dcp (59 % less time). "
                 + "The 99th percentiles were 7,403 ms and 3,035 ms.",
-            Findings.Headline(Group(FasterRuns))
+            Findings.Headline(CreateGroup(FasterRuns))
         );
 
     [Fact]
     public void The_headline_reports_what_became_slower()
     {
-        var headline = Findings.Headline(Group(SlowerRuns));
+        var headline = Findings.Headline(CreateGroup(SlowerRuns));
 
         Assert.Contains(
             "the database did 29 % less work through dcp, and the 99th percentile latency was 10.4 s "
@@ -45,24 +45,24 @@ public sealed class FindingsTests
     }
 
     [Fact]
-    public void One_round_of_each_is_no_finding()
+    public void One_round_per_target_shows_no_significant_difference()
     {
-        var group = Group(SampleRuns.Direct(), SampleRuns.Managed());
-        var all = string.Join(' ', Findings.DescribeAll(group));
+        var group = CreateGroup(SampleRuns.Direct(), SampleRuns.Managed());
+        var findingsText = string.Join(' ', Findings.DescribeAll(group));
 
         Assert.StartsWith(
             "One round cannot show a statistically significant difference",
             Findings.Headline(group),
             StringComparison.Ordinal
         );
-        Assert.DoesNotContain(" less", all, StringComparison.Ordinal);
-        Assert.DoesNotContain(" worse", all, StringComparison.Ordinal);
+        Assert.DoesNotContain(" less", findingsText, StringComparison.Ordinal);
+        Assert.DoesNotContain(" worse", findingsText, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Rounds_that_overlap_are_no_finding()
+    public void Overlapping_rounds_show_no_significant_difference()
     {
-        var group = Group([
+        var group = CreateGroup([
             .. SampleRuns.Rounds("direct", 1.00, 1.30, 0.95),
             .. SampleRuns.Rounds("managed", 1.10, 1.25, 1.05),
         ]);
@@ -79,9 +79,9 @@ public sealed class FindingsTests
     [Fact]
     public void Lower_costs_come_first_and_unclear_differences_last()
     {
-        var group = Group([
-            .. SampleRuns.Rounds("direct", 1.00, 1.02, 0.99).Select(run => Scale(run, 1)),
-            .. SampleRuns.Rounds("managed", 1.01, 1.00, 0.98).Select(run => Scale(run, 0.4)),
+        var group = CreateGroup([
+            .. SampleRuns.Rounds("direct", 1.00, 1.02, 0.99).Select(run => ScaleDatabaseCost(run, 1)),
+            .. SampleRuns.Rounds("managed", 1.01, 1.00, 0.98).Select(run => ScaleDatabaseCost(run, 0.4)),
         ]);
 
         Assert.Equal(
@@ -90,7 +90,7 @@ public sealed class FindingsTests
             Findings.DescribeAll(group)[0]
         );
 
-        static RunResult Scale(RunResult run, double factor) =>
+        static RunResult ScaleDatabaseCost(RunResult run, double factor) =>
             run with
             {
                 Samples =
@@ -100,8 +100,8 @@ public sealed class FindingsTests
                         {
                             Values = new Dictionary<string, double>(sample.Values)
                             {
-                                [MetricTable.DatabaseCpu] = factor * sample.Values[MetricTable.DatabaseCpu],
-                                [MetricTable.DatabaseMemory] = factor * sample.Values[MetricTable.DatabaseMemory],
+                                [MetricKeys.DatabaseCpu] = factor * sample.Values[MetricKeys.DatabaseCpu],
+                                [MetricKeys.DatabaseMemory] = factor * sample.Values[MetricKeys.DatabaseMemory],
                             },
                         }
                     ),
@@ -112,7 +112,7 @@ public sealed class FindingsTests
     [Fact]
     public void A_failing_target_is_reported_first_and_not_called_fast()
     {
-        var group = Group([
+        var group = CreateGroup([
             .. FasterRuns.Select(run =>
                 run.Target == "managed" && run.Round is null
                     ? run with
@@ -122,19 +122,19 @@ public sealed class FindingsTests
                     : run
             ),
         ]);
-        var all = Findings.DescribeAll(group);
+        var findings = Findings.DescribeAll(group);
 
         Assert.Equal(
             "Errors: 12,288 failed operations and 0 lost connections through dcp; 33.3 % of status operations failed "
                 + "(4,096: division by zero, SQLSTATE 22012).",
-            all[0]
+            findings[0]
         );
         Assert.Contains(
             "are not compared, because too many operations failed",
-            string.Join(' ', all),
+            string.Join(' ', findings),
             StringComparison.Ordinal
         );
-        Assert.DoesNotContain(" less", string.Join(' ', all), StringComparison.Ordinal);
+        Assert.DoesNotContain(" less", string.Join(' ', findings), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -142,7 +142,7 @@ public sealed class FindingsTests
         Assert.Contains(
             "The database had at most 8 sessions instead of 512 and used 206 MB of memory instead of 1,818 "
                 + "MB (plus 31 MB for the pooler).",
-            Findings.DescribeDetails(Group(SampleRuns.Direct(), SampleRuns.Managed()))
+            Findings.DescribeDetails(CreateGroup(SampleRuns.Direct(), SampleRuns.Managed()))
         );
 
     [Fact]
@@ -153,28 +153,28 @@ public sealed class FindingsTests
                 ? run
                 : run with
                 {
-                    Operations = [.. run.Operations.Select(one => one.Id == "price" ? one with { P99Ms = 9000 } : one)],
+                    Operations = [.. run.Operations.Select(op => op.Id == "price" ? op with { P99Ms = 9000 } : op)],
                 }
         );
 
         Assert.Contains(
             "Through dcp, 15 of 15 latency measurements were worse. The largest increase was in the p99 of price: "
                 + "9,000 ms instead of 892 ms (10.1 times as long).",
-            Findings.DescribeDetails(Group([.. runs]))
+            Findings.DescribeDetails(CreateGroup([.. runs]))
         );
     }
 
     [Fact]
-    public void When_nothing_is_worse_it_says_so() =>
+    public void The_findings_say_when_no_latency_is_worse() =>
         Assert.Contains(
             "No operation's mean, p95 or p99 latency was significantly worse through dcp.",
-            Findings.DescribeDetails(Group(FasterRuns))
+            Findings.DescribeDetails(CreateGroup(FasterRuns))
         );
 
     [Fact]
     public void A_difference_below_the_noise_of_the_control_runs_is_not_significant()
     {
-        var group = Group([
+        var group = CreateGroup([
             .. SampleRuns.Rounds("direct", 1.00, 1.02, 0.99),
             .. SampleRuns.Rounds("direct", 1.50, 0.98, 1.01).Select(run => run with { IsControl = true }),
             .. SampleRuns.Rounds("managed", 0.80, 0.82, 0.81),
@@ -193,7 +193,7 @@ public sealed class FindingsTests
     public void Serialization_failures_that_occur_only_without_a_pooler_are_a_finding()
     {
         ErrorCount[] conflicts = [new("process", "40001", 4096, "could not serialize access due to concurrent update")];
-        var group = Group([
+        var group = CreateGroup([
             .. FasterRuns.Select(run =>
                 run with
                 {
@@ -212,13 +212,13 @@ public sealed class FindingsTests
     }
 
     [Fact]
-    public void A_few_cycles_are_no_finding()
+    public void Runs_with_too_few_cycles_are_not_compared()
     {
-        var group = Group([
+        var group = CreateGroup([
             .. FasterRuns.Select(run =>
                 run with
                 {
-                    Operations = [.. run.Operations.Select(one => one with { Count = 21 })],
+                    Operations = [.. run.Operations.Select(op => op with { Count = 21 })],
                 }
             ),
         ]);
@@ -236,7 +236,7 @@ public sealed class FindingsTests
             "On a cold start, when all clients begin at once on new sessions, the first cycle took up to "
                 + "1,000 ms instead of 5,000 ms (95th percentile; 80 % less time).",
             Findings.DescribeDetails(
-                Group([
+                CreateGroup([
                     .. FasterRuns.Select(run =>
                         run with
                         {
@@ -250,5 +250,5 @@ public sealed class FindingsTests
             )
         );
 
-    private static RunGroup Group(params RunResult[] runs) => Assert.Single(RunGroup.CreateAll(runs));
+    private static RunGroup CreateGroup(params RunResult[] runs) => Assert.Single(RunGroup.CreateAll(runs));
 }

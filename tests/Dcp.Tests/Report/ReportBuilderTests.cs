@@ -63,7 +63,7 @@ public sealed partial class ReportBuilderTests
         {
             Options = new Dictionary<string, string> { ["server"] = "fsync = on, track_io_timing = on" },
         };
-        direct = direct with { Samples = [.. direct.Samples.Select(Without)] };
+        direct = direct with { Samples = [.. direct.Samples.Select(WithoutReadTime)] };
 
         Assert.True(HasChart(ReportBuilder.Build([direct]), "kv-latency"));
         Assert.Contains("mean 0, max 0", ReportBuilder.Build([direct]), StringComparison.Ordinal);
@@ -71,10 +71,10 @@ public sealed partial class ReportBuilderTests
             HasChart(ReportBuilder.Build([direct with { Options = new Dictionary<string, string>() }]), "kv-latency")
         );
 
-        static MetricSample Without(MetricSample sample) =>
+        static MetricSample WithoutReadTime(MetricSample sample) =>
             sample with
             {
-                Values = sample.Values.Where(pair => pair.Key != MetricTable.BlockReadTime).ToDictionary(),
+                Values = sample.Values.Where(pair => pair.Key != MetricKeys.BlockReadTime).ToDictionary(),
             };
     }
 
@@ -89,7 +89,7 @@ public sealed partial class ReportBuilderTests
                 .. run.Samples.Select(sample =>
                     sample with
                     {
-                        Values = Without(sample.Values, MetricTable.WalSyncTime),
+                        Values = Without(sample.Values, MetricKeys.WalSyncTime),
                     }
                 ),
             ],
@@ -136,15 +136,15 @@ public sealed partial class ReportBuilderTests
     [Fact]
     public void JSONB_and_text_are_compared_where_both_ran()
     {
-        var json = SampleRuns.Direct() with { Workload = "train-jsonb", RunName = "json" };
-        var text = SampleRuns.Managed() with { Workload = "train-text", RunName = "text", Target = "direct" };
+        var jsonbRun = SampleRuns.Direct() with { Workload = "train-jsonb", RunName = "json" };
+        var textRun = SampleRuns.Managed() with { Workload = "train-text", RunName = "text", Target = "direct" };
 
-        var page = ReportBuilder.Build([json, text]);
+        var page = ReportBuilder.Build([jsonbRun, textRun]);
 
-        var manual = json with { Workload = "train-jsonb-manual", RunName = "manual" };
+        var manualRun = jsonbRun with { Workload = "train-jsonb-manual", RunName = "manual" };
         Assert.Contains(
             "<h1>JSONB, JSONB without its index or text</h1>",
-            ReportBuilder.Build([json, text, manual]),
+            ReportBuilder.Build([jsonbRun, textRun, manualRun]),
             StringComparison.Ordinal
         );
         Assert.Contains("<h1>JSONB or text</h1>", page, StringComparison.Ordinal);
@@ -153,7 +153,7 @@ public sealed partial class ReportBuilderTests
             page,
             StringComparison.Ordinal
         );
-        Assert.DoesNotContain("JSONB or text", ReportBuilder.Build([json]), StringComparison.Ordinal);
+        Assert.DoesNotContain("JSONB or text", ReportBuilder.Build([jsonbRun]), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -272,9 +272,9 @@ public sealed partial class ReportBuilderTests
     [Fact]
     public void Two_workloads_are_two_articles()
     {
-        var trains = SampleRuns.Direct() with { Workload = "trains", RunName = "trains.direct" };
+        var trainsRun = SampleRuns.Direct() with { Workload = "trains", RunName = "trains.direct" };
 
-        var page = ReportBuilder.Build([SampleRuns.Direct(), SampleRuns.Managed(), trains]);
+        var page = ReportBuilder.Build([SampleRuns.Direct(), SampleRuns.Managed(), trainsRun]);
 
         Assert.Equal(2, ArticlesRegex().Count(page));
     }

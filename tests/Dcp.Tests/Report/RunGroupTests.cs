@@ -17,10 +17,10 @@ public sealed class RunGroupTests
         Assert.Equal(["direct", "dcp"], group.Targets.Select(target => target.Name));
         Assert.Equal(["direct", "through dcp"], group.Targets.Select(target => target.Label));
         Assert.Equal([3, 3], group.Targets.Select(target => target.Rounds.Count));
-        var mean = group.Baseline.GetStats("__cycle__", one => one.MeanMs)!.Value;
+        var mean = group.Baseline.GetStats("__cycle__", item => item.MeanMs)!.Value;
         Assert.Equal((3016, 2742, 3290), (Math.Round(mean.Median), Math.Round(mean.Low), Math.Round(mean.High)));
         Assert.Equal(1.1 * 2741.8, group.Baseline.Cycle!.MeanMs, 6);
-        Assert.Empty(group.GetDifferences());
+        Assert.Empty(group.GetSetupDifferences());
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class RunGroupTests
         Assert.Equal("direct", group.Baseline.Label);
         Assert.Equal(["t0", "t1", "t2"], group.Targets.Select(target => target.CssClass));
         Assert.All(group.ComparedTargets, other =>
-            Assert.Equal(0.42, group.Compare(other, "__cycle__", one => one.MeanMs)!.Ratio, 6)
+            Assert.Equal(0.42, group.Compare(other, "__cycle__", item => item.MeanMs)!.Ratio, 6)
         );
     }
 
@@ -58,7 +58,7 @@ public sealed class RunGroupTests
     public void Runs_with_different_connection_counts_are_separate_targets()
     {
         var direct = SampleRuns.Direct();
-        var few = direct with
+        var smallRun = direct with
         {
             Connections = 64,
             RunName = "few",
@@ -66,7 +66,7 @@ public sealed class RunGroupTests
             EndTime = direct.EndTime.AddSeconds(9),
         };
 
-        var group = Assert.Single(RunGroup.CreateAll([direct, few]));
+        var group = Assert.Single(RunGroup.CreateAll([direct, smallRun]));
 
         Assert.Equal(
             ["direct, 512 connections", "direct, 64 connections"],
@@ -79,14 +79,14 @@ public sealed class RunGroupTests
     [InlineData(new[] { 5.0, 1.0, 3.0 }, 3.0)]
     [InlineData(new[] { 4.0, 1.0, 3.0, 2.0 }, 2.5)]
     public void The_median_is_in_the_middle(double[] rounds, double expected) =>
-        Assert.Equal(expected, RoundStats.From(rounds.Select(one => (double?)one))!.Value.Median);
+        Assert.Equal(expected, RoundStats.From(rounds.Select(item => (double?)item))!.Value.Median);
 
     [Fact]
     public void The_parts_of_the_time_add_up_to_the_cycle()
     {
         var run = SampleRuns.Managed();
 
-        var parts = TimeParts.From(run)!;
+        var parts = CycleBreakdown.From(run)!;
 
         // By hand: four operations of 1,146.7 ms a cycle in all (2,730.3 x 0.42), of 8,192 cycles.
         Assert.Equal(2741.8 * 0.42, parts.Pause + parts.PoolWait!.Value + parts.Execution!.Value + parts.Rest, 6);
@@ -104,23 +104,23 @@ public sealed class RunGroupTests
         var run = SampleRuns.Managed();
         run = run with { PoolWait = run.PoolWait! with { TotalMs = 8192.0 * 2000 } };
 
-        var parts = TimeParts.From(run)!;
+        var parts = CycleBreakdown.From(run)!;
 
         Assert.Equal(2741.8 * 0.42, parts.Pause + parts.PoolWait!.Value + parts.Execution!.Value + parts.Rest, 6);
         Assert.Equal(0, parts.Rest, 6);
     }
 
     [Fact]
-    public void Cycles_that_began_in_the_warm_up_have_their_part_of_the_waits()
+    public void Pool_wait_is_averaged_over_cycles_begun_in_the_warm_up_too()
     {
         var run = SampleRuns.Managed();
         run = run with { Options = new Dictionary<string, string>(run.Options) { ["warmup"] = "3" } };
 
-        Assert.Equal(812_345.0 / (8192 + 256), TimeParts.From(run)!.PoolWait!.Value, 6);
+        Assert.Equal(812_345.0 / (8192 + 256), CycleBreakdown.From(run)!.PoolWait!.Value, 6);
     }
 
     [Fact]
-    public void The_command_to_run_it_again_is_quoted_for_a_shell()
+    public void The_rerun_command_is_quoted_for_a_shell()
     {
         var run = SampleRuns.Direct() with
         {

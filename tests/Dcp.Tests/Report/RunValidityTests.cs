@@ -11,9 +11,9 @@ public sealed class RunValidityTests
     public void The_samples_show_what_limited_a_run()
     {
         var run = CreateSampledRun(
-            (MetricTable.HostCpu, 97),
-            (MetricTable.DatabaseCpu, 40),
-            (MetricTable.GeneratorCpu, 12)
+            (MetricKeys.HostCpu, 97),
+            (MetricKeys.DatabaseCpu, 40),
+            (MetricKeys.GeneratorCpu, 12)
         ) with
         {
             Late = SampleRuns.CreateOperation("__late__", 1) with { P95Ms = 30 },
@@ -26,7 +26,7 @@ public sealed class RunValidityTests
                     + "percentile), and the latencies include these delays.",
                 "Other programs also used the machine: 45 % CPU in the run without a pooler.",
             ],
-            RunValidity.GetFindings(Group(run))
+            RunValidity.GetFindings(CreateGroup(run))
         );
     }
 
@@ -34,18 +34,22 @@ public sealed class RunValidityTests
     public void Unsampled_sessions_are_not_counted_as_foreign_load()
     {
         var run = CreateSampledRun(
-            (MetricTable.HostCpu, 55),
-            (MetricTable.DatabaseCpu, 40),
-            (MetricTable.GeneratorCpu, 12)
+            (MetricKeys.HostCpu, 55),
+            (MetricKeys.DatabaseCpu, 40),
+            (MetricKeys.GeneratorCpu, 12)
         );
-        var hostOnly = new Dictionary<string, double> { [MetricTable.HostCpu] = 100 };
+        var hostOnlyValues = new Dictionary<string, double> { [MetricKeys.HostCpu] = 100 };
         run = run with
         {
-            Samples = [.. run.Samples, .. run.Samples.Select(one => new MetricSample(one.Second + 60, hostOnly))],
+            Samples =
+            [
+                .. run.Samples,
+                .. run.Samples.Select(item => new MetricSample(item.Second + 60, hostOnlyValues)),
+            ],
         };
 
-        Assert.Contains("There was no notable other load on the machine.", RunValidity.GetFindings(Group(run)));
-        Assert.Null(RunValidity.DescribeBusyMachine(Group(run)));
+        Assert.Contains("There was no notable other load on the machine.", RunValidity.GetFindings(CreateGroup(run)));
+        Assert.Null(RunValidity.DescribeBusyMachine(CreateGroup(run)));
     }
 
     [Theory]
@@ -55,8 +59,8 @@ public sealed class RunValidityTests
     {
         RunResult[] runs =
         [
-            Loaded(SampleRuns.Direct(), 100, 15, hasGaps),
-            Loaded(SampleRuns.Managed(), 100, 15, hasGaps),
+            WithCpuLoad(SampleRuns.Direct(), 100, 15, hasGaps),
+            WithCpuLoad(SampleRuns.Managed(), 100, 15, hasGaps),
         ];
         var group = Assert.Single(RunGroup.CreateAll(runs));
 
@@ -75,60 +79,62 @@ public sealed class RunValidityTests
     [Theory]
     [InlineData(100, 85)]
     [InlineData(60, 15)]
-    public void Other_load_decides_nothing_if_it_is_small_or_the_CPU_has_room(double host, double database) =>
-        Assert.Null(RunValidity.DescribeBusyMachine(Group(Loaded(SampleRuns.Direct(), host, database))));
+    public void The_machine_is_not_busy_if_other_load_is_small_or_CPU_is_spare(double hostCpu, double databaseCpu) =>
+        Assert.Null(
+            RunValidity.DescribeBusyMachine(CreateGroup(WithCpuLoad(SampleRuns.Direct(), hostCpu, databaseCpu)))
+        );
 
     [Fact]
     public void A_reading_that_missed_exiting_backends_does_not_make_a_run_inconclusive()
     {
         var run = SampleRuns.Direct() with { Samples = [Sample(5.5, 85), Sample(9, 3), Sample(9.1, 100)] };
 
-        Assert.Null(RunValidity.DescribeBusyMachine(Group(run)));
+        Assert.Null(RunValidity.DescribeBusyMachine(CreateGroup(run)));
 
-        static MetricSample Sample(double second, double database) =>
+        static MetricSample Sample(double second, double databaseCpu) =>
             new(
                 second,
                 new Dictionary<string, double>
                 {
-                    [MetricTable.HostCpu] = 100,
-                    [MetricTable.GeneratorCpu] = 8,
-                    [MetricTable.DatabaseCpu] = database,
+                    [MetricKeys.HostCpu] = 100,
+                    [MetricKeys.GeneratorCpu] = 8,
+                    [MetricKeys.DatabaseCpu] = databaseCpu,
                 }
             );
     }
 
     [Fact]
     public void A_pooler_that_was_not_sampled_does_not_make_a_run_inconclusive() =>
-        Assert.Null(RunValidity.DescribeBusyMachine(Group(Loaded(SampleRuns.Managed(), 100, 60))));
+        Assert.Null(RunValidity.DescribeBusyMachine(CreateGroup(WithCpuLoad(SampleRuns.Managed(), 100, 60))));
 
     [Fact]
     public void Clients_that_wait_for_each_other_are_limited_by_locks()
     {
         var run = CreateSampledRun(
-            (MetricTable.HostCpu, 30),
-            (MetricTable.ActiveSessions, 20),
-            (MetricTable.WaitsLock, 15)
+            (MetricKeys.HostCpu, 30),
+            (MetricKeys.ActiveSessions, 20),
+            (MetricKeys.WaitsLock, 15)
         );
 
-        Assert.Contains("lock contention", RunValidity.GetFindings(Group(run))[0], StringComparison.Ordinal);
+        Assert.Contains("lock contention", RunValidity.GetFindings(CreateGroup(run))[0], StringComparison.Ordinal);
     }
 
     [Fact]
     public void Without_samples_nothing_is_claimed() =>
         Assert.Equal(
             ["The bottleneck is unknown, because the database was not sampled (use --sample)."],
-            RunValidity.GetFindings(Group(SampleRuns.Direct() with { Samples = [] }))
+            RunValidity.GetFindings(CreateGroup(SampleRuns.Direct() with { Samples = [] }))
         );
 
     [Fact]
-    public void A_sample_counts_for_the_time_that_it_covers()
+    public void A_mean_weights_each_sample_by_its_duration()
     {
         var run = SampleRuns.Direct() with
         {
             Samples =
             [
                 Sample(1, 10),
-                new MetricSample(1.5, new Dictionary<string, double> { [MetricTable.HostCpu] = 1 }),
+                new MetricSample(1.5, new Dictionary<string, double> { [MetricKeys.HostCpu] = 1 }),
                 Sample(2, 10),
                 Sample(2.1, 90),
                 Sample(5, 20),
@@ -136,11 +142,11 @@ public sealed class RunValidityTests
         };
 
         // One second each of 10, a tenth of 90, and 2.9 s of 20.
-        Assert.Equal((10 + 10 + 9 + 58) / 5.0, RunMetrics.Mean(run, MetricTable.DatabaseCpu)!.Value, 6);
-        Assert.Null(RunMetrics.Mean(run, MetricTable.PoolerCpu));
+        Assert.Equal((10 + 10 + 9 + 58) / 5.0, RunMetrics.Mean(run, MetricKeys.DatabaseCpu)!.Value, 6);
+        Assert.Null(RunMetrics.Mean(run, MetricKeys.PoolerCpu));
 
         static MetricSample Sample(double second, double value) =>
-            new(second, new Dictionary<string, double> { [MetricTable.DatabaseCpu] = value });
+            new(second, new Dictionary<string, double> { [MetricKeys.DatabaseCpu] = value });
     }
 
     [Fact]
@@ -177,10 +183,10 @@ public sealed class RunValidityTests
     private static RunResult CreateSampledRun(params (string Metric, double Value)[] values) =>
         SampleRuns.Direct() with
         {
-            Samples = [new MetricSample(1, values.ToDictionary(one => one.Metric, one => one.Value))],
+            Samples = [new MetricSample(1, values.ToDictionary(item => item.Metric, item => item.Value))],
         };
 
-    private static RunResult Loaded(RunResult run, double host, double database, bool hasGaps = false) =>
+    private static RunResult WithCpuLoad(RunResult run, double hostCpu, double databaseCpu, bool hasGaps = false) =>
         run with
         {
             Samples =
@@ -191,15 +197,15 @@ public sealed class RunValidityTests
                     {
                         Dictionary<string, double> values = new()
                         {
-                            [MetricTable.HostCpu] = host,
-                            [MetricTable.GeneratorCpu] = 5,
+                            [MetricKeys.HostCpu] = hostCpu,
+                            [MetricKeys.GeneratorCpu] = 5,
                         };
                         if (!hasGaps || second % 3 != 1)
-                            values[MetricTable.DatabaseCpu] = database;
+                            values[MetricKeys.DatabaseCpu] = databaseCpu;
                         return new MetricSample(second, values);
                     }),
             ],
         };
 
-    private static RunGroup Group(RunResult run) => Assert.Single(RunGroup.CreateAll([run]));
+    private static RunGroup CreateGroup(RunResult run) => Assert.Single(RunGroup.CreateAll([run]));
 }

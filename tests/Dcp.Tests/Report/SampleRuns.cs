@@ -7,7 +7,7 @@ namespace Dcp.Tests.Report;
 internal static class SampleRuns
 {
     private static readonly string[] TimedOperations = ["__cycle__", "status"];
-    private static readonly DateTimeOffset Start = new(2026, 3, 14, 9, 26, 53, TimeSpan.Zero);
+    private static readonly DateTimeOffset RunStartTime = new(2026, 3, 14, 9, 26, 53, TimeSpan.Zero);
 
     public static RunResult Direct() => Create("direct", 1, sessions: 512, seconds: 100);
 
@@ -20,12 +20,12 @@ internal static class SampleRuns
     /// <summary>Rounds of one target, which differ by a factor; each later than the last.</summary>
     public static IEnumerable<RunResult> Rounds(string target, params IEnumerable<double> factors) =>
         factors.Select(
-            (factor, index) =>
-                Create(target, factor, sessions: 8, seconds: (int)(100 * factor)) with
+            (latencyFactor, index) =>
+                Create(target, latencyFactor, sessions: 8, seconds: (int)(100 * latencyFactor)) with
                 {
                     RunName = $"flights.{target}.{index + 1}",
-                    StartTime = Start.AddMinutes(10 * index),
-                    EndTime = Start.AddMinutes(10 * index).AddSeconds(100 * factor),
+                    StartTime = RunStartTime.AddMinutes(10 * index),
+                    EndTime = RunStartTime.AddMinutes(10 * index).AddSeconds(100 * latencyFactor),
                 }
         );
 
@@ -47,31 +47,31 @@ internal static class SampleRuns
 
     private static string[] CockroachMetrics =>
         [
-            MetricTable.Queries,
-            MetricTable.ServiceP50,
-            MetricTable.ServiceP99,
-            MetricTable.DatabaseCpu,
-            MetricTable.DatabaseMemory,
-            MetricTable.DiskReads,
-            MetricTable.DiskWrites,
-            MetricTable.OpenSessions,
-            MetricTable.NewSessions,
-            MetricTable.OpenTransactions,
-            MetricTable.Contention,
-            MetricTable.KvP50,
-            MetricTable.KvP99,
-            MetricTable.SqlMemory,
-            MetricTable.WalSyncP99,
-            MetricTable.CommitP50,
-            MetricTable.CommitP99,
-            MetricTable.SlotsExhausted,
-            MetricTable.TokensExhausted,
-            MetricTable.AdmissionWaitP99,
-            MetricTable.SchedulingP50,
-            MetricTable.SchedulingP99,
+            MetricKeys.Queries,
+            MetricKeys.ServiceP50,
+            MetricKeys.ServiceP99,
+            MetricKeys.DatabaseCpu,
+            MetricKeys.DatabaseMemory,
+            MetricKeys.DiskReads,
+            MetricKeys.DiskWrites,
+            MetricKeys.OpenSessions,
+            MetricKeys.NewSessions,
+            MetricKeys.OpenTransactions,
+            MetricKeys.Contention,
+            MetricKeys.KvP50,
+            MetricKeys.KvP99,
+            MetricKeys.SqlMemory,
+            MetricKeys.WalSyncP99,
+            MetricKeys.CommitP50,
+            MetricKeys.CommitP99,
+            MetricKeys.SlotsExhausted,
+            MetricKeys.TokensExhausted,
+            MetricKeys.AdmissionWaitP99,
+            MetricKeys.SchedulingP50,
+            MetricKeys.SchedulingP99,
         ];
 
-    private static RunResult Create(string target, double factor, int sessions, int seconds) =>
+    private static RunResult Create(string target, double latencyFactor, int sessions, int seconds) =>
         new()
         {
             RunName = $"flights.{target}",
@@ -83,17 +83,17 @@ internal static class SampleRuns
             Options = new Dictionary<string, string> { ["iterations"] = "8192" },
             Workers = 4,
             Connections = 512,
-            StartTime = Start,
-            EndTime = Start.AddSeconds(seconds),
+            StartTime = RunStartTime,
+            EndTime = RunStartTime.AddSeconds(seconds),
             Operations =
             [
-                CreateOperation("__cycle__", 2741.8 * factor),
-                CreateOperation("inventory", 1010 * factor),
-                CreateOperation("price", 330.2 * factor),
-                CreateOperation("schedule", 137.5 * factor),
-                CreateOperation("status", 1252.6 * factor),
+                CreateOperation("__cycle__", 2741.8 * latencyFactor),
+                CreateOperation("inventory", 1010 * latencyFactor),
+                CreateOperation("price", 330.2 * latencyFactor),
+                CreateOperation("schedule", 137.5 * latencyFactor),
+                CreateOperation("status", 1252.6 * latencyFactor),
             ],
-            Connect = CreateOperation("__connect__", 210 * factor),
+            Connect = CreateOperation("__connect__", 210 * latencyFactor),
             Errors = [],
             Retries = 0,
             Reconnects = 0,
@@ -102,11 +102,11 @@ internal static class SampleRuns
                 .. from second in Enumerable.Range(0, seconds)
                 from id in TimedOperations
                 let wave = 1 + (0.3 * Math.Sin(second / 5.0)) + (second % 7 * 0.02)
-                let mean = (id == "status" ? 1252 : 2741) * factor * wave
+                let mean = (id == "status" ? 1252 : 2741) * latencyFactor * wave
                 select new TimelinePoint(
                     second,
                     id,
-                    (int)(90 / wave / factor),
+                    (int)(90 / wave / latencyFactor),
                     mean * 0.9,
                     mean * 2,
                     mean * 2.6,
@@ -118,14 +118,14 @@ internal static class SampleRuns
                 new StatementActivity(
                     "UPDATE flight_status SET status = $1 WHERE flight_id = ANY($2)",
                     7373,
-                    120_000 * factor / 0.42,
+                    120_000 * latencyFactor / 0.42,
                     471_872,
                     900
                 ),
                 new StatementActivity(
                     "SELECT flight_id FROM flights LIMIT $1 OFFSET $2",
                     8192,
-                    48_000 * factor / 0.42,
+                    48_000 * latencyFactor / 0.42,
                     524_288,
                     null
                 ),
@@ -134,49 +134,54 @@ internal static class SampleRuns
             [
                 .. from second in Enumerable.Range(0, seconds)
                 let wave = 1 + (0.1 * Math.Sin(second / 3.0))
-                select new MetricSample(second + 0.4, Values(target, factor, sessions, wave)),
+                select new MetricSample(second + 0.4, CreateMetricValues(target, latencyFactor, sessions, wave)),
             ],
         };
 
-    private static Dictionary<string, double> Values(string target, double factor, int sessions, double wave)
+    private static Dictionary<string, double> CreateMetricValues(
+        string target,
+        double latencyFactor,
+        int sessions,
+        double wave
+    )
     {
         Dictionary<string, double> values = new()
         {
-            [MetricTable.Transactions] = 380 * wave / factor,
-            [MetricTable.OpenSessions] = sessions,
-            [MetricTable.ActiveSessions] = sessions * 0.8 * wave,
-            [MetricTable.WaitingForLock] = sessions * 0.4 * wave,
-            [MetricTable.DatabaseCpu] = 70 * wave,
-            [MetricTable.DatabaseMemory] = 180 + (sessions * 3.2),
-            [MetricTable.GeneratorCpu] = 12 * wave,
-            [MetricTable.Queries] = 760 * wave / factor,
-            [MetricTable.StatementMean] = 30 * factor * wave,
-            [MetricTable.OpenTransactions] = sessions * 0.7 * wave,
-            [MetricTable.IdleInTransaction] = sessions * 0.1 * wave,
-            [MetricTable.NewSessions] = factor * wave,
-            [MetricTable.DiskReads] = 40 * wave,
-            [MetricTable.BlockReads] = 90 * wave,
-            [MetricTable.DiskWrites] = 250 * wave,
-            [MetricTable.BlockWrites] = 130 * wave,
-            [MetricTable.SessionWrites] = 3 * wave,
-            [MetricTable.WaitsLwLock] = sessions * 0.2 * wave,
-            [MetricTable.WaitsLock] = sessions * 0.4 * wave,
-            [MetricTable.WaitsIo] = sessions * 0.1 * wave,
-            [MetricTable.WaitsNone] = sessions * 0.1 * wave,
-            [MetricTable.TemporaryFiles] = 0,
-            [MetricTable.BlockReadTime] = 0.3 * wave,
-            [MetricTable.WalSyncTime] = 6 * wave,
-            [MetricTable.CommitMean] = 9 * wave,
-            [MetricTable.SessionsBeyondCores] = sessions * 0.7 * wave,
-            [MetricTable.RunQueue] = sessions * 0.3 * wave,
-            [MetricTable.SchedulingMean] = 4 * factor * wave,
+            [MetricKeys.Transactions] = 380 * wave / latencyFactor,
+            [MetricKeys.OpenSessions] = sessions,
+            [MetricKeys.ActiveSessions] = sessions * 0.8 * wave,
+            [MetricKeys.WaitingForLock] = sessions * 0.4 * wave,
+            [MetricKeys.DatabaseCpu] = 70 * wave,
+            [MetricKeys.DatabaseMemory] = 180 + (sessions * 3.2),
+            [MetricKeys.GeneratorCpu] = 12 * wave,
+            [MetricKeys.Queries] = 760 * wave / latencyFactor,
+            [MetricKeys.StatementMean] = 30 * latencyFactor * wave,
+            [MetricKeys.OpenTransactions] = sessions * 0.7 * wave,
+            [MetricKeys.IdleInTransaction] = sessions * 0.1 * wave,
+            [MetricKeys.NewSessions] = latencyFactor * wave,
+            [MetricKeys.DiskReads] = 40 * wave,
+            [MetricKeys.BlockReads] = 90 * wave,
+            [MetricKeys.DiskWrites] = 250 * wave,
+            [MetricKeys.BlockWrites] = 130 * wave,
+            [MetricKeys.SessionWrites] = 3 * wave,
+            [MetricKeys.WaitsLwLock] = sessions * 0.2 * wave,
+            [MetricKeys.WaitsLock] = sessions * 0.4 * wave,
+            [MetricKeys.WaitsIo] = sessions * 0.1 * wave,
+            [MetricKeys.WaitsNone] = sessions * 0.1 * wave,
+            [MetricKeys.TemporaryFiles] = 0,
+            [MetricKeys.BlockReadTime] = 0.3 * wave,
+            [MetricKeys.WalSyncTime] = 6 * wave,
+            [MetricKeys.CommitMean] = 9 * wave,
+            [MetricKeys.SessionsBeyondCores] = sessions * 0.7 * wave,
+            [MetricKeys.RunQueue] = sessions * 0.3 * wave,
+            [MetricKeys.SchedulingMean] = 4 * latencyFactor * wave,
         };
         if (target == "managed")
         {
-            values[MetricTable.PoolerCpu] = 6 * wave;
-            values[MetricTable.PoolerMemory] = 31;
-            values[MetricTable.PoolerClientsActive] = 8;
-            values[MetricTable.PoolerClientsWaiting] = 300 * wave;
+            values[MetricKeys.PoolerCpu] = 6 * wave;
+            values[MetricKeys.PoolerMemory] = 31;
+            values[MetricKeys.PoolerClientsActive] = 8;
+            values[MetricKeys.PoolerClientsWaiting] = 300 * wave;
         }
 
         return values;

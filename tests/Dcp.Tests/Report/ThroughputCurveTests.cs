@@ -6,7 +6,7 @@ namespace Dcp.Tests.Report;
 public sealed class ThroughputCurveTests
 {
     [Fact]
-    public void A_curve_reports_where_it_bends_and_where_pooling_gains_and_loses()
+    public void A_curve_reports_its_knee_and_where_pooling_gains_and_loses()
     {
         var group = Assert.Single(
             RunGroup.CreateAll([
@@ -40,19 +40,19 @@ public sealed class ThroughputCurveTests
     }
 
     [Fact]
-    public void A_comparison_that_did_the_same_work_is_a_point_of_the_curve()
+    public void A_plain_run_with_the_same_arguments_becomes_a_point_of_the_curve()
     {
         RunResult[] runs = [.. Rounds("direct", (4, 400), (64, 800)), SampleRuns.Direct(), SampleRuns.Managed()];
         var otherArguments = runs[^1].Arguments.ToDictionary();
         otherArguments["delay"] = "7";
 
-        Assert.Equal([4, 64, 512], Clients(runs));
+        Assert.Equal([4, 64, 512], GetClientCounts(runs));
         Assert.Equal(
             [4, 64],
-            Clients([.. runs[..^2], .. runs[^2..].Select(run => run with { Arguments = otherArguments })])
+            GetClientCounts([.. runs[..^2], .. runs[^2..].Select(run => run with { Arguments = otherArguments })])
         );
 
-        static IEnumerable<int> Clients(RunResult[] runs) =>
+        static IEnumerable<int> GetClientCounts(RunResult[] runs) =>
             ThroughputCurve
                 .From(RunGroup.CreateAll(runs).Single(group => group.Kind == RunKind.Clients))!
                 .Levels.Select(level => level.Baseline.Rounds[0].Connections);
@@ -61,17 +61,17 @@ public sealed class ThroughputCurveTests
     [Fact]
     public void Curves_and_rates_are_parts_of_the_page_of_their_workload()
     {
-        var curve = Rounds("direct", (4, 400), (64, 800)).First();
-        var rate = SampleRuns.Direct() with
+        var curveRun = Rounds("direct", (4, 400), (64, 800)).First();
+        var rateRun = SampleRuns.Direct() with
         {
             RunName = "rate",
-            StartTime = curve.StartTime.AddHours(1),
-            EndTime = curve.StartTime.AddHours(2),
+            StartTime = curveRun.StartTime.AddHours(1),
+            EndTime = curveRun.StartTime.AddHours(2),
             Options = new Dictionary<string, string> { ["rate"] = "300" },
         };
 
-        var groups = RunGroup.CreateAll([rate, curve, SampleRuns.Direct(), SampleRuns.Managed()]);
-        var page = ReportBuilder.Build([rate, curve, SampleRuns.Direct(), SampleRuns.Managed()]);
+        var groups = RunGroup.CreateAll([rateRun, curveRun, SampleRuns.Direct(), SampleRuns.Managed()]);
+        var page = ReportBuilder.Build([rateRun, curveRun, SampleRuns.Direct(), SampleRuns.Managed()]);
 
         Assert.Equal([RunKind.Work, RunKind.Clients, RunKind.Rate], groups.Select(group => group.Kind));
         Assert.Equal(1, page.Split("<article>").Length - 1);

@@ -6,13 +6,13 @@ namespace Dcp.Tests.Sampling;
 internal static class CockroachPage
 {
     /// <param name="step">The number of elapsed steps; the counters grow with each one.</param>
-    public static string At(int step, string tag = "v25.2.1") =>
+    public static string AtStep(int step, string version = "v25.2.1") =>
         string.Create(
             CultureInfo.InvariantCulture,
             $$"""
             # HELP build_timestamp Build information
             # TYPE build_timestamp gauge
-            build_timestamp{tag="{{tag}}",go_version="go1.23.7",node_id="1"} 1.7477e+09
+            build_timestamp{tag="{{version}}",go_version="go1.23.7",node_id="1"} 1.7477e+09
             # TYPE sql_select_count counter
             sql_select_count{node_id="1",tenant="system"} {{1000 + (50 * step)}}
             sql_select_count{node_id="1",tenant="app"} {{10 + (5 * step)}}

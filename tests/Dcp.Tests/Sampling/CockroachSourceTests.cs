@@ -21,39 +21,39 @@ public sealed class CockroachSourceTests
             new SortedDictionary<string, double>
             {
                 // Two seconds between the pages.
-                [MetricTable.Queries] = 50,
-                [MetricTable.NewSessions] = 1.5,
-                [MetricTable.FailedSessions] = 1,
-                [MetricTable.Contention] = 2,
-                [MetricTable.Restarts] = 1.5,
-                [MetricTable.DiskReads] = 15,
-                [MetricTable.DiskWrites] = 35,
+                [MetricKeys.Queries] = 50,
+                [MetricKeys.NewSessions] = 1.5,
+                [MetricKeys.FailedSessions] = 1,
+                [MetricKeys.Contention] = 2,
+                [MetricKeys.Restarts] = 1.5,
+                [MetricKeys.DiskReads] = 15,
+                [MetricKeys.DiskWrites] = 35,
 
-                [MetricTable.OpenSessions] = 64,
-                [MetricTable.ActiveSessions] = 12,
-                [MetricTable.OpenTransactions] = 17,
-                [MetricTable.DatabaseCpu] = 43,
-                [MetricTable.DatabaseMemory] = 1024,
-                [MetricTable.GoAllocated] = 200,
-                [MetricTable.CgoAllocated] = 100,
-                [MetricTable.SqlMemory] = 8,
+                [MetricKeys.OpenSessions] = 64,
+                [MetricKeys.ActiveSessions] = 12,
+                [MetricKeys.OpenTransactions] = 17,
+                [MetricKeys.DatabaseCpu] = 43,
+                [MetricKeys.DatabaseMemory] = 1024,
+                [MetricKeys.GoAllocated] = 200,
+                [MetricKeys.CgoAllocated] = 100,
+                [MetricKeys.SqlMemory] = 8,
 
                 // Converted from ns to ms; the 99th percentile lies in the middle of the bucket from 3 to 10
                 // ms.
-                [MetricTable.ServiceP50] = 0.555556,
-                [MetricTable.ServiceP99] = 6.5,
-                [MetricTable.KvP50] = 1,
-                [MetricTable.KvP99] = 1.98,
-                [MetricTable.WalSyncP99] = 3.96,
-                [MetricTable.CommitP50] = 0.5,
-                [MetricTable.CommitP99] = 0.99,
-                [MetricTable.AdmissionWaitP99] = 4.95,
-                [MetricTable.SchedulingP50] = 0.1,
-                [MetricTable.SchedulingP99] = 0.198,
+                [MetricKeys.ServiceP50] = 0.555556,
+                [MetricKeys.ServiceP99] = 6.5,
+                [MetricKeys.KvP50] = 1,
+                [MetricKeys.KvP99] = 1.98,
+                [MetricKeys.WalSyncP99] = 3.96,
+                [MetricKeys.CommitP50] = 0.5,
+                [MetricKeys.CommitP99] = 0.99,
+                [MetricKeys.AdmissionWaitP99] = 4.95,
+                [MetricKeys.SchedulingP50] = 0.1,
+                [MetricKeys.SchedulingP99] = 0.198,
 
                 // Microseconds in version 25: 250,000 of them in two seconds are 125 ms per second.
-                [MetricTable.SlotsExhausted] = 125,
-                [MetricTable.TokensExhausted] = 20,
+                [MetricKeys.SlotsExhausted] = 125,
+                [MetricKeys.TokensExhausted] = 20,
             },
             new SortedDictionary<string, double>(
                 values.ToDictionary(pair => pair.Key, pair => Math.Round(pair.Value, 6))
@@ -66,51 +66,58 @@ public sealed class CockroachSourceTests
     [InlineData("v26.1.0", 0.125)]
     [InlineData("v26.2.0-alpha.1", 0.125)]
     public async Task Exhausted_durations_are_microseconds_before_version_26_and_nanoseconds_since(
-        string tag,
+        string version,
         double expected
-    ) => Assert.Equal(expected, (await ReadTwiceAsync(tag))[MetricTable.SlotsExhausted], 9);
+    ) => Assert.Equal(expected, (await ReadTwiceAsync(version))[MetricKeys.SlotsExhausted], 9);
 
     [Fact]
     public async Task Without_a_version_nothing_is_guessed()
     {
         var values = await ReadTwiceAsync("unknown");
 
-        Assert.False(values.ContainsKey(MetricTable.SlotsExhausted));
-        Assert.Equal(64, values[MetricTable.OpenSessions]);
+        Assert.False(values.ContainsKey(MetricKeys.SlotsExhausted));
+        Assert.Equal(64, values[MetricKeys.OpenSessions]);
     }
 
     [Fact]
-    public void A_counter_reset_is_a_gap()
+    public void A_counter_reset_yields_no_rate()
     {
         CockroachMetrics metrics = new(_time);
-        metrics.Translate(PrometheusText.Parse(CockroachPage.At(9)), "", new Dictionary<string, double>());
+        metrics.Translate(PrometheusText.Parse(CockroachPage.AtStep(9)), "", new Dictionary<string, double>());
         _time.Advance(1);
         Dictionary<string, double> values = [];
 
-        metrics.Translate(PrometheusText.Parse(CockroachPage.At(0)), "", values);
+        metrics.Translate(PrometheusText.Parse(CockroachPage.AtStep(0)), "", values);
 
-        Assert.False(values.ContainsKey(MetricTable.Queries));
-        Assert.False(values.ContainsKey(MetricTable.ServiceP99));
-        Assert.Equal(64, values[MetricTable.OpenSessions]);
+        Assert.False(values.ContainsKey(MetricKeys.Queries));
+        Assert.False(values.ContainsKey(MetricKeys.ServiceP99));
+        Assert.Equal(64, values[MetricKeys.OpenSessions]);
     }
 
     [Theory]
     [InlineData(3, 43, 45)]
     [InlineData(1, 129, 15)]
-    public void Nodes_are_added_up_and_hosts_are_not_counted_twice(int hosts, double cpu, double reads)
+    public void Nodes_are_added_up_and_hosts_are_not_counted_twice(
+        int hostCount,
+        double expectedCpu,
+        double expectedReads
+    )
     {
-        CockroachMetrics metrics = new(_time, nodeCount: 3, hosts);
+        CockroachMetrics metrics = new(_time, nodeCount: 3, hostCount);
         metrics.Translate(Pages(1), "", new Dictionary<string, double>());
         _time.Advance(2);
         Dictionary<string, double> values = [];
 
         metrics.Translate(Pages(2), "", values);
 
-        Assert.Equal((3 * 64, 150), (values[MetricTable.OpenSessions], values[MetricTable.Queries]));
-        Assert.Equal((cpu, reads), (Math.Round(values[MetricTable.DatabaseCpu], 6), values[MetricTable.DiskReads]));
+        Assert.Equal((3 * 64, 150), (values[MetricKeys.OpenSessions], values[MetricKeys.Queries]));
+        Assert.Equal(
+            (expectedCpu, expectedReads),
+            (Math.Round(values[MetricKeys.DatabaseCpu], 6), values[MetricKeys.DiskReads])
+        );
 
         static PrometheusText Pages(int step) =>
-            PrometheusText.Parse(string.Join('\n', Enumerable.Repeat(CockroachPage.At(step), 3)));
+            PrometheusText.Parse(string.Join('\n', Enumerable.Repeat(CockroachPage.AtStep(step), 3)));
     }
 
     [Theory]
@@ -131,12 +138,12 @@ public sealed class CockroachSourceTests
     [Fact]
     public void Statements_are_the_difference_of_two_polls()
     {
-        Dictionary<string, double[]> first = new()
+        Dictionary<string, double[]> firstPoll = new()
         {
             ["UPDATE a"] = [10, 0.5, 10, 0.1],
             ["SELECT gone"] = [5, 1, 5, 0],
         };
-        Dictionary<string, double[]> last = new()
+        Dictionary<string, double[]> lastPoll = new()
         {
             ["UPDATE a"] = [30, 1.5, 50, 0.4],
             ["SELECT gone"] = [5, 1, 5, 0],
@@ -144,7 +151,7 @@ public sealed class CockroachSourceTests
             ["SELECT FROM crdb_internal.statement_statistics"] = [1, 1, 1, 0],
         };
 
-        var statements = CockroachStatements.Difference(first, last);
+        var statements = CockroachStatements.GetActivityBetween(firstPoll, lastPoll);
 
         Assert.Equal(
             [new StatementActivity("INSERT b", 2, 4000, 2, 0), new StatementActivity("UPDATE a", 20, 1000, 40, 300)],
@@ -153,12 +160,12 @@ public sealed class CockroachSourceTests
         Assert.Equal(50, statements[1].MeanMs);
     }
 
-    private async Task<Dictionary<string, double>> ReadTwiceAsync(string tag)
+    private async Task<Dictionary<string, double>> ReadTwiceAsync(string version)
     {
         using TcpListener listener = new(IPAddress.Loopback, 0);
         listener.Start();
         List<string> requests = [];
-        var serverTask = ServeAsync(listener, tag, requests);
+        var serverTask = ServeAsync(listener, version, requests);
         CockroachSource source = new([new Uri($"http://{listener.LocalEndpoint}")], "CockroachDB", _time);
         await using (source)
         {
@@ -173,7 +180,7 @@ public sealed class CockroachSourceTests
     }
 
     /// <summary>Answers two requests with two pages.</summary>
-    private static async Task ServeAsync(TcpListener listener, string tag, List<string> requests)
+    private static async Task ServeAsync(TcpListener listener, string version, List<string> requests)
     {
         for (var step = 1; step <= 2; step++)
         {
@@ -185,7 +192,7 @@ public sealed class CockroachSourceTests
                 // Headers.
             }
 
-            var body = Encoding.UTF8.GetBytes(CockroachPage.At(step, tag));
+            var body = Encoding.UTF8.GetBytes(CockroachPage.AtStep(step, version));
             var head = Encoding.ASCII.GetBytes(
                 $"HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: {body.Length}\r\nConnection: close\r\n\r\n"
             );

@@ -7,10 +7,10 @@ internal sealed class FakeProc : IDisposable
 
     public void Dispose() => Directory.Delete(Root, recursive: true);
 
-    public void WriteHostStat(string line, int cores) =>
+    public void WriteHostStat(string cpuLine, int cores) =>
         File.WriteAllText(
             Path.Combine(Root, "stat"),
-            line + "\n" + string.Concat(Enumerable.Range(0, cores).Select(n => $"cpu{n} 0\n")) + "intr 5\n"
+            cpuLine + "\n" + string.Concat(Enumerable.Range(0, cores).Select(n => $"cpu{n} 0\n")) + "intr 5\n"
         );
 
     public void WriteProcess(
@@ -18,8 +18,8 @@ internal sealed class FakeProc : IDisposable
         string name,
         int userTicks,
         int systemTicks,
-        int childrenUser = 0,
-        int childrenSystem = 0,
+        int childUserTicks = 0,
+        int childSystemTicks = 0,
         int pssKb = 0
     )
     {
@@ -27,7 +27,7 @@ internal sealed class FakeProc : IDisposable
         Directory.CreateDirectory(Path.Combine(directory, "task", $"{pid}"));
         File.WriteAllText(
             Path.Combine(directory, "stat"),
-            $"{pid} ({name}) S 1 {pid} {pid} 0 -1 4194560 100 0 0 0 {userTicks} {systemTicks} {childrenUser} {childrenSystem} 20 0 1 0 100 0 0\n"
+            $"{pid} ({name}) S 1 {pid} {pid} 0 -1 4194560 100 0 0 0 {userTicks} {systemTicks} {childUserTicks} {childSystemTicks} 20 0 1 0 100 0 0\n"
         );
         File.WriteAllText(
             Path.Combine(directory, "smaps_rollup"),

@@ -12,18 +12,18 @@ public sealed class PostgresSourceTests
     {
         PostgresCounters counters = new(_time);
         Dictionary<string, double> values = [];
-        counters.Translate(Totals(1), isIoTimed: true, isWalTimed: true, values);
+        counters.Translate(CreateTotals(1), isIoTimed: true, isWalTimed: true, values);
         Assert.Empty(values);
 
         _time.Advance(2);
-        counters.Translate(Totals(2), isIoTimed: true, isWalTimed: true, values);
+        counters.Translate(CreateTotals(2), isIoTimed: true, isWalTimed: true, values);
 
-        Assert.Equal(500, values[MetricTable.Transactions]);
-        Assert.Equal(5, values[MetricTable.NewSessions]);
-        Assert.Equal(0.25, values[MetricTable.BlockReadTime]);
-        Assert.Equal(25, values[MetricTable.BlockWrites]);
-        Assert.Equal(10, values[MetricTable.WalSyncs]);
-        Assert.Equal(4, values[MetricTable.WalSyncTime]);
+        Assert.Equal(500, values[MetricKeys.Transactions]);
+        Assert.Equal(5, values[MetricKeys.NewSessions]);
+        Assert.Equal(0.25, values[MetricKeys.BlockReadTime]);
+        Assert.Equal(25, values[MetricKeys.BlockWrites]);
+        Assert.Equal(10, values[MetricKeys.WalSyncs]);
+        Assert.Equal(4, values[MetricKeys.WalSyncTime]);
     }
 
     [Fact]
@@ -31,13 +31,13 @@ public sealed class PostgresSourceTests
     {
         PostgresCounters counters = new(_time);
         Dictionary<string, double> values = [];
-        counters.Translate(Totals(1), isIoTimed: false, isWalTimed: false, values);
+        counters.Translate(CreateTotals(1), isIoTimed: false, isWalTimed: false, values);
         _time.Advance(1);
-        counters.Translate(Totals(2), isIoTimed: false, isWalTimed: false, values);
+        counters.Translate(CreateTotals(2), isIoTimed: false, isWalTimed: false, values);
 
-        Assert.False(values.ContainsKey(MetricTable.BlockReadTime));
-        Assert.False(values.ContainsKey(MetricTable.WalSyncTime));
-        Assert.Equal(20, values[MetricTable.WalSyncs]);
+        Assert.False(values.ContainsKey(MetricKeys.BlockReadTime));
+        Assert.False(values.ContainsKey(MetricKeys.WalSyncTime));
+        Assert.Equal(20, values[MetricKeys.WalSyncs]);
     }
 
     [Fact]
@@ -54,9 +54,9 @@ public sealed class PostgresSourceTests
         statements.AddLockWaits(1, 3);
         var values = Poll(0, (1, 130, 1160, 150), (2, 60, 40, 0), (3, 5, 1, 5));
 
-        Assert.Equal(35, values[MetricTable.Queries]);
-        Assert.Equal(91.0 / 35, values[MetricTable.StatementMean], 6);
-        Assert.Equal(3, values[MetricTable.CommitMean]);
+        Assert.Equal(35, values[MetricKeys.Queries]);
+        Assert.Equal(91.0 / 35, values[MetricKeys.StatementMean], 6);
+        Assert.Equal(3, values[MetricKeys.CommitMean]);
         Assert.Equal(
             [
                 new StatementActivity("UPDATE a SET b = $1", 20, 60, 40, 3000),
@@ -70,14 +70,14 @@ public sealed class PostgresSourceTests
             _time.Advance(seconds);
             Dictionary<string, double> metrics = [];
             statements.AddReading(
-                totals.ToDictionary(one => one.Id, one => new PostgresStatements.Totals(one.Calls, one.Ms, one.Rows)),
+                totals.ToDictionary(row => row.Id, row => new PostgresStatements.Totals(row.Calls, row.Ms, row.Rows)),
                 metrics
             );
             return metrics;
         }
     }
 
-    private static Dictionary<string, double> Totals(int step) =>
+    private static Dictionary<string, double> CreateTotals(int step) =>
         new()
         {
             ["transactions"] = 1000 * step,

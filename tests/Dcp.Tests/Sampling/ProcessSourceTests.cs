@@ -21,14 +21,14 @@ public sealed class ProcessSourceTests : IDisposable
         _proc.WriteProcess(11, "odd ) name (", 10, 10);
         _proc.WriteChildren(10, 11);
         var source = NewSource();
-        Assert.False((await Read(source)).ContainsKey("cpu"));
+        Assert.False((await ReadValuesAsync(source)).ContainsKey("cpu"));
 
         _time.Advance(2);
         _proc.WriteProcess(10, "postgres", 110, 50);
         _proc.WriteProcess(11, "odd ) name (", 50, 70);
 
         // 110 ticks of 10 ms in 2 s on 2 cores.
-        Assert.Equal(27.5, (await Read(source))["cpu"], 6);
+        Assert.Equal(27.5, (await ReadValuesAsync(source))["cpu"], 6);
     }
 
     [Fact]
@@ -36,18 +36,18 @@ public sealed class ProcessSourceTests : IDisposable
     {
         _proc.WriteHostStat("cpu 0 0 0 0 0 0 0 0 0 0", cores: 1);
         _proc.WriteProcess(10, "postgres", 0, 0);
-        int[] children = [.. Enumerable.Range(100, 100)];
-        foreach (var child in children)
+        int[] childPids = [.. Enumerable.Range(100, 100)];
+        foreach (var child in childPids)
             _proc.WriteProcess(child, "postgres", 0, 0);
-        _proc.WriteChildren(10, children);
+        _proc.WriteChildren(10, childPids);
         var source = NewSource();
-        await Read(source);
+        await ReadValuesAsync(source);
 
         _time.Advance(1);
-        foreach (var child in children)
+        foreach (var child in childPids)
             _proc.Write($"{child}/schedstat", "7000000 0 1\n");
 
-        Assert.Equal(70, (await Read(source))["cpu"], 6);
+        Assert.Equal(70, (await ReadValuesAsync(source))["cpu"], 6);
     }
 
     [Fact]
@@ -56,12 +56,12 @@ public sealed class ProcessSourceTests : IDisposable
         _proc.WriteHostStat("cpu 0 0 0 0 0 0 0 0 0 0", cores: 4);
         _proc.WriteProcess(10, "postgres", 0, 0);
         ProcessSource source = new(new ProcFiles(_proc.Root), 10, "cpu", null, new ScriptedTime(0, 4, 5, 5));
-        await Read(source);
+        await ReadValuesAsync(source);
 
         // The first reading took 4 s, so the midpoints of the readings are 3 s apart. One core was busy meanwhile.
         _proc.WriteProcess(10, "postgres", 300, 0);
 
-        Assert.Equal(25, (await Read(source))["cpu"], 6);
+        Assert.Equal(25, (await ReadValuesAsync(source))["cpu"], 6);
     }
 
     [Fact]
@@ -72,14 +72,14 @@ public sealed class ProcessSourceTests : IDisposable
         _proc.WriteProcess(11, "postgres", 40, 0);
         _proc.WriteChildren(10, 11);
         var source = NewSource();
-        await Read(source);
+        await ReadValuesAsync(source);
 
         _time.Advance(1);
         _proc.RemoveProcess(11);
         _proc.WriteChildren(10);
-        _proc.WriteProcess(10, "postgres", 5, 0, childrenUser: 60);
+        _proc.WriteProcess(10, "postgres", 5, 0, childUserTicks: 60);
 
-        Assert.Equal(25, (await Read(source))["cpu"], 6);
+        Assert.Equal(25, (await ReadValuesAsync(source))["cpu"], 6);
     }
 
     [Fact]
@@ -91,13 +91,13 @@ public sealed class ProcessSourceTests : IDisposable
         _proc.WriteProcess(12, "postgres", 0, 0, pssKb: 4096);
         _proc.WriteChildren(10, 11, 12);
         var source = NewSource();
-        Assert.Equal(7, (await Read(source))["memory"]);
+        Assert.Equal(7, (await ReadValuesAsync(source))["memory"]);
 
         _proc.RemoveProcess(12);
         _proc.WriteChildren(10, 11);
         _proc.WriteProcess(11, "postgres", 0, 0, pssKb: 3072);
 
-        Assert.Equal(4, (await Read(source))["memory"]);
+        Assert.Equal(4, (await ReadValuesAsync(source))["memory"]);
     }
 
     [Fact]
@@ -105,16 +105,16 @@ public sealed class ProcessSourceTests : IDisposable
     {
         _proc.WriteHostStat("cpu 0 0 0 0 0 0 0 0 0 0", cores: 1);
         _proc.WriteProcess(10, "postgres", 0, 0, pssKb: 1024);
-        int[] children = [.. Enumerable.Range(100, 149)];
-        foreach (var child in children)
+        int[] childPids = [.. Enumerable.Range(100, 149)];
+        foreach (var child in childPids)
             _proc.WriteProcess(child, "postgres", 0, 0, pssKb: 1024);
-        _proc.WriteChildren(10, children);
+        _proc.WriteChildren(10, childPids);
         var source = NewSource();
 
-        Assert.Equal(64, (await Read(source))["memory"]);
-        Assert.Equal(128, (await Read(source))["memory"]);
-        Assert.Equal(150, (await Read(source))["memory"]);
-        Assert.Equal(150, (await Read(source))["memory"]);
+        Assert.Equal(64, (await ReadValuesAsync(source))["memory"]);
+        Assert.Equal(128, (await ReadValuesAsync(source))["memory"]);
+        Assert.Equal(150, (await ReadValuesAsync(source))["memory"]);
+        Assert.Equal(150, (await ReadValuesAsync(source))["memory"]);
     }
 
     [Fact]
@@ -122,7 +122,7 @@ public sealed class ProcessSourceTests : IDisposable
     {
         _proc.WriteHostStat("cpu 0 0 0 0 0 0 0 0 0 0", cores: 1);
 
-        Assert.Empty(await Read(NewSource()));
+        Assert.Empty(await ReadValuesAsync(NewSource()));
     }
 
     [Fact]
@@ -130,11 +130,11 @@ public sealed class ProcessSourceTests : IDisposable
     {
         HostSource source = new(new ProcFiles(_proc.Root), _time);
         _proc.WriteHostStat("cpu  100 0 100 1000 50 0 0 0 0 0", cores: 2);
-        Assert.Empty(await Read(source));
+        Assert.Empty(await ReadValuesAsync(source));
 
         _proc.WriteHostStat("cpu  120 0 110 1050 60 5 5 0 7 0", cores: 2);
 
-        Assert.Equal(40, (await Read(source))[MetricTable.HostCpu], 6);
+        Assert.Equal(40, (await ReadValuesAsync(source))[MetricKeys.HostCpu], 6);
     }
 
     [Fact]
@@ -142,14 +142,14 @@ public sealed class ProcessSourceTests : IDisposable
     {
         HostSource source = new(new ProcFiles(_proc.Root), _time);
         WriteDiskStats(vda: (1000, 500), nvme: (10, 20));
-        Assert.Empty(await Read(source));
+        Assert.Empty(await ReadValuesAsync(source));
 
         _time.Advance(2);
         WriteDiskStats(vda: (1100, 900), nvme: (14, 20));
 
-        var values = await Read(source);
-        Assert.Equal(52, values[MetricTable.DiskReads]);
-        Assert.Equal(200, values[MetricTable.DiskWrites]);
+        var values = await ReadValuesAsync(source);
+        Assert.Equal(52, values[MetricKeys.DiskReads]);
+        Assert.Equal(200, values[MetricKeys.DiskWrites]);
 
         void WriteDiskStats((int Reads, int Writes) vda, (int Reads, int Writes) nvme) =>
             _proc.Write(
@@ -173,7 +173,7 @@ public sealed class ProcessSourceTests : IDisposable
             "pressure/cpu",
             "some avg10=0.00 avg60=0.00 avg300=0.00 total=1000000\nfull avg10=0.00 avg60=0.00 avg300=0.00 total=0\n"
         );
-        await Read(source);
+        await ReadValuesAsync(source);
 
         _time.Advance(2);
         _proc.Write(
@@ -181,17 +181,17 @@ public sealed class ProcessSourceTests : IDisposable
             "some avg10=9.99 avg60=0.00 avg300=0.00 total=1500000\nfull avg10=0.00 avg60=0.00 avg300=0.00 total=0\n"
         );
 
-        Assert.Equal(25, (await Read(source))[MetricTable.HostCpuPressure], 6);
+        Assert.Equal(25, (await ReadValuesAsync(source))[MetricKeys.HostCpuPressure], 6);
     }
 
     [Fact]
-    public async Task Waiting_for_a_core_is_added_up_over_processes_old_and_new()
+    public async Task Run_queue_time_is_summed_over_existing_and_new_processes()
     {
         _proc.WriteChildren(10, 11);
         _proc.Write("10/schedstat", "5 1000000000 100\n");
         _proc.Write("11/schedstat", "5 2000000000 200\n");
         RunQueueSource source = new(new ProcFiles(_proc.Root), 10, _time);
-        Assert.Empty(await Read(source));
+        Assert.Empty(await ReadValuesAsync(source));
 
         _time.Advance(2);
         _proc.WriteChildren(10, 11, 12);
@@ -200,9 +200,9 @@ public sealed class ProcessSourceTests : IDisposable
         _proc.Write("12/schedstat", "5 1000000000 1000\n");
 
         // Two processes waited 3 s and 1 s within 2 s, over 2,000 time slices in total.
-        var values = await Read(source);
-        Assert.Equal(2, values[MetricTable.RunQueue], 6);
-        Assert.Equal(2, values[MetricTable.SchedulingMean], 6);
+        var values = await ReadValuesAsync(source);
+        Assert.Equal(2, values[MetricKeys.RunQueue], 6);
+        Assert.Equal(2, values[MetricKeys.SchedulingMean], 6);
     }
 
     [Fact]
@@ -214,7 +214,7 @@ public sealed class ProcessSourceTests : IDisposable
         Assert.Equal(Environment.ProcessId, ListeningProcess.Find(((IPEndPoint)listener.LocalEndpoint).Port));
     }
 
-    private static async Task<Dictionary<string, double>> Read(ISampleSource source)
+    private static async Task<Dictionary<string, double>> ReadValuesAsync(ISampleSource source)
     {
         Dictionary<string, double> values = [];
         await source.ReadAsync(values, Cancellation);
@@ -226,10 +226,10 @@ public sealed class ProcessSourceTests : IDisposable
     /// <summary>A clock that returns the given seconds, one per call.</summary>
     private sealed class ScriptedTime(params int[] seconds) : TimeProvider
     {
-        private int _next;
+        private int _nextIndex;
 
         public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
-        public override long GetTimestamp() => seconds[_next++] * TimeSpan.TicksPerSecond;
+        public override long GetTimestamp() => seconds[_nextIndex++] * TimeSpan.TicksPerSecond;
     }
 }

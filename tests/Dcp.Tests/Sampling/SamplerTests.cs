@@ -8,16 +8,16 @@ public sealed class SamplerTests
     public async Task A_source_that_fails_leaves_a_gap_and_the_others_are_read()
     {
         var start = DateTimeOffset.UtcNow.AddSeconds(-2);
-        FakeSource broken = new("broken", fails: true);
-        FakeSource good = new("good", fails: false);
-        var sampler = Sampler.Start([broken, good], TimeProvider.System);
+        FakeSource brokenSource = new("broken", fails: true);
+        FakeSource goodSource = new("good", fails: false);
+        var sampler = Sampler.Start([brokenSource, goodSource], TimeProvider.System);
 
         var samples = await sampler.StopAsync(start);
 
         Assert.NotEmpty(samples);
         Assert.All(samples, sample => Assert.Equal(["good"], sample.Values.Keys));
         Assert.All(samples, sample => Assert.InRange(sample.Second, 2, 600));
-        Assert.True(broken.IsDisposed && good.IsDisposed);
+        Assert.True(brokenSource.IsDisposed && goodSource.IsDisposed);
     }
 
     [Fact]
@@ -68,14 +68,14 @@ public sealed class SamplerTests
     [Fact]
     public async Task The_final_reading_is_made_once_and_a_failure_does_not_affect_other_sources()
     {
-        FakeSource broken = new("broken", fails: true);
-        FakeSource good = new("good", fails: false);
-        var sampler = Sampler.Start([broken, good], TimeProvider.System);
+        FakeSource brokenSource = new("broken", fails: true);
+        FakeSource goodSource = new("good", fails: false);
+        var sampler = Sampler.Start([brokenSource, goodSource], TimeProvider.System);
 
         await sampler.StopAsync(DateTimeOffset.UtcNow);
 
-        Assert.Equal(1, good.FinishCount);
-        Assert.True(good.IsDisposed);
+        Assert.Equal(1, goodSource.FinishCount);
+        Assert.True(goodSource.IsDisposed);
     }
 
     private sealed class FakeSource(string name, bool fails) : ISampleSource

@@ -22,9 +22,9 @@ public sealed class ClientPidScannerTests
     public void A_Parse_is_rewritten_only_if_unnamed_and_executed_in_the_same_batch()
     {
         const string Sql = "select 1342177280";
-        Assert.Contains("select       4711", ReplacePidsInBatch("", Sql, executes: true), StringComparison.Ordinal);
-        Assert.Contains(Sql, ReplacePidsInBatch("", Sql, executes: false), StringComparison.Ordinal);
-        Assert.Contains(Sql, ReplacePidsInBatch("name", Sql, executes: true), StringComparison.Ordinal);
+        Assert.Contains("select       4711", ReplacePidsInBatch("", Sql, withExecute: true), StringComparison.Ordinal);
+        Assert.Contains(Sql, ReplacePidsInBatch("", Sql, withExecute: false), StringComparison.Ordinal);
+        Assert.Contains(Sql, ReplacePidsInBatch("name", Sql, withExecute: true), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -34,7 +34,11 @@ public sealed class ClientPidScannerTests
     [InlineData(1, "P\0\0\0", "\0\0\u0012g")]
     [InlineData(1, "\0\0\0\0P\0\0\0", "\0\0\0\0\0\0\u0012g")]
     [InlineData(1, "1342177280", "1342177280")]
-    public void Parameters_are_replaced_as_their_format_says(short format, string value, string expected)
+    public void A_pid_in_a_Bind_parameter_is_replaced_according_to_its_format(
+        short format,
+        string value,
+        string expected
+    )
     {
         byte[]?[] values = [null, Encoding.Latin1.GetBytes(value), Encoding.Latin1.GetBytes(value)];
         short[] formats = format == 0 ? [] : [format];
@@ -45,17 +49,17 @@ public sealed class ClientPidScannerTests
     }
 
     [Fact]
-    public void Any_bytes_are_read_without_an_error() =>
+    public void Scanning_random_bytes_never_throws() =>
         Gen.Byte[0, 12]
             .Array[0, 60]
             .Seeded()
             .Sample(bytes => ClientPidScanner.Scan([(byte)'B', 0, 0, 0, 60, .. bytes]).Pids.Count() >= 0);
 
-    private static string ReplacePidsInBatch(string name, string sql, bool executes) =>
+    private static string ReplacePidsInBatch(string name, string sql, bool withExecute) =>
         ReplacePids(output =>
         {
             FrontendMessages.WriteParse(output, name, sql);
-            if (executes)
+            if (withExecute)
                 FrontendMessages.WriteExecute(output, ""u8);
             FrontendMessages.WriteSync(output);
         });
@@ -67,9 +71,9 @@ public sealed class ClientPidScannerTests
     {
         ArrayBufferWriter<byte> output = new();
         write(output);
-        var ids = ClientPidScanner.Scan(output.WrittenSpan);
-        ids.Replace(ClientPid, 4711);
-        Assert.Equal(output.WrittenCount, ids.Messages.Length);
-        return Encoding.Latin1.GetString(ids.Messages).TrimEnd('\0')[(output.WrittenSpan[0] == 'Q' ? 5 : 0)..];
+        var scanner = ClientPidScanner.Scan(output.WrittenSpan);
+        scanner.Replace(ClientPid, 4711);
+        Assert.Equal(output.WrittenCount, scanner.Messages.Length);
+        return Encoding.Latin1.GetString(scanner.Messages).TrimEnd('\0')[(output.WrittenSpan[0] == 'Q' ? 5 : 0)..];
     }
 }

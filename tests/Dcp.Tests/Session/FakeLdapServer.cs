@@ -28,7 +28,7 @@ internal sealed class FakeLdapServer : IAsyncDisposable
     internal int SearchResultCount { get; set; } = 1;
 
     /// <summary>The result code forced for every bind, or null to check the password.</summary>
-    internal int? BindResult { get; init; }
+    internal int? ForcedBindResult { get; init; }
 
     /// <summary>The names that were bound, in order.</summary>
     internal List<string> BoundNames { get; } = [];
@@ -47,9 +47,9 @@ internal sealed class FakeLdapServer : IAsyncDisposable
             using var client = await _listener.AcceptTcpClientAsync();
             var stream = client.GetStream();
             var buffer = new byte[4096];
-            int read;
-            while ((read = await stream.ReadAsync(buffer)) > 0)
-                await stream.WriteAsync(Respond(buffer.AsMemory(0, read)));
+            int bytesRead;
+            while ((bytesRead = await stream.ReadAsync(buffer)) > 0)
+                await stream.WriteAsync(Respond(buffer.AsMemory(0, bytesRead)));
         }
     }
 
@@ -57,7 +57,7 @@ internal sealed class FakeLdapServer : IAsyncDisposable
     private byte[] Respond(ReadOnlyMemory<byte> request)
     {
         var message = new AsnReader(request, AsnEncodingRules.BER).ReadSequence();
-        Assert.True(message.TryReadInt32(out var id));
+        Assert.True(message.TryReadInt32(out var messageId));
         var operation = message.PeekTag();
         var body = message.ReadSequence(operation);
         if (operation.TagValue == 3)
@@ -65,8 +65,10 @@ internal sealed class FakeLdapServer : IAsyncDisposable
             [
                 .. Enumerable
                     .Range(0, SearchResultCount)
-                    .SelectMany(_ => EncodeMessage(id, 4, w => w.WriteOctetString(Encoding.UTF8.GetBytes(EntryDn)))),
-                .. EncodeResult(id, 5, 0),
+                    .SelectMany(_ =>
+                        EncodeMessage(messageId, 4, w => w.WriteOctetString(Encoding.UTF8.GetBytes(EntryDn)))
+                    ),
+                .. EncodeResult(messageId, 5, 0),
             ];
         Assert.True(body.TryReadInt32(out var version));
         var name = Encoding.UTF8.GetString(body.ReadOctetString());
@@ -74,9 +76,9 @@ internal sealed class FakeLdapServer : IAsyncDisposable
         Assert.Equal(3, version);
         BoundNames.Add(name);
         return EncodeResult(
-            id,
+            messageId,
             1,
-            BindResult
+            ForcedBindResult
                 ?? (name.Length == 0 || password.Length == 0 || (name == EntryDn && password == "sesame") ? 0 : 49)
         );
     }

@@ -52,9 +52,9 @@ public sealed class FastPathTests
             .Array[0, 12]
             .Seeded()
             .Sample(
-                words =>
+                fragmentIndexes =>
                 {
-                    var text = string.Concat(words.Select(word => s_sqlFragments[word]));
+                    var text = string.Concat(fragmentIndexes.Select(index => s_sqlFragments[index]));
                     var sql = Encoding.UTF8.GetBytes(text);
                     if (!SqlAnalysis.Analyze(sql, default, SchemaEffects.Untracked).IsPlain)
                         return;

@@ -8,7 +8,7 @@ namespace Dcp.Tests.Session;
 public sealed class LdapTests
 {
     [Fact]
-    public void Options_are_read_as_postgres_writes_them()
+    public void Options_are_parsed_in_pg_hba_conf_syntax()
     {
         var options = LdapOptions.Parse(
             "ldapserver=\"one two\" \"ldapport\"=1389 ldapprefix=\"uid=\" ,ldapsuffix=\",dc=example,dc=net\" ldaptls=1",
@@ -63,7 +63,7 @@ public sealed class LdapTests
     [InlineData("(&(a=b)(c=d))", "A010A306040161040162A306040163040164")]
     [InlineData("(a=b*c)", "A40B04016130068001628201" + "63")]
     [InlineData("(a=\\2a)", "A30604016104012A")]
-    public void A_filter_has_the_bytes_of_rfc_4511(string filter, string expected)
+    public void A_filter_is_encoded_as_in_RFC_4511(string filter, string expected)
     {
         AsnWriter writer = new(AsnEncodingRules.BER);
 
@@ -102,7 +102,7 @@ public sealed class LdapTests
     [InlineData(" ", "\\ ")]
     [InlineData("#a,b+c\"d\\e<f>g;h=i", "\\#a\\,b\\+c\\\"d\\\\e\\<f\\>g\\;h\\=i")]
     [InlineData("a\0b", "a\\00b")]
-    public void A_name_is_escaped_as_rfc_4514_wants(string user, string expected) =>
+    public void A_name_is_escaped_as_in_RFC_4514(string user, string expected) =>
         Assert.Equal(expected, Ldap.EscapeName(user));
 
     [Fact]
@@ -117,10 +117,10 @@ public sealed class LdapTests
     [InlineData("ldapprefix=\"uid=\" ldapsuffix=\",dc=x\"", "uid=erin,dc=x")]
     [InlineData("ldapbasedn=\"dc=x\"", "|uid=erin,dc=x")]
     [InlineData("ldapbasedn=\"dc=x\" ldapsearchfilter=\"(mail=$username)\"", "|uid=erin,dc=x")]
-    public async Task The_LDAP_server_verifies_a_password(string mode, string boundNames)
+    public async Task The_LDAP_server_verifies_a_password(string bindOptions, string boundNames)
     {
         await using FakeLdapServer directory = new();
-        var options = $"ldapserver=127.0.0.1 ldapport={directory.Port} {mode}";
+        var options = $"ldapserver=127.0.0.1 ldapport={directory.Port} {bindOptions}";
 
         Assert.Null(await CheckAsync(options));
         Assert.Equal(boundNames, string.Join('|', directory.BoundNames));
@@ -137,13 +137,13 @@ public sealed class LdapTests
         Assert.Equal(expected, await CheckAsync($"ldapserver=127.0.0.1 ldapport={directory.Port} ldapbasedn=dc=x"));
     }
 
-    /// <summary>The last byte of these results is 0, as in a success.</summary>
+    /// <summary>These result codes end in a zero byte, like the code for success.</summary>
     [Theory]
     [InlineData(0x1000)]
     [InlineData(0x4100)]
-    public async Task Only_result_0_lets_a_user_in(int result)
+    public async Task Only_bind_result_code_0_authenticates_a_user(int result)
     {
-        await using FakeLdapServer directory = new() { BindResult = result };
+        await using FakeLdapServer directory = new() { ForcedBindResult = result };
 
         Assert.Equal(
             $"ldap: could not bind as the user: result {result}",
@@ -159,7 +159,7 @@ public sealed class LdapTests
         Assert.Null(
             await CheckAsync(
                 $"ldapserver=\"127.0.0.1 127.0.0.1\" ldapport={directory.Port} ldapbasedn=dc=x",
-                clock: new FirstTimerExpiredTime()
+                clock: new FirstTimerFiresClock()
             )
         );
     }
@@ -182,7 +182,7 @@ public sealed class LdapTests
         Ldap.CheckAsync(options, "erin", password, TimeSpan.FromSeconds(30), clock ?? TimeProvider.System);
 
     /// <summary>A clock whose first timer fires at once. Later timers never fire.</summary>
-    private sealed class FirstTimerExpiredTime : TimeProvider
+    private sealed class FirstTimerFiresClock : TimeProvider
     {
         private bool _hasFired;
 

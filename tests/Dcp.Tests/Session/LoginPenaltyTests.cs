@@ -11,7 +11,7 @@ public sealed class LoginPenaltyTests
     private readonly ManualTime _time = new();
 
     [Fact]
-    public void Each_failure_costs_more_than_the_one_before_up_to_a_second()
+    public void The_delay_doubles_with_each_failure_up_to_a_second()
     {
         LoginPenalty penalty = new(_time);
         double[] delays =

@@ -12,14 +12,14 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Dcp.Tests.Session;
 
 /// <summary>
-/// A whole pooler on real sockets, with a database that answers every query with the same bytes, and clients with a
-/// setting of their own, which the pooler sets on each server. The runtime counts the allocations of the reactor's
-/// thread; clients and database run on other threads.
+/// Measures a whole pooler on real sockets. The database answers every query with the same bytes, and each client sends
+/// application_name, which the pooler sets on each server. The runtime counts the allocations of the reactor's thread;
+/// clients and database run on other threads.
 /// </summary>
 public sealed class RelayAllocationTests
 {
-    private const int FewClients = 3;
-    private const int ManyClients = 16;
+    private const int SmallClientCount = 3;
+    private const int LargeClientCount = 16;
     private const int WarmupTransactions = 500;
 
     /// <summary>
@@ -44,17 +44,17 @@ public sealed class RelayAllocationTests
 
     [Theory]
     [InlineData(1, 1, Protocol.Simple)]
-    [InlineData(1, FewClients, Protocol.Simple)]
-    [InlineData(FewClients, FewClients, Protocol.Simple)]
-    [InlineData(FewClients, ManyClients, Protocol.Simple)]
+    [InlineData(1, SmallClientCount, Protocol.Simple)]
+    [InlineData(SmallClientCount, SmallClientCount, Protocol.Simple)]
+    [InlineData(SmallClientCount, LargeClientCount, Protocol.Simple)]
     [InlineData(1, 1, Protocol.Extended)]
-    [InlineData(1, FewClients, Protocol.Extended)]
-    [InlineData(FewClients, FewClients, Protocol.Extended)]
-    [InlineData(FewClients, ManyClients, Protocol.Extended)]
+    [InlineData(1, SmallClientCount, Protocol.Extended)]
+    [InlineData(SmallClientCount, SmallClientCount, Protocol.Extended)]
+    [InlineData(SmallClientCount, LargeClientCount, Protocol.Extended)]
     [InlineData(1, 1, Protocol.Prepared)]
-    [InlineData(1, FewClients, Protocol.Prepared)]
-    [InlineData(FewClients, FewClients, Protocol.Prepared)]
-    [InlineData(FewClients, ManyClients, Protocol.Prepared)]
+    [InlineData(1, SmallClientCount, Protocol.Prepared)]
+    [InlineData(SmallClientCount, SmallClientCount, Protocol.Prepared)]
+    [InlineData(SmallClientCount, LargeClientCount, Protocol.Prepared)]
     public async Task A_transaction_in_steady_state_allocates_nothing(int poolSize, int clients, Protocol protocol)
     {
         var (allocated, _) = await MeasureCostAsync(poolSize, clients, protocol, cost =>
@@ -74,8 +74,8 @@ public sealed class RelayAllocationTests
     public async Task An_already_tracked_statement_allocates_nothing(Protocol protocol)
     {
         var (allocated, _) = await MeasureCostAsync(
-            FewClients,
-            FewClients,
+            SmallClientCount,
+            SmallClientCount,
             protocol,
             cost => cost.Allocated <= MaxAllocatedBytes,
             "track_statements = 1\nlog_slow_statements = 60"
@@ -83,7 +83,7 @@ public sealed class RelayAllocationTests
 
         Assert.True(
             allocated <= MaxAllocatedBytes,
-            $"{allocated} bytes for {FewClients * GetTransactionsPerClient(FewClients)} transactions"
+            $"{allocated} bytes for {SmallClientCount * GetTransactionsPerClient(SmallClientCount)} transactions"
         );
     }
 
@@ -93,10 +93,10 @@ public sealed class RelayAllocationTests
     [InlineData(Protocol.Prepared)]
     public async Task A_read_on_a_standby_allocates_nothing(Protocol protocol)
     {
-        using FixedDatabase standby = new(isStandby: true);
+        using CannedDatabase standby = new(isStandby: true);
         var (allocated, _) = await MeasureCostAsync(
-            FewClients,
-            FewClients,
+            SmallClientCount,
+            SmallClientCount,
             protocol,
             cost => cost.Allocated <= MaxAllocatedBytes,
             standby: standby
@@ -105,7 +105,7 @@ public sealed class RelayAllocationTests
         Assert.InRange(standby.RequestCount, WarmupTransactions + TransactionsPerRound, int.MaxValue);
         Assert.True(
             allocated <= MaxAllocatedBytes,
-            $"{allocated} bytes for {FewClients * GetTransactionsPerClient(FewClients)} transactions"
+            $"{allocated} bytes for {SmallClientCount * GetTransactionsPerClient(SmallClientCount)} transactions"
         );
     }
 
@@ -115,19 +115,19 @@ public sealed class RelayAllocationTests
     /// </summary>
     [UringTheory]
     [InlineData(1, Protocol.Simple)]
-    [InlineData(ManyClients, Protocol.Simple)]
+    [InlineData(LargeClientCount, Protocol.Simple)]
     [InlineData(1, Protocol.Extended)]
-    [InlineData(ManyClients, Protocol.Extended)]
+    [InlineData(LargeClientCount, Protocol.Extended)]
     [InlineData(1, Protocol.Prepared)]
-    [InlineData(ManyClients, Protocol.Prepared)]
+    [InlineData(LargeClientCount, Protocol.Prepared)]
     public async Task A_transaction_takes_two_system_calls_at_most(int clients, Protocol protocol)
     {
         var transactions = clients * GetTransactionsPerClient(clients);
-        var max = (transactions * 2) + (transactions / 10);
+        var maxCalls = (transactions * 2) + (transactions / 10);
 
-        var (_, calls) = await MeasureCostAsync(clients, clients, protocol, cost => cost.Calls <= max);
+        var (_, calls) = await MeasureCostAsync(clients, clients, protocol, cost => cost.Calls <= maxCalls);
 
-        Assert.InRange(calls, clients == 1 ? transactions : 1, max);
+        Assert.InRange(calls, clients == 1 ? transactions : 1, maxCalls);
     }
 
     /// <summary>
@@ -138,12 +138,12 @@ public sealed class RelayAllocationTests
         int poolSize,
         int clientCount,
         Protocol protocol,
-        Predicate<(long Allocated, long Calls)> isEnough,
+        Predicate<(long Allocated, long Calls)> isWithinLimit,
         string settings = "",
-        FixedDatabase? standby = null
+        CannedDatabase? standby = null
     )
     {
-        using FixedDatabase database = new();
+        using CannedDatabase database = new();
         await using var transport = TransportFactory.Create(new TransportSettings { ReactorCount = 1 });
         var hosts = standby is null
             ? $"host=127.0.0.1 port={database.Port}"
@@ -152,17 +152,19 @@ public sealed class RelayAllocationTests
         await using Pooler pooler = new(config, transport, NullLogger.Instance);
         await pooler.StartAsync();
         var address = (IPEndPoint)pooler.EndPoints.First();
-        var clients = Enumerable.Range(0, clientCount).Select(_ => new FixedClient(address, protocol)).ToArray();
-        // A new client reads from the primary at first, some longer than others.
-        int before;
+        var clients = Enumerable.Range(0, clientCount).Select(_ => new CannedClient(address, protocol)).ToArray();
+        // A new client reads from the primary at first. Warm up until all reads go to the standby.
+        int standbyRequestsBefore;
         do
         {
-            before = standby?.RequestCount ?? 0;
+            standbyRequestsBefore = standby?.RequestCount ?? 0;
             await RunAsync(clients, WarmupTransactions);
-        } while (standby is not null && standby.RequestCount - before < WarmupTransactions * clientCount);
+        } while (
+            standby is not null && standby.RequestCount - standbyRequestsBefore < WarmupTransactions * clientCount
+        );
 
         var (allocated, calls) = (long.MaxValue, long.MaxValue);
-        for (var round = 0; round < MaxRounds && !isEnough((allocated, calls)); round++)
+        for (var round = 0; round < MaxRounds && !isWithinLimit((allocated, calls)); round++)
         {
             var start = await ReadCountersAsync(transport.Reactors[0]);
             await RunAsync(clients, GetTransactionsPerClient(clientCount));
@@ -193,7 +195,7 @@ public sealed class RelayAllocationTests
         Prepared,
     }
 
-    private static Task RunAsync(FixedClient[] clients, int transactions) =>
+    private static Task RunAsync(CannedClient[] clients, int transactions) =>
         Task.WhenAll(
             clients.Select(client =>
                 Task.Factory.StartNew(
@@ -245,32 +247,32 @@ public sealed class RelayAllocationTests
 
     private static readonly byte[] s_rowAndComplete = [.. Message('D', "\0\u0001\0\0\0\u00011"), .. s_commandComplete];
 
-    private static readonly byte[] s_response = [.. s_rowAndComplete, .. Message('Z', "I")];
+    private static readonly byte[] s_queryResponse = [.. s_rowAndComplete, .. Message('Z', "I")];
 
     private static readonly byte[] s_bind = Message('B', "\0mine\0\0\0\0\0\0\0");
 
-    private sealed class FixedClient : IDisposable
+    private sealed class CannedClient : IDisposable
     {
         private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         private readonly byte[] _query;
         private readonly byte[] _response;
         private readonly byte[] _buffer = new byte[4096];
 
-        internal FixedClient(IPEndPoint address, Protocol protocol)
+        internal CannedClient(IPEndPoint address, Protocol protocol)
         {
             byte[] bindAndExecute = [.. s_bind, .. Message('E', "\0\0\0\0\0"), .. Message('S', "")];
             (_query, _response) = protocol switch
             {
-                Protocol.Simple => (Message('Q', "select 1\0"), s_response),
+                Protocol.Simple => (Message('Q', "select 1\0"), s_queryResponse),
                 Protocol.Extended => (
                     [
                         .. Message('P', "\0select 1\0\0\0"),
                         .. Message('B', "\0\0\0\0\0\0\0\0"),
                         .. bindAndExecute[s_bind.Length..],
                     ],
-                    [.. Message('1', ""), .. Message('2', ""), .. s_response]
+                    [.. Message('1', ""), .. Message('2', ""), .. s_queryResponse]
                 ),
-                _ => (bindAndExecute, [.. Message('2', ""), .. s_response]),
+                _ => (bindAndExecute, [.. Message('2', ""), .. s_queryResponse]),
             };
             _socket.Connect(address);
             System.Buffers.ArrayBufferWriter<byte> startup = new();
@@ -304,22 +306,22 @@ public sealed class RelayAllocationTests
             Assert.Equal(response, _buffer.AsSpan(0, response.Length).ToArray());
         }
 
-        private int Receive(int filled)
+        private int Receive(int offset)
         {
-            var read = _socket.Receive(_buffer.AsSpan(filled));
-            return read > 0 ? read : throw new IOException("the pooler closed the connection");
+            var bytesRead = _socket.Receive(_buffer.AsSpan(offset));
+            return bytesRead > 0 ? bytesRead : throw new IOException("the pooler closed the connection");
         }
 
         public void Dispose() => _socket.Dispose();
     }
 
-    private sealed class FixedDatabase : IDisposable
+    private sealed class CannedDatabase : IDisposable
     {
         private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
         private readonly bool _isStandby;
         private int _requestCount;
 
-        internal FixedDatabase(bool isStandby = false)
+        internal CannedDatabase(bool isStandby = false)
         {
             _isStandby = isStandby;
             _listener.Start();
@@ -382,7 +384,7 @@ public sealed class RelayAllocationTests
                             "0",
                             ""
                         ),
-                        (byte)'Q' => s_response,
+                        (byte)'Q' => s_queryResponse,
                         _ => [],
                     }
                 );
@@ -428,7 +430,7 @@ public sealed class RelayAllocationTests
                 }
                 catch (SocketException)
                 {
-                    // The pooler is gone, and so is the test.
+                    // The pooler has closed the connection at the end of the test.
                 }
             }
         }

@@ -46,15 +46,15 @@ public sealed partial class ResetRewriteTests
     [InlineData("reset datestyle; select '\\'; show x", null)]
     [InlineData("select 'reset datestyle; show x'; show y", null)]
     [InlineData("", null)]
-    public void A_reset_is_followed_by_the_settings_of_the_startup_packet(string sql, string? expected)
+    public void Startup_values_are_restored_after_a_RESET_in_a_multi_statement_query(string sql, string? expected)
     {
-        var text = ResetRewrite.Create([.. Encoding.UTF8.GetBytes(sql), 0], s_startupParameters);
+        var rewrite = ResetRewrite.Create([.. Encoding.UTF8.GetBytes(sql), 0], s_startupParameters);
         Assert.Equal(
             expected,
-            text is null
+            rewrite is null
                 ? null
                 : InsertedSetConfigRegex()
-                    .Replace(Encoding.UTF8.GetString(text.Sql), match =>
+                    .Replace(Encoding.UTF8.GetString(rewrite.Sql), match =>
                         $"{{{match.Groups[1].Value}={match.Groups[2].Value}{(match.Groups[3].Value == "true" ? " local" : "")}}}"
                     )
         );

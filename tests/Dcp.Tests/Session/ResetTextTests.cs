@@ -32,18 +32,18 @@ public sealed class ResetTextTests
     [InlineData("reset", false)]
     [InlineData("set", false)]
     [InlineData("", false)]
-    public void The_last_role_change_decides_whether_the_role_was_reset(string sql, bool resets)
+    public void The_last_role_change_decides_whether_the_role_was_reset(string sql, bool isRoleReset)
     {
-        StartupDefaults startup = new(ParameterValues.Empty.With("role", "clerk"), canQueryServer: true);
+        StartupDefaults startupDefaults = new(ParameterValues.Empty.With("role", "clerk"), canQueryServer: true);
 
-        startup.OnStatement(
+        startupDefaults.OnStatement(
             SqlAnalysis.Analyze(Encoding.UTF8.GetBytes(sql), LexerRules.Standard, SchemaEffects.Untracked),
             isOnlyRequest: true,
             Dialect.PostgreSql
         );
-        startup.OnEvents(RelayEvents.Reset);
+        startupDefaults.OnEvents(RelayEvents.Reset);
 
-        Assert.Equal(resets, startup.MayHaveReset("role"));
+        Assert.Equal(isRoleReset, startupDefaults.MayHaveReset("role"));
     }
 
     [Theory]

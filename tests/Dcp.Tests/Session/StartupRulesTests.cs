@@ -12,9 +12,13 @@ public sealed class StartupRulesTests
     [InlineData("options", "TimeZone", true)]
     [InlineData("options", "work_mem", false)]
     [InlineData("options, search_path", "search_path", false)]
-    public void Ignoring_options_drops_only_unknown_and_listed_parameters(string ignored, string name, bool isAccepted)
+    public void Ignoring_options_drops_only_unknown_and_listed_parameters(
+        string ignoredNames,
+        string name,
+        bool isAccepted
+    )
     {
-        StartupRules rules = new(new NameList(ignored), NameList.Empty);
+        StartupRules rules = new(new NameList(ignoredNames), NameList.Empty);
 
         Assert.Equal((isAccepted, null), (rules.Accepts(name, inOptions: true, out var problem), problem));
     }

@@ -9,7 +9,7 @@ namespace Dcp.Tests.Simulation;
 public sealed class AliasedQueryTests
 {
     [Fact]
-    public async Task Sql_executes_what_the_protocol_has_prepared_on_every_server()
+    public async Task SQL_EXECUTE_runs_a_protocol_level_statement_on_any_server()
     {
         await using var world = World.Start("default_pool_size = 2");
         var (client, other) = (world.Login(), world.Login());
@@ -80,7 +80,7 @@ public sealed class AliasedQueryTests
     }
 
     [Fact]
-    public async Task A_statement_that_no_server_can_prepare_any_more_fails_where_it_is_used()
+    public async Task An_evicted_statement_fails_with_one_error_in_a_failed_transaction()
     {
         await using var world = World.Start("default_pool_size = 1\nmax_prepared_statements = 1");
         var client = world.Login();
@@ -143,7 +143,7 @@ public sealed class AliasedQueryTests
     }
 
     [Fact]
-    public async Task A_client_that_disconnects_during_EXECUTE_leaves_no_name_behind()
+    public async Task A_client_that_disconnects_during_EXECUTE_leaves_no_alias_behind()
     {
         await using var world = World.Start("default_pool_size = 1");
         var (client, other) = (world.Login(), world.Login());
@@ -166,7 +166,7 @@ public sealed class AliasedQueryTests
     }
 
     private static void AssertNoAliasRemains(World world) =>
-        Assert.All(world.Database.Backends.SelectMany(backend => backend.Statements), name =>
+        Assert.All(world.Database.Backends.SelectMany(backend => backend.StatementNames), name =>
             Assert.StartsWith("PGBOUNCER_", name)
         );
 }

@@ -3,7 +3,7 @@ namespace Dcp.Tests.Simulation;
 /// <summary>Routing of clients by application_name to different entries for one CockroachDB cluster.</summary>
 public sealed class ApplicationRoutingTests
 {
-    private const string Entries =
+    private const string DatabaseEntries =
         "shop = host=10.0.0.1 flavor=cockroachdb check=off by_application='report:reports, nightly*:reports'\n"
         + "reports = host=10.0.0.1 dbname=shop flavor=cockroachdb check=off pool_size=1 follower_reads=1 quality_of_service=background";
 
@@ -13,7 +13,7 @@ public sealed class ApplicationRoutingTests
     [InlineData("reporter", "shop")]
     [InlineData("report", "reports")]
     [InlineData("nightly sums", "reports")]
-    public async Task An_applications_name_chooses_the_entry(string? application, string entry)
+    public async Task Application_name_selects_the_database_entry(string? application, string entry)
     {
         await using var world = Start("");
         var client = application is null
@@ -68,7 +68,7 @@ public sealed class ApplicationRoutingTests
         var world = World.Start(
             new WorldOptions
             {
-                Databases = Entries,
+                Databases = DatabaseEntries,
                 Settings = settings,
                 UserEntries = users,
             }

@@ -62,9 +62,9 @@ public sealed class AuthQueryTests
         world.Database.Secrets["erin"] = World.Password;
         world.Login("erin");
         world.Database.Secrets["erin"] = "another";
-        var late = world.BeginLogin("erin");
+        var secondLogin = world.BeginLogin("erin");
 
-        Assert.Equal("28P01", late.FatalError?.SqlState);
+        Assert.Equal("28P01", secondLogin.FatalError?.SqlState);
         Assert.Equal(2, world.Database.GetExecuted("secret").Count());
         world.AssertClean();
     }
@@ -107,19 +107,19 @@ public sealed class AuthQueryTests
         world.Database.Secrets["erin"] = World.Password;
         world.Login("erin").Terminate();
         world.AdvanceSeconds(1);
-        var late = world.Connect();
-        late.LogIn("erin", "app", World.Password);
+        var secondLogin = world.Connect();
+        secondLogin.LogIn("erin", "app", World.Password);
         foreach (var backend in world.Database.Backends.ToArray())
             backend.Kill(ErrorFields.Fatal("57P05", "terminating connection due to idle-session timeout"));
         world.Run();
 
-        Assert.True(late.IsLoggedIn, late.FatalError?.ToString());
+        Assert.True(secondLogin.IsLoggedIn, secondLogin.FatalError?.ToString());
         world.AssertClean();
     }
 
     /// <summary>An administrator who has paused all databases must be able to resume them.</summary>
     [Fact]
-    public async Task An_administrator_known_only_to_the_database_gets_in_while_it_is_paused()
+    public async Task An_admin_found_by_auth_query_can_log_in_while_the_database_is_paused()
     {
         await using var world = World.Start(
             $"{AuthQuerySettings}auth_type = md5\nauth_dbname = app\nadmin_users = erin"
@@ -220,13 +220,13 @@ public sealed class AuthQueryTests
     {
         await using var world = World.Start($"{AuthQuerySettings}auth_type = md5");
         world.Database.Secrets["erin"] = World.Password;
-        world.Database.Stall(true);
+        world.Database.SetStalled(true);
         var client = world.Connect();
         client.LogIn("erin", "app", World.Password);
         world.Run();
         client.Terminate();
         world.Run();
-        world.Database.Stall(false);
+        world.Database.SetStalled(false);
         world.Run();
 
         world.AssertClean();

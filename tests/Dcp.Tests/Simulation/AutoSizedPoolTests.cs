@@ -11,23 +11,23 @@ public sealed class AutoSizedPoolTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task The_pool_grows_while_that_helps_and_never_exceeds_its_size(int reactors)
+    public async Task The_pool_grows_while_throughput_rises_and_never_exceeds_its_limit(int reactors)
     {
-        await using var world = World.Start(new WorldOptions { Reactors = reactors, Settings = AutoSizeSettings });
+        await using var world = World.Start(new WorldOptions { ReactorCount = reactors, Settings = AutoSizeSettings });
         SimClient[] clients = [.. Enumerable.Range(0, 50).Select(_ => world.Login())];
         foreach (var client in clients)
             client.SendQuery("sleep 100");
-        var max = 0;
+        var peakSize = 0;
         for (var i = 0; i < 3000; i++)
         {
             world.AdvanceSeconds(0.02);
             ResendQueries(clients);
             var pool = world.Pools.All[0];
-            Assert.InRange(pool.Snapshot().InUse, 0, pool.AutoSizer!.MaxOpen);
-            max = Math.Max(max, pool.Size);
+            Assert.InRange(pool.Snapshot().InUseCount, 0, pool.AutoSizer!.MaxOpen);
+            peakSize = Math.Max(peakSize, pool.Size);
         }
 
-        Assert.InRange(max, 45, 60);
+        Assert.InRange(peakSize, 45, 60);
         Assert.Contains(world.Log.Lines, line => line.Contains("pool size 8 -> 16 (growing", StringComparison.Ordinal));
         world.AdvanceSeconds(1);
         foreach (var client in clients)
@@ -41,7 +41,7 @@ public sealed class AutoSizedPoolTests
     {
         await using var world = World.Start(AutoSizeSettings);
         SimClient[] clients = [.. Enumerable.Range(0, 40).Select(_ => world.Login())];
-        var logins = 0;
+        var loginsAtHalfTime = 0;
         foreach (var client in clients)
             client.SendQuery("sleep 50");
         for (var i = 0; i < 6000; i++)
@@ -50,16 +50,16 @@ public sealed class AutoSizedPoolTests
             ResendQueries(clients, () =>
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"sleep {2 * world.PoolStats().InUse * world.PoolStats().InUse}"
+                    $"sleep {2 * world.PoolStats().InUseCount * world.PoolStats().InUseCount}"
                 )
             );
             if (i == 3000)
-                logins = world.Database.LoginCount;
+                loginsAtHalfTime = world.Database.LoginCount;
         }
 
         var pool = world.Pools.All[0];
         Assert.InRange(pool.Size, 2, 10);
-        Assert.InRange(world.Database.LoginCount - logins, 0, 12);
+        Assert.InRange(world.Database.LoginCount - loginsAtHalfTime, 0, 12);
         world.AdvanceSeconds(5);
         foreach (var client in clients)
             client.ReadResponse();
@@ -75,7 +75,7 @@ public sealed class AutoSizedPoolTests
         world.Run();
         second.SendQuery("echo after");
         world.Run();
-        Assert.Equal((1, 1), (world.PoolStats().Active, world.PoolStats().Waiting));
+        Assert.Equal((1, 1), (world.PoolStats().ActiveCount, world.PoolStats().WaitingCount));
 
         first.Abort();
         world.AdvanceSeconds(1);
@@ -98,10 +98,10 @@ public sealed class AutoSizedPoolTests
         }
 
         var pool = world.Pools.All[0];
-        var learnedSize = pool.AutoSizer!.Controller.Center;
+        var learnedSize = pool.AutoSizer!.Controller.CenterSize;
         Assert.True(learnedSize > 20);
         world.Reload(new WorldOptions { Settings = AutoSizeSettings + "\nserver_idle_timeout = 77" });
-        Assert.Equal(learnedSize, pool.AutoSizer!.Controller.Center);
+        Assert.Equal(learnedSize, pool.AutoSizer!.Controller.CenterSize);
 
         world.Reload(new WorldOptions { Settings = "default_pool_size = auto\nauto_pool_size_max = 10" });
         world.AdvanceSeconds(1);
@@ -123,14 +123,14 @@ public sealed class AutoSizedPoolTests
         world.AssertClean();
     }
 
-    private static void ResendQueries(SimClient[] clients, Func<string>? query = null)
+    private static void ResendQueries(SimClient[] clients, Func<string>? getSql = null)
     {
         foreach (var client in clients)
         {
             if (client.ResponseCount == 0)
                 continue;
             client.ReadResponse();
-            client.SendQuery(query?.Invoke() ?? "sleep 100");
+            client.SendQuery(getSql?.Invoke() ?? "sleep 100");
         }
     }
 }

@@ -1,6 +1,6 @@
 namespace Dcp.Tests.Simulation;
 
-/// <summary>Requests that name other clients by their process ids.</summary>
+/// <summary>Queries that refer to another client by its process id, as in pg_cancel_backend.</summary>
 public sealed class BackendPidTests
 {
     [Fact]

@@ -7,7 +7,7 @@ namespace Dcp.Tests.Simulation;
 public sealed class BadInputTests
 {
     [Fact]
-    public async Task Another_protocol_is_closed_silently()
+    public async Task An_HTTP_request_is_closed_silently()
     {
         await using var world = World.Start();
         var peer = world.ConnectRaw();
@@ -51,7 +51,7 @@ public sealed class BadInputTests
     [InlineData(0x0002_0000, "0A000")]
     [InlineData(0x0004_0000, "0A000")]
     [InlineData(0x0001_0000, "0A000")]
-    public async Task Another_version_of_the_protocol_is_rejected(int version, string sqlState)
+    public async Task An_unsupported_protocol_version_is_rejected(int version, string sqlState)
     {
         await using var world = World.Start();
         var peer = world.ConnectRaw();
@@ -74,7 +74,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task Tls_that_is_not_offered_is_rejected_with_one_byte_and_the_login_continues()
+    public async Task Without_TLS_an_encryption_request_is_answered_with_N_and_the_login_continues()
     {
         await using var world = World.Start();
         var peer = world.ConnectRaw();
@@ -90,7 +90,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task Tls_asked_for_twice_is_rejected()
+    public async Task A_second_SSLRequest_is_rejected()
     {
         await using var world = World.Start();
         var peer = world.ConnectRaw();
@@ -104,7 +104,7 @@ public sealed class BadInputTests
 
     [Fact]
     [WholeRequests("The test is about bytes that arrive together.")]
-    public async Task Bytes_that_come_with_the_request_for_tls_are_rejected()
+    public async Task Bytes_pipelined_after_an_SSLRequest_are_rejected()
     {
         await using var world = World.Start();
         var peer = world.ConnectRaw();
@@ -131,7 +131,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task A_startup_packet_without_a_user_is_28000()
+    public async Task A_startup_packet_without_a_user_is_rejected_with_28000()
     {
         await using var world = World.Start();
         var peer = world.ConnectRaw();
@@ -175,8 +175,8 @@ public sealed class BadInputTests
     public async Task A_huge_declared_length_reserves_no_memory(int length)
     {
         await using var world = World.Start("default_pool_size = 1");
-        var (one, other) = (world.Login(), world.Login());
-        one.SendBytes([
+        var (badClient, other) = (world.Login(), world.Login());
+        badClient.SendBytes([
             (byte)'Q',
             (byte)(length >> 24),
             (byte)(length >> 16),
@@ -186,7 +186,7 @@ public sealed class BadInputTests
         ]);
         world.Run();
         Assert.InRange(world.Network.Reactors.Sum(reactor => reactor.BlockPool.RentedCount), 0, 4);
-        one.Abort();
+        badClient.Abort();
         world.Run();
 
         Assert.Equal("well", other.Execute("echo well").Row);
@@ -197,7 +197,7 @@ public sealed class BadInputTests
     [InlineData(-1)]
     [InlineData(3)]
     [InlineData(0)]
-    public async Task A_message_of_an_impossible_length_ends_the_client(int length)
+    public async Task A_message_with_an_invalid_length_disconnects_the_client(int length)
     {
         await using var world = World.Start();
         var client = world.Login();
@@ -219,22 +219,22 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task An_unknown_message_in_a_transaction_ends_client_and_server()
+    public async Task An_unknown_message_in_a_transaction_closes_the_client_and_its_server()
     {
         await using var world = World.Start("default_pool_size = 1");
-        var (one, other) = (world.Login(), world.Login());
-        one.Execute("begin");
-        one.SendBytes([(byte)'!', 0, 0, 0, 4]);
+        var (badClient, other) = (world.Login(), world.Login());
+        badClient.Execute("begin");
+        badClient.SendBytes([(byte)'!', 0, 0, 0, 4]);
         world.Run();
 
-        Assert.Equal("08P01", one.FatalError?.SqlState);
+        Assert.Equal("08P01", badClient.FatalError?.SqlState);
         Assert.Equal("well", other.Execute("echo well").Row);
         Assert.Equal(2, world.Database.LoginCount);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Messages_of_copy_outside_of_a_copy_are_ignored()
+    public async Task COPY_messages_outside_a_COPY_are_ignored()
     {
         await using var world = World.Start();
         var client = world.Login();

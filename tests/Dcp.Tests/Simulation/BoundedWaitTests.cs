@@ -15,18 +15,18 @@ public sealed class BoundedWaitTests
     public async Task A_pinned_client_keeps_its_server_through_a_pause_and_waits_like_any_other(string database)
     {
         await using var world = World.Start(Settings);
-        var (pinned, admin) = (LoginPinned(world), LoginAdmin(world));
-        var pid = pinned.Execute("pid").Row;
+        var (pinnedClient, admin) = (LoginPinned(world), LoginAdmin(world));
+        var pid = pinnedClient.Execute("pid").Row;
 
-        var pause = Run(world, admin, $"PAUSE{database}", seconds: 0.1);
-        pinned.SendQuery("pid");
+        var pauseResponse = ExecuteAndWait(world, admin, $"PAUSE{database}", seconds: 0.1);
+        pinnedClient.SendQuery("pid");
         world.AdvanceSeconds(30);
 
-        Assert.Equal("PAUSE", pause.Tag);
-        Assert.Contains("pinned clients keep 1 server connection open", Assert.Single(pause.Notices));
-        Assert.Equal(0, pinned.ResponseCount);
+        Assert.Equal("PAUSE", pauseResponse.Tag);
+        Assert.Contains("pinned clients keep 1 server connection open", Assert.Single(pauseResponse.Notices));
+        Assert.Equal(0, pinnedClient.ResponseCount);
         admin.Execute($"RESUME{database}");
-        Assert.Equal(pid, pinned.ReadResponse().Row);
+        Assert.Equal(pid, pinnedClient.ReadResponse().Row);
         Assert.Equal("WAIT_CLOSE", admin.Execute("WAIT_CLOSE").Tag);
         world.AssertClean();
     }
@@ -35,14 +35,14 @@ public sealed class BoundedWaitTests
     public async Task A_pause_waits_for_the_transaction_of_a_pinned_client_but_not_for_its_next()
     {
         await using var world = World.Start(Settings);
-        var (pinned, admin) = (LoginPinned(world), LoginAdmin(world));
-        pinned.Execute("begin");
+        var (pinnedClient, admin) = (LoginPinned(world), LoginAdmin(world));
+        pinnedClient.Execute("begin");
         admin.SendQuery("PAUSE");
         world.AdvanceSeconds(1);
         Assert.Equal(0, admin.ResponseCount);
 
-        pinned.SendQuery("commit");
-        pinned.SendQuery("echo next");
+        pinnedClient.SendQuery("commit");
+        pinnedClient.SendQuery("echo next");
         world.AdvanceSeconds(0.5);
 
         Assert.Equal("PAUSE", admin.ReadResponse().Tag);
@@ -53,12 +53,12 @@ public sealed class BoundedWaitTests
     public async Task A_pinned_client_can_release_a_lock_that_an_open_transaction_may_need()
     {
         await using var world = World.Start(Settings);
-        var (pinned, other, admin) = (LoginPinned(world), world.Login(), LoginAdmin(world));
+        var (pinnedClient, other, admin) = (LoginPinned(world), world.Login(), LoginAdmin(world));
         other.Execute("begin");
         admin.SendQuery("PAUSE");
         world.Run();
 
-        Assert.Equal("unlock", Run(world, pinned, "echo unlock", seconds: 1.5).Row);
+        Assert.Equal("unlock", ExecuteAndWait(world, pinnedClient, "echo unlock", seconds: 1.5).Row);
 
         other.Execute("commit");
         world.AdvanceSeconds(0.5);
@@ -67,28 +67,28 @@ public sealed class BoundedWaitTests
     }
 
     [Fact]
-    public async Task The_held_request_of_a_pinned_client_has_query_wait_timeout()
+    public async Task Query_wait_timeout_applies_to_a_pinned_client_during_a_pause()
     {
         await using var world = World.Start($"{Settings}query_wait_timeout = 5");
-        var pinned = LoginPinned(world);
-        Run(world, LoginAdmin(world), "PAUSE", seconds: 0.1);
+        var pinnedClient = LoginPinned(world);
+        ExecuteAndWait(world, LoginAdmin(world), "PAUSE", seconds: 0.1);
 
-        pinned.SendQuery("echo late");
+        pinnedClient.SendQuery("echo late");
         world.AdvanceSeconds(6);
 
-        Assert.Equal("query_wait_timeout", pinned.FatalError?.Message);
+        Assert.Equal("query_wait_timeout", pinnedClient.FatalError?.Message);
         world.AssertClean();
     }
 
     [Theory]
     [InlineData("RECONNECT")]
     [InlineData("restart")]
-    public async Task A_pinned_client_learns_that_its_server_did_not_outlast_the_pause(string cause)
+    public async Task A_pinned_client_gets_an_error_if_its_server_was_closed_during_the_pause(string cause)
     {
         await using var world = World.Start(Settings);
-        var (pinned, admin) = (LoginPinned(world), LoginAdmin(world));
-        Run(world, admin, "PAUSE", seconds: 0.1);
-        pinned.SendQuery("echo stale");
+        var (pinnedClient, admin) = (LoginPinned(world), LoginAdmin(world));
+        ExecuteAndWait(world, admin, "PAUSE", seconds: 0.1);
+        pinnedClient.SendQuery("echo stale");
 
         if (cause == "RECONNECT")
             admin.Execute(cause);
@@ -96,7 +96,7 @@ public sealed class BoundedWaitTests
             world.Database.Stop(ErrorFields.Fatal(SqlState.AdminShutdown, "terminating connection"));
         admin.Execute("RESUME");
 
-        Assert.Equal(SqlState.AdminShutdown, pinned.FatalError?.SqlState);
+        Assert.Equal(SqlState.AdminShutdown, pinnedClient.FatalError?.SqlState);
         Assert.Empty(world.Database.GetExecuted("echo stale"));
         world.AssertClean();
     }
@@ -118,18 +118,19 @@ public sealed class BoundedWaitTests
         var problem = Assert.Single(world.Pooler.Host.Log.Problems.All, problem => problem.Kind == ProblemKind.Wait);
         world.AdvanceSeconds(2);
 
-        const string holderText = @"waiting for 1 server connection; job \(client \d+\) has been idle in transaction";
+        const string holderPattern =
+            @"waiting for 1 server connection; job \(client \d+\) has been idle in transaction";
         var response = admin.ReadResponse();
-        Assert.Matches(holderText, problem.Text);
-        Assert.Matches(holderText, Assert.Single(response.Notices));
-        Assert.Matches($"^PAUSE timed out after 5 s and was undone: still {holderText}", response.Error?.Message);
+        Assert.Matches(holderPattern, problem.Text);
+        Assert.Matches(holderPattern, Assert.Single(response.Notices));
+        Assert.Matches($"^PAUSE timed out after 5 s and was undone: still {holderPattern}", response.Error?.Message);
         Assert.Equal("waited", other.ReadResponse().Row);
         Assert.Equal(0, world.Pooler.Host.Log.Problems.GetActiveCount(ProblemKind.Wait));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task An_invalid_time_pauses_nothing()
+    public async Task PAUSE_with_an_invalid_timeout_pauses_nothing()
     {
         await using var world = World.Start(Settings);
 
@@ -143,14 +144,14 @@ public sealed class BoundedWaitTests
     public async Task Reconnect_leaves_a_pinned_client_alone_until_wait_close_needs_its_server()
     {
         await using var world = World.Start(Settings);
-        var (pinned, admin) = (LoginPinned(world), LoginAdmin(world));
+        var (pinnedClient, admin) = (LoginPinned(world), LoginAdmin(world));
         admin.Execute("RECONNECT");
         world.AdvanceSeconds(30);
-        Assert.False(pinned.IsClosed);
+        Assert.False(pinnedClient.IsClosed);
 
-        Assert.Equal("WAIT_CLOSE", Run(world, admin, "WAIT_CLOSE", seconds: 3).Tag);
+        Assert.Equal("WAIT_CLOSE", ExecuteAndWait(world, admin, "WAIT_CLOSE", seconds: 3).Tag);
 
-        Assert.Contains("locks and temporary tables are gone", pinned.FatalError?.Detail);
+        Assert.Contains("locks and temporary tables are gone", pinnedClient.FatalError?.Detail);
         world.AssertClean();
     }
 
@@ -158,13 +159,13 @@ public sealed class BoundedWaitTests
     public async Task Wait_close_can_time_out_and_interrupts_no_transaction()
     {
         await using var world = World.Start(Settings);
-        var (pinned, admin) = (LoginPinned(world), LoginAdmin(world));
-        pinned.Execute("begin");
+        var (pinnedClient, admin) = (LoginPinned(world), LoginAdmin(world));
+        pinnedClient.Execute("begin");
         admin.Execute("RECONNECT");
 
-        Assert.Equal(SqlState.QueryCanceled, Run(world, admin, "WAIT_CLOSE app 5", seconds: 6).SqlState);
+        Assert.Equal(SqlState.QueryCanceled, ExecuteAndWait(world, admin, "WAIT_CLOSE app 5", seconds: 6).SqlState);
 
-        Assert.Equal("COMMIT", pinned.Execute("commit").Tag);
+        Assert.Equal("COMMIT", pinnedClient.Execute("commit").Tag);
         world.AssertClean();
     }
 
@@ -172,20 +173,20 @@ public sealed class BoundedWaitTests
     [InlineData(0)]
     [InlineData(2)]
     [InlineData(9)]
-    public async Task A_shutdown_waits_for_transactions_and_then_or_after_5_s_disconnects_pinned_clients(int seconds)
+    public async Task A_shutdown_disconnects_pinned_clients_after_the_last_transaction_or_5_s(int seconds)
     {
         await using var world = World.Start(Settings);
-        var (pinned, other) = (LoginPinned(world), world.Login());
+        var (pinnedClient, other) = (LoginPinned(world), world.Login());
         other.Execute("begin");
 
         world.Pooler.Shutdown(ShutdownMode.WaitForServers);
         world.AdvanceSeconds(seconds);
-        Assert.Equal((seconds > 5, false), (pinned.IsClosed, world.Pooler.Ended.IsCompleted));
+        Assert.Equal((seconds > 5, false), (pinnedClient.IsClosed, world.Pooler.ShutdownTask.IsCompleted));
         Assert.Equal("COMMIT", other.Execute("commit").Tag);
         world.AdvanceSeconds(1.5);
 
-        Assert.True(world.Pooler.Ended.IsCompleted);
-        Assert.Equal("server shutting down", pinned.FatalError?.Message);
+        Assert.True(world.Pooler.ShutdownTask.IsCompleted);
+        Assert.Equal("server shutting down", pinnedClient.FatalError?.Message);
     }
 
     [Theory]
@@ -202,7 +203,7 @@ public sealed class BoundedWaitTests
         Assert.False(client.IsClosed);
         world.AdvanceSeconds(3);
 
-        Assert.True(world.Pooler.Ended.IsCompleted);
+        Assert.True(world.Pooler.ShutdownTask.IsCompleted);
         Assert.Equal("server shutting down", client.FatalError?.Message);
         Assert.Equal(waitsForClients ? 0 : 1, world.Log.Count("the shutdown is waiting for 1 server connection"));
     }
@@ -216,7 +217,7 @@ public sealed class BoundedWaitTests
         return client;
     }
 
-    private static SimResponse Run(World world, SimClient client, string sql, double seconds)
+    private static SimResponse ExecuteAndWait(World world, SimClient client, string sql, double seconds)
     {
         client.SendQuery(sql);
         world.AdvanceSeconds(seconds);

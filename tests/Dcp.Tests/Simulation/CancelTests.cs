@@ -8,9 +8,9 @@ public sealed class CancelTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task A_cancel_request_ends_the_query_of_the_client_whose_key_it_has(int reactors)
+    public async Task A_cancel_request_cancels_only_the_query_of_the_matching_client(int reactors)
     {
-        await using var world = World.Start(new WorldOptions { Reactors = reactors });
+        await using var world = World.Start(new WorldOptions { ReactorCount = reactors });
         var (one, two) = (world.Login(), world.Login());
         one.SendQuery("sleep 60000");
         two.SendQuery("sleep 60000");
@@ -29,38 +29,38 @@ public sealed class CancelTests
     /// <summary>The query and its cancel request use different connections, so the cancel may be read first.</summary>
     [Fact]
     [WholeRequests("The whole query must arrive before the cancel request is handled.")]
-    public async Task A_cancel_request_that_overtakes_its_query_ends_it()
+    public async Task A_cancel_request_that_overtakes_its_query_still_cancels_it()
     {
         await using var world = World.Start();
         var host = world.Pooler.Host;
         var client = world.Login();
         var session = host.CancelKeys.Find(client.ProcessId)!;
-        var turns = 0;
+        var loopIterations = 0;
         client.SendQuery("echo x");
-        session.Reactor.Post(CountLoopTurns);
+        session.Reactor.Post(CountIterations);
         world.Run();
         client.ReadResponse();
 
         client.SendQuery("sleep 60000");
-        session.Reactor.Post(CancelInLastTurn);
+        session.Reactor.Post(CancelInLastIteration);
         world.Run();
         Assert.Equal("57014", client.ReadResponse().SqlState);
         world.AssertClean();
 
         // Counts the reactor's loop iterations until the session has read a query.
-        void CountLoopTurns()
+        void CountIterations()
         {
             if (session.State != ClientState.Idle)
                 return;
-            turns++;
-            session.Reactor.Post(CountLoopTurns);
+            loopIterations++;
+            session.Reactor.Post(CountIterations);
         }
 
         // Cancels in the last iteration, when the query has arrived but is still unread.
-        void CancelInLastTurn()
+        void CancelInLastIteration()
         {
-            if (--turns > 1)
-                session.Reactor.Post(CancelInLastTurn);
+            if (--loopIterations > 1)
+                session.Reactor.Post(CancelInLastIteration);
             else
                 _ = CancelRequest.CancelAsync(host, session);
         }
@@ -96,10 +96,10 @@ public sealed class CancelTests
     [Theory]
     [InlineData(5)]
     [InlineData(256)]
-    public async Task Long_keys_of_the_database_are_given_back_to_it_as_they_are(int length)
+    public async Task A_long_server_cancel_key_is_sent_back_unchanged(int length)
     {
         await using var world = World.Start();
-        world.Database.KeyLength = length;
+        world.Database.CancelKeyLength = length;
         var client = world.Login();
         Assert.Equal(4, client.CancelKey.Length);
         client.SendQuery("sleep 60000");
@@ -129,7 +129,7 @@ public sealed class CancelTests
     }
 
     [Fact]
-    public async Task A_client_that_runs_nothing_is_not_cancelled_in_the_database()
+    public async Task A_cancel_request_for_an_idle_client_is_not_forwarded()
     {
         await using var world = World.Start();
         var client = world.Login();
@@ -167,7 +167,7 @@ public sealed class CancelTests
     public async Task A_late_cancel_never_hits_the_next_client(int reactors)
     {
         await using var world = World.Start(
-            new WorldOptions { Reactors = reactors, Settings = "default_pool_size = 1" }
+            new WorldOptions { ReactorCount = reactors, Settings = "default_pool_size = 1" }
         );
         world.Database.CancelDelay = TimeSpan.FromSeconds(2);
         var (one, two) = (world.Login(), world.Login());
@@ -180,7 +180,7 @@ public sealed class CancelTests
         // The first query has its response, but no other client may use the server until the database has closed the
         // cancel connection.
         Assert.Equal("slept", one.ReadResponse().Row);
-        Assert.Equal(1, world.PoolStats().BeingCanceled);
+        Assert.Equal(1, world.PoolStats().BeingCanceledCount);
         Assert.Single(world.Database.GetExecuted("sleep"));
         world.AdvanceSeconds(10);
 
@@ -238,7 +238,7 @@ public sealed class CancelTests
 
         Assert.True(canceller.IsClosed);
         Assert.Equal("slept", client.ReadResponse().Row);
-        Assert.Equal(1, world.PoolStats().Idle);
+        Assert.Equal(1, world.PoolStats().IdleCount);
         world.AssertClean();
     }
 
@@ -264,10 +264,10 @@ public sealed class CancelTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task A_client_that_waits_has_its_query_cancelled_and_continues(int reactors)
+    public async Task A_queued_query_is_cancelled_and_its_client_stays_connected(int reactors)
     {
         await using var world = World.Start(
-            new WorldOptions { Reactors = reactors, Settings = "default_pool_size = 1" }
+            new WorldOptions { ReactorCount = reactors, Settings = "default_pool_size = 1" }
         );
         var (busy, waiting, next) = (world.Login(), world.Login(), world.Login());
         busy.SendQuery("sleep 1000");
@@ -375,15 +375,15 @@ public sealed class CancelTests
     {
         await using var world = World.Start();
         var client = world.Login();
-        var half = world.Connect();
-        half.SendBytes([0, 0, 0, 16, 4, 210, 22, 46, 0, 0]);
-        var wrongKey = world.Connect();
-        wrongKey.Send(output => FrontendMessages.WriteCancelRequest(output, client.ProcessId, new byte[200]));
+        var truncatedRequest = world.Connect();
+        truncatedRequest.SendBytes([0, 0, 0, 16, 4, 210, 22, 46, 0, 0]);
+        var overlongRequest = world.Connect();
+        overlongRequest.Send(output => FrontendMessages.WriteCancelRequest(output, client.ProcessId, new byte[200]));
         world.Run();
-        half.Abort();
+        truncatedRequest.Abort();
         world.Run();
 
-        Assert.True(wrongKey.IsClosed);
+        Assert.True(overlongRequest.IsClosed);
         Assert.Equal(1, world.Pooler.Host.ClientCount);
         world.AssertClean();
     }

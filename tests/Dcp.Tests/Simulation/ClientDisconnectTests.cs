@@ -35,10 +35,10 @@ public sealed class ClientDisconnectTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public async Task The_query_of_a_client_that_vanished_is_canceled_if_cancel_abandoned_is_set(int cancels)
+    public async Task The_query_of_a_client_that_vanished_is_canceled_if_cancel_abandoned_is_set(int cancelAbandoned)
     {
         await using var world = World.Start(
-            new WorldOptions { Databases = $"app = host=10.0.0.1 cancel_abandoned={cancels}" }
+            new WorldOptions { Databases = $"app = host=10.0.0.1 cancel_abandoned={cancelAbandoned}" }
         );
         var client = world.Login();
         client.SendQuery("sleep 60000");
@@ -46,14 +46,17 @@ public sealed class ClientDisconnectTests
         client.Abort();
         world.AdvanceSeconds(0.9);
 
-        Assert.Equal(cancels, world.Database.CancelCount);
-        Assert.Equal((cancels, 1 - cancels), (world.PoolStats().Idle, world.PoolStats().Active));
+        Assert.Equal(cancelAbandoned, world.Database.CancelCount);
+        Assert.Equal(
+            (cancelAbandoned, 1 - cancelAbandoned),
+            (world.PoolStats().IdleCount, world.PoolStats().ActiveCount)
+        );
         world.AssertClean();
     }
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task A_client_in_a_transaction_leaves_its_server_rolled_back(DisconnectKind kind)
+    public async Task A_disconnect_in_a_transaction_rolls_back_and_keeps_the_server(DisconnectKind kind)
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, other) = (world.Login(), world.Login());
@@ -148,7 +151,7 @@ public sealed class ClientDisconnectTests
     }
 
     [Fact]
-    public async Task A_client_that_disconnects_while_its_server_is_opened_leaves_it_to_the_next()
+    public async Task A_server_opened_for_a_disconnected_client_goes_to_the_next_client()
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, other) = (world.Login(), world.Login());
@@ -158,7 +161,7 @@ public sealed class ClientDisconnectTests
         world.Run();
         one.Abort();
         world.AdvanceSeconds(2);
-        Assert.Equal(1, world.PoolStats().Idle);
+        Assert.Equal(1, world.PoolStats().IdleCount);
 
         Assert.Equal("other", other.Execute("echo other").Row);
         Assert.Equal(2, world.Database.LoginCount);
@@ -166,9 +169,9 @@ public sealed class ClientDisconnectTests
     }
 
     [Fact]
-    public async Task A_client_that_disconnects_during_a_server_handoff_leaves_it_to_the_next()
+    public async Task After_a_disconnect_during_a_handoff_the_server_goes_to_the_next_client()
     {
-        await using var world = World.Start(new WorldOptions { Reactors = 2, Settings = "default_pool_size = 1" });
+        await using var world = World.Start(new WorldOptions { ReactorCount = 2, Settings = "default_pool_size = 1" });
         var (one, two, three) = (world.Login(), world.Login(), world.Login());
         one.SendQuery("sleep 10");
         world.Run();
@@ -211,7 +214,7 @@ public sealed class ClientDisconnectTests
         }
 
         Assert.Equal(0, world.Pooler.Host.ClientCount);
-        Assert.Equal(1, world.PoolStats().Idle);
+        Assert.Equal(1, world.PoolStats().IdleCount);
         world.AssertClean();
     }
 

@@ -74,11 +74,11 @@ public sealed class ClientLifetimeExpiryTests
         world.AdvanceSeconds(799);
         Assert.DoesNotContain(clients, client => client.IsClosed);
         List<int> closedPerInterval = [];
-        for (var tenth = 0; tenth < 10; tenth++)
+        for (var interval = 0; interval < 10; interval++)
         {
-            var before = clients.Count(client => client.IsClosed);
+            var closedBefore = clients.Count(client => client.IsClosed);
             world.AdvanceSeconds(20.2);
-            closedPerInterval.Add(clients.Count(client => client.IsClosed) - before);
+            closedPerInterval.Add(clients.Count(client => client.IsClosed) - closedBefore);
         }
 
         Assert.All(closedPerInterval, count => Assert.InRange(count, 2, 6));
@@ -87,7 +87,7 @@ public sealed class ClientLifetimeExpiryTests
     }
 
     [Fact]
-    public async Task A_client_that_would_lose_its_session_s_state_stays()
+    public async Task A_pinned_client_stays_connected()
     {
         await using var world = World.Start("client_lifetime = 10\ntransaction_state = pin");
         var (one, other) = (world.Login(), world.Login());
@@ -100,7 +100,7 @@ public sealed class ClientLifetimeExpiryTests
     }
 
     [Fact]
-    public async Task Clients_of_a_paused_database_stay()
+    public async Task Clients_of_a_paused_database_stay_connected()
     {
         await using var world = World.Start("client_lifetime = 10");
         var client = world.Login();

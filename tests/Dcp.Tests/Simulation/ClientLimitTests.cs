@@ -79,7 +79,7 @@ public sealed class ClientLimitTests
     }
 
     [Fact]
-    public async Task Ignoring_options_drops_unknown_options()
+    public async Task Ignore_startup_parameters_options_drops_unknown_options()
     {
         await using var world = World.Start("ignore_startup_parameters = options");
 
@@ -128,7 +128,7 @@ public sealed class ClientLimitTests
     [InlineData("transaction", "begin; sleep 60000; commit")]
     [InlineData("session", "sleep 60000")]
     [InlineData("session", "begin; sleep 60000; commit")]
-    public async Task Transaction_timeout_ends_a_transaction_that_is_one_message(string mode, string sql)
+    public async Task Transaction_timeout_ends_a_transaction_sent_as_a_single_request(string mode, string sql)
     {
         await using var world = World.Start(
             new WorldOptions { Settings = $"pool_mode = {mode}", UserEntries = "bob = transaction_timeout=5" }
@@ -193,7 +193,7 @@ public sealed class ClientLimitTests
         Assert.Equal("young", client.Execute("echo young").Row);
         Assert.Equal(1, world.Database.LoginCount);
         world.AdvanceSeconds(11);
-        Assert.Equal(1, world.PoolStats().Used);
+        Assert.Equal(1, world.PoolStats().NeedsCheckCount);
 
         Assert.Equal("anew", client.Execute("echo anew").Row);
         Assert.Equal(2, world.Database.LoginCount);
@@ -224,7 +224,7 @@ public sealed class ClientLimitTests
     }
 
     [Fact]
-    public async Task A_replication_client_has_a_server_of_its_own_that_counts_in_the_pool_and_ends_with_it()
+    public async Task A_replication_client_s_dedicated_server_counts_against_the_pool_size()
     {
         await using var world = World.Start("default_pool_size = 1");
         var regularClient = world.Login();
@@ -247,7 +247,7 @@ public sealed class ClientLimitTests
     }
 
     [Fact]
-    public async Task The_login_of_a_replication_client_that_the_database_rejects_is_a_failed_login()
+    public async Task A_rejected_replication_login_is_reported_as_login_failed()
     {
         await using var world = World.Start();
         world.Database.LoginError = ErrorFields.Fatal(

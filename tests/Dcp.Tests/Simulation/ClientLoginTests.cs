@@ -22,7 +22,7 @@ public sealed class ClientLoginTests
     [InlineData("plain", "wrong")]
     [InlineData("md5", "wrong")]
     [InlineData("scram-sha-256", "wrong")]
-    public async Task A_wrong_password_is_28P01(string method, string password)
+    public async Task A_wrong_password_is_rejected_with_28P01(string method, string password)
     {
         await using var world = World.Start($"auth_type = {method}");
         var client = world.Connect();
@@ -38,7 +38,7 @@ public sealed class ClientLoginTests
     [Theory]
     [InlineData("plain")]
     [InlineData("md5")]
-    public async Task An_empty_password_is_28P01(string method)
+    public async Task An_empty_password_is_rejected_with_28P01(string method)
     {
         await using var world = World.Start($"auth_type = {method}");
         var client = world.Connect();
@@ -66,20 +66,20 @@ public sealed class ClientLoginTests
     }
 
     [Fact]
-    public async Task An_unknown_database_is_3D000_after_authentication_and_28P01_otherwise()
+    public async Task An_unknown_database_is_revealed_only_after_authentication()
     {
         await using var world = World.Start("auth_type = md5");
         Assert.Equal("3D000", world.BeginLogin("alice", "nowhere").FatalError?.SqlState);
-        var unknownClient = world.Connect();
-        unknownClient.LogIn("alice", "nowhere", "wrong");
+        var wrongPasswordClient = world.Connect();
+        wrongPasswordClient.LogIn("alice", "nowhere", "wrong");
         world.Run();
 
-        Assert.Equal("28P01", unknownClient.FatalError?.SqlState);
+        Assert.Equal("28P01", wrongPasswordClient.FatalError?.SqlState);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Any_database_may_be_asked_for_when_there_is_a_fallback()
+    public async Task The_fallback_entry_accepts_any_database_name()
     {
         await using var world = World.Start(new WorldOptions { Databases = "* = host=10.0.0.1" });
         world.Login("alice", "whatever").Execute("echo in");
@@ -134,7 +134,7 @@ public sealed class ClientLoginTests
     }
 
     [Fact]
-    public async Task A_huge_password_is_rejected_before_memory_is_taken()
+    public async Task A_huge_password_is_rejected_before_memory_is_allocated()
     {
         await using var world = World.Start("auth_type = md5");
         var client = world.Connect();
@@ -154,7 +154,7 @@ public sealed class ClientLoginTests
             world.Login().Terminate();
         world.Run();
 
-        Assert.Equal(1, world.Pooler.Host.LoginOptions.Cache.Derivations);
+        Assert.Equal(1, world.Pooler.Host.LoginOptions.KeyCache.DerivationCount);
         world.AssertClean();
     }
 }

@@ -12,7 +12,7 @@ public sealed class CockroachSessionTests
     private const string FollowerReadsSetting = "default_transaction_use_follower_reads";
 
     [Fact]
-    public async Task In_session_pooling_the_next_client_finds_nothing_of_the_last_one()
+    public async Task In_session_pooling_no_state_leaks_to_the_next_client()
     {
         await using var world = Start("pool_mode = session");
         var one = world.Login();
@@ -62,7 +62,7 @@ public sealed class CockroachSessionTests
     }
 
     [Fact]
-    public async Task A_server_with_a_temporary_table_is_closed_even_after_they_are_disabled()
+    public async Task A_server_with_a_temp_table_is_closed_even_after_temp_tables_are_disabled()
     {
         await using var world = Start("pool_mode = session");
         var one = world.Login();

@@ -7,7 +7,7 @@ namespace Dcp.Tests.Simulation;
 public sealed class ContainedErrorTests
 {
     [Fact]
-    public async Task A_login_to_the_database_that_fails_by_an_exception_leaks_no_pool_slot()
+    public async Task An_exception_in_a_server_login_leaks_no_pool_slot()
     {
         await using var world = World.Start("default_pool_size = 1");
         var registry = world.Pooler.Host.Registry;
@@ -22,7 +22,7 @@ public sealed class ContainedErrorTests
         Assert.Equal("fine", world.Login().Execute("echo fine").Row);
         Assert.Equal(1, registry.Databases.Single(database => database.Name == "app").ServerLimit.Count);
         Assert.All(world.Pools.GetTargets(registry.FindOrCreate("app")!).Members, member =>
-            Assert.Equal(1, member.ActiveCount)
+            Assert.Equal(1, member.ConnectionCount)
         );
     }
 
@@ -44,9 +44,9 @@ public sealed class ContainedErrorTests
     {
         await using var world = World.Start();
         var (one, two) = (world.Login(), world.Login());
-        var first = world.Pooler.Host.CancelKeys.Find(one.ProcessId, one.CancelKey.Span);
-        world.Pooler.Host.Stop(Dcp.Server.Session.StopRequest.Killed, session =>
-            session == first ? throw new InvalidOperationException("a fault") : false
+        var faultySession = world.Pooler.Host.CancelKeys.Find(one.ProcessId, one.CancelKey.Span);
+        world.Pooler.Host.StopSessions(Dcp.Server.Session.StopRequest.Killed, session =>
+            session == faultySession ? throw new InvalidOperationException("a fault") : false
         );
         world.Run();
 

@@ -16,12 +16,12 @@ public sealed class ControlTests
         one.Execute("begin");
         PoolSet.Pause(world.Pooler.Host.Registry.Databases);
         world.Run();
-        Assert.Equal((1, 0), (world.PoolStats().Active, world.PoolStats().Idle));
+        Assert.Equal((1, 0), (world.PoolStats().ActiveCount, world.PoolStats().IdleCount));
         two.SendQuery("echo two");
-        var late = world.BeginLogin("bob");
+        var lateClient = world.BeginLogin("bob");
         world.AdvanceSeconds(10);
         Assert.Equal(0, two.ResponseCount);
-        Assert.False(late.IsLoggedIn);
+        Assert.False(lateClient.IsLoggedIn);
         Assert.Equal("mine", one.Execute("echo mine").Row);
         one.Execute("commit");
         Assert.Empty(world.PoolStats().Servers);
@@ -31,7 +31,7 @@ public sealed class ControlTests
         world.Run();
 
         Assert.Equal("two", two.ReadResponse().Row);
-        Assert.True(late.IsLoggedIn);
+        Assert.True(lateClient.IsLoggedIn);
         Assert.Equal("three", three.Execute("echo three").Row);
         world.AssertClean();
     }
@@ -65,7 +65,7 @@ public sealed class ControlTests
     }
 
     [Fact]
-    public async Task Pause_of_one_database_leaves_the_others()
+    public async Task Pausing_one_database_does_not_affect_the_others()
     {
         await using var world = World.Start();
         var (paused, unpaused) = (world.Login("alice", "app"), world.Login("alice", "other"));
@@ -108,12 +108,12 @@ public sealed class ControlTests
         foreach (var client in clients)
             client.SendQuery("sleep 10");
         world.AdvanceSeconds(1);
-        Assert.Equal(4, world.PoolStats().Idle);
+        Assert.Equal(4, world.PoolStats().IdleCount);
 
         world.Reload(new WorldOptions { Settings = "default_pool_size = 3" });
         world.AdvanceSeconds(2);
 
-        Assert.Equal(3, world.PoolStats().Idle);
+        Assert.Equal(3, world.PoolStats().IdleCount);
         world.AssertClean();
     }
 
@@ -121,14 +121,14 @@ public sealed class ControlTests
     public async Task A_database_removed_from_the_file_closes_its_clients_and_servers()
     {
         await using var world = World.Start();
-        var (idle, busy, waiting, elsewhere) = (
+        var (idle, busy, waiting, otherDatabaseClient) = (
             world.Login(),
             world.Login(),
             world.Login("bob"),
             world.Login("alice", "other")
         );
         idle.Execute("echo warm");
-        elsewhere.Execute("echo warm");
+        otherDatabaseClient.Execute("echo warm");
         busy.Execute("begin");
         world.Database.LoginDelay = TimeSpan.FromSeconds(1);
         waiting.SendQuery("echo never");
@@ -137,7 +137,7 @@ public sealed class ControlTests
         world.AdvanceSeconds(2);
 
         Assert.All([idle, busy, waiting], client => Assert.Equal("database removed", client.FatalError?.Message));
-        Assert.Equal("well", elsewhere.Execute("echo well").Row);
+        Assert.Equal("well", otherDatabaseClient.Execute("echo well").Row);
         Assert.Equal("3D000", world.BeginLogin().FatalError?.SqlState);
         Assert.Single(world.Database.Backends);
         world.AssertClean();
@@ -147,7 +147,7 @@ public sealed class ControlTests
     public async Task Servers_of_a_database_that_has_moved_are_replaced_when_they_are_free()
     {
         await using var world = World.Start();
-        Scripted.ScriptedDatabase moved = new(
+        Scripted.ScriptedDatabase newHost = new(
             world.Network,
             new System.Net.IPEndPoint(System.Net.IPAddress.Parse("10.0.0.2"), 5432)
         );
@@ -159,7 +159,7 @@ public sealed class ControlTests
 
         Assert.Single(world.Database.Backends);
         Assert.Equal("new", idle.Execute("echo new").Row);
-        Assert.Equal(["new"], moved.GetExecuted("echo").Select(text => text[5..]));
+        Assert.Equal(["new"], newHost.GetExecuted("echo").Select(text => text[5..]));
         busy.Execute("commit");
         Assert.Empty(world.Database.Backends);
         Assert.Equal("new", busy.Execute("echo new").Row);
@@ -167,7 +167,7 @@ public sealed class ControlTests
     }
 
     [Fact]
-    public async Task A_file_with_an_error_changes_nothing()
+    public async Task A_reload_of_an_invalid_config_changes_nothing()
     {
         await using var world = World.Start("default_pool_size = 2");
         var client = world.Login();
@@ -193,15 +193,15 @@ public sealed class ControlTests
         Assert.Null(world.TryConnect());
         one.Terminate();
         world.AdvanceSeconds(5);
-        Assert.False(world.Pooler.Ended.IsCompleted);
+        Assert.False(world.Pooler.ShutdownTask.IsCompleted);
         two.Terminate();
         world.AdvanceSeconds(1);
 
-        Assert.True(world.Pooler.Ended.IsCompleted);
+        Assert.True(world.Pooler.ShutdownTask.IsCompleted);
     }
 
     [Fact]
-    public async Task A_shutdown_that_waits_for_servers_gives_out_no_more_of_them()
+    public async Task A_shutdown_that_waits_for_servers_rejects_new_transactions()
     {
         await using var world = World.Start("default_pool_size = 1");
         var (idle, busy, waiting) = (world.Login(), world.Login(), world.Login());
@@ -217,12 +217,12 @@ public sealed class ControlTests
         Assert.Equal("57P01", idle.FatalError?.SqlState);
         Assert.Null(world.TryConnect());
         Assert.Equal("mine", busy.Execute("echo mine").Row);
-        Assert.False(world.Pooler.Ended.IsCompleted);
+        Assert.False(world.Pooler.ShutdownTask.IsCompleted);
         Assert.Equal("COMMIT", busy.Execute("commit").Tag);
         world.AdvanceSeconds(1);
 
         Assert.Equal("57P01", busy.FatalError?.SqlState);
-        Assert.True(world.Pooler.Ended.IsCompleted);
+        Assert.True(world.Pooler.ShutdownTask.IsCompleted);
     }
 
     [Fact]
@@ -235,7 +235,7 @@ public sealed class ControlTests
         world.AdvanceSeconds(2);
 
         Assert.Equal("fine", client.Execute("echo fine").Row);
-        Assert.False(world.Pooler.Ended.IsCompleted);
+        Assert.False(world.Pooler.ShutdownTask.IsCompleted);
     }
 
     [Theory]
@@ -253,7 +253,7 @@ public sealed class ControlTests
         world.Pooler.Shutdown(ShutdownMode.WaitForServers);
         world.AdvanceSeconds(2);
 
-        Assert.True(world.Pooler.Ended.IsCompleted);
+        Assert.True(world.Pooler.ShutdownTask.IsCompleted);
         // No error is sent in mid-message: the client would read it as replication data.
         Assert.Equal(missingBytes == 0 ? "57P01" : null, client.FatalError?.SqlState);
         Assert.Equal(missingBytes > 0, client.HasPartialMessage(7));
@@ -269,7 +269,7 @@ public sealed class ControlTests
         world.Pooler.Shutdown(ShutdownMode.Immediate);
         world.AdvanceSeconds(1);
 
-        Assert.True(world.Pooler.Ended.IsCompleted);
+        Assert.True(world.Pooler.ShutdownTask.IsCompleted);
         Assert.Equal("57P01", idle.FatalError?.SqlState);
         Assert.Equal("57P01", busy.FatalError?.SqlState);
     }
@@ -284,23 +284,23 @@ public sealed class ControlTests
         world.Pooler.Shutdown(ShutdownMode.WaitForClients);
         world.AdvanceSeconds(1);
 
-        Assert.True(world.Pooler.Ended.IsCompleted);
+        Assert.True(world.Pooler.ShutdownTask.IsCompleted);
         Assert.Equal("57P01", client.FatalError?.SqlState);
     }
 
     [Fact]
-    public async Task A_file_that_cannot_be_used_is_a_problem_until_a_reload_works()
+    public async Task An_invalid_config_is_listed_as_a_problem_until_a_reload_succeeds()
     {
         await using var world = World.Start();
 
         Assert.NotNull(world.Reload(new WorldOptions { Settings = "pool_mode = transactoin" }));
         var problem = Assert.Single(world.Pooler.Log.Problems.All);
-        Assert.Equal((ProblemKind.Config, null), (problem.Kind, problem.Until));
+        Assert.Equal((ProblemKind.Config, null), (problem.Kind, problem.EndedAt));
         Assert.Contains("transactoin", problem.Text, StringComparison.Ordinal);
         Assert.Equal("well", world.Login().Execute("echo well").Row);
 
         Assert.Null(world.Reload(new WorldOptions()));
-        Assert.NotNull(Assert.Single(world.Pooler.Log.Problems.All).Until);
+        Assert.NotNull(Assert.Single(world.Pooler.Log.Problems.All).EndedAt);
         world.AssertClean();
     }
 }

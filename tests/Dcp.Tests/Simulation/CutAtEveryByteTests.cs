@@ -6,11 +6,12 @@ namespace Dcp.Tests.Simulation;
 
 /// <summary>
 /// Cuts the server connection at every byte of a read, a single write and a transaction. No write may be applied twice,
-/// and every response must be true. In the scripted database, <c>notify</c> is a write whose commits are counted.
+/// and every response must match what was committed. In the scripted database, <c>notify</c> is a write whose commits
+/// are counted.
 /// </summary>
 public sealed class CutAtEveryByteTests
 {
-    private const string Read = "values read 0 2 3";
+    private const string ReadSql = "values read 0 2 3";
 
     public enum Protocol
     {
@@ -49,17 +50,17 @@ public sealed class CutAtEveryByteTests
             {
                 Databases = $"app = host=10.0.0.1 pool_size=1 retry_transactions={retries}",
                 Seed = seed,
-                WrapTransport = network => new FaultTransport(network, Choose),
+                WrapTransport = network => new FaultTransport(network, ChooseFaultPlan),
             }
         );
         Application application = new(world, protocol, expectsReplay: retries > 0);
-        Func<int, FaultPlan>[] cuts =
+        Func<int, FaultPlan>[] cutPlanFactories =
         [
-            offset => new() { CutAfterOutput = offset },
-            offset => new() { CutAfterInput = offset },
+            offset => new() { CutAfterOutputBytes = offset },
+            offset => new() { CutAfterInputBytes = offset },
         ];
 
-        foreach (var cut in cuts)
+        foreach (var createCutPlan in cutPlanFactories)
         {
             var offset = 0;
             do
@@ -67,7 +68,7 @@ public sealed class CutAtEveryByteTests
                 application.Connect();
                 world.Pools.All.Single().CloseAll("test");
                 world.Run();
-                (nextPlan, connectionCount) = (cut(++offset), 0);
+                (nextPlan, connectionCount) = (createCutPlan(++offset), 0);
                 application.Run(nextPlan.ToString());
                 Assert.True(offset < 3000, "the connection never outlasts the application");
             } while (connectionCount > 1 || world.PoolStats().Servers.Count == 0);
@@ -77,7 +78,7 @@ public sealed class CutAtEveryByteTests
         Assert.True(application.InDoubtCommitCount > 0, "no write was committed without its confirmation");
         world.AssertClean();
 
-        FaultPlan Choose(FaultConnectionInfo connection) =>
+        FaultPlan ChooseFaultPlan(FaultConnectionInfo connection) =>
             !connection.IsAccepted && connectionCount++ == 0 ? nextPlan : FaultPlan.None;
     }
 
@@ -85,7 +86,7 @@ public sealed class CutAtEveryByteTests
     {
         private SimClient? _client;
         private int _statementCount;
-        private string _fault = "";
+        private string _faultDescription = "";
 
         internal int InDoubtCommitCount { get; private set; }
 
@@ -99,32 +100,35 @@ public sealed class CutAtEveryByteTests
 
         internal void Run(string fault)
         {
-            _fault = fault;
+            _faultDescription = fault;
             world.Database.Notifications.Clear();
-            Check(Execute(Read), mayCommit: false);
-            Check(Execute("notify log, 'single'"), mayCommit: true, "single");
+            AssertOutcome(Execute(ReadSql), mayCommit: false);
+            AssertOutcome(Execute("notify log, 'single'"), mayCommit: true, "single");
 
             var error = Execute("begin", "notify log, 'first'")
                 ?? Execute("show app.tenant")
                 ?? Execute("notify log, 'second'");
-            Check(error ?? Execute("commit"), mayCommit: error is null, "first", "second");
+            AssertOutcome(error ?? Execute("commit"), mayCommit: error is null, "first", "second");
             if (error is not null)
                 Execute("rollback");
         }
 
-        private void Check(ErrorFields? error, bool mayCommit, params string[] writes)
+        private void AssertOutcome(ErrorFields? error, bool mayCommit, params string[] writes)
         {
             world.Run();
-            string[] committed = [.. world.Database.Notifications.Select(write => write.Payload)];
+            string[] committedWrites = [.. world.Database.Notifications.Select(write => write.Payload)];
             world.Database.Notifications.Clear();
-            var isUnknown = error?.SqlState == SqlState.TransactionResolutionUnknown;
-            var shouldCommit = error is null || (isUnknown && committed.Length > 0);
+            var isOutcomeUnknown = error?.SqlState == SqlState.TransactionResolutionUnknown;
+            var shouldCommit = error is null || (isOutcomeUnknown && committedWrites.Length > 0);
             Assert.True(
-                committed.SequenceEqual(shouldCommit ? writes : []),
-                $"{_fault}: [{string.Join(' ', committed)}] committed after {error?.ToString() ?? "success"}"
+                committedWrites.SequenceEqual(shouldCommit ? writes : []),
+                $"{_faultDescription}: [{string.Join(' ', committedWrites)}] committed after {error?.ToString() ?? "success"}"
             );
-            Assert.True(!expectsReplay || error is null || (mayCommit && isUnknown), $"{_fault}: avoidable {error}");
-            InDoubtCommitCount += isUnknown && committed.Length > 0 ? 1 : 0;
+            Assert.True(
+                !expectsReplay || error is null || (mayCommit && isOutcomeUnknown),
+                $"{_faultDescription}: avoidable {error}"
+            );
+            InDoubtCommitCount += isOutcomeUnknown && committedWrites.Length > 0 ? 1 : 0;
         }
 
         /// <summary>Runs the statements, and returns the first error.</summary>
@@ -150,13 +154,13 @@ public sealed class CutAtEveryByteTests
 
             string[] rows = statements[^1] switch
             {
-                Read => ["xxx", "xxx"],
+                ReadSql => ["xxx", "xxx"],
                 "show app.tenant" => ["7"],
                 _ => [],
             };
             Assert.Equal(rows, responses[^1].Rows);
             Assert.Equal(statements.Length, responses.Sum(response => response.Tags.Count));
-            Assert.True(statements is not ["commit"] || responses[0].Tag == "COMMIT", _fault);
+            Assert.True(statements is not ["commit"] || responses[0].Tag == "COMMIT", _faultDescription);
             return null;
         }
 

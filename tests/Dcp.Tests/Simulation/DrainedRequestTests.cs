@@ -79,25 +79,25 @@ public sealed class DrainedRequestTests
     }
 
     [Fact]
-    public async Task Prepared_statements_follow_a_moved_request()
+    public async Task Prepared_statements_still_work_after_a_retry_on_another_node()
     {
         await using NodePair nodes = new("inter=60s");
         nodes.OccupyServers(8);
         SimClient[] clients = [.. Enumerable.Range(0, 8).Select(_ => nodes.World.Login())];
         foreach (var client in clients)
-            SendPrepared(client, "known", "echo $1", parses: true, "before");
+            SendPrepared(client, "known", "echo $1", withParse: true, "before");
         nodes.World.AdvanceSeconds(1);
         foreach (var client in clients)
             Assert.Equal("before", client.ReadResponse().Row);
 
         nodes.World.Database.DrainError = s_shutdownError;
         for (var i = 0; i < clients.Length; i++)
-            SendPrepared(clients[i], i % 2 == 0 ? "known" : "new", "echo $1", parses: i % 2 != 0, $"p{i}");
+            SendPrepared(clients[i], i % 2 == 0 ? "known" : "new", "echo $1", withParse: i % 2 != 0, $"p{i}");
         nodes.World.AdvanceSeconds(1);
         for (var i = 0; i < clients.Length; i++)
             Assert.Equal($"p{i}", clients[i].ReadResponse().Row);
         for (var i = 0; i < clients.Length; i++)
-            SendPrepared(clients[i], i % 2 == 0 ? "known" : "new", "", parses: false, $"q{i}");
+            SendPrepared(clients[i], i % 2 == 0 ? "known" : "new", "", withParse: false, $"q{i}");
         nodes.World.AdvanceSeconds(1);
         for (var i = 0; i < clients.Length; i++)
             Assert.Equal($"q{i}", clients[i].ReadResponse().Row);
@@ -105,12 +105,12 @@ public sealed class DrainedRequestTests
     }
 
     /// <summary>
-    /// The pooler applies a client's own settings first: if the server is lost during that, it has not executed
-    /// anything for the client.
+    /// The pooler applies a client's own settings first: a server that is lost at that point has executed nothing for
+    /// the client.
     /// </summary>
     [Fact]
     [WholeMessages("The shutdown error must arrive before the request is sent.")]
-    public async Task A_server_that_is_lost_while_it_is_prepared_does_not_affect_the_client()
+    public async Task A_server_lost_while_the_client_s_settings_are_applied_causes_no_error()
     {
         await using NodePair nodes = new("inter=60s retry_drained=0");
         nodes.OccupyServers(8);
@@ -130,7 +130,7 @@ public sealed class DrainedRequestTests
     [Theory]
     [InlineData("echo begun; die")]
     [InlineData("die")]
-    public async Task A_request_that_a_node_has_begun_or_that_every_node_ends_fails_for_the_client(string sql)
+    public async Task A_request_fails_if_it_was_partly_executed_or_every_node_aborts_it(string sql)
     {
         await using NodePair nodes = new("");
         var client = nodes.World.Login();
@@ -182,7 +182,7 @@ public sealed class DrainedRequestTests
     }
 
     [Fact]
-    public async Task A_request_with_another_one_behind_it_is_not_moved()
+    public async Task A_pipelined_request_is_not_retried_on_another_node()
     {
         await using NodePair nodes = new("inter=60s");
         var client = nodes.World.Login();
@@ -209,15 +209,15 @@ public sealed class DrainedRequestTests
         var client = nodes.World.Login();
         client.SendQuery("update one 30");
         nodes.World.AdvanceSeconds(0.2);
-        var nodeIndex = nodes.World.Database.Conflicts.ContainsKey("one") ? 0 : 1;
-        var (current, otherNode) =
+        var nodeIndex = nodes.World.Database.AttemptCounts.ContainsKey("one") ? 0 : 1;
+        var (currentNode, otherNode) =
             nodeIndex == 0 ? (nodes.World.Database, nodes.Second) : (nodes.Second, nodes.World.Database);
         nodes.HealthResponses[nodeIndex] = NodePair.DrainingResponse;
         nodes.World.AdvanceSeconds(5);
 
         Assert.Equal("UPDATE 1", client.ReadResponse().Tag);
-        Assert.InRange(current.Conflicts["one"], 1, 29);
-        Assert.Equal(31, otherNode.Conflicts["one"]);
+        Assert.InRange(currentNode.AttemptCounts["one"], 1, 29);
+        Assert.Equal(31, otherNode.AttemptCounts["one"]);
         Assert.Equal((1, 1), (SumCounters(nodes).RequestRetries, SumCounters(nodes).RetriesSucceeded));
         nodes.World.AssertClean();
     }
@@ -231,26 +231,26 @@ public sealed class DrainedRequestTests
     public async Task A_retry_after_40001_that_gets_a_shutdown_error_moves_and_keeps_its_count(
         int failures,
         string? tag,
-        string? error
+        string? sqlState
     )
     {
         await using NodePair nodes = new("inter=60s", "retry_serialization = 5");
         var client = nodes.World.Login();
         client.SendQuery($"update one {failures}");
         nodes.World.AdvanceSeconds(0.003);
-        var isOnFirstNode = nodes.World.Database.Conflicts.ContainsKey("one");
-        var (current, otherNode) = isOnFirstNode
+        var isOnFirstNode = nodes.World.Database.AttemptCounts.ContainsKey("one");
+        var (currentNode, otherNode) = isOnFirstNode
             ? (nodes.World.Database, nodes.Second)
             : (nodes.Second, nodes.World.Database);
-        var before = current.Conflicts["one"];
-        Assert.InRange(before, 1, 2);
-        current.DrainError = s_shutdownError;
+        var attemptsBefore = currentNode.AttemptCounts["one"];
+        Assert.InRange(attemptsBefore, 1, 2);
+        currentNode.DrainError = s_shutdownError;
         nodes.World.AdvanceSeconds(5);
 
         var response = client.ReadResponse();
-        Assert.Equal((tag, error), (response.SqlState is null ? response.Tag : null, response.SqlState));
-        Assert.Equal(before, current.Conflicts["one"]);
-        Assert.Equal(Math.Min(failures + 1, 6 - before), otherNode.Conflicts["one"]);
+        Assert.Equal((tag, sqlState), (response.SqlState is null ? response.Tag : null, response.SqlState));
+        Assert.Equal(attemptsBefore, currentNode.AttemptCounts["one"]);
+        Assert.Equal(Math.Min(failures + 1, 6 - attemptsBefore), otherNode.AttemptCounts["one"]);
         Assert.Equal(1, SumCounters(nodes).RequestRetries);
         nodes.World.AssertClean();
     }
@@ -267,26 +267,26 @@ public sealed class DrainedRequestTests
             if (i % 2 == 0)
                 clients[i].SendQuery($"update c{i} 2");
             else
-                SendPrepared(clients[i], "mine", $"update c{i} $1", parses: true, "2");
+                SendPrepared(clients[i], "mine", $"update c{i} $1", withParse: true, "2");
         }
 
         nodes.World.AdvanceSeconds(5);
         for (var i = 0; i < clients.Length; i++)
         {
             Assert.Equal("UPDATE 1", clients[i].ReadResponse().Tag);
-            Assert.Equal(3, nodes.Second.Conflicts[$"c{i}"]);
+            Assert.Equal(3, nodes.Second.AttemptCounts[$"c{i}"]);
         }
 
-        Assert.Empty(nodes.World.Database.Conflicts);
+        Assert.Empty(nodes.World.Database.AttemptCounts);
         Assert.InRange(SumCounters(nodes).RequestRetries, 1, 4);
         Assert.Equal((16, 8), (SumCounters(nodes).StatementRetries, SumCounters(nodes).RetriesSucceeded));
         nodes.World.AssertClean();
     }
 
-    private static void SendPrepared(SimClient client, string name, string sql, bool parses, string value) =>
+    private static void SendPrepared(SimClient client, string name, string sql, bool withParse, string value) =>
         client.Send(output =>
         {
-            if (parses)
+            if (withParse)
                 FrontendMessages.WriteParse(output, name, sql);
             FrontendMessages.WriteBind(output, "", name, [], [System.Text.Encoding.UTF8.GetBytes(value)], []);
             FrontendMessages.WriteExecute(output, ""u8);

@@ -8,7 +8,7 @@ namespace Dcp.Tests.Simulation;
 /// <summary>Entries of [databases] with addresses of their own (<c>listen</c>).</summary>
 public sealed class EntryListenTests
 {
-    private const string Entries =
+    private const string DatabaseEntries =
         "app = host=10.0.0.1\napp_ro = host=10.0.0.1 dbname=app listen=*:5001\n"
         + "other = host=10.0.0.1\nother_ro = host=10.0.0.1 dbname=other listen=*:5001,10.0.0.9:5002";
 
@@ -19,11 +19,11 @@ public sealed class EntryListenTests
     [InlineData(5001, "app_ro", "app_ro")]
     [InlineData(5001, "other", "other_ro")]
     [InlineData(5002, "other", "other_ro")]
-    public async Task The_address_chooses_the_entry_of_a_database(int port, string requested, string entry)
+    public async Task The_address_chooses_the_entry_of_a_database(int port, string requestedDatabase, string entry)
     {
-        await using var world = Start(Entries);
+        await using var world = Start(DatabaseEntries);
         world.PoolerEndPoint = EndPointAt(port);
-        Assert.Equal("well", world.Login("alice", requested).Execute("echo well").Row);
+        Assert.Equal("well", world.Login("alice", requestedDatabase).Execute("echo well").Row);
         Assert.Equal(entry, Assert.Single(world.Pools.All).Database.Name);
         world.AssertClean();
     }
@@ -37,16 +37,16 @@ public sealed class EntryListenTests
     public async Task A_wildcard_entry_can_have_its_own_addresses(
         string entries,
         int port,
-        string requested,
+        string requestedDatabase,
         string entry,
         string database
     )
     {
         await using var world = Start(entries);
         world.PoolerEndPoint = EndPointAt(port);
-        world.Login("alice", requested);
-        var found = Assert.Single(world.Pools.All).Database;
-        Assert.Equal((entry, database), (found.Name, found.Config.DbName));
+        world.Login("alice", requestedDatabase);
+        var resolvedDatabase = Assert.Single(world.Pools.All).Database;
+        Assert.Equal((entry, database), (resolvedDatabase.Name, resolvedDatabase.Config.DbName));
         world.AssertClean();
     }
 
@@ -55,20 +55,20 @@ public sealed class EntryListenTests
     {
         await using var world = Start("app = host=10.0.0.1\nother_ro = host=10.0.0.1 dbname=other listen=*:5001");
         world.PoolerEndPoint = EndPointAt(5001);
-        var rejected = world.BeginLogin("alice", "app").FatalError!;
-        Assert.Equal(("3D000", "no such database at this address: app"), (rejected.SqlState, rejected.Message));
+        var error = world.BeginLogin("alice", "app").FatalError!;
+        Assert.Equal(("3D000", "no such database at this address: app"), (error.SqlState, error.Message));
         world.AssertClean();
     }
 
     [Fact]
     public async Task The_console_and_cancel_requests_work_at_every_address()
     {
-        await using var world = Start(Entries, "admin_users = alice");
-        var main = world.PoolerEndPoint;
+        await using var world = Start(DatabaseEntries, "admin_users = alice");
+        var mainEndPoint = world.PoolerEndPoint;
         world.PoolerEndPoint = EndPointAt(5001);
         Assert.NotNull(world.Login("alice", "pgbouncer").Execute("show version").Row);
         var client = world.Login("bob");
-        world.PoolerEndPoint = main;
+        world.PoolerEndPoint = mainEndPoint;
         var other = world.Login("bob");
 
         client.SendQuery("sleep 60000");
@@ -86,10 +86,10 @@ public sealed class EntryListenTests
     public async Task HBA_rules_match_the_entry_and_PROXY_headers_work_at_its_address()
     {
         using TempFolder folder = new();
-        var rules = folder.Write("hba.conf", "host app_ro all 203.0.113.7/32 trust\nhost all all all reject");
+        var hbaPath = folder.Write("hba.conf", "host app_ro all 203.0.113.7/32 trust\nhost all all all reject");
         await using var world = Start(
-            Entries,
-            $"auth_type = hba\nauth_hba_file = {rules}\naccept_proxy_from = 10.0.0.0/24"
+            DatabaseEntries,
+            $"auth_type = hba\nauth_hba_file = {hbaPath}\naccept_proxy_from = 10.0.0.0/24"
         );
         world.PoolerEndPoint = EndPointAt(5001);
         Assert.True(LogIn("app").IsLoggedIn);
@@ -150,7 +150,7 @@ public sealed class EntryListenTests
     }
 
     [Fact]
-    public async Task An_address_that_is_taken_is_an_error_and_is_served_when_it_is_free()
+    public async Task An_address_in_use_is_logged_and_bound_once_it_is_free()
     {
         await using var world = Start("app = host=10.0.0.1");
         var blockingListener = world.Network.Listen(new IPEndPoint(IPAddress.Any, 5001), ListenSettings.Default, _ =>
@@ -178,7 +178,7 @@ public sealed class EntryListenTests
     [Fact]
     public async Task Clients_that_had_to_wait_before_their_login_get_the_entry_of_their_address()
     {
-        await using var world = Start(Entries);
+        await using var world = Start(DatabaseEntries);
         world.PoolerEndPoint = EndPointAt(5002);
         var host = world.Pooler.Host;
         host.DrainingAddresses.Begin(world.PoolerEndPoint.Address);
@@ -198,6 +198,6 @@ public sealed class EntryListenTests
     private static World Start(string databases, string settings = "") =>
         World.Start(new WorldOptions { Databases = databases, Settings = settings });
 
-    private static void Reload(World world, string extra) =>
-        Assert.Null(world.Reload(new WorldOptions { Databases = $"app = host=10.0.0.1\n{extra}" }));
+    private static void Reload(World world, string extraEntries) =>
+        Assert.Null(world.Reload(new WorldOptions { Databases = $"app = host=10.0.0.1\n{extraEntries}" }));
 }

@@ -12,16 +12,16 @@ namespace Dcp.Tests.Simulation;
 public sealed class FailoverTests
 {
     private const string CheckOptions = "check=query check_user=alice check_query='echo 1' inter=1s fall=2 rise=1";
-    private const string TwoHosts = $"host=10.0.0.1,10.0.0.2 target_session_attrs=read-write {CheckOptions}";
+    private const string TwoHostEntry = $"host=10.0.0.1,10.0.0.2 target_session_attrs=read-write {CheckOptions}";
 
     [Fact]
-    public async Task No_commit_is_confirmed_that_the_new_primary_does_not_have()
+    public async Task A_request_on_a_superseded_primary_fails_with_an_unknown_outcome()
     {
         await using var world = StartWithStandby(out var secondHost);
         var client = world.Login();
         client.SendQuery("sleep 20000");
         world.AdvanceSeconds(2);
-        world.Database.Stall(true);
+        world.Database.SetStalled(true);
         Promote(secondHost, 2);
         world.AdvanceSeconds(2);
         var error = client.ReadResponse().Error;
@@ -32,7 +32,7 @@ public sealed class FailoverTests
         Assert.Equal("new", client.Execute("echo new").Row);
 
         // The old primary resumes and still claims to be the primary.
-        world.Database.Stall(false);
+        world.Database.SetStalled(false);
         world.AdvanceSeconds(5);
         world.OccupyServers(4);
         Assert.Empty(world.Database.Backends);
@@ -54,7 +54,7 @@ public sealed class FailoverTests
         world.AdvanceSeconds(3);
         Assert.Equal([false, true], GetTargetStates(world).Select(target => target.IsUp));
 
-        Targets(world).TrySetAdmin("10.0.0.2", AdminState.Maint, null);
+        GetTargets(world).TrySetStateOrWeight("10.0.0.2", AdminState.Maint, null);
         world.AdvanceSeconds(2);
         Assert.Equal("in", world.Login().Execute("echo in").Row);
         Assert.Empty(secondHost.Backends);
@@ -86,7 +86,7 @@ public sealed class FailoverTests
     {
         await using var world = StartWithStandby(out var secondHost);
         world.OccupyServers(4);
-        var logins = world.Database.LoginCount;
+        var loginsBefore = world.Database.LoginCount;
 
         // As with a postmaster that hangs: new connections fail, and existing ones keep working.
         world.Database.StopListening();
@@ -98,7 +98,7 @@ public sealed class FailoverTests
             world.AdvanceSeconds(1);
         }
 
-        Assert.True(world.Database.LoginCount - logins <= 2, "only checks that were under way have logged in");
+        Assert.True(world.Database.LoginCount - loginsBefore <= 2, "only checks that were under way have logged in");
         Assert.Empty(secondHost.Backends);
 
         Promote(secondHost, 2);
@@ -111,11 +111,11 @@ public sealed class FailoverTests
     }
 
     [Fact]
-    public async Task A_frozen_primary_gets_no_more_requests_and_its_clients_wait_for_the_next()
+    public async Task A_frozen_primary_gets_no_more_requests_and_clients_wait_for_a_promotion()
     {
         await using var world = StartWithStandby(out var secondHost);
         world.OccupyServers(4);
-        world.Database.Stall(true);
+        world.Database.SetStalled(true);
         world.AdvanceSeconds(4);
         SimClient[] clients = [.. Enumerable.Range(0, 4).Select(_ => world.Login())];
         foreach (var client in clients)
@@ -123,16 +123,16 @@ public sealed class FailoverTests
         world.AdvanceSeconds(20);
         Assert.All(clients, client => Assert.Equal(0, client.ResponseCount));
         var problem = Assert.Single(world.Pooler.Log.Problems.All);
-        Assert.Equal((ProblemKind.Hosts, null), (problem.Kind, problem.Until));
+        Assert.Equal((ProblemKind.Hosts, null), (problem.Kind, problem.EndedAt));
         Assert.StartsWith("app: no host is read-write, 4 clients waiting, ", problem.Text, StringComparison.Ordinal);
         Assert.Equal(1, world.Log.Count("no host is read-write"));
 
         Promote(secondHost, 2);
         world.AdvanceSeconds(3);
         Assert.All(clients, client => Assert.Equal("in", client.ReadResponse().Row));
-        Assert.NotNull(Assert.Single(world.Pooler.Log.Problems.All).Until);
+        Assert.NotNull(Assert.Single(world.Pooler.Log.Problems.All).EndedAt);
         Assert.Equal(1, world.Log.Count("a host is available again"));
-        world.Database.Stall(false);
+        world.Database.SetStalled(false);
         SetRole(world.Database, isStandby: true);
         world.AssertClean();
     }
@@ -164,10 +164,10 @@ public sealed class FailoverTests
         SetRole(world.Database, isStandby: false);
         world.OccupyServers(1);
         world.AdvanceSeconds(2);
-        Assert.Equal("off", world.Login().Parameters[TargetRole.ReadOnlyParameter]);
-        world.Database.Defaults[TargetRole.ReadOnlyParameter] = "on";
+        Assert.Equal("off", world.Login().Parameters[TargetRole.DefaultReadOnlyParameter]);
+        world.Database.Defaults[TargetRole.DefaultReadOnlyParameter] = "on";
         world.AdvanceSeconds(1.2);
-        Assert.Equal("on", world.Login().Parameters[TargetRole.ReadOnlyParameter]);
+        Assert.Equal("on", world.Login().Parameters[TargetRole.DefaultReadOnlyParameter]);
         world.AssertClean();
     }
 
@@ -230,9 +230,9 @@ public sealed class FailoverTests
         Assert.Equal("in", reader.Execute("echo in").Row);
 
         // A client that logs in now knows that it is on a standby.
-        var late = world.Login();
-        Assert.Equal("25006", late.Execute("fail 25006").Error?.SqlState);
-        Assert.Equal("in", late.Execute("echo in").Row);
+        var lateClient = world.Login();
+        Assert.Equal("25006", lateClient.Execute("fail 25006").Error?.SqlState);
+        Assert.Equal("in", lateClient.Execute("echo in").Row);
         world.AssertClean();
     }
 
@@ -259,21 +259,21 @@ public sealed class FailoverTests
     private static string GetInHotStandbyAtLogin(World world)
     {
         var client = world.Login();
-        var reported = client.Parameters[TargetRole.HotStandbyParameter];
+        var inHotStandby = client.Parameters[TargetRole.HotStandbyParameter];
         client.Terminate();
         world.Run();
-        return reported;
+        return inHotStandby;
     }
 
-    private static TargetSet Targets(World world) =>
+    private static TargetSet GetTargets(World world) =>
         world.Pooler.Host.Registry.Databases.Single(database => database.Name == "app").Targets!;
 
-    private static IReadOnlyList<TargetState> GetTargetStates(World world) => Targets(world).Members;
+    private static IReadOnlyList<TargetState> GetTargetStates(World world) => GetTargets(world).Members;
 
     /// <summary>A primary on timeline 1, and a standby.</summary>
     private static World StartWithStandby(out ScriptedDatabase secondHost)
     {
-        var world = Start(TwoHosts, out secondHost);
+        var world = Start(TwoHostEntry, out secondHost);
         SetRole(world.Database, isStandby: false);
         world.Database.Schema.Timeline = 1;
         SetRole(secondHost, isStandby: true);
@@ -303,6 +303,6 @@ public sealed class FailoverTests
     private static void SetRole(ScriptedDatabase database, bool isStandby)
     {
         database.Defaults[TargetRole.HotStandbyParameter] = isStandby ? "on" : "off";
-        database.Defaults[TargetRole.ReadOnlyParameter] = "off";
+        database.Defaults[TargetRole.DefaultReadOnlyParameter] = "off";
     }
 }

@@ -7,7 +7,7 @@ namespace Dcp.Tests.Simulation;
 /// <summary>The commits that a read on a standby must see, and the cost of that guarantee.</summary>
 public sealed class FreshReadsTests
 {
-    private const string SessionConsistency = "statement reads_consistency=session";
+    private const string SessionConsistencyReads = "statement reads_consistency=session";
 
     [Fact]
     public async Task A_read_waits_for_a_commit_that_dcp_has_not_seen()
@@ -65,7 +65,7 @@ public sealed class FreshReadsTests
         Assert.Null(client.Execute(ReadSql).Error);
         Assert.Equal((2, 1), CountExecuted(world, standby, "values"));
 
-        // The next commit will be as slow, and so would each statement of a transaction.
+        // The next commit is expected to replay as slowly, which would delay each statement of a transaction.
         Assert.Null(client.Execute("begin read only").Error);
         Assert.Null(client.Execute("commit").Error);
         AdvanceWal(world.Database, 300);
@@ -81,12 +81,12 @@ public sealed class FreshReadsTests
         await using var world = Start("statement", out var standby);
         var clients = Enumerable.Range(0, 20).Select(_ => Login(world)).ToArray();
         Assert.All(clients, client => Assert.Null(client.Execute(ReadSql).Error));
-        var before = world.Database.Schema.WalPollCount;
+        var pollsBefore = world.Database.Schema.WalPollCount;
         foreach (var client in clients)
             client.SendQuery(ReadSql);
         world.Run();
         Assert.All(clients, client => Assert.Null(client.ReadResponse().Error));
-        Assert.InRange(world.Database.Schema.WalPollCount - before, 1, 2);
+        Assert.InRange(world.Database.Schema.WalPollCount - pollsBefore, 1, 2);
         Assert.Equal((0, 40), CountExecuted(world, standby, "values"));
         world.AssertClean();
     }
@@ -111,9 +111,9 @@ public sealed class FreshReadsTests
 
         int CountWalPolls(double seconds)
         {
-            var before = world.Database.Schema.WalPollCount;
+            var pollsBefore = world.Database.Schema.WalPollCount;
             world.AdvanceSeconds(seconds);
-            return world.Database.Schema.WalPollCount - before;
+            return world.Database.Schema.WalPollCount - pollsBefore;
         }
     }
 
@@ -145,14 +145,14 @@ public sealed class FreshReadsTests
     }
 
     [Fact]
-    public async Task A_transaction_does_not_wait_for_a_replay_that_it_may_hold_up()
+    public async Task A_transaction_does_not_wait_for_WAL_replay_that_it_may_be_blocking()
     {
         await using var world = Start("declared", out var standby);
         var client = Login(world);
         Assert.Null(client.Execute("begin read only").Error);
         Assert.Null(client.Execute(ReadSql).Error);
         AdvanceWal(world.Database, 200);
-        standby.Schema.Wal = standby.Schema.Wal!.Value with { MayBeBlocked = true };
+        standby.Schema.Wal = standby.Schema.Wal!.Value with { ReplayMayBeBlocked = true };
         client.SendQuery(ReadSql);
         world.AdvanceSeconds(0.03);
         Assert.Null(client.ReadResponse().Error);
@@ -191,33 +191,36 @@ public sealed class FreshReadsTests
         world.AdvanceSeconds(1.5);
         client.SendQuery(ReadSql);
         world.AdvanceSeconds(5);
-        Assert.Equal(1, world.PoolStats().Waiting);
+        Assert.Equal(1, world.PoolStats().WaitingCount);
         world.Cancel(client);
         world.Run();
         Assert.Equal(SqlState.QueryCanceled, client.ReadResponse().SqlState);
-        Assert.Equal(0, world.PoolStats().Waiting);
+        Assert.Equal(0, world.PoolStats().WaitingCount);
         Assert.Equal("in", client.Execute("echo in").Row);
         world.AssertClean();
     }
 
     [Theory]
     [InlineData("statement", 0)]
-    [InlineData(SessionConsistency, 1)]
-    public async Task Without_a_primary_only_session_consistency_can_be_proven(string reads, int responses)
+    [InlineData(SessionConsistencyReads, 1)]
+    public async Task Without_a_primary_reads_are_served_only_with_session_consistency(
+        string readsOption,
+        int expectedResponses
+    )
     {
-        await using var world = Start(reads, out _);
+        await using var world = Start(readsOption, out _);
         var client = Login(world);
         world.Database.Stop();
         world.AdvanceSeconds(5);
         client.SendQuery(ReadSql);
         world.AdvanceSeconds(0.1);
-        Assert.Equal(responses, client.ResponseCount);
+        Assert.Equal(expectedResponses, client.ResponseCount);
     }
 
     [Fact]
     public async Task With_session_consistency_only_writes_of_the_same_dcp_session_count()
     {
-        await using var world = Start(SessionConsistency, out var standby);
+        await using var world = Start(SessionConsistencyReads, out var standby);
         var (writer, sameSessionReader, other) = (Login(world), Login(world), Login(world));
         Assert.All([writer, sameSessionReader], one => Assert.Null(one.Execute("set dcp.session to 'user-42'").Error));
         Assert.All([sameSessionReader, other], one => Assert.Null(one.Execute(ReadSql).Error));
@@ -236,7 +239,7 @@ public sealed class FreshReadsTests
     [Fact]
     public async Task With_session_consistency_a_pause_does_not_hide_a_standbys_lag()
     {
-        await using var world = Start(SessionConsistency, out var standby);
+        await using var world = Start(SessionConsistencyReads, out var standby);
         var client = Login(world);
         Assert.Null(client.Execute(ReadSql).Error);
         world.AdvanceSeconds(10);
@@ -250,7 +253,7 @@ public sealed class FreshReadsTests
     [Fact]
     public async Task With_session_consistency_a_busy_reader_reaches_a_standby_that_always_lags()
     {
-        await using var world = Start(SessionConsistency, out var standby);
+        await using var world = Start(SessionConsistencyReads, out var standby);
         var client = world.Login();
         Assert.Null(client.Execute("echo ready").Error);
         client.SendQuery(ReadSql);

@@ -25,7 +25,7 @@ public sealed class HbaTests : IDisposable
     }
 
     [Fact]
-    public async Task New_rules_come_with_a_reload()
+    public async Task A_reload_applies_new_rules()
     {
         var settings = WriteRulesAndGetSettings("host all all all trust");
         await using var world = World.Start(settings);

@@ -10,34 +10,34 @@ public sealed class HostLimitTests
     [InlineData(3)]
     public async Task A_burst_in_one_database_leaves_the_other_its_share(int reactors)
     {
-        await using var world = World.Start(new WorldOptions { Settings = Settings, Reactors = reactors });
-        var burst = StartBusyClients(world, "app", 30);
-        RunWorkload(world, burst);
+        await using var world = World.Start(new WorldOptions { Settings = Settings, ReactorCount = reactors });
+        var burstClients = StartBusyClients(world, "app", 30);
+        RunWorkload(world, burstClients);
         Assert.Equal((8, 0), (CountServers(world, "app"), CountServers(world, "other")));
 
-        var others = StartBusyClients(world, "other", 30);
-        RunWorkload(world, [.. burst, .. others]);
+        var otherClients = StartBusyClients(world, "other", 30);
+        RunWorkload(world, [.. burstClients, .. otherClients]);
         Assert.Equal((5, 5), (CountServers(world, "app"), CountServers(world, "other")));
 
-        foreach (var client in others)
+        foreach (var client in otherClients)
             client.Terminate();
         world.AdvanceSeconds(1);
-        RunWorkload(world, burst);
+        RunWorkload(world, burstClients);
         Assert.Equal(8, CountServers(world, "app"));
         AssertClean(world);
     }
 
     [Fact]
-    public async Task Sessions_that_never_end_leave_another_database_what_is_guaranteed()
+    public async Task Long_sessions_cannot_take_another_database_s_guaranteed_share()
     {
         await using var world = World.Start($"{Settings}\npool_mode = session");
         SimClient[] sessions = [.. Enumerable.Range(0, 8).Select(_ => world.Login())];
         foreach (var session in sessions)
             Assert.Equal("kept", session.Execute("echo kept").Row);
-        var late = world.Login();
-        late.SendQuery("echo late");
+        var lateClient = world.Login();
+        lateClient.SendQuery("echo late");
         world.AdvanceSeconds(5);
-        Assert.Equal(0, late.ResponseCount);
+        Assert.Equal(0, lateClient.ResponseCount);
 
         var (one, two) = (world.Login(database: "other"), world.Login(database: "other"));
         Assert.Equal("one", one.Execute("echo one").Row);
@@ -45,12 +45,12 @@ public sealed class HostLimitTests
         Assert.All(sessions, session => Assert.False(session.IsClosed));
         sessions[0].Terminate();
         world.AdvanceSeconds(1);
-        Assert.Equal("late", late.ReadResponse().Row);
+        Assert.Equal("late", lateClient.ReadResponse().Row);
         AssertClean(world);
     }
 
     [Fact]
-    public async Task A_lower_limit_closes_servers_as_they_come_back()
+    public async Task A_lower_limit_closes_servers_as_they_are_released()
     {
         await using var world = World.Start(Settings);
         var clients = StartBusyClients(world, "app", 30);
@@ -92,7 +92,7 @@ public sealed class HostLimitTests
     private static void RunWorkload(World world, SimClient[] clients)
     {
         var limit = world.Pooler.Host.Settings.MaxHostConnections;
-        var before = world.Database.Backends.Count;
+        var backendsBefore = world.Database.Backends.Count;
         for (var i = 0; i < 200; i++)
         {
             foreach (var client in clients.Where(client => client.ResponseCount > 0))
@@ -102,7 +102,7 @@ public sealed class HostLimitTests
             }
 
             world.AdvanceSeconds(0.05);
-            Assert.True(limit == 0 || world.Database.Backends.Count <= Math.Max(limit, before));
+            Assert.True(limit == 0 || world.Database.Backends.Count <= Math.Max(limit, backendsBefore));
         }
     }
 

@@ -9,7 +9,7 @@ namespace Dcp.Tests.Simulation;
 /// </summary>
 public sealed class HostSeedTests
 {
-    private const int Steps = 150;
+    private const int StepCount = 150;
 
     [Theory]
     [InlineData(1, "leastconn")]
@@ -26,7 +26,7 @@ public sealed class HostSeedTests
                     $"app = host=10.0.0.1,10.0.0.2 load_balance_hosts={policy} check=pgsql check_user=c inter=500ms fall=2 rise=1 slowstart=3s",
                 Settings =
                     "default_pool_size = 6\nserver_connect_timeout = 4\nquery_wait_timeout = 30\nserver_idle_timeout = 20",
-                Reactors = 3,
+                ReactorCount = 3,
                 Seed = seed,
             }
         );
@@ -37,7 +37,7 @@ public sealed class HostSeedTests
         ];
         System.Random random = new(seed);
         List<SimClient> clients = [];
-        for (var step = 0; step < Steps; step++)
+        for (var step = 0; step < StepCount; step++)
         {
             RunRandomStep(world, hosts[random.Next(2)], clients, random);
             if (random.Next(3) == 0)
@@ -49,7 +49,7 @@ public sealed class HostSeedTests
 
         foreach (var host in hosts)
         {
-            host.Behaviour = LoginBehaviour.Normal;
+            host.LoginBehaviour = LoginBehaviour.Normal;
             if (!host.IsListening)
                 host.Start();
         }
@@ -59,7 +59,7 @@ public sealed class HostSeedTests
         world.AssertClean();
         Assert.All(
             world.Pooler.Host.Registry.Databases.SelectMany(database => database.Targets?.Members ?? []),
-            target => Assert.Equal(0, target.ActiveCount)
+            target => Assert.Equal(0, target.ConnectionCount)
         );
     }
 
@@ -87,8 +87,8 @@ public sealed class HostSeedTests
                 host.Start();
                 break;
             case 9:
-                host.Behaviour =
-                    host.Behaviour == LoginBehaviour.Normal ? LoginBehaviour.Silent : LoginBehaviour.Normal;
+                host.LoginBehaviour =
+                    host.LoginBehaviour == LoginBehaviour.Normal ? LoginBehaviour.Silent : LoginBehaviour.Normal;
                 break;
             default:
                 break;

@@ -19,48 +19,48 @@ public sealed class HostStateTests
         world.AdvanceSeconds(1);
         client.Terminate();
         world.AdvanceSeconds(10);
-        Assert.Equal(("DOWN (Connection refused)", 0), GetState(world));
+        Assert.Equal(("DOWN (Connection refused)", 0), GetTargetStatus(world));
 
         world.Database.Start();
         world.AdvanceSeconds(4);
 
-        Assert.Equal(("no check", 1), GetState(world));
+        Assert.Equal(("no check", 1), GetTargetStatus(world));
         world.AssertClean();
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_stalled_pool_is_called_full_only_if_its_database_responds(bool isFrozen)
+    public async Task A_stalled_pool_is_reported_as_full_only_if_its_database_responds(bool isFrozen)
     {
         await using var world = World.Start();
         world.OccupyServers(2);
         SimClient[] clients = [world.Login(), world.Login(), world.Login()];
-        world.Database.Stall(true);
+        world.Database.SetStalled(true);
         world.Database.IgnoresNewConnections = isFrozen;
         foreach (var client in clients)
             client.SendQuery("echo stuck");
 
         world.AdvanceSeconds(12);
 
-        var problem = Assert.Single(world.Pooler.Host.Log.Problems.All, problem => problem.Until is null);
+        var problem = Assert.Single(world.Pooler.Host.Log.Problems.All, problem => problem.EndedAt is null);
         Assert.Equal(isFrozen ? ProblemKind.Database : ProblemKind.Pool, problem.Kind);
         Assert.Equal(isFrozen ? 0 : 1, world.Log.Count("Raise pool_size"));
-        Assert.Equal(isFrozen ? ("DOWN (not responding)", 0) : ("no check", 1), GetState(world));
+        Assert.Equal(isFrozen ? ("DOWN (not responding)", 0) : ("no check", 1), GetTargetStatus(world));
 
         world.Database.IgnoresNewConnections = false;
-        world.Database.Stall(false);
+        world.Database.SetStalled(false);
         world.AdvanceSeconds(10);
         Assert.All(clients, client => Assert.Equal("stuck", client.ReadResponse().Row));
-        Assert.Equal(("no check", 1), GetState(world));
-        Assert.DoesNotContain(world.Pooler.Host.Log.Problems.All, problem => problem.Until is null);
+        Assert.Equal(("no check", 1), GetTargetStatus(world));
+        Assert.DoesNotContain(world.Pooler.Host.Log.Problems.All, problem => problem.EndedAt is null);
         world.AssertClean();
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Requests_on_a_node_end_within_10_s_only_if_its_sql_port_is_silent_too(bool isSilent)
+    public async Task Requests_on_a_DOWN_node_fail_within_10_s_only_if_its_SQL_port_is_silent(bool isSilent)
     {
         await using NodePair nodes = new("check=http://:8081/");
         bool[] answersChecks = [true, true];
@@ -69,15 +69,15 @@ public sealed class HostStateTests
         nodes.World.AdvanceSeconds(5);
         var client = nodes.World.Login();
         client.Execute("begin");
-        var index = nodes.FindActiveNode();
-        var node = index == 0 ? nodes.World.Database : nodes.Second;
-        answersChecks[index] = false;
+        var nodeIndex = nodes.FindActiveNodeIndex();
+        var node = nodeIndex == 0 ? nodes.World.Database : nodes.Second;
+        answersChecks[nodeIndex] = false;
         node.IgnoresNewConnections = isSilent;
 
         client.SendQuery("sleep 20000");
         nodes.World.AdvanceSeconds(9);
 
-        Assert.Equal("DOWN", nodes.GetStatus(index));
+        Assert.Equal("DOWN", nodes.GetStatus(nodeIndex));
         Assert.Equal(
             isSilent,
             (client.FatalError ?? (client.ResponseCount > 0 ? client.ReadResponse().Error : null)) is not null
@@ -85,11 +85,11 @@ public sealed class HostStateTests
         Assert.Equal("elsewhere", nodes.World.Login().Execute("echo elsewhere").Row);
     }
 
-    private static void ServeChecks(World world, string address, Func<bool> answers) =>
-        MemoryPeer.Listen(world.Network, new IPEndPoint(IPAddress.Parse(address), 8081), peer => peer.Activity =
+    private static void ServeChecks(World world, string address, Func<bool> isAnswering) =>
+        MemoryPeer.Listen(world.Network, new IPEndPoint(IPAddress.Parse(address), 8081), peer => peer.ActivityHandler =
                 server =>
                 {
-                    if (server.Available == 0 || !answers())
+                    if (server.Available == 0 || !isAnswering())
                         return;
                     server.ReadBuffered(server.Available);
                     server.Write(Encoding.ASCII.GetBytes(NodePair.ReadyResponse));
@@ -97,13 +97,13 @@ public sealed class HostStateTests
                 });
 
     /// <summary>The status for the console, dcp top and the dashboard, and the value of dcp_target_up.</summary>
-    private static (string Status, double Up) GetState(World world)
+    private static (string Status, double Up) GetTargetStatus(World world)
     {
         var target = world.Pooler.Host.Registry.FindOrCreate("app")!.Targets!.Members[0];
-        var up = TargetMetrics
+        var upMetric = TargetMetrics
             .Collect(world.Pooler, world.Network.Reactors[0].Clock)
             .Single(family => family.Name == "dcp.target.up")
             .Points.Single(point => point.Labels.Contains(("owner", "app")));
-        return (Server.Admin.Shows.TargetsShow.Status(target), up.Value);
+        return (Server.Admin.Shows.TargetsShow.FormatStatus(target), upMetric.Value);
     }
 }

@@ -27,17 +27,17 @@ public sealed class HostTests
     [InlineData("leastconn", 4, 4)]
     [InlineData("first", 8, 0)]
     [InlineData("disable", 8, 0)]
-    public async Task Servers_are_spread_as_the_policy_says(string policy, int first, int second)
+    public async Task Servers_are_spread_as_the_policy_says(string policy, int firstHostServers, int secondHostServers)
     {
         await using var world = Start($"{TwoHosts} load_balance_hosts={policy}", out var secondHost);
         world.OccupyServers(8);
 
-        Assert.Equal((first, second), (world.Database.Backends.Count, secondHost.Backends.Count));
+        Assert.Equal((firstHostServers, secondHostServers), (world.Database.Backends.Count, secondHost.Backends.Count));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_host_that_its_checks_find_down_loses_its_idle_servers_and_gets_no_new_ones()
+    public async Task A_host_marked_down_loses_its_idle_servers_and_gets_no_new_ones()
     {
         await using var world = Start($"{TwoHosts} check=tcp inter=1s fall=2", out var secondHost);
         world.OccupyServers(8);
@@ -70,7 +70,7 @@ public sealed class HostTests
     }
 
     [Fact]
-    public async Task On_marked_down_cuts_servers_in_use()
+    public async Task On_marked_down_closes_servers_in_use()
     {
         await using var world = Start(
             "host=10.0.0.2,10.0.0.1 load_balance_hosts=first check=tcp inter=1s fall=2 on_marked_down=shutdown-sessions",
@@ -99,9 +99,9 @@ public sealed class HostTests
         secondHost.Start();
         world.AdvanceSeconds(10);
         Assert.Equal((4, 4), (world.Database.Backends.Count, secondHost.Backends.Count));
-        var logins = world.Database.LoginCount + secondHost.LoginCount;
+        var loginsBefore = world.Database.LoginCount + secondHost.LoginCount;
         world.AdvanceSeconds(30);
-        Assert.Equal(logins, world.Database.LoginCount + secondHost.LoginCount);
+        Assert.Equal(loginsBefore, world.Database.LoginCount + secondHost.LoginCount);
         world.AssertClean();
     }
 
@@ -128,7 +128,7 @@ public sealed class HostTests
     }
 
     [Fact]
-    public async Task Without_checks_a_promotion_is_found_within_a_second_however_long_it_took()
+    public async Task Without_checks_a_promotion_is_detected_within_a_second_even_after_a_long_wait()
     {
         await using var world = Start(
             $"{TwoHosts} target_session_attrs=primary",
@@ -189,7 +189,7 @@ public sealed class HostTests
             out var secondHost,
             settings: "server_connect_timeout = 6"
         );
-        secondHost.Behaviour = LoginBehaviour.Silent;
+        secondHost.LoginBehaviour = LoginBehaviour.Silent;
         var client = world.BeginLogin();
         world.AdvanceSeconds(3.1);
         Assert.True(client.IsLoggedIn);
@@ -205,9 +205,9 @@ public sealed class HostTests
     [InlineData("standby", false)]
     [InlineData("read-only", false)]
     [InlineData("prefer-standby", false)]
-    public async Task Servers_go_to_hosts_of_the_role_that_is_asked_for(string attrs, bool expectsPrimary)
+    public async Task Servers_go_to_hosts_of_the_role_that_is_asked_for(string sessionAttrs, bool expectsPrimary)
     {
-        await using var world = Start($"{TwoHosts} target_session_attrs={attrs}", out var secondHost);
+        await using var world = Start($"{TwoHosts} target_session_attrs={sessionAttrs}", out var secondHost);
         SetRole(world.Database, isStandby: true);
         SetRole(secondHost, isStandby: false);
         world.OccupyServers(4);
@@ -251,9 +251,9 @@ public sealed class HostTests
     [Theory]
     [InlineData("standby")]
     [InlineData("prefer-standby")]
-    public async Task A_host_that_says_it_was_promoted_is_no_longer_used_as_a_standby(string attrs)
+    public async Task A_host_that_says_it_was_promoted_is_no_longer_used_as_a_standby(string sessionAttrs)
     {
-        await using var world = Start($"{TwoHosts} target_session_attrs={attrs}", out var secondHost);
+        await using var world = Start($"{TwoHosts} target_session_attrs={sessionAttrs}", out var secondHost);
         SetRole(world.Database, isStandby: true);
         SetRole(secondHost, isStandby: true);
         world.OccupyServers(4);
@@ -275,11 +275,11 @@ public sealed class HostTests
     {
         await using var world = Start(TwoHosts, out var secondHost);
         world.OccupyServers(8);
-        Targets(world).TrySetAdmin("10.0.0.2", AdminState.Drain, null);
+        GetTargets(world).TrySetStateOrWeight("10.0.0.2", AdminState.Drain, null);
         world.AdvanceSeconds(1);
         Assert.Equal((4, 0), (world.Database.Backends.Count, secondHost.Backends.Count));
 
-        Targets(world).TrySetAdmin("10.0.0.2", AdminState.Ready, null);
+        GetTargets(world).TrySetStateOrWeight("10.0.0.2", AdminState.Ready, null);
         world.OccupyServers(8);
         world.AdvanceSeconds(10);
         Assert.Equal((4, 4), (world.Database.Backends.Count, secondHost.Backends.Count));
@@ -290,16 +290,16 @@ public sealed class HostTests
     [InlineData("host=10.0.0.1,10.0.0.2 check=tcp inter=2s")]
     [InlineData("host=10.0.0.1,10.0.0.2 check=pgsql inter=1s")]
     [InlineData("host=10.0.0.1,10.0.0.2")]
-    public async Task Servers_belong_to_their_host_after_a_reload_that_changes_its_check(string entry)
+    public async Task Servers_still_count_for_their_host_after_a_reload_changes_the_check(string entry)
     {
         await using var world = Start($"{TwoHosts} check=tcp inter=1s", out var secondHost);
         world.OccupyServers(8);
         Assert.Null(
             world.Reload(new WorldOptions { Databases = $"app = {entry}", Settings = "default_pool_size = 8" })
         );
-        Assert.Equal([4, 4], Targets(world).Members.Select(target => target.ActiveCount));
+        Assert.Equal([4, 4], GetTargets(world).Members.Select(target => target.ConnectionCount));
 
-        Targets(world).TrySetAdmin("10.0.0.2", AdminState.Maint, null);
+        GetTargets(world).TrySetStateOrWeight("10.0.0.2", AdminState.Maint, null);
         world.AdvanceSeconds(1);
         Assert.Empty(secondHost.Backends);
         world.AssertClean();
@@ -318,15 +318,15 @@ public sealed class HostTests
                 Settings = "default_pool_size = 8",
             }
         );
-        Assert.Equal([true, false], Targets(world).Members.Select(target => target.IsUp));
+        Assert.Equal([true, false], GetTargets(world).Members.Select(target => target.IsUp));
 
         secondHost.Start();
         world.AdvanceSeconds(2);
-        Assert.Equal([true, true], Targets(world).Members.Select(target => target.IsUp));
+        Assert.Equal([true, true], GetTargets(world).Members.Select(target => target.IsUp));
         world.AssertClean();
     }
 
-    private static TargetSet Targets(World world) =>
+    private static TargetSet GetTargets(World world) =>
         world.Pooler.Host.Registry.Databases.Single(database => database.Name == "app").Targets!;
 
     private static World Start(
@@ -349,6 +349,6 @@ public sealed class HostTests
     private static void SetRole(ScriptedDatabase database, bool isStandby)
     {
         database.Defaults[TargetRole.HotStandbyParameter] = isStandby ? "on" : "off";
-        database.Defaults[TargetRole.ReadOnlyParameter] = "off";
+        database.Defaults[TargetRole.DefaultReadOnlyParameter] = "off";
     }
 }

@@ -60,7 +60,7 @@ public sealed class IdleServerCloseTests
     [InlineData(false, false)]
     public async Task After_the_liveness_probe_s_response_only_an_idle_timeout_allows_a_retry(
         bool isTimeout,
-        bool comesAtOnce
+        bool arrivesWithResponse
     )
     {
         await using var world = World.Start("default_pool_size = 1");
@@ -71,7 +71,7 @@ public sealed class IdleServerCloseTests
         world.Run();
 
         backend.SendUnsolicited(connection => BackendMessages.WriteReadyForQuery(connection, TransactionStatus.Idle));
-        if (!comesAtOnce)
+        if (!arrivesWithResponse)
             world.Run();
         backend.Kill(isTimeout ? s_idleTimeoutError : s_shutdownError);
         world.AdvanceSeconds(1);
@@ -84,7 +84,7 @@ public sealed class IdleServerCloseTests
     }
 
     [Fact]
-    public async Task Requests_behind_a_moved_one_follow_it_in_order()
+    public async Task Requests_pipelined_behind_a_retried_one_stay_in_order()
     {
         await using var world = World.Start("default_pool_size = 1");
         var client = LoginWithIdleServer(world);
@@ -105,21 +105,23 @@ public sealed class IdleServerCloseTests
     }
 
     [Fact]
-    public async Task A_named_statement_follows_a_moved_request()
+    public async Task A_named_statement_still_works_after_a_retry_on_another_server()
     {
         await using var world = World.Start("default_pool_size = 1");
         var client = LoginWithIdleServer(world);
-        SendPrepared(client, parses: true, "first");
+        SendPrepared(client, withParse: true, "first");
         world.Run();
         Assert.Equal("first", client.ReadResponse().Row);
         client.Terminate();
         client = LoginWithIdleServer(world);
-        CloseServersDuring(world, nameof(ServerCloseKind.Restart), () => SendPrepared(client, parses: true, "again"));
+        CloseServersDuring(world, nameof(ServerCloseKind.Restart), () =>
+            SendPrepared(client, withParse: true, "again")
+        );
         Assert.Equal("again", client.ReadResponse().Row);
 
         world.AdvanceSeconds(1);
         CloseServersDuring(world, nameof(ServerCloseKind.Restart), () =>
-            SendPrepared(client, parses: false, "at last")
+            SendPrepared(client, withParse: false, "at last")
         );
         Assert.Equal("at last", client.ReadResponse().Row);
         world.AssertClean();
@@ -142,18 +144,18 @@ public sealed class IdleServerCloseTests
         world.AssertClean();
     }
 
-    /// <summary>A connection that breaks may have taken the response with it.</summary>
+    /// <summary>If the connection breaks, the request may have run and only its response may be lost.</summary>
     [Fact]
     public async Task A_request_on_a_broken_connection_is_not_retried()
     {
         await using var world = World.Start("default_pool_size = 1");
         var client = LoginWithIdleServer(world);
-        world.Database.Stall(true);
+        world.Database.SetStalled(true);
         client.SendQuery("echo lost");
         world.Run();
         foreach (var backend in world.Database.Backends.ToArray())
             backend.Kill(null);
-        world.Database.Stall(false);
+        world.Database.SetStalled(false);
         world.Run();
 
         Assert.Equal("08007", client.ReadResponse().SqlState);
@@ -162,7 +164,7 @@ public sealed class IdleServerCloseTests
     }
 
     [Fact]
-    public async Task Data_of_a_COPY_may_follow_before_the_server_is_known_to_be_alive()
+    public async Task COPY_data_may_arrive_before_the_liveness_probe_is_answered()
     {
         await using var world = World.Start("default_pool_size = 1");
         var client = LoginWithIdleServer(world);
@@ -188,7 +190,7 @@ public sealed class IdleServerCloseTests
         await using var world = World.Start("retry_serialization = 3\ndefault_pool_size = 1");
         var client = LoginWithIdleServer(world);
         world.Database.LoginDelay = TimeSpan.FromSeconds(1);
-        world.Database.Stall(true);
+        world.Database.SetStalled(true);
         client.SendQuery("update one 1");
         world.Run();
         foreach (var backend in world.Database.Backends.ToArray())
@@ -197,7 +199,7 @@ public sealed class IdleServerCloseTests
             backend.SendUnsolicited(connection => connection.ShutdownOutput());
         }
 
-        world.Database.Stall(false);
+        world.Database.SetStalled(false);
         world.Run();
         Assert.Equal(1, CountRetries(world));
         world.Cancel(client);
@@ -207,7 +209,7 @@ public sealed class IdleServerCloseTests
         client.SendQuery("echo more; update one 1");
         world.AdvanceSeconds(2);
         Assert.Equal(SqlState.SerializationFailure, client.ReadResponse().SqlState);
-        Assert.Equal(1, world.Database.Conflicts["one"]);
+        Assert.Equal(1, world.Database.AttemptCounts["one"]);
         world.AssertClean();
     }
 
@@ -227,9 +229,9 @@ public sealed class IdleServerCloseTests
         second.SendQuery("sleep 1000");
         world.Advance(TimeSpan.FromMilliseconds(milliseconds + 1));
 
-        var interceptedRequests = world.Pooler.Host.CollectAsync(session => session.Lease.IsIntercepting);
+        var isInterceptingTask = world.Pooler.Host.CollectAsync(session => session.Lease.IsIntercepting);
         world.Run();
-        Assert.Equal(isChecked, (await interceptedRequests).Contains(true));
+        Assert.Equal(isChecked, (await isInterceptingTask).Contains(true));
         world.AdvanceSeconds(1);
         world.AssertClean();
     }
@@ -263,7 +265,7 @@ public sealed class IdleServerCloseTests
     /// <summary>Closes the servers after the request is sent and before they read it.</summary>
     private static void CloseServersDuring(World world, string closeKind, Action send)
     {
-        world.Database.Stall(closeKind == nameof(ServerCloseKind.Silent));
+        world.Database.SetStalled(closeKind == nameof(ServerCloseKind.Silent));
         send();
         if (closeKind == nameof(ServerCloseKind.Silent))
             world.Run();
@@ -276,14 +278,14 @@ public sealed class IdleServerCloseTests
                 backend.Kill(closeKind == nameof(ServerCloseKind.Timeout) ? s_idleTimeoutError : s_shutdownError);
         }
 
-        world.Database.Stall(false);
+        world.Database.SetStalled(false);
         world.AdvanceSeconds(1);
     }
 
-    private static void SendPrepared(SimClient client, bool parses, string value) =>
+    private static void SendPrepared(SimClient client, bool withParse, string value) =>
         client.Send(output =>
         {
-            if (parses)
+            if (withParse)
                 FrontendMessages.WriteParse(output, "mine", "echo $1");
             FrontendMessages.WriteBind(output, "", "mine", [], [System.Text.Encoding.UTF8.GetBytes(value)], []);
             FrontendMessages.WriteExecute(output, ""u8);

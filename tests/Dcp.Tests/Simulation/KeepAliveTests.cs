@@ -5,25 +5,29 @@ namespace Dcp.Tests.Simulation;
 /// <summary>The TCP settings that dcp sends at a login, so that the database notices when dcp's host dies.</summary>
 public sealed class KeepAliveTests
 {
-    private const string Untouched = "0 0 0 0";
+    private const string DefaultTcpSettings = "0 0 0 0";
 
     [Theory]
     [InlineData("", "", "18 9 3 45000")]
     [InlineData("server_keepalive_timeout = 10", "", "4 2 3 10000")]
     [InlineData("server_keepalive_timeout = 1", "", "1 1 3 4000")]
-    [InlineData("server_keepalive_timeout = 0", "", Untouched)]
+    [InlineData("server_keepalive_timeout = 0", "", DefaultTcpSettings)]
     [InlineData("", "server_keepalive_timeout=2min", "48 24 3 120000")]
-    [InlineData("", "flavor=cockroachdb check=none", Untouched)]
-    public async Task The_timeout_becomes_the_defaults_of_the_session(string setting, string entry, string expected)
+    [InlineData("", "flavor=cockroachdb check=none", DefaultTcpSettings)]
+    public async Task The_keepalive_timeout_sets_the_session_s_TCP_defaults(
+        string setting,
+        string entryOptions,
+        string expected
+    )
     {
         await using var world = World.Start(
-            new WorldOptions { Settings = setting, Databases = $"app = host=10.0.0.1 {entry}" }
+            new WorldOptions { Settings = setting, Databases = $"app = host=10.0.0.1 {entryOptions}" }
         );
         var client = world.Login();
 
-        Assert.Equal(expected, Show(client));
+        Assert.Equal(expected, ShowTcpSettings(client));
         client.Execute("reset all");
-        Assert.Equal(expected, Show(client));
+        Assert.Equal(expected, ShowTcpSettings(client));
         Assert.Equal(1, world.Database.LoginCount);
         world.AssertClean();
     }
@@ -45,15 +49,19 @@ public sealed class KeepAliveTests
     [Theory]
     [InlineData("", "18 9 3 0", 3)]
     [InlineData("server_keepalive_timeout = 45", "18 9 3 45000", 2)]
-    public async Task By_default_a_host_behind_a_proxy_gets_only_keepalives(string setting, string expected, int logins)
+    public async Task By_default_a_host_behind_a_proxy_gets_only_keepalives(
+        string setting,
+        string expected,
+        int expectedLogins
+    )
     {
         await using var world = World.Start(setting);
         world.Database.IsBehindProxy = true;
 
         world.OccupyServers(2);
 
-        Assert.Equal(expected, Show(world.Login()));
-        Assert.Equal(logins, world.Database.LoginCount);
+        Assert.Equal(expected, ShowTcpSettings(world.Login()));
+        Assert.Equal(expectedLogins, world.Database.LoginCount);
         world.AssertClean();
     }
 
@@ -69,7 +77,7 @@ public sealed class KeepAliveTests
         world.AssertClean();
     }
 
-    private static string Show(SimClient client) =>
+    private static string ShowTcpSettings(SimClient client) =>
         string.Join(
             ' ',
             from name in new[] { "keepalives_idle", "keepalives_interval", "keepalives_count", "user_timeout" }

@@ -11,7 +11,7 @@ public sealed class KnownSettingTests
     private const string PgSettingsView = "pg_catalog.pg_settings";
 
     [Fact]
-    public async Task A_set_by_itself_needs_no_probe()
+    public async Task A_standalone_SET_needs_no_probe()
     {
         await using var world = World.Start("pool_mode = transaction\ndefault_pool_size = 2");
         var (client, other) = (world.Login(), world.Login());
@@ -23,7 +23,7 @@ public sealed class KnownSettingTests
     }
 
     [Fact]
-    public async Task A_custom_setting_beyond_the_limit_keeps_only_its_own_client_on_its_server()
+    public async Task A_custom_setting_beyond_the_limit_pins_only_its_own_client()
     {
         await using var world = World.Start("pool_mode = transaction\ndefault_pool_size = 2");
         var (client, other) = (world.Login(), world.Login());
@@ -33,44 +33,46 @@ public sealed class KnownSettingTests
         other.Execute("set search_path to mine");
         other.Execute("set app.n1 to 1");
 
-        Assert.Equal(1, world.PoolStats().InUse);
+        Assert.Equal(1, world.PoolStats().InUseCount);
         Assert.Equal("1", client.Execute("show app.one").Row);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_reset_by_itself_needs_no_probe()
+    public async Task A_standalone_RESET_needs_no_probe()
     {
         await using var world = World.Start("pool_mode = transaction\ndefault_pool_size = 2");
         var (client, other) = (world.Login(), world.Login());
-        var before = client.Execute("show search_path").Row;
+        var defaultSearchPath = client.Execute("show search_path").Row;
         client.Execute("set search_path to mine");
         client.Execute("set statement_timeout to 7");
         client.Execute("reset search_path");
-        AssertTracked(world, client, other, ("search_path", before), ("statement_timeout", "7"));
+        AssertTracked(world, client, other, ("search_path", defaultSearchPath), ("statement_timeout", "7"));
         client.Execute("set search_path to mine");
         client.Execute("reset all");
         AssertTracked(
             world,
             client,
             other,
-            ("search_path", before),
+            ("search_path", defaultSearchPath),
             ("statement_timeout", other.Execute("show statement_timeout").Row)
         );
-        Assert.DoesNotContain(world.Database.Executed, line => line.Contains(PgSettingsView, StringComparison.Ordinal));
+        Assert.DoesNotContain(world.Database.ExecutedStatements, line =>
+            line.Contains(PgSettingsView, StringComparison.Ordinal)
+        );
         world.AssertClean();
     }
 
     [Fact]
-    public async Task Discard_all_by_itself_needs_no_probe()
+    public async Task A_standalone_DISCARD_ALL_needs_no_probe()
     {
         await using var world = World.Start("pool_mode = transaction\ndefault_pool_size = 2");
         var (client, other) = (world.Login("alice", "app", ("options", "-c search_path=mine")), world.Login());
         client.Execute("set search_path to other");
         client.Execute("set statement_timeout to 7");
-        var probes = world.Database.GetExecuted("SELECT 's'").Count();
+        var probesBefore = world.Database.GetExecuted("SELECT 's'").Count();
         client.Execute("discard all");
-        Assert.Equal(probes, world.Database.GetExecuted("SELECT 's'").Count());
+        Assert.Equal(probesBefore, world.Database.GetExecuted("SELECT 's'").Count());
         AssertTracked(
             world,
             client,
@@ -96,7 +98,7 @@ public sealed class KnownSettingTests
     }
 
     [Fact]
-    public async Task A_set_as_drivers_send_it_needs_no_probe()
+    public async Task An_extended_protocol_SET_needs_no_probe()
     {
         await using var world = World.Start("pool_mode = transaction\ndefault_pool_size = 2");
         var (client, other) = (world.Login(), world.Login());
@@ -111,12 +113,12 @@ public sealed class KnownSettingTests
     {
         await using var world = World.Start("pool_mode = transaction\ndefault_pool_size = 2");
         var (client, other) = (world.Login(), world.Login());
-        var before = client.Execute("show search_path").Row;
+        var defaultSearchPath = client.Execute("show search_path").Row;
         client.Execute("begin");
         client.Execute("set search_path to mine");
         client.Execute("rollback");
         AssertProbeCount(world, 0);
-        AssertTracked(world, client, other, ("search_path", before));
+        AssertTracked(world, client, other, ("search_path", defaultSearchPath));
 
         client.Execute("begin");
         client.Execute("set search_path to mine");
@@ -148,22 +150,22 @@ public sealed class KnownSettingTests
     [InlineData("reset all", "search_path", "mine")]
     [InlineData("set search_path to default", "search_path", "mine")]
     [InlineData("reset statement_timeout", "search_path", "other")]
-    public async Task In_session_pooling_a_reset_by_itself_needs_no_probe(string reset, string name, string value)
+    public async Task In_session_pooling_a_standalone_RESET_needs_no_probe(string resetSql, string name, string value)
     {
         await using var world = World.Start("pool_mode = session");
         var client = world.Login("alice", "app", ("options", "-c search_path=mine"));
         client.Execute("set search_path to other");
         client.Execute("set statement_timeout to 7");
-        client.Execute(reset);
+        client.Execute(resetSql);
         Assert.Equal(value, client.Execute($"show {name}").Row);
         Assert.Empty(world.Database.GetExecuted("SELECT 's'"));
         world.AssertClean();
     }
 
-    private static void AssertProbeCount(World world, int times) =>
+    private static void AssertProbeCount(World world, int expected) =>
         Assert.Equal(
-            times,
-            world.Database.Executed.Count(line => line.Contains(PgSettingsView, StringComparison.Ordinal))
+            expected,
+            world.Database.ExecutedStatements.Count(line => line.Contains(PgSettingsView, StringComparison.Ordinal))
         );
 
     /// <summary>

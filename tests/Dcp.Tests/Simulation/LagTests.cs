@@ -50,7 +50,7 @@ public sealed class LagTests
     }
 
     [Fact]
-    public async Task After_a_promotion_a_standby_counts_when_it_follows_the_new_timeline()
+    public async Task After_a_promotion_a_standby_is_used_only_once_it_is_on_the_new_timeline()
     {
         await using var world = Start("prefer-standby", out var standby);
         var client = world.Login();
@@ -72,11 +72,11 @@ public sealed class LagTests
         await using var world = Start("prefer-standby", out var standby);
         var client = world.Login();
         world.AdvanceSeconds(1);
-        standby.Stall(true);
+        standby.SetStalled(true);
         world.AdvanceSeconds(2);
         Assert.Equal(1, world.Log.Count("server app/10.0.0.2 is too far behind the primary: lag 1."));
         Assert.Equal("in", client.Execute("echo in").Row);
-        standby.Stall(false);
+        standby.SetStalled(false);
         world.AdvanceSeconds(5);
         Assert.Equal(1, world.Log.Count("server app/10.0.0.2 has caught up"));
         client.Terminate();
@@ -89,15 +89,15 @@ public sealed class LagTests
         await using var world = Start("prefer-standby", out var standby);
         var client = world.Login();
         world.AdvanceSeconds(1);
-        var monitor = world.Pooler.Host.Registry.Databases.Single().Targets!.Lag.Monitor!;
+        var monitor = world.Pooler.Host.Registry.Databases.Single().Targets!.LagSubscription.Monitor!;
         client.Terminate();
         world.AdvanceSeconds(10);
-        var before = CountServers(world, standby);
+        var serversBefore = CountServers(world, standby);
 
         monitor.KeepActive(world.Pools.Reactors[0].Now);
         world.Run();
 
-        Assert.Equal(before, CountServers(world, standby));
+        Assert.Equal(serversBefore, CountServers(world, standby));
         world.AssertClean();
     }
 
@@ -133,7 +133,7 @@ public sealed class LagTests
         world.AdvanceSeconds(1.5);
         Assert.Equal("in", client.Execute("echo in").Row);
 
-        Assert.Contains(world.Database.Executed, text => text.EndsWith("echo in", StringComparison.Ordinal));
+        Assert.Contains(world.Database.ExecutedStatements, text => text.EndsWith("echo in", StringComparison.Ordinal));
         world.AssertClean();
     }
 
@@ -155,12 +155,12 @@ public sealed class LagTests
     private static (int Primary, int Standby) CountServers(World world, ScriptedDatabase standby) =>
         (world.Database.Backends.Count, standby.Backends.Count);
 
-    private static World Start(string attrs, out ScriptedDatabase standby)
+    private static World Start(string sessionAttrs, out ScriptedDatabase standby)
     {
         var world = World.Start(
             new WorldOptions
             {
-                Databases = $"app = {LagEntry} target_session_attrs={attrs}",
+                Databases = $"app = {LagEntry} target_session_attrs={sessionAttrs}",
                 Settings = "default_pool_size = 8",
             }
         );
@@ -174,7 +174,7 @@ public sealed class LagTests
     private static void SetRole(ScriptedDatabase database, bool isStandby)
     {
         database.Defaults[TargetRole.HotStandbyParameter] = isStandby ? "on" : "off";
-        database.Defaults[TargetRole.ReadOnlyParameter] = "off";
+        database.Defaults[TargetRole.DefaultReadOnlyParameter] = "off";
         database.Schema.Wal = new WalPosition(isStandby, 100, 1);
     }
 }

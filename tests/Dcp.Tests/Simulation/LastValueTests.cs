@@ -24,16 +24,16 @@ public sealed class LastValueTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task Waiting_clients_do_not_come_between_a_write_and_its_reads(int reads)
+    public async Task No_other_client_gets_the_server_between_a_write_and_its_lastval_calls(int lastvalCalls)
     {
         await using var world = World.Start("default_pool_size = 1");
-        var (one, two) = (TeachLastvalUse(world, reads), world.Login());
+        var (one, two) = (LoginAndUseLastval(world, lastvalCalls), world.Login());
         for (var round = 0; round < 100; round++)
         {
             one.Execute(WriteSql);
             two.SendQuery("show TimeZone");
             one.Execute("show DateStyle");
-            for (var read = 0; read < reads; read++)
+            for (var callIndex = 0; callIndex < lastvalCalls; callIndex++)
             {
                 Assert.Equal(0, two.ResponseCount);
                 one.Execute(LastvalSql);
@@ -49,7 +49,7 @@ public sealed class LastValueTests
     public async Task A_write_that_no_lastval_follows_retains_its_server_only_once()
     {
         await using var world = World.Start("default_pool_size = 1");
-        var (one, two) = (TeachLastvalUse(world), world.Login());
+        var (one, two) = (LoginAndUseLastval(world), world.Login());
 
         Assert.True(IsServerRetained(world, one, "update visits 0", two));
         Assert.False(IsServerRetained(world, one, "update visits 0", two));
@@ -61,7 +61,7 @@ public sealed class LastValueTests
     public async Task A_client_that_writes_without_a_pause_does_not_keep_its_server_forever()
     {
         await using var world = World.Start("default_pool_size = 1");
-        var (one, two) = (TeachLastvalUse(world), world.Login());
+        var (one, two) = (LoginAndUseLastval(world), world.Login());
         one.Execute(WriteSql);
         two.SendQuery("show TimeZone");
         for (var i = 0; i < 100 && two.ResponseCount == 0; i++)
@@ -75,10 +75,10 @@ public sealed class LastValueTests
     }
 
     [Fact]
-    public async Task A_client_does_not_notice_the_end_of_a_server_that_it_keeps_for_a_read()
+    public async Task A_client_does_not_notice_the_loss_of_a_server_retained_for_lastval()
     {
         await using var world = World.Start("default_pool_size = 1");
-        var one = TeachLastvalUse(world);
+        var one = LoginAndUseLastval(world);
         one.Execute(WriteSql);
         world.Database.Backends[0].Kill(null);
         world.Run();
@@ -87,13 +87,13 @@ public sealed class LastValueTests
         world.AssertClean();
     }
 
-    private static SimClient TeachLastvalUse(World world, int reads = 1)
+    private static SimClient LoginAndUseLastval(World world, int lastvalCalls = 1)
     {
         var client = world.Login();
         for (var round = 0; round < 2; round++)
         {
             client.Execute(WriteSql);
-            for (var read = 0; read < reads; read++)
+            for (var callIndex = 0; callIndex < lastvalCalls; callIndex++)
                 client.Execute(LastvalSql);
         }
 
@@ -103,9 +103,9 @@ public sealed class LastValueTests
     /// <summary>
     /// Returns whether the other client has to wait after the write, and asserts that it is served when the hold ends.
     /// </summary>
-    private static bool IsServerRetained(World world, SimClient writer, string write, SimClient other)
+    private static bool IsServerRetained(World world, SimClient writer, string writeSql, SimClient other)
     {
-        writer.Execute(write);
+        writer.Execute(writeSql);
         other.SendQuery("show TimeZone");
         world.Run();
         var isRetained = other.ResponseCount == 0;

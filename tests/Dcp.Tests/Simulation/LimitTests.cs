@@ -21,7 +21,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task A_server_in_use_is_closed_at_its_return_after_server_lifetime()
+    public async Task A_server_past_server_lifetime_is_closed_when_it_is_released()
     {
         await using var world = World.Start("server_lifetime = 10\ndefault_pool_size = 1");
         var client = world.Login();
@@ -57,10 +57,10 @@ public sealed class LimitTests
         foreach (var client in clients)
             client.SendQuery("sleep 10");
         world.AdvanceSeconds(99);
-        Assert.Equal(10, world.PoolStats().Used);
+        Assert.Equal(10, world.PoolStats().NeedsCheckCount);
         world.AdvanceSeconds(25);
 
-        Assert.InRange(world.PoolStats().Used, 6, 9);
+        Assert.InRange(world.PoolStats().NeedsCheckCount, 6, 9);
         world.AssertClean();
     }
 
@@ -72,7 +72,7 @@ public sealed class LimitTests
         one.SendQuery("sleep 10");
         two.SendQuery("sleep 10");
         world.AdvanceSeconds(1);
-        Assert.Equal(2, world.PoolStats().Idle);
+        Assert.Equal(2, world.PoolStats().IdleCount);
         for (var i = 0; i < 8; i++)
         {
             world.AdvanceSeconds(1);
@@ -129,7 +129,7 @@ public sealed class LimitTests
         world.AdvanceSeconds(2.9);
         Assert.Single(world.PoolStats().Servers);
         world.AdvanceSeconds(0.5);
-        Assert.Equal(2, world.PoolStats().Active);
+        Assert.Equal(2, world.PoolStats().ActiveCount);
         world.AdvanceSeconds(10);
         Assert.Equal(2, world.Database.PeakSessions);
         Assert.Equal(0, three.ResponseCount);
@@ -148,7 +148,7 @@ public sealed class LimitTests
         foreach (var alice in alices)
             alice.SendQuery("sleep 10");
         world.AdvanceSeconds(1);
-        Assert.Equal(2, world.PoolStats("app", "alice").Idle);
+        Assert.Equal(2, world.PoolStats("app", "alice").IdleCount);
 
         SimClient[] bobs = [world.Login("bob"), world.Login("bob")];
         foreach (var bob in bobs)
@@ -190,21 +190,21 @@ public sealed class LimitTests
     public async Task Max_user_connections_applies_across_the_databases_of_a_user()
     {
         await using var world = World.Start("max_user_connections = 1");
-        var (here, there, bob) = (
+        var (appClient, otherClient, bob) = (
             world.Login("alice", "app"),
             world.Login("alice", "other"),
             world.Login("bob", "app")
         );
         bob.Execute("echo bob");
-        here.SendQuery("sleep 100");
+        appClient.SendQuery("sleep 100");
         world.Run();
-        there.SendQuery("echo there");
+        otherClient.SendQuery("echo there");
         world.Run();
-        Assert.Equal(0, there.ResponseCount);
+        Assert.Equal(0, otherClient.ResponseCount);
         world.AdvanceSeconds(1);
 
-        Assert.Equal("slept", here.ReadResponse().Row);
-        Assert.Equal("there", there.ReadResponse().Row);
+        Assert.Equal("slept", appClient.ReadResponse().Row);
+        Assert.Equal("there", otherClient.ReadResponse().Row);
         Assert.Single(world.Database.Backends, backend => backend.UserName == "alice");
         Assert.Single(world.Database.Backends, backend => backend.UserName == "bob");
         world.AssertClean();
@@ -233,16 +233,16 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task Pools_that_only_want_their_minimum_do_not_evict_each_other()
+    public async Task Pools_do_not_evict_each_other_to_reach_min_pool_size()
     {
         await using var world = World.Start("max_db_connections = 1\nmin_pool_size = 1\ndefault_pool_size = 1");
         var (alice, bob) = (world.Login("alice"), world.Login("bob"));
         alice.Execute("echo alice");
         bob.Execute("echo bob");
-        var before = world.Database.LoginCount;
+        var loginsBefore = world.Database.LoginCount;
         world.AdvanceSeconds(60);
 
-        Assert.Equal(before, world.Database.LoginCount);
+        Assert.Equal(loginsBefore, world.Database.LoginCount);
         world.AssertClean();
     }
 
@@ -256,19 +256,19 @@ public sealed class LimitTests
                 Databases = "app = host=10.0.0.1 max_db_connections=1\nother = host=10.0.0.1",
             }
         );
-        var elsewhere = world.Login("alice", "other");
-        elsewhere.Execute("echo warm");
+        var otherDatabaseClient = world.Login("alice", "other");
+        otherDatabaseClient.Execute("echo warm");
         var bob = world.Login("bob", "app");
         var alice = world.Login("alice", "app");
         bob.SendQuery("sleep 5000");
         world.Run();
         alice.SendQuery("echo alice");
         world.AdvanceSeconds(3);
-        Assert.Equal(1, world.PoolStats("other", "alice").Idle);
+        Assert.Equal(1, world.PoolStats("other", "alice").IdleCount);
         world.AdvanceSeconds(3);
 
         Assert.Equal("alice", alice.ReadResponse().Row);
-        Assert.Equal(1, world.PoolStats("other", "alice").Idle);
+        Assert.Equal(1, world.PoolStats("other", "alice").IdleCount);
         world.AssertClean();
     }
 
@@ -307,11 +307,11 @@ public sealed class LimitTests
     {
         await using var world = World.Start("max_client_conn = 1\nauth_type = md5\nadmin_users = alice");
         world.Login("bob");
-        var unknownClients = Enumerable.Range(0, 30).Select(_ => world.Connect()).ToArray();
-        foreach (var unknownClient in unknownClients)
+        var unauthenticatedClients = Enumerable.Range(0, 30).Select(_ => world.Connect()).ToArray();
+        foreach (var client in unauthenticatedClients)
         {
             // The password never comes.
-            unknownClient.SendBytes(MessageBytes.Startup("alice", "pgbouncer"));
+            client.SendBytes(MessageBytes.Startup("alice", "pgbouncer"));
             world.Run();
         }
 

@@ -13,13 +13,13 @@ public sealed class LocalityTests
     [InlineData("region=west,zone=z", 0, 8)]
     [InlineData("region=east,zone=a", 8, 0)]
     [InlineData("region=north", 4, 4)]
-    public async Task Servers_are_on_the_nearest_nodes(string locality, int east, int west)
+    public async Task Servers_are_on_the_nearest_nodes(string locality, int eastServers, int westServers)
     {
         await using var world = Start($"{Entry} locality={locality}", out var westNode);
         world.OccupyServers(8);
         world.AdvanceSeconds(10);
 
-        Assert.Equal((east, west), (world.Database.Backends.Count, westNode.Backends.Count));
+        Assert.Equal((eastServers, westServers), (world.Database.Backends.Count, westNode.Backends.Count));
         world.AssertClean();
     }
 
@@ -37,9 +37,9 @@ public sealed class LocalityTests
         westNode.Start();
         world.AdvanceSeconds(15);
         Assert.Equal((0, 8), (world.Database.Backends.Count, westNode.Backends.Count));
-        var logins = world.Database.LoginCount + westNode.LoginCount;
+        var loginsBefore = world.Database.LoginCount + westNode.LoginCount;
         world.AdvanceSeconds(30);
-        Assert.Equal(logins, world.Database.LoginCount + westNode.LoginCount);
+        Assert.Equal(loginsBefore, world.Database.LoginCount + westNode.LoginCount);
         world.AssertClean();
     }
 

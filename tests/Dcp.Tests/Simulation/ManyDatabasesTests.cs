@@ -5,10 +5,10 @@ public sealed class ManyDatabasesTests
 {
     [Fact]
     public async Task The_number_of_pool_scans_does_not_grow_with_the_databases() =>
-        Assert.Equal(await CountPoolScansAsync(databases: 3), await CountPoolScansAsync(databases: 60));
+        Assert.Equal(await CountPoolScansAsync(databaseCount: 3), await CountPoolScansAsync(databaseCount: 60));
 
     /// <summary>Counts scans of all pools, from the first login until all databases are removed.</summary>
-    private static async Task<long> CountPoolScansAsync(int databases)
+    private static async Task<long> CountPoolScansAsync(int databaseCount)
     {
         await using var world = World.Start(
             new WorldOptions
@@ -22,7 +22,7 @@ public sealed class ManyDatabasesTests
                 """,
             }
         );
-        for (var i = 0; i < databases; i++)
+        for (var i = 0; i < databaseCount; i++)
         {
             var client = world.Login("alice", $"app{i}");
             Assert.Equal("well", client.Execute("echo well").Row);
@@ -32,7 +32,7 @@ public sealed class ManyDatabasesTests
         var registry = world.Pooler.Host.Registry;
         Assert.All(registry.Databases, database => Assert.Same(database, Assert.Single(database.Pools.All).Database));
         // Most pools have no server left, so they are skipped when another pool needs one.
-        Assert.InRange(registry.GetAccount("alice").ActivePools.VisitCount, 0, 30 * databases);
+        Assert.InRange(registry.GetAccount("alice").ActivePools.VisitCount, 0, 30 * databaseCount);
         world.AdvanceSeconds(80);
         Assert.Empty(registry.Databases);
         Assert.Empty(registry.GetAccount("alice").ActivePools.GetActive());

@@ -52,24 +52,24 @@ internal sealed class NodePair : IAsyncDisposable
 
     internal (int First, int Second) BackendCounts => (World.Database.Backends.Count, Second.Backends.Count);
 
-    internal string GetStatus(int index) => Server.Admin.Shows.TargetsShow.Status(Targets.Members[index]);
+    internal string GetStatus(int nodeIndex) => Server.Admin.Shows.TargetsShow.FormatStatus(Targets.Members[nodeIndex]);
 
     private TargetSet Targets =>
         World.Pooler.Host.Registry.Databases.Single(database => database.Name == "app").Targets!;
 
     /// <summary>The node on which a transaction is open.</summary>
-    internal int FindActiveNode() =>
+    internal int FindActiveNodeIndex() =>
         World.Database.Backends.Any(backend => backend.Status == TransactionStatus.InTransaction) ? 0 : 1;
 
     internal void OccupyServers(int count) => World.OccupyServers(count);
 
     public ValueTask DisposeAsync() => World.DisposeAsync();
 
-    private void ServeHealthEndpoint(int index, string address) =>
+    private void ServeHealthEndpoint(int nodeIndex, string address) =>
         MemoryPeer.Listen(World.Network, new IPEndPoint(IPAddress.Parse(address), 8080), peer =>
         {
             var request = "";
-            peer.Activity = server =>
+            peer.ActivityHandler = server =>
             {
                 if (server.Available == 0)
                     return;
@@ -77,7 +77,7 @@ internal sealed class NodePair : IAsyncDisposable
                 if (!request.EndsWith("\r\n\r\n", StringComparison.Ordinal))
                     return;
                 Assert.StartsWith("GET /health?ready=1 ", request, StringComparison.Ordinal);
-                server.Write(Encoding.ASCII.GetBytes(HealthResponses[index]));
+                server.Write(Encoding.ASCII.GetBytes(HealthResponses[nodeIndex]));
                 server.Shutdown();
             };
         });

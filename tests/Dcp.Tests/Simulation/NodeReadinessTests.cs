@@ -11,24 +11,24 @@ public sealed class NodeReadinessTests
     private static readonly string s_drainingResponse = NodePair.DrainingResponse;
 
     [Fact]
-    public async Task A_node_that_is_not_ready_loses_its_new_work_at_once_and_its_servers_as_they_become_free()
+    public async Task A_draining_node_gets_no_new_work_and_its_servers_close_when_released()
     {
         await using NodePair nodes = new("");
         nodes.OccupyServers(8);
         Assert.Equal((4, 4), nodes.BackendCounts);
         var client = nodes.World.Login();
         Assert.Null(client.Execute("begin").Error);
-        var clientNode = nodes.FindActiveNode();
+        var nodeIndex = nodes.FindActiveNodeIndex();
 
-        nodes.HealthResponses[clientNode] = s_drainingResponse;
+        nodes.HealthResponses[nodeIndex] = s_drainingResponse;
         nodes.World.AdvanceSeconds(1.2);
-        Assert.Equal("DRAIN (UP)", nodes.GetStatus(clientNode));
-        Assert.Equal(clientNode == 0 ? (1, 4) : (4, 1), nodes.BackendCounts);
+        Assert.Equal("DRAIN (UP)", nodes.GetStatus(nodeIndex));
+        Assert.Equal(nodeIndex == 0 ? (1, 4) : (4, 1), nodes.BackendCounts);
         Assert.Equal("in", client.Execute("echo in").Row);
         Assert.Null(client.Execute("commit").Error);
-        Assert.Equal(clientNode == 0 ? (0, 4) : (4, 0), nodes.BackendCounts);
+        Assert.Equal(nodeIndex == 0 ? (0, 4) : (4, 0), nodes.BackendCounts);
         nodes.OccupyServers(8);
-        Assert.Equal(clientNode == 0 ? (0, 8) : (8, 0), nodes.BackendCounts);
+        Assert.Equal(nodeIndex == 0 ? (0, 8) : (8, 0), nodes.BackendCounts);
         nodes.World.AssertClean();
     }
 
@@ -71,7 +71,7 @@ public sealed class NodeReadinessTests
     /// More clients than servers, so that no server is idle for long: they move as their transactions end.
     /// </summary>
     [Fact]
-    public async Task Under_full_load_shares_differ_by_less_than_a_fifth_within_ten_seconds_of_a_return()
+    public async Task Under_full_load_nodes_are_balanced_within_20_percent_10_s_after_one_returns()
     {
         await using NodePair nodes = new("pool_size=60");
         SimClient[] clients = [.. Enumerable.Range(0, 90).Select(_ => nodes.World.Login())];
@@ -84,9 +84,12 @@ public sealed class NodeReadinessTests
         nodes.HealthResponses[1] = ReadyResponse;
         RunLoad(10);
 
-        var (one, other) = nodes.BackendCounts;
-        Assert.Equal(60, one + other);
-        Assert.True(Math.Abs(one - other) < 0.2 * Math.Max(one, other), $"{one} and {other}");
+        var (firstCount, secondCount) = nodes.BackendCounts;
+        Assert.Equal(60, firstCount + secondCount);
+        Assert.True(
+            Math.Abs(firstCount - secondCount) < 0.2 * Math.Max(firstCount, secondCount),
+            $"{firstCount} and {secondCount}"
+        );
         nodes.World.AdvanceSeconds(1);
         Assert.All(clients, client => Assert.Null(client.ReadResponse().Error));
         nodes.World.AssertClean();
@@ -141,22 +144,22 @@ public sealed class NodeReadinessTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_cancel_request_goes_to_another_node_while_its_own_drains(bool drains)
+    public async Task A_cancel_request_goes_to_another_node_while_the_query_s_node_drains(bool isDraining)
     {
         await using NodePair nodes = new("");
         var client = nodes.World.Login();
         Assert.Null(client.Execute("begin").Error);
-        var clientNode = nodes.FindActiveNode();
+        var nodeIndex = nodes.FindActiveNodeIndex();
         client.SendQuery("sleep 60000");
         nodes.World.Run();
-        if (drains)
-            nodes.HealthResponses[clientNode] = s_drainingResponse;
+        if (isDraining)
+            nodes.HealthResponses[nodeIndex] = s_drainingResponse;
         nodes.World.AdvanceSeconds(1.2);
         var canceller = nodes.World.Cancel(client);
         nodes.World.Run();
 
         Assert.True(canceller.IsClosed);
-        var expectsFirstNode = (clientNode == 0) != drains;
+        var expectsFirstNode = (nodeIndex == 0) != isDraining;
         Assert.Equal(expectsFirstNode ? (1, 0) : (0, 1), (nodes.World.Database.CancelCount, nodes.Second.CancelCount));
         client.Terminate();
         nodes.World.AssertClean();
@@ -168,7 +171,7 @@ public sealed class NodeReadinessTests
     [InlineData("liveness record not found", "L7STS 503 liveness record not found")]
     [InlineData("node is waiting for cluster initialization", "L7STS 503 node is waiting for cluster initialization")]
     [InlineData(null, "L7STS 503 Service Unavailable")]
-    public async Task A_node_that_is_cut_off_or_has_not_joined_is_down_and_frees_its_clients(
+    public async Task An_isolated_or_uninitialized_node_is_down_and_its_requests_fail(
         string? reason,
         string expectedText
     )
@@ -177,14 +180,14 @@ public sealed class NodeReadinessTests
         nodes.OccupyServers(8);
         var client = nodes.World.Login();
         Assert.Null(client.Execute("begin").Error);
-        var clientNode = nodes.FindActiveNode();
+        var nodeIndex = nodes.FindActiveNodeIndex();
         client.SendQuery("sleep 600000");
-        nodes.HealthResponses[clientNode] = reason is null
+        nodes.HealthResponses[nodeIndex] = reason is null
             ? "HTTP/1.1 503 Service Unavailable\r\n\r\n"
             : NodePair.NotReadyResponse(reason);
         nodes.World.AdvanceSeconds(3);
 
-        Assert.Equal("DOWN", nodes.GetStatus(clientNode));
+        Assert.Equal("DOWN", nodes.GetStatus(nodeIndex));
         Assert.Equal(SqlState.TransactionResolutionUnknown, client.ReadResponse().SqlState);
         Assert.Contains(nodes.World.Log.Lines, line => line.Contains(expectedText, StringComparison.Ordinal));
         nodes.World.AssertClean();
@@ -244,7 +247,7 @@ public sealed class NodeReadinessTests
     }
 
     [Fact]
-    public async Task Jitter_spreads_the_end_of_lifetimes()
+    public async Task Jitter_spreads_the_expiry_of_server_lifetime()
     {
         await using NodePair nodes = new("server_lifetime=1000s server_lifetime_jitter=50%");
         nodes.OccupyServers(8);

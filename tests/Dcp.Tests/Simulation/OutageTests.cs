@@ -53,25 +53,25 @@ public sealed class OutageTests
     }
 
     [Fact]
-    public async Task A_database_that_is_away_for_seconds_fails_no_new_client()
+    public async Task A_short_outage_fails_no_new_client()
     {
         await using var world = World.Start();
         var connectedClient = world.Login();
         world.Database.Stop();
         world.AdvanceSeconds(1);
-        var (defaultClient, other) = (
+        var (defaultClient, psqlClient) = (
             world.BeginLogin(),
             world.BeginLogin(parameters: [s_psqlParameter, ("search_path", "other")])
         );
         defaultClient.SendQuery("echo usual");
         connectedClient.SendQuery("echo served");
         world.AdvanceSeconds(40);
-        Assert.False(other.IsLoggedIn);
-        Assert.False(defaultClient.IsClosed || other.IsClosed || connectedClient.IsClosed);
+        Assert.False(psqlClient.IsLoggedIn);
+        Assert.False(defaultClient.IsClosed || psqlClient.IsClosed || connectedClient.IsClosed);
 
         world.Database.Start();
         world.AdvanceSeconds(1);
-        Assert.True(other.IsLoggedIn);
+        Assert.True(psqlClient.IsLoggedIn);
         Assert.Equal(("usual", "served"), (defaultClient.ReadResponse().Row, connectedClient.ReadResponse().Row));
         world.AssertClean();
     }
@@ -85,9 +85,9 @@ public sealed class OutageTests
         world.AdvanceSeconds(1);
         connectedClient.SendQuery("echo served");
         world.AdvanceSeconds(40);
-        var late = world.BeginLogin();
+        var lateClient = world.BeginLogin();
         world.AdvanceSeconds(1);
-        Assert.Equal(UnreachableError, late.FatalError?.Message);
+        Assert.Equal(UnreachableError, lateClient.FatalError?.Message);
         Assert.False(connectedClient.IsClosed);
 
         world.AdvanceSeconds(10);
@@ -96,14 +96,14 @@ public sealed class OutageTests
             (connectedClient.FatalError?.Message, connectedClient.FatalError?.Detail)
         );
         world.Database.Start();
-        var first = world.BeginLogin();
+        var newClient = world.BeginLogin();
         world.AdvanceSeconds(1);
-        Assert.Equal("in", first.Execute("echo in").Row);
+        Assert.Equal("in", newClient.Execute("echo in").Row);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_host_that_its_checks_found_down_long_ago_is_reported_at_once()
+    public async Task A_host_marked_down_long_ago_is_reported_to_new_clients_at_once()
     {
         await using var world = World.Start(
             new WorldOptions
@@ -115,18 +115,18 @@ public sealed class OutageTests
         world.Login().Terminate();
         world.Database.Stop();
         world.AdvanceSeconds(10);
-        var early = world.BeginLogin();
-        early.SendQuery("echo early");
+        var earlyClient = world.BeginLogin();
+        earlyClient.SendQuery("echo early");
         world.AdvanceSeconds(5);
-        Assert.False(early.IsClosed);
+        Assert.False(earlyClient.IsClosed);
         world.AdvanceSeconds(10);
 
-        var late = world.BeginLogin();
+        var lateClient = world.BeginLogin();
         world.AdvanceSeconds(1);
-        Assert.Equal(UnreachableError, late.FatalError?.Message);
+        Assert.Equal(UnreachableError, lateClient.FatalError?.Message);
         world.Database.Start();
         world.AdvanceSeconds(5);
-        Assert.Equal("early", early.ReadResponse().Row);
+        Assert.Equal("early", earlyClient.ReadResponse().Row);
         Assert.Equal("in", world.Login().Execute("echo in").Row);
         world.AssertClean();
     }
@@ -138,7 +138,7 @@ public sealed class OutageTests
             new WorldOptions { Databases = "app = host=10.0.0.1,10.0.0.2 target_session_attrs=read-write" }
         );
         world.Database.Defaults[TargetRole.HotStandbyParameter] = "on";
-        world.Database.Defaults[TargetRole.ReadOnlyParameter] = "off";
+        world.Database.Defaults[TargetRole.DefaultReadOnlyParameter] = "off";
         var client = world.BeginLogin(parameters: s_psqlParameter);
         world.AdvanceSeconds(30);
         Assert.False(client.IsClosed || client.IsLoggedIn);

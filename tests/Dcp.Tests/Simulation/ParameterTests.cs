@@ -66,11 +66,11 @@ public sealed class ParameterTests
     [InlineData("extra_float_digits", "mine")]
     [InlineData("extra_float_digits, search_path", "\"$user\", public")]
     public async Task Reported_parameters_are_accepted_unless_they_are_listed_as_ignored(
-        string ignored,
+        string ignoredNames,
         string searchPath
     )
     {
-        await using var world = World.Start($"ignore_startup_parameters = {ignored}");
+        await using var world = World.Start($"ignore_startup_parameters = {ignoredNames}");
         var client = world.Login("alice", "app", ("search_path", "mine"), ("extra_float_digits", "3"));
 
         Assert.Equal(searchPath, client.Execute("show search_path").Row);
@@ -97,7 +97,7 @@ public sealed class ParameterTests
     }
 
     [Fact]
-    public async Task A_setting_that_was_rolled_back_does_not_follow()
+    public async Task A_setting_that_was_rolled_back_is_not_restored()
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, two) = (world.Login(), world.Login());
@@ -117,10 +117,10 @@ public sealed class ParameterTests
     {
         await using var world = World.Start();
         world.Login("alice", "app", ("application_name", "first"), ("TimeZone", "Europe/Berlin"));
-        var nameless = world.Login("alice", "app", ("TimeZone", "Europe/Berlin"));
+        var unnamedClient = world.Login("alice", "app", ("TimeZone", "Europe/Berlin"));
 
-        Assert.Equal("", nameless.Parameters["application_name"]);
-        Assert.Equal("", nameless.Execute("show application_name").Row);
+        Assert.Equal("", unnamedClient.Parameters["application_name"]);
+        Assert.Equal("", unnamedClient.Execute("show application_name").Row);
         world.AssertClean();
     }
 
@@ -176,12 +176,12 @@ public sealed class ParameterTests
     [Theory]
     [InlineData("discard all")]
     [InlineData("reset all")]
-    public async Task After_a_client_s_reset_its_startup_parameters_apply_on_every_server(string reset)
+    public async Task After_a_client_s_reset_its_startup_parameters_apply_on_every_server(string resetSql)
     {
         await using var world = World.Start("default_pool_size = 1");
         var one = world.Login("alice", "app", ("options", "--search_path=mine"));
         var other = world.Login();
-        one.Execute(reset);
+        one.Execute(resetSql);
         Assert.Equal("\"$user\", public", other.Execute("show search_path").Row);
 
         Assert.Equal("mine", one.Execute("show search_path").Row);
@@ -211,7 +211,7 @@ public sealed class ParameterTests
     // The client has already encoded and escaped its request according to these two settings.
     [InlineData("client_encoding", "LATIN1", "UTF8")]
     [InlineData("standard_conforming_strings", "off", "on")]
-    public async Task A_connected_client_follows_a_new_default_unless_its_text_depends_on_it(
+    public async Task A_connected_client_gets_a_new_default_unless_it_affects_encoding_or_quoting(
         string name,
         string value,
         string expected
@@ -234,7 +234,7 @@ public sealed class ParameterTests
     }
 
     [Fact]
-    public async Task Parameters_of_the_entry_are_those_of_new_servers()
+    public async Task New_servers_get_the_database_entry_s_parameters()
     {
         await using var world = World.Start(
             new WorldOptions

@@ -11,10 +11,10 @@ public sealed class PeerGroupTests
     [Theory]
     [InlineData(StartupCode.Protocol30, 1)]
     [InlineData(StartupCode.Protocol32, 2)]
-    public async Task A_cancel_request_reaches_its_client_through_any_pod(int protocol, int seed)
+    public async Task A_cancel_request_reaches_its_client_through_any_pod(int protocolVersion, int seed)
     {
         await using Pods pods = new(seed: seed);
-        pods.StartInDns(1, 2, 3);
+        pods.StartAndAddToDns(1, 2, 3);
         var bystander = StartSleepingClient(pods, 2);
         foreach (
             var (homePod, entryPod) in pods.PodsInDns!.SelectMany(
@@ -24,7 +24,7 @@ public sealed class PeerGroupTests
         )
         {
             var client = pods.ConnectingTo(homePod).Connect();
-            client.ProtocolVersion = protocol;
+            client.ProtocolVersion = protocolVersion;
             client.LogIn("alice", "app", World.Password);
             pods.World.Run();
             client.SendQuery("sleep 600000");
@@ -40,7 +40,7 @@ public sealed class PeerGroupTests
     public async Task A_wrong_secret_cancels_nothing()
     {
         await using Pods pods = new();
-        pods.StartInDns(1, 2);
+        pods.StartAndAddToDns(1, 2);
         var client = StartSleepingClient(pods, 1);
         var secret = client.CancelKey.ToArray();
         secret[0]++;
@@ -59,9 +59,9 @@ public sealed class PeerGroupTests
     public async Task A_pod_that_has_started_since_the_last_poll_is_asked_too()
     {
         await using Pods pods = new();
-        pods.StartInDns(1);
+        pods.StartAndAddToDns(1);
         pods.World.AdvanceSeconds(1);
-        pods.StartInDns(2);
+        pods.StartAndAddToDns(2);
 
         Assert.Empty(pods[1].Host.PeerGroup!.OtherPeers);
         AssertCanceled(pods, StartSleepingClient(pods, 2), entryPod: 1);
@@ -71,7 +71,7 @@ public sealed class PeerGroupTests
     public async Task A_pod_that_shuts_down_is_reached_after_DNS_has_dropped_it()
     {
         await using Pods pods = new();
-        pods.StartInDns(1, 2);
+        pods.StartAndAddToDns(1, 2);
         var client = StartSleepingClient(pods, 2);
         pods[2].Shutdown(ShutdownMode.WaitForServers);
         pods.PodsInDns = [1];
@@ -87,7 +87,7 @@ public sealed class PeerGroupTests
         await using Pods pods = new();
         pods.World.Network.Blackhole(new IPEndPoint(Pods.GetAddress(9), 6433));
         pods.PodsInDns = [9];
-        pods.StartInDns(1, 2);
+        pods.StartAndAddToDns(1, 2);
         pods.PodsInDns = null;
         pods.World.AdvanceSeconds(100);
 
@@ -99,8 +99,8 @@ public sealed class PeerGroupTests
     {
         await using Pods pods = new();
         pods.PodsInDns = [2];
-        pods.StartInDns(1);
-        pods.Start(2, key: 'b');
+        pods.StartAndAddToDns(1);
+        pods.Start(2, keyDigit: 'b');
         var client = StartSleepingClient(pods, 1);
 
         pods.ConnectingTo(2).Cancel(client);
@@ -112,15 +112,15 @@ public sealed class PeerGroupTests
     }
 
     [Fact]
-    public async Task A_recorded_request_shows_no_key_and_cannot_be_sent_again()
+    public async Task A_captured_request_reveals_no_key_and_cannot_be_replayed()
     {
         await using Pods pods = new();
         pods.PodsInDns = [9];
-        pods.StartInDns(1);
+        pods.StartAndAddToDns(1);
         pods.Start(2);
         var client = StartSleepingClient(pods, 2);
-        IPEndPoint homePod = new(Pods.GetAddress(2), 6433);
-        var originalConnection = MemoryPeer.Connect(pods.World.Network, homePod);
+        IPEndPoint homeEndPoint = new(Pods.GetAddress(2), 6433);
+        var originalConnection = MemoryPeer.Connect(pods.World.Network, homeEndPoint);
         pods.World.Run();
         var greeting = originalConnection.ReadBuffered(originalConnection.Available);
         MemoryPeer? recorder = null;
@@ -131,7 +131,7 @@ public sealed class PeerGroupTests
         pods.World.Run();
         var request = recorder!.ReadBuffered(recorder.Available);
 
-        MemoryPeer.Connect(pods.World.Network, homePod).Write(request);
+        MemoryPeer.Connect(pods.World.Network, homeEndPoint).Write(request);
         pods.World.Run();
         Assert.Equal((-1, 0), (request.AsSpan().IndexOf(client.CancelKey.Span), client.ResponseCount));
 
@@ -157,15 +157,15 @@ public sealed class PeerGroupTests
     }
 
     [Fact]
-    public async Task The_limit_of_a_host_follows_the_number_of_pods()
+    public async Task Max_host_connections_is_divided_by_the_current_number_of_pods()
     {
         await using Pods pods = new("max_host_connections = 6\npeer_divide_limit = 1");
         var database = pods.World.Database;
-        pods.StartInDns(1);
+        pods.StartAndAddToDns(1);
         pods.ConnectingTo(1).OccupyServers(8);
         Assert.Equal(6, database.Backends.Count);
 
-        pods.StartInDns(2, 3);
+        pods.StartAndAddToDns(2, 3);
         pods.World.AdvanceSeconds(3);
         Assert.Equal(2, database.Backends.Count);
         foreach (var pod in (int[])[1, 1, 1, 1, 2, 2, 2])

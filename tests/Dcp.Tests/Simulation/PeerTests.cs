@@ -11,8 +11,8 @@ public sealed class PeerTests
     {
         await using var world = World.Start("peer_id = 515");
         var client = world.Login();
-        var id = BitConverter.GetBytes(BinaryPrimitives.ReverseEndianness(client.ProcessId));
-        Assert.Equal(515, BinaryPrimitives.ReadUInt16LittleEndian(id.AsSpan(1)));
+        var processIdBytes = BitConverter.GetBytes(BinaryPrimitives.ReverseEndianness(client.ProcessId));
+        Assert.Equal(515, BinaryPrimitives.ReadUInt16LittleEndian(processIdBytes.AsSpan(1)));
         for (var hops = 0; hops <= 3; hops++)
         {
             client.SendQuery("sleep 60000");
@@ -32,7 +32,10 @@ public sealed class PeerTests
     [InlineData(3, true)]
     [InlineData(1, true)]
     [InlineData(0, false)]
-    public async Task A_request_for_a_peer_s_client_is_passed_on_while_it_has_hops_left(byte hops, bool isPassedOn)
+    public async Task A_cancel_request_for_a_peer_s_client_is_forwarded_while_it_has_hops_left(
+        byte hops,
+        bool isForwarded
+    )
     {
         await using var world = World.Start(
             new WorldOptions { Settings = "peer_id = 1", UserEntries = "alice =\n[peers]\n2 = host=10.0.0.1 port=5432" }
@@ -47,7 +50,7 @@ public sealed class PeerTests
         Assert.True(canceller.IsClosed);
         Assert.Equal(0, client.ResponseCount);
         Assert.Contains(world.Log.Lines, line =>
-            line.Contains(isPassedOn ? "successful cancel request" : "failed cancel request", StringComparison.Ordinal)
+            line.Contains(isForwarded ? "successful cancel request" : "failed cancel request", StringComparison.Ordinal)
         );
         client.Terminate();
         world.AssertClean();

@@ -15,7 +15,7 @@ internal sealed class Pods(string settings = "", int? seed = null) : IAsyncDispo
     private readonly Dictionary<int, Pooler> _poolers = [];
 
     /// <summary>The shared network, database and log. The world's own pooler is not one of the peers.</summary>
-    internal World World { get; } = World.Start(new WorldOptions { Reactors = 2, Seed = seed });
+    internal World World { get; } = World.Start(new WorldOptions { ReactorCount = 2, Seed = seed });
 
     /// <summary>The numbers of the pods that DNS lists; null while DNS fails.</summary>
     internal int[]? PodsInDns { get; set; } = [];
@@ -25,14 +25,14 @@ internal sealed class Pods(string settings = "", int? seed = null) : IAsyncDispo
     internal static IPAddress GetAddress(int pod) => IPAddress.Parse($"10.0.1.{pod}");
 
     /// <summary>Starts these pods, and adds them to DNS.</summary>
-    internal void StartInDns(params int[] pods)
+    internal void StartAndAddToDns(params int[] pods)
     {
         PodsInDns = [.. PodsInDns!, .. pods];
         foreach (var pod in pods)
             Start(pod);
     }
 
-    internal void Start(int pod, char key = 'a')
+    internal void Start(int pod, char keyDigit = 'a')
     {
         var (config, problems) = ConfigLoader.LoadText(
             $"""
@@ -45,14 +45,14 @@ internal sealed class Pods(string settings = "", int? seed = null) : IAsyncDispo
             auth_file = {_folder.Write("users", $"\"alice\" \"{World.Password}\"")}
             pool_mode = transaction
             peer_dns_name = dcp-peers
-            peer_key_file = {_folder.Write("key", new string(key, 64))}
+            peer_key_file = {_folder.Write("key", new string(keyDigit, 64))}
             {settings}
             """,
             "dcp.ini"
         );
         Assert.Empty(problems);
         var pooler = _poolers[pod] = new Pooler(config!, World.Network, World.Log);
-        pooler.Peers.Lookup = _ =>
+        pooler.Peers.DnsLookup = _ =>
             PodsInDns is null
                 ? Task.FromException<IPAddress[]>(new SocketException((int)SocketError.TryAgain))
                 : Task.FromResult(Array.ConvertAll(PodsInDns, GetAddress));

@@ -107,7 +107,7 @@ public sealed class PoolModeTests
     }
 
     [Fact]
-    public async Task Without_a_reset_query_the_server_continues_as_it_is()
+    public async Task Without_a_reset_query_the_server_keeps_its_session_state()
     {
         await using var world = World.Start("pool_mode = session\ndefault_pool_size = 1\nserver_reset_query =");
         var one = world.Login();
@@ -136,7 +136,7 @@ public sealed class PoolModeTests
     }
 
     [Fact]
-    public async Task A_user_and_a_database_have_a_mode_of_their_own()
+    public async Task Pool_mode_can_be_set_per_user_and_per_database()
     {
         await using var world = World.Start(
             new WorldOptions
@@ -152,7 +152,7 @@ public sealed class PoolModeTests
         bob.SendQuery("begin");
         world.Run();
 
-        Assert.Equal(1, world.PoolStats().Active);
+        Assert.Equal(1, world.PoolStats().ActiveCount);
         Assert.Equal("0A000", bob.FatalError?.SqlState);
         world.AssertClean();
     }

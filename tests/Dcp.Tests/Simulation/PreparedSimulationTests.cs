@@ -41,16 +41,19 @@ public sealed class PreparedSimulationTests
         {
             Assert.True(
                 twin.HasAllResponses,
-                $"{twin.Pooled.ResponseCount} answers, {twin.Direct.ResponseCount} directly; {twin.Pooled.FatalError}"
+                $"{twin.PooledClient.ResponseCount} answers, {twin.DirectClient.ResponseCount} directly; {twin.PooledClient.FatalError}"
             );
-            Assert.True(twin.Direct.Transcript!.SequenceEqual(twin.Pooled.Transcript!), DescribeDifference(twin));
+            Assert.True(
+                twin.DirectClient.Transcript!.SequenceEqual(twin.PooledClient.Transcript!),
+                DescribeDifference(twin)
+            );
         }
 
         foreach (var server in world.PoolStats().Servers)
         {
             var backend = world.Database.Backends.Single(backend => backend.ProcessId == server.ProcessId);
-            Assert.Equal(backend.Statements.Count(), server.Statements.Count);
-            Assert.All(backend.Statements, name => Assert.StartsWith("PGBOUNCER_", name));
+            Assert.Equal(backend.StatementNames.Count(), server.Statements.Count);
+            Assert.All(backend.StatementNames, name => Assert.StartsWith("PGBOUNCER_", name));
         }
 
         world.AssertClean();
@@ -59,13 +62,13 @@ public sealed class PreparedSimulationTests
     private static PreparedTwin CreateTwin(World world, System.Random random, bool usesTransactions)
     {
         PreparedTwin twin = new(random, usesTransactions, world.Login(), world.LoginDirectly());
-        (twin.Pooled.Transcript, twin.Direct.Transcript) = ([], []);
+        (twin.PooledClient.Transcript, twin.DirectClient.Transcript) = ([], []);
         return twin;
     }
 
     private static string DescribeDifference(PreparedTwin twin)
     {
-        var (direct, pooled) = (twin.Direct.Transcript!, twin.Pooled.Transcript!);
+        var (direct, pooled) = (twin.DirectClient.Transcript!, twin.PooledClient.Transcript!);
         var position = 0;
         while (position < direct.Count && position < pooled.Count && direct[position] == pooled[position])
             position++;

@@ -13,7 +13,7 @@ public sealed class PreparedStatementTests
     [InlineData("ignore", 1)]
     public async Task Two_clients_share_one_statement_that_is_parsed_for_each_unless_state_is_ignored(
         string stateMode,
-        int parses
+        int expectedParses
     )
     {
         await using var world = World.Start($"default_pool_size = 1\ntransaction_state = {stateMode}");
@@ -23,8 +23,8 @@ public sealed class PreparedStatementTests
         Assert.Equal("hello me", Execute(world, other, "theirs", "echo hello $1", "me").Row);
         Assert.Equal("hello again", Execute(world, one, "mine", null, "again").Row);
 
-        Assert.Equal(parses, world.Database.ParseCount);
-        Assert.Equal(["PGBOUNCER_1"], world.Database.Backends.Single().Statements);
+        Assert.Equal(expectedParses, world.Database.ParseCount);
+        Assert.Equal(["PGBOUNCER_1"], world.Database.Backends.Single().StatementNames);
         world.AssertClean();
     }
 
@@ -32,16 +32,16 @@ public sealed class PreparedStatementTests
     public async Task A_server_parses_a_statement_again_only_for_a_client_that_prepared_it_later()
     {
         await using var world = World.Start("default_pool_size = 2");
-        var (early, late, holder) = (world.Login(), world.Login(), world.Login());
-        early.Execute("begin");
-        Execute(world, early, "mine", "echo same");
-        Execute(world, late, "mine", "echo same");
+        var (earlyClient, lateClient, holder) = (world.Login(), world.Login(), world.Login());
+        earlyClient.Execute("begin");
+        Execute(world, earlyClient, "mine", "echo same");
+        Execute(world, lateClient, "mine", "echo same");
         holder.Execute("begin");
-        early.Execute("commit");
+        earlyClient.Execute("commit");
 
-        Execute(world, early, "mine", null);
+        Execute(world, earlyClient, "mine", null);
         Assert.Equal(2, world.Database.ParseCount);
-        foreach (var client in (SimClient[])[late, early, late, early])
+        foreach (var client in (SimClient[])[lateClient, earlyClient, lateClient, earlyClient])
             Assert.Equal("same", Execute(world, client, "mine", null).Row);
         Assert.Equal(3, world.Database.ParseCount);
         holder.Execute("commit");
@@ -55,13 +55,13 @@ public sealed class PreparedStatementTests
         var (client, other) = (world.Login(), world.Login());
         Execute(world, client, "mine", "echo hello $1", "you");
         other.Execute("begin");
-        Assert.Equal(1, world.PoolStats().Active);
+        Assert.Equal(1, world.PoolStats().ActiveCount);
 
         Assert.Equal("tT", Describe(world, client, "mine"));
         Assert.Equal("hello there", Execute(world, client, "mine", null, "there").Row);
 
         Assert.Equal(2, world.Database.Backends.Count);
-        Assert.All(world.Database.Backends, backend => Assert.Equal(["PGBOUNCER_1"], backend.Statements));
+        Assert.All(world.Database.Backends, backend => Assert.Equal(["PGBOUNCER_1"], backend.StatementNames));
         other.Execute("commit");
         world.AssertClean();
     }
@@ -73,13 +73,13 @@ public sealed class PreparedStatementTests
         var client = world.Login();
         foreach (var name in "abc")
             Execute(world, client, $"{name}", $"echo {name}");
-        Assert.Equal(["PGBOUNCER_2", "PGBOUNCER_3"], world.Database.Backends.Single().Statements.Order());
+        Assert.Equal(["PGBOUNCER_2", "PGBOUNCER_3"], world.Database.Backends.Single().StatementNames.Order());
 
         Assert.Equal("a", Execute(world, client, "a", null).Row);
         Assert.Equal("c", Execute(world, client, "c", null).Row);
         Assert.Equal("b", Execute(world, client, "b", null).Row);
 
-        Assert.Equal(["PGBOUNCER_2", "PGBOUNCER_3"], world.Database.Backends.Single().Statements.Order());
+        Assert.Equal(["PGBOUNCER_2", "PGBOUNCER_3"], world.Database.Backends.Single().StatementNames.Order());
         world.AssertClean();
     }
 
@@ -228,7 +228,7 @@ public sealed class PreparedStatementTests
 
         Assert.Equal("hello", Execute(world, client, "mine", "echo hello").Row);
 
-        Assert.Equal(["mine"], world.Database.Backends.Single().Statements);
+        Assert.Equal(["mine"], world.Database.Backends.Single().StatementNames);
         world.AssertClean();
     }
 
@@ -243,11 +243,11 @@ public sealed class PreparedStatementTests
         Assert.Equal(text, Execute(world, client, "long", null).Row);
         Execute(world, client, "short", "echo $1", "x");
 
-        world.Database.Stall(true);
+        world.Database.SetStalled(true);
         Send(client, "short", null, new string('v', LargeTextLength));
         world.AdvanceSeconds(1);
         Assert.InRange(world.Network.Reactors.Sum(reactor => reactor.BlockPool.RentedCount), 1, 16);
-        world.Database.Stall(false);
+        world.Database.SetStalled(false);
         world.Run();
 
         Assert.Equal(LargeTextLength, client.ReadResponse().Row.Length);
@@ -256,7 +256,7 @@ public sealed class PreparedStatementTests
     }
 
     [Fact]
-    public async Task A_client_that_prepares_without_end_is_disconnected()
+    public async Task A_client_whose_statements_exceed_64_MB_is_disconnected()
     {
         await using var world = World.Start("default_pool_size = 1");
         var client = world.Login();
@@ -271,7 +271,7 @@ public sealed class PreparedStatementTests
     }
 
     [Fact]
-    public async Task Parse_bind_and_names_are_counted()
+    public async Task Parses_binds_and_server_statements_are_counted()
     {
         await using var world = World.Start("default_pool_size = 1");
         var (client, other) = (world.Login(), world.Login());
@@ -290,7 +290,7 @@ public sealed class PreparedStatementTests
     public async Task The_text_of_an_unused_statement_is_freed()
     {
         await using var world = World.Start("default_pool_size = 1\nmax_prepared_statements = 1");
-        UseAndLeave(world);
+        PrepareAndDisconnect(world);
         var client = world.Login();
         Execute(world, client, "last", "echo last");
 
@@ -301,7 +301,7 @@ public sealed class PreparedStatementTests
         Assert.InRange(world.Pooler.Host.Statements.Count, 1, 3);
         world.AssertClean();
 
-        static void UseAndLeave(World world)
+        static void PrepareAndDisconnect(World world)
         {
             var client = world.Login();
             for (var i = 0; i < 20; i++)

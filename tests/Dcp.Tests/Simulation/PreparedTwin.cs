@@ -11,9 +11,9 @@ namespace Dcp.Tests.Simulation;
 /// <param name="usesTransactions">Whether the requests include <c>begin</c>, rather than <c>deallocate all</c>.</param>
 internal sealed class PreparedTwin(System.Random random, bool usesTransactions, SimClient pooled, SimClient direct)
 {
-    private static readonly string[] s_names = ["a", "b", "c", new string('n', 80)];
+    private static readonly string[] s_statementNames = ["a", "b", "c", new string('n', 80)];
 
-    private static readonly string[] s_texts =
+    private static readonly string[] s_commonSqlTexts =
     [
         "echo one",
         "echo two $1",
@@ -27,21 +27,21 @@ internal sealed class PreparedTwin(System.Random random, bool usesTransactions, 
         "rows 2 700",
     ];
 
-    private readonly string[] _texts =
+    private readonly string[] _sqlTexts =
     [
-        .. s_texts,
+        .. s_commonSqlTexts,
         .. usesTransactions ? ["begin"] : (string[])["deallocate all", "discard all"],
     ];
 
     private bool _hasUnnamedStatement;
     private int _expectedResponses;
 
-    internal SimClient Pooled { get; } = pooled;
+    internal SimClient PooledClient { get; } = pooled;
 
-    internal SimClient Direct { get; } = direct;
+    internal SimClient DirectClient { get; } = direct;
 
     internal bool HasAllResponses =>
-        Pooled.ResponseCount == _expectedResponses && Direct.ResponseCount == _expectedResponses;
+        PooledClient.ResponseCount == _expectedResponses && DirectClient.ResponseCount == _expectedResponses;
 
     internal List<string> SentMessages { get; } = [];
 
@@ -57,12 +57,12 @@ internal sealed class PreparedTwin(System.Random random, bool usesTransactions, 
             case 2:
                 WriteQuery(
                     output,
-                    random.Next(3) == 0 ? $"echo before;{NextReferencingSql};{NextReferencingSql}" : NextReferencingSql
+                    random.Next(3) == 0 ? $"echo before;{NextExecuteSql};{NextExecuteSql}" : NextExecuteSql
                 );
                 break;
             case 3:
-                RecordSent($"P '' {s_texts[1]}; S");
-                FrontendMessages.WriteParse(output, "", s_texts[1]);
+                RecordSent($"P '' {s_commonSqlTexts[1]}; S");
+                FrontendMessages.WriteParse(output, "", s_commonSqlTexts[1]);
                 WriteSync(output);
                 _hasUnnamedStatement = true;
                 break;
@@ -71,8 +71,8 @@ internal sealed class PreparedTwin(System.Random random, bool usesTransactions, 
                 break;
         }
 
-        Send(Direct, output.WrittenSpan);
-        Send(Pooled, output.WrittenSpan);
+        Send(DirectClient, output.WrittenSpan);
+        Send(PooledClient, output.WrittenSpan);
     }
 
     /// <summary>Ends any open transaction on both connections.</summary>
@@ -80,14 +80,14 @@ internal sealed class PreparedTwin(System.Random random, bool usesTransactions, 
     {
         ArrayBufferWriter<byte> output = new();
         WriteQuery(output, "rollback");
-        Send(Direct, output.WrittenSpan);
-        Send(Pooled, output.WrittenSpan);
+        Send(DirectClient, output.WrittenSpan);
+        Send(PooledClient, output.WrittenSpan);
     }
 
-    private string NextSql => _texts[random.Next(_texts.Length)];
+    private string NextSql => _sqlTexts[random.Next(_sqlTexts.Length)];
 
     /// <summary>A SQL statement that uses a protocol-level prepared statement.</summary>
-    private string NextReferencingSql => $"execute {s_names[random.Next(3)]}";
+    private string NextExecuteSql => $"execute {s_statementNames[random.Next(3)]}";
 
     private void WriteRandomBatch(ArrayBufferWriter<byte> output)
     {
@@ -97,7 +97,7 @@ internal sealed class PreparedTwin(System.Random random, bool usesTransactions, 
             var name =
                 random.Next(4) == 0 && hasUnnamed ? ""
                 : random.Next(8) == 0 ? "user"
-                : s_names[random.Next(s_names.Length)];
+                : s_statementNames[random.Next(s_statementNames.Length)];
             switch (random.Next(10))
             {
                 case 0 or 1:
@@ -105,8 +105,7 @@ internal sealed class PreparedTwin(System.Random random, bool usesTransactions, 
                         name = "";
                     if (name.Length == 0)
                         (hasUnnamed, _hasUnnamedStatement) = (true, false);
-                    var text =
-                        name == "user" || (name.Length == 0 && random.Next(5) == 0) ? NextReferencingSql : NextSql;
+                    var text = name == "user" || (name.Length == 0 && random.Next(5) == 0) ? NextExecuteSql : NextSql;
                     RecordSent($"P '{name}' {text}");
                     FrontendMessages.WriteParse(output, name, text);
                     break;
@@ -160,9 +159,9 @@ internal sealed class PreparedTwin(System.Random random, bool usesTransactions, 
     {
         while (!bytes.IsEmpty)
         {
-            var part = Math.Min(bytes.Length, random.Next(1, 60));
-            client.SendBytes(bytes[..part]);
-            bytes = bytes[part..];
+            var chunkLength = Math.Min(bytes.Length, random.Next(1, 60));
+            client.SendBytes(bytes[..chunkLength]);
+            bytes = bytes[chunkLength..];
             if (random.Next(3) == 0)
                 client.RunWorld();
         }

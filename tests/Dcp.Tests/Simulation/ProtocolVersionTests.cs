@@ -17,8 +17,8 @@ public sealed class ProtocolVersionTests
     [InlineData(StartupCode.Protocol32, StartupCode.Protocol32, 32)]
     [InlineData(FutureProtocol, StartupCode.Protocol32, 32)]
     public async Task A_client_gets_the_version_that_it_asks_for_or_the_newest(
-        int requested,
-        int negotiated,
+        int requestedVersion,
+        int expectedVersion,
         int keyLength
     )
     {
@@ -31,9 +31,9 @@ public sealed class ProtocolVersionTests
                 ]
         )
         {
-            var client = Login(world, requested, [.. options.Select(option => (option, "x"))]);
-            Assert.Equal(negotiated, client.Negotiated.Version);
-            Assert.Equal(options, client.Negotiated.UnknownOptions);
+            var client = Login(world, requestedVersion, [.. options.Select(option => (option, "x"))]);
+            Assert.Equal(expectedVersion, client.NegotiatedProtocol.Version);
+            Assert.Equal(options, client.NegotiatedProtocol.UnknownOptions);
             Assert.Equal(keyLength, client.CancelKey.Length);
             Assert.Equal("well", client.Execute("echo well").Row);
         }
@@ -83,9 +83,9 @@ public sealed class ProtocolVersionTests
         world.AssertClean();
     }
 
-    /// <summary>The database plays the other pooler, because it records cancel requests.</summary>
+    /// <summary>The scripted database acts as the peer, because it records cancel requests.</summary>
     [Fact]
-    public async Task A_long_key_of_a_peer_s_client_is_passed_on_whole_with_one_hop_less()
+    public async Task A_long_cancel_key_is_forwarded_whole_to_a_peer_with_one_hop_less()
     {
         await using var world = World.Start(
             new WorldOptions { Settings = "peer_id = 1", UserEntries = "alice =\n[peers]\n2 = host=10.0.0.1 port=5432" }
@@ -97,7 +97,7 @@ public sealed class ProtocolVersionTests
     }
 
     [Fact]
-    public async Task The_console_gives_long_keys_too()
+    public async Task Console_clients_get_long_cancel_keys_too()
     {
         await using var world = World.Start("auth_type = any\nadmin_users = alice");
         var client = world.Connect();
@@ -110,10 +110,10 @@ public sealed class ProtocolVersionTests
         world.Run();
     }
 
-    private static SimClient Login(World world, int protocol, params (string Name, string Value)[] parameters)
+    private static SimClient Login(World world, int protocolVersion, params (string Name, string Value)[] parameters)
     {
         var client = world.Connect();
-        client.ProtocolVersion = protocol;
+        client.ProtocolVersion = protocolVersion;
         client.LogIn("alice", "app", World.Password, parameters);
         world.Run();
         Assert.True(client.IsLoggedIn, $"not logged in: {client.FatalError}");

@@ -24,11 +24,11 @@ public sealed class ProxiedClientTests : IDisposable
     [Theory]
     [InlineData(ProxyProtocol.V1)]
     [InlineData(ProxyProtocol.V2)]
-    public async Task Rules_log_and_application_name_have_the_client_s_own_address(ProxyProtocol version)
+    public async Task HBA_rules_the_log_and_application_name_use_the_client_s_real_address(ProxyProtocol version)
     {
-        var rules = _folder.Write("hba.conf", "host all all 203.0.113.7/32 trust\nhost all all all reject");
+        var hbaPath = _folder.Write("hba.conf", "host all all 203.0.113.7/32 trust\nhost all all all reject");
         await using var world = World.Start(
-            $"{AcceptProxySetting}\nauth_type = hba\nauth_hba_file = {rules}\napplication_name_add_host = 1"
+            $"{AcceptProxySetting}\nauth_type = hba\nauth_hba_file = {hbaPath}\napplication_name_add_host = 1"
         );
         var client = ConnectWithHeader(world, version, s_clientEndPoint);
 
@@ -50,14 +50,14 @@ public sealed class ProxiedClientTests : IDisposable
             world.AdvanceSeconds(1);
         }
 
-        var secondAttempt = ConnectWithHeader(world, ProxyProtocol.V2, s_clientEndPoint, "wrong");
+        var repeatedAttempt = ConnectWithHeader(world, ProxyProtocol.V2, s_clientEndPoint, "wrong");
         var other = ConnectWithHeader(
             world,
             ProxyProtocol.V2,
             new IPEndPoint(IPAddress.Parse("203.0.113.8"), 1),
             "wrong"
         );
-        Assert.Null(secondAttempt.FatalError);
+        Assert.Null(repeatedAttempt.FatalError);
         Assert.Equal("28P01", other.FatalError?.SqlState);
         world.AssertClean();
     }
@@ -83,9 +83,9 @@ public sealed class ProxiedClientTests : IDisposable
     {
         await using var world = World.Start(AcceptProxySetting);
         var client = world.Connect();
-        foreach (var one in ProxyHeader.Write(ProxyProtocol.V2, s_clientEndPoint, s_poolerEndPoint))
+        foreach (var headerByte in ProxyHeader.Write(ProxyProtocol.V2, s_clientEndPoint, s_poolerEndPoint))
         {
-            client.SendBytes([one]);
+            client.SendBytes([headerByte]);
             world.Run();
         }
 
@@ -127,7 +127,7 @@ public sealed class ProxiedClientTests : IDisposable
     [InlineData("")]
     [InlineData("accept_proxy_from = 10.0.0.10, 192.0.2.0/24, 2001:db8::/32")]
     [WholeRequests("dcp closes the connection before the rest of a split packet has arrived.")]
-    public async Task A_header_from_elsewhere_is_rejected_with_its_address_in_the_log(string settings)
+    public async Task A_header_from_an_untrusted_address_is_rejected_and_logged(string settings)
     {
         await using var world = World.Start(settings);
         foreach (var version in (ProxyProtocol[])[ProxyProtocol.V1, ProxyProtocol.V2])
@@ -176,7 +176,7 @@ public sealed class ProxiedClientTests : IDisposable
     }
 
     [Fact]
-    public async Task Silence_in_place_of_a_header_ends_with_client_login_timeout()
+    public async Task A_connection_that_sends_no_header_is_closed_after_client_login_timeout()
     {
         await using var world = World.Start($"{AcceptProxySetting}\nclient_login_timeout = 5");
         var client = world.Connect();
@@ -189,12 +189,12 @@ public sealed class ProxiedClientTests : IDisposable
     private static SimClient ConnectWithHeader(
         World world,
         ProxyProtocol version,
-        IPEndPoint address,
+        IPEndPoint clientEndPoint,
         string password = World.Password
     )
     {
         var client = world.Connect();
-        client.SendBytes(ProxyHeader.Write(version, address, s_poolerEndPoint));
+        client.SendBytes(ProxyHeader.Write(version, clientEndPoint, s_poolerEndPoint));
         client.LogIn("alice", "app", password);
         world.Run();
         return client;

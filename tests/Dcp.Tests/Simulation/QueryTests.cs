@@ -14,11 +14,11 @@ public sealed class QueryTests
         Assert.Equal("again", client.Execute("echo again").Row);
 
         Assert.Equal(1, world.Database.LoginCount);
-        Assert.Equal(1, world.PoolStats().Idle);
+        Assert.Equal(1, world.PoolStats().IdleCount);
         client.Terminate();
         world.Run();
         Assert.Equal(0, world.Pooler.Host.ClientCount);
-        Assert.Equal(1, world.PoolStats().Idle);
+        Assert.Equal(1, world.PoolStats().IdleCount);
         world.AssertClean();
     }
 
@@ -30,7 +30,7 @@ public sealed class QueryTests
 
         Assert.Equal("one two", client.ExecuteExtended("echo $1 $2", "one", "two").Row);
 
-        Assert.Equal(1, world.PoolStats().Idle);
+        Assert.Equal(1, world.PoolStats().IdleCount);
         world.AssertClean();
     }
 
@@ -57,7 +57,7 @@ public sealed class QueryTests
     }
 
     [Fact]
-    public async Task An_empty_query_several_statements_and_a_notice_pass()
+    public async Task Empty_queries_multi_statement_queries_and_notices_are_relayed()
     {
         await using var world = World.Start();
         var client = world.Login();
@@ -69,7 +69,7 @@ public sealed class QueryTests
     }
 
     [Fact]
-    public async Task An_error_passes_with_its_sqlstate_and_the_server_is_used_again()
+    public async Task An_error_is_relayed_with_its_sqlstate_and_the_server_is_reused()
     {
         await using var world = World.Start();
         var client = world.Login();
@@ -84,7 +84,7 @@ public sealed class QueryTests
     }
 
     [Fact]
-    public async Task Copy_in_and_out_pass_whole()
+    public async Task COPY_in_and_out_are_relayed_completely()
     {
         await using var world = World.Start();
         var client = world.Login();
@@ -97,10 +97,10 @@ public sealed class QueryTests
         world.Run();
         Assert.Equal("COPY 100000", client.ReadResponse().Tag);
 
-        var copied = client.Execute("copy out 100 1000");
+        var copyOutResponse = client.Execute("copy out 100 1000");
 
-        Assert.Equal(("COPY 100", 100_000), (copied.Tag, copied.CopyBytes));
-        Assert.Equal(1, world.PoolStats().Idle);
+        Assert.Equal(("COPY 100", 100_000), (copyOutResponse.Tag, copyOutResponse.CopyBytes));
+        Assert.Equal(1, world.PoolStats().IdleCount);
         world.AssertClean();
     }
 

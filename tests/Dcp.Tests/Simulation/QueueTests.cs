@@ -10,10 +10,10 @@ public sealed class QueueTests
     [InlineData(3, 3)]
     [InlineData(3, 10)]
     [WholeMessages("Servers that finish at the same time must do so in order.")]
-    public async Task Many_clients_are_served_first_come_first_served_by_few_servers(int reactors, int servers)
+    public async Task Many_clients_are_served_first_come_first_served_by_few_servers(int reactors, int poolSize)
     {
         await using var world = World.Start(
-            new WorldOptions { Reactors = reactors, Settings = $"default_pool_size = {servers}" }
+            new WorldOptions { ReactorCount = reactors, Settings = $"default_pool_size = {poolSize}" }
         );
         SimClient[] clients = [.. Enumerable.Range(0, 30).Select(_ => world.Login())];
         for (var i = 0; i < clients.Length; i++)
@@ -25,15 +25,15 @@ public sealed class QueueTests
         world.AdvanceSeconds(1);
 
         Assert.All(clients, client => Assert.Equal("slept", client.ReadResponse().Row));
-        var order = world
+        var executionOrder = world
             .Database.GetExecuted("sleep")
             .Select(text => int.Parse(text.Split(' ')[2], CultureInfo.InvariantCulture))
             .ToArray();
         // When several servers become free at once, one that must move to another reactor starts slightly later.
-        var slack = reactors == 1 ? 1 : servers;
-        for (var i = 0; i < order.Length; i++)
-            Assert.InRange(order[i], i - slack + 1, i + slack - 1);
-        Assert.InRange(world.Database.PeakSessions, 1, servers);
+        var slack = reactors == 1 ? 1 : poolSize;
+        for (var i = 0; i < executionOrder.Length; i++)
+            Assert.InRange(executionOrder[i], i - slack + 1, i + slack - 1);
+        Assert.InRange(world.Database.PeakSessions, 1, poolSize);
         world.AssertClean();
     }
 
@@ -76,7 +76,7 @@ public sealed class QueueTests
     [Fact]
     public async Task Servers_of_other_reactors_are_handed_over()
     {
-        await using var world = World.Start(new WorldOptions { Reactors = 4, Settings = "default_pool_size = 1" });
+        await using var world = World.Start(new WorldOptions { ReactorCount = 4, Settings = "default_pool_size = 1" });
         SimClient[] clients = [.. Enumerable.Range(0, 8).Select(_ => world.Login())];
         for (var round = 0; round < 5; round++)
         {

@@ -13,7 +13,7 @@ public sealed class QuietDatabaseTests
         await using var world = World.Start(Settings);
         var client = LoginAndQuery(world);
         for (var i = 0; i < 5; i++)
-            Assert.Equal([CatalogQueries.SelectSnapshot], GetInternalQueries(world, client));
+            Assert.Equal([CatalogQueries.SelectSnapshot], CaptureInternalQueries(world, client));
 
         world.AssertClean();
     }
@@ -31,13 +31,13 @@ public sealed class QuietDatabaseTests
         for (var i = 0; i < 3; i++)
         {
             world.Database.Schema.WriteCount++;
-            var internalQueries = GetInternalQueries(world, client);
+            var internalQueries = CaptureInternalQueries(world, client);
             if (i > 0)
                 Assert.EndsWith(expectedSuffix, Assert.Single(internalQueries), StringComparison.Ordinal);
         }
 
-        GetInternalQueries(world, client);
-        Assert.Equal([CatalogQueries.SelectSnapshot], GetInternalQueries(world, client));
+        CaptureInternalQueries(world, client);
+        Assert.Equal([CatalogQueries.SelectSnapshot], CaptureInternalQueries(world, client));
         world.AssertClean();
     }
 
@@ -50,22 +50,22 @@ public sealed class QuietDatabaseTests
 
         Assert.EndsWith(
             CatalogQueries.SelectChecksum,
-            Assert.Single(GetInternalQueries(world, client)),
+            Assert.Single(CaptureInternalQueries(world, client)),
             StringComparison.Ordinal
         );
-        Assert.Equal([CatalogQueries.SelectSnapshot], GetInternalQueries(world, client));
+        Assert.Equal([CatalogQueries.SelectSnapshot], CaptureInternalQueries(world, client));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task The_server_on_which_an_outside_change_is_found_is_reset()
+    public async Task The_server_that_detects_an_external_schema_change_is_reset()
     {
         await using var world = World.Start(Settings);
         var client = LoginAndQuery(world);
         world.Database.Schema.Functions = [new("tenant_of", TakesRow: true)];
 
-        Assert.Contains("RESET ALL", GetInternalQueries(world, client)[^1], StringComparison.Ordinal);
-        Assert.Equal([CatalogQueries.SelectSnapshot], GetInternalQueries(world, client));
+        Assert.Contains("RESET ALL", CaptureInternalQueries(world, client)[^1], StringComparison.Ordinal);
+        Assert.Equal([CatalogQueries.SelectSnapshot], CaptureInternalQueries(world, client));
         world.AssertClean();
     }
 
@@ -73,10 +73,10 @@ public sealed class QuietDatabaseTests
     [InlineData("")]
     [InlineData("user=alice min_pool_size=2")]
     [InlineData("user=alice pool_size=auto auto_pool_signals=query")]
-    public async Task Soon_after_the_last_use_nothing_is_sent(string entry)
+    public async Task Internal_queries_stop_soon_after_the_last_client_query(string entryOptions)
     {
         await using var world = World.Start(
-            new WorldOptions { Databases = $"app = host=10.0.0.1 {entry}\nother = host=10.0.0.1" }
+            new WorldOptions { Databases = $"app = host=10.0.0.1 {entryOptions}\nother = host=10.0.0.1" }
         );
         var idleClient = world.Login(database: "other");
         for (var i = 0; i < 2; i++)
@@ -87,11 +87,11 @@ public sealed class QuietDatabaseTests
             world.AdvanceSeconds(13);
             Assert.Contains(world.Database.Queries, sql => sql.Contains("pg_database d", StringComparison.Ordinal));
 
-            var logins = world.Database.LoginCount;
+            var loginsBefore = world.Database.LoginCount;
             world.Database.Queries.Clear();
             world.AdvanceSeconds(60);
             Assert.Empty(world.Database.Queries);
-            Assert.Equal(logins, world.Database.LoginCount);
+            Assert.Equal(loginsBefore, world.Database.LoginCount);
         }
 
         world.Reload(new WorldOptions());
@@ -105,7 +105,7 @@ public sealed class QuietDatabaseTests
         return client;
     }
 
-    private static string[] GetInternalQueries(World world, SimClient client)
+    private static string[] CaptureInternalQueries(World world, SimClient client)
     {
         world.AdvanceSeconds(10);
         world.Database.Queries.Clear();

@@ -10,18 +10,18 @@ public sealed class ReactorShareTests
     public async Task Servers_rarely_move_between_equally_loaded_reactors()
     {
         await using var world = World.Start(
-            new WorldOptions { Reactors = 2, Settings = $"default_pool_size = {ServerCount}" }
+            new WorldOptions { ReactorCount = 2, Settings = $"default_pool_size = {ServerCount}" }
         );
         SimClient[] clients = [.. Enumerable.Range(0, ClientCount).Select(_ => world.Login())];
         Assert.All(world.Network.Reactors, reactor =>
             Assert.InRange(reactor.ConnectionCount, ClientCount / 2, (ClientCount / 2) + ServerCount)
         );
         RunQueries(world, clients, 3);
-        var before = world.Network.Reactors.Sum(reactor => reactor.MovedInCount);
+        var movesBefore = world.Network.Reactors.Sum(reactor => reactor.MovedInCount);
 
         RunQueries(world, clients, 20);
 
-        var moves = world.Network.Reactors.Sum(reactor => reactor.MovedInCount) - before;
+        var moves = world.Network.Reactors.Sum(reactor => reactor.MovedInCount) - movesBefore;
         Assert.InRange(moves, 0, ClientCount * 20 / 4);
         world.AssertClean();
     }
@@ -29,7 +29,7 @@ public sealed class ReactorShareTests
     [Fact]
     public async Task Clients_on_the_server_s_reactor_do_not_starve_other_reactors()
     {
-        await using var world = World.Start(new WorldOptions { Reactors = 2, Settings = "default_pool_size = 1" });
+        await using var world = World.Start(new WorldOptions { ReactorCount = 2, Settings = "default_pool_size = 1" });
         SimClient[] clients = [.. Enumerable.Range(0, 4).Select(_ => world.Login())];
 
         // The server is on the first client's reactor, and so is the third client. These two query repeatedly, the

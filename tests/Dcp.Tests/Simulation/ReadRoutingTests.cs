@@ -15,9 +15,9 @@ public sealed class ReadRoutingTests
     {
         await using var world = Start("declared", out var standby);
         var client = Login(world);
-        foreach (var begin in (string[])["begin read only", "BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY"])
+        foreach (var beginSql in (string[])["begin read only", "BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY"])
         {
-            Assert.Equal("BEGIN", client.Execute(begin).Tag);
+            Assert.Equal("BEGIN", client.Execute(beginSql).Tag);
             Assert.Equal("in", client.Execute("echo in").Row);
             Assert.Equal("COMMIT", client.Execute("commit").Tag);
         }
@@ -39,21 +39,21 @@ public sealed class ReadRoutingTests
     [InlineData("begin isolation level repeatable read", "SET TRANSACTION READ ONLY", "REPEATABLE READ")]
     [InlineData("begin", "set transaction isolation level read committed, read only", "BEGIN")]
     public async Task A_transaction_may_be_declared_read_only_by_its_first_statement(
-        string begin,
-        string declaration,
+        string beginSql,
+        string readOnlySql,
         string expectedBeginSuffix
     )
     {
         await using var world = Start("declared", out var standby);
         var client = Login(world);
-        var count = 0;
+        var standbyRuns = 0;
         foreach (var execute in (Func<string, SimResponse>[])[client.Execute, sql => client.ExecuteExtended(sql)])
         {
-            Assert.Equal(("BEGIN", TransactionStatus.InTransaction), Summarize(execute(begin)));
-            Assert.Equal(("SET", TransactionStatus.InTransaction), Summarize(execute(declaration)));
+            Assert.Equal(("BEGIN", TransactionStatus.InTransaction), Summarize(execute(beginSql)));
+            Assert.Equal(("SET", TransactionStatus.InTransaction), Summarize(execute(readOnlySql)));
             Assert.Equal("in", execute("echo in").Row);
             Assert.Equal(("COMMIT", TransactionStatus.Idle), Summarize(execute("commit")));
-            Assert.Equal((0, ++count), CountExecuted(world, standby, "echo"));
+            Assert.Equal((0, ++standbyRuns), CountExecuted(world, standby, "echo"));
         }
 
         Assert.EndsWith(expectedBeginSuffix, standby.GetExecuted("BEGIN").First(), StringComparison.Ordinal);
@@ -117,7 +117,7 @@ public sealed class ReadRoutingTests
         world.Run();
         Assert.Equal(["BEGIN", "SET", "SELECT"], Enumerable.Range(0, 3).Select(_ => client.ReadResponse().Tag));
         Assert.Equal("COMMIT", client.Execute("commit").Tag);
-        Assert.All(world.Database.Executed, text =>
+        Assert.All(world.Database.ExecutedStatements, text =>
             Assert.EndsWith(WalPosition.PrimarySql, text, StringComparison.Ordinal)
         );
         Assert.Equal((0, 1), CountExecuted(world, standby, "echo"));
@@ -266,11 +266,11 @@ public sealed class ReadRoutingTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_read_that_a_standby_cancels_runs_on_the_primary_without_an_error(bool isExtended)
+    public async Task A_read_with_a_recovery_conflict_is_retried_on_the_primary(bool isExtended)
     {
         await using var world = Start("statement", out var standby);
         var client = Login(world);
-        world.Database.Conflicts["b"] = 9;
+        world.Database.AttemptCounts["b"] = 9;
         var response = isExtended ? client.ExecuteExtended("values b 9 0 0") : client.Execute("values b 9 0 0");
         Assert.Null(response.Error);
         Assert.Equal(TransactionStatus.Idle, response.Status);
@@ -280,20 +280,20 @@ public sealed class ReadRoutingTests
     }
 
     [Fact]
-    public async Task Requests_behind_a_read_that_a_standby_gives_up_run_after_it()
+    public async Task Requests_pipelined_behind_a_read_with_a_recovery_conflict_stay_in_order()
     {
         await using var world = Start("statement", out var standby);
         var client = Login(world);
-        world.Database.Conflicts["b"] = 9;
+        world.Database.AttemptCounts["b"] = 9;
         Assert.Null(client.Execute(ReadSql).Error);
-        standby.Stall(true);
+        standby.SetStalled(true);
         client.SendQuery("values b 9 0 0");
         world.Run();
         client.SendQuery("update a 0");
         client.SendExtended(ReadSql);
         world.Run();
         Assert.Equal(0, client.ResponseCount);
-        standby.Stall(false);
+        standby.SetStalled(false);
         world.Run();
         Assert.All(Enumerable.Range(0, 3), _ => Assert.Null(client.ReadResponse().Error));
         Assert.Equal((1, 0), CountExecuted(world, standby, "update"));
@@ -315,12 +315,12 @@ public sealed class ReadRoutingTests
     }
 
     [Fact]
-    public async Task The_end_of_a_standby_causes_no_client_error()
+    public async Task The_loss_of_a_standby_causes_no_client_error()
     {
         await using var world = Start("statement", out var standby);
         var client = Login(world);
         Assert.Null(client.Execute(ReadSql).Error);
-        standby.Stall(true);
+        standby.SetStalled(true);
         client.SendQuery(ReadSql);
         world.Run();
         Assert.Equal(0, client.ResponseCount);
@@ -334,7 +334,7 @@ public sealed class ReadRoutingTests
             Assert.Null(client.ReadResponse().Error);
         }
 
-        standby.Stall(false);
+        standby.SetStalled(false);
         standby.Start();
         world.AdvanceSeconds(12);
         Assert.Null(client.Execute(ReadSql).Error);
@@ -354,7 +354,7 @@ public sealed class ReadRoutingTests
             client.SendQuery("begin read only");
         world.AdvanceSeconds(1);
         Assert.Equal([1, 0], clients.Select(client => client.ResponseCount));
-        Assert.Equal(1, world.PoolStats().Waiting);
+        Assert.Equal(1, world.PoolStats().WaitingCount);
         // Writes do not wait.
         Assert.Equal("in", Login(world).Execute("echo in").Row);
         clients[0].ReadResponse();
@@ -386,7 +386,7 @@ public sealed class ReadRoutingTests
     }
 
     [Fact]
-    public async Task A_hint_decides_the_route()
+    public async Task The_dcp_reads_setting_overrides_the_route()
     {
         await using var world = Start("statement", out var standby);
         var client = Login(world);
@@ -436,13 +436,13 @@ public sealed class ReadRoutingTests
     [InlineData("SET SESSION dcp.min_position TO '16/B374D848/1'", SqlState.InvalidParameterValue, "SHOW dcp.position")]
     [InlineData("set dcp.reads = 'standbys'", SqlState.InvalidParameterValue, "primary, standby")]
     [InlineData("set dcp.min_postion = '16/B374D848'", SqlState.UndefinedObject, "dcp.min_position")]
-    public async Task A_setting_with_an_error_is_rejected(string sql, string sqlState, string hint)
+    public async Task An_invalid_dcp_setting_is_rejected_with_a_hint(string sql, string sqlState, string expectedHint)
     {
         await using var world = Start("declared", out _);
         var client = Login(world);
         var response = client.Execute(sql);
         Assert.Equal(sqlState, response.SqlState);
-        Assert.Contains(hint, response.Error!.Hint, StringComparison.Ordinal);
+        Assert.Contains(expectedHint, response.Error!.Hint, StringComparison.Ordinal);
         Assert.Null(client.Execute("set dcp.min_position = ''").Error);
         Assert.Null(client.Execute("set dcp.reads to default").Error);
         world.AssertClean();
@@ -472,26 +472,26 @@ public sealed class ReadRoutingTests
         Assert.Null(client.Execute(ReadSql).Error);
         Assert.Equal((0, 3), CountExecuted(world, standby, "values"));
 
-        app.Targets!.TrySetAdmin("10.0.0.2", AdminState.Drain, null);
+        app.Targets!.TrySetStateOrWeight("10.0.0.2", AdminState.Drain, null);
         world.Run();
         Assert.Empty(world.PoolStats("app@10.0.0.2").Servers);
         Assert.Null(client.Execute(ReadSql).Error);
         Assert.Equal((1, 3), CountExecuted(world, standby, "values"));
-        app.Targets.TrySetAdmin("10.0.0.2", AdminState.Ready, null);
+        app.Targets.TrySetStateOrWeight("10.0.0.2", AdminState.Ready, null);
 
         Assert.Empty(world.Reload(CreateOptions("off target_session_attrs=read-write")) ?? []);
         Assert.Null(client.Execute(ReadSql).Error);
         Assert.Equal((2, 3), CountExecuted(world, standby, "values"));
-        var late = Login(world);
+        var lateClient = Login(world);
         Assert.Empty(world.Reload(CreateOptions("declared")) ?? []);
         world.AdvanceSeconds(1);
-        Assert.Null(late.Execute("begin read only").Error);
+        Assert.Null(lateClient.Execute("begin read only").Error);
         Assert.Equal((0, 1), CountExecuted(world, standby, "begin"));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_lock_after_a_read_on_a_standby_is_rejected_and_the_next_transaction_takes_it_on_the_primary()
+    public async Task An_advisory_lock_after_a_standby_read_fails_and_its_retry_runs_on_the_primary()
     {
         const string sql = "echo pg_advisory_xact_lock(1)";
         await using var world = Start("declared", out var standby);
@@ -544,7 +544,7 @@ public sealed class ReadRoutingTests
             }
         );
         world.Database.BecomeCockroach();
-        world.Database.ChecksOwners = false;
+        world.Database.ChecksTransactionOwners = false;
         world.AdvanceSeconds(10);
         var client = world.Login();
         Assert.Equal("on", ShowModeInReadOnlyTransaction());

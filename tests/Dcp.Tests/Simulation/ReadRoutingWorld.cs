@@ -5,7 +5,7 @@ using Dcp.Tests.Simulation.Scripted;
 
 namespace Dcp.Tests.Simulation;
 
-/// <summary>A world with a primary and a standby behind one entry with reads.</summary>
+/// <summary>A world with a primary and a standby behind one entry with read routing.</summary>
 internal static class ReadRoutingWorld
 {
     internal const string Hosts = "host=10.0.0.1,10.0.0.2 check_user=alice";
@@ -34,7 +34,7 @@ internal static class ReadRoutingWorld
         world.AdvanceSeconds(0.5);
         client.Execute("echo ready");
         world.AdvanceSeconds(0.5);
-        world.Database.Executed.Clear();
+        world.Database.ExecutedStatements.Clear();
         return client;
     }
 
@@ -44,17 +44,17 @@ internal static class ReadRoutingWorld
     internal static long CountRoutes(World world, RouteReason reason)
     {
         var app = world.Pooler.Host.Registry.Databases.Single(database => database.Name == "app");
-        return app.ReadStandbys!.Routings.Single().GetCount(reason);
+        return app.ReadStandbys!.PoolRoutings.Single().GetCount(reason);
     }
 
-    internal static WorldOptions CreateOptions(string reads) =>
-        new() { Databases = $"app = {Hosts} reads={reads}", Settings = "default_pool_size = 4" };
+    internal static WorldOptions CreateOptions(string readsOption) =>
+        new() { Databases = $"app = {Hosts} reads={readsOption}", Settings = "default_pool_size = 4" };
 
-    internal static World Start(string reads, out ScriptedDatabase standby)
+    internal static World Start(string readsOption, out ScriptedDatabase standby)
     {
-        var world = World.Start(CreateOptions(reads));
+        var world = World.Start(CreateOptions(readsOption));
         standby = new ScriptedDatabase(world.Network, new IPEndPoint(IPAddress.Parse("10.0.0.2"), 5432));
-        standby.ChecksOwners = world.Database.ChecksOwners = false;
+        standby.ChecksTransactionOwners = world.Database.ChecksTransactionOwners = false;
         SetRole(world.Database, isStandby: false, timeline: 1);
         SetRole(standby, isStandby: true, timeline: 1);
         world.Run();
@@ -64,7 +64,7 @@ internal static class ReadRoutingWorld
     internal static void SetRole(ScriptedDatabase database, bool isStandby, uint timeline, ulong position = 100)
     {
         database.Defaults[TargetRole.HotStandbyParameter] = isStandby ? "on" : "off";
-        database.Defaults[TargetRole.ReadOnlyParameter] = "off";
+        database.Defaults[TargetRole.DefaultReadOnlyParameter] = "off";
         database.Schema.Wal = new WalPosition(isStandby, position, timeline);
     }
 }

@@ -4,19 +4,19 @@ using Dcp.Tests.Net.Faults;
 
 namespace Dcp.Tests.Simulation;
 
-/// <summary>Databases and hosts that a reload takes out of the file while something is under way there.</summary>
+/// <summary>Databases and hosts that a reload removes while they are in use.</summary>
 public sealed class RemovedDatabaseTests
 {
     private const string OtherEntry = "other = host=10.0.0.1";
 
     [Fact]
-    public async Task A_database_without_a_host_of_its_role_is_not_a_problem_once_it_is_removed()
+    public async Task Removing_a_database_clears_its_no_matching_host_problem()
     {
         await using var world = World.Start(
             new WorldOptions { Databases = "app = host=10.0.0.1 target_session_attrs=standby" }
         );
         world.Database.Defaults[TargetRole.HotStandbyParameter] = "off";
-        world.Database.Defaults[TargetRole.ReadOnlyParameter] = "off";
+        world.Database.Defaults[TargetRole.DefaultReadOnlyParameter] = "off";
         world.BeginLogin();
         world.AdvanceSeconds(5);
         Assert.Contains("no host is a standby", Assert.Single(GetActiveProblems(world)), StringComparison.Ordinal);
@@ -44,7 +44,7 @@ public sealed class RemovedDatabaseTests
     }
 
     [Fact]
-    public async Task A_host_that_cannot_be_reached_is_not_a_problem_once_its_database_is_removed()
+    public async Task Removing_a_database_clears_its_unreachable_host_problem()
     {
         var isUnreachable = false;
         await using var world = World.Start(
@@ -77,7 +77,7 @@ public sealed class RemovedDatabaseTests
     }
 
     [Fact]
-    public async Task A_response_about_nodes_that_comes_after_node_list_was_turned_off_changes_nothing()
+    public async Task A_node_list_that_arrives_after_node_list_was_turned_off_is_ignored()
     {
         const string entry = "app = host=10.0.0.1 flavor=cockroachdb check=off check_user=alice";
         await using var world = World.Start(
@@ -99,5 +99,5 @@ public sealed class RemovedDatabaseTests
     }
 
     private static IEnumerable<string> GetActiveProblems(World world) =>
-        world.Pools.Log.Problems.All.Where(problem => problem.Until is null).Select(problem => problem.Text);
+        world.Pools.Log.Problems.All.Where(problem => problem.EndedAt is null).Select(problem => problem.Text);
 }

@@ -28,7 +28,7 @@ public sealed class SaturationTests
     }
 
     [Fact]
-    public async Task The_rate_applies_across_the_pools_of_a_database()
+    public async Task Server_connect_rate_applies_across_the_pools_of_a_database()
     {
         await using var world = World.Start("default_pool_size = 20\nserver_connect_rate = 2");
         foreach (var user in (string[])["alice", "bob", "carol"])
@@ -46,11 +46,11 @@ public sealed class SaturationTests
     {
         await using var world = World.Start("default_pool_size = 10\nmax_client_conn = 200");
         var clients = Enumerable.Range(0, 100).Select(_ => world.Login()).ToArray();
-        List<int> order = [];
+        List<int> responseOrder = [];
         for (var i = 0; i < clients.Length; i++)
         {
-            var number = i;
-            clients[i].OnInput = () => order.Add(number);
+            var clientIndex = i;
+            clients[i].OnInput = () => responseOrder.Add(clientIndex);
             clients[i].SendQuery("sleep 100");
             world.Run();
         }
@@ -61,7 +61,7 @@ public sealed class SaturationTests
         world.AdvanceSeconds(0.002);
         Assert.Equal(100, clients.Sum(client => client.ResponseCount));
         for (var i = 0; i < 100; i += 10)
-            Assert.Equal(Enumerable.Range(i, 10), order.Distinct().Skip(i).Take(10).Order());
+            Assert.Equal(Enumerable.Range(i, 10), responseOrder.Distinct().Skip(i).Take(10).Order());
         Assert.Equal(10, world.Database.PeakSessions);
         world.AssertClean();
     }

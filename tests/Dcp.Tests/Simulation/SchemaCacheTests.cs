@@ -46,7 +46,7 @@ public sealed class SchemaCacheTests
     }
 
     [Fact]
-    public async Task A_client_whose_session_has_changed_for_good_keeps_its_server_until_it_leaves()
+    public async Task A_client_with_irreversible_session_state_keeps_its_server_until_it_leaves()
     {
         await using var world = World.Start("default_pool_size = 2");
         world.Database.Schema.Functions = [new("isn_weak")];
@@ -89,11 +89,11 @@ public sealed class SchemaCacheTests
 
         world.Database.Schema.Functions = [new("tenant_of", TakesRow: true)];
         one.Execute("create function tenant_of");
-        var before = CountResets(world);
+        var resetsBefore = CountResets(world);
         two.Execute("echo other");
-        Assert.Equal(before, CountResets(world));
+        Assert.Equal(resetsBefore, CountResets(world));
         two.Execute("echo tenant_of");
-        Assert.Equal(before + 1, CountResets(world));
+        Assert.Equal(resetsBefore + 1, CountResets(world));
         world.AssertClean();
     }
 
@@ -103,9 +103,9 @@ public sealed class SchemaCacheTests
     [InlineData("create function f() language sql as 'select 1'", "echo f(1)", 0)]
     [InlineData("create table t()", "echo t", 0)]
     public async Task Until_the_schema_is_reloaded_DDL_causes_probes_only_for_what_it_changed(
-        string change,
+        string ddl,
         string sql,
-        int probes
+        int expectedProbes
     )
     {
         await using var world = World.Start("default_pool_size = 1");
@@ -114,19 +114,21 @@ public sealed class SchemaCacheTests
         world.Database.Schema.LoadDuration = TimeSpan.FromMilliseconds(10);
         var client = world.BeginLogin();
         world.AdvanceSeconds(0.5);
-        client.Execute(change);
-        var before = GetProbes().Length;
+        client.Execute(ddl);
+        var probesBefore = GetProbes().Length;
         client.Execute(sql);
 
-        Assert.Equal(probes, GetProbes().Length - before);
-        Assert.All(GetProbes()[before..], probe => Assert.Contains("'app.tenant'", probe, StringComparison.Ordinal));
+        Assert.Equal(expectedProbes, GetProbes().Length - probesBefore);
+        Assert.All(GetProbes()[probesBefore..], probe =>
+            Assert.Contains("'app.tenant'", probe, StringComparison.Ordinal)
+        );
         world.Database.Schema.Functions = [new("f", "begin null; end")];
         world.AdvanceSeconds(3);
         client.Execute(sql);
         world.AdvanceSeconds(0.5);
-        before = GetProbes().Length;
+        probesBefore = GetProbes().Length;
         client.Execute(sql);
-        Assert.Equal(before, GetProbes().Length);
+        Assert.Equal(probesBefore, GetProbes().Length);
         world.AssertClean();
 
         string[] GetProbes() => [.. world.Database.GetExecuted("SELECT 's'")];
@@ -238,15 +240,15 @@ public sealed class SchemaCacheTests
         world.Database.HangOnText = null;
         world.AdvanceSeconds(64);
         client.Execute("echo other");
-        var before = CountResets(world);
+        var resetsBefore = CountResets(world);
         client.Execute("echo other");
-        Assert.True(before > 0);
-        Assert.Equal(before, CountResets(world));
+        Assert.True(resetsBefore > 0);
+        Assert.Equal(resetsBefore, CountResets(world));
         world.AssertClean();
     }
 
     private static long CountResets(World world) =>
-        world.Pools.All.Sum(pool => pool.CountersByReactor.Sum(counters => counters.Resets));
+        world.Pools.All.Sum(pool => pool.CountersByReactor.Sum(counters => counters.ServerResets));
 
     private static int CountSchemaLoads(World world) => world.Database.Schema.LoadCount;
 }

@@ -7,21 +7,21 @@ namespace Dcp.Tests.Simulation;
 /// </summary>
 public sealed class SerializationRetryTests
 {
-    private const string ThreeRetries = "retry_serialization = 3\ndefault_pool_size = 1";
+    private const string ThreeRetriesSettings = "retry_serialization = 3\ndefault_pool_size = 1";
 
     [Theory]
     [InlineData(0, 1)]
     [InlineData(1, 2)]
     [InlineData(3, 4)]
-    public async Task A_query_is_retried_until_it_succeeds(int failures, int tries)
+    public async Task A_query_is_retried_until_it_succeeds(int failures, int attempts)
     {
-        await using var world = World.Start(ThreeRetries);
+        await using var world = World.Start(ThreeRetriesSettings);
         var client = world.Login();
         client.SendQuery($"update one {failures}");
         world.AdvanceSeconds(1);
 
         Assert.Equal("UPDATE 1", client.ReadResponse().Tag);
-        Assert.Equal(tries, world.Database.Conflicts["one"]);
+        Assert.Equal(attempts, world.Database.AttemptCounts["one"]);
         Assert.Equal((failures, failures > 0 ? 1 : 0, 0), GetRetryCounts(world));
         world.AssertClean();
     }
@@ -29,13 +29,13 @@ public sealed class SerializationRetryTests
     [Fact]
     public async Task After_the_last_retry_the_client_gets_the_error()
     {
-        await using var world = World.Start(ThreeRetries);
+        await using var world = World.Start(ThreeRetriesSettings);
         var client = world.Login();
         client.SendQuery("update one 9");
         world.AdvanceSeconds(1);
 
         Assert.Equal("40001", client.ReadResponse().SqlState);
-        Assert.Equal(4, world.Database.Conflicts["one"]);
+        Assert.Equal(4, world.Database.AttemptCounts["one"]);
         Assert.Equal((3, 0, 1), GetRetryCounts(world));
         Assert.Equal("fine", client.Execute("echo fine").Row);
         world.AssertClean();
@@ -48,23 +48,23 @@ public sealed class SerializationRetryTests
     [InlineData(null, "update one 1; echo more", null)]
     [InlineData(null, "fail 40001", null)]
     public async Task Requests_in_a_transaction_or_with_other_errors_are_not_retried(
-        string? before,
+        string? setupSql,
         string sql,
-        string? after
+        string? cleanupSql
     )
     {
-        await using var world = World.Start(ThreeRetries);
+        await using var world = World.Start(ThreeRetriesSettings);
         var client = world.Login();
-        if (before is not null)
-            client.Execute(before);
+        if (setupSql is not null)
+            client.Execute(setupSql);
         client.SendQuery(sql);
         world.AdvanceSeconds(1);
 
         Assert.NotNull(client.ReadResponse().Error);
-        Assert.InRange(world.Database.Conflicts.GetValueOrDefault("one"), 0, 1);
+        Assert.InRange(world.Database.AttemptCounts.GetValueOrDefault("one"), 0, 1);
         Assert.Equal(0, GetRetryCounts(world).Retries);
-        if (after is not null)
-            client.Execute(after);
+        if (cleanupSql is not null)
+            client.Execute(cleanupSql);
         world.AssertClean();
     }
 
@@ -74,13 +74,13 @@ public sealed class SerializationRetryTests
         await using var world = World.Start(
             new WorldOptions { Databases = "app = host=10.0.0.1\nother = host=10.0.0.1 retry_serialization=1" }
         );
-        var (plain, retried) = (world.Login(), world.Login("alice", "other"));
-        plain.SendQuery("update one 1");
-        retried.SendQuery("update two 1");
+        var (noRetryClient, retryClient) = (world.Login(), world.Login("alice", "other"));
+        noRetryClient.SendQuery("update one 1");
+        retryClient.SendQuery("update two 1");
         world.AdvanceSeconds(1);
 
-        Assert.Equal("40001", plain.ReadResponse().SqlState);
-        Assert.Equal("UPDATE 1", retried.ReadResponse().Tag);
+        Assert.Equal("40001", noRetryClient.ReadResponse().SqlState);
+        Assert.Equal("UPDATE 1", retryClient.ReadResponse().Tag);
         world.AssertClean();
     }
 
@@ -89,7 +89,7 @@ public sealed class SerializationRetryTests
     [InlineData(5, 10_000, false)]
     public async Task A_query_is_only_retried_while_all_its_rows_are_buffered(int rows, int size, bool isRetried)
     {
-        await using var world = World.Start(ThreeRetries);
+        await using var world = World.Start(ThreeRetriesSettings);
         var client = world.Login();
         client.SendQuery($"values one 1 {rows} {size}");
         world.AdvanceSeconds(1);
@@ -107,24 +107,24 @@ public sealed class SerializationRetryTests
     public async Task A_batch_is_retried_and_its_client_sees_one_response(string mode, int maxPrepared)
     {
         await using var world = World.Start(
-            $"{ThreeRetries}\npool_mode = {mode}\nmax_prepared_statements = {maxPrepared}"
+            $"{ThreeRetriesSettings}\npool_mode = {mode}\nmax_prepared_statements = {maxPrepared}"
         );
         var client = world.Login();
         client.Transcript = [];
-        Send(client, "", "update unnamed 2", parses: true);
-        Send(client, "mine", "update named 2", parses: true);
-        Send(client, "mine", "update named 2", parses: false);
+        Send(client, "", "update unnamed 2", withParse: true);
+        Send(client, "mine", "update named 2", withParse: true);
+        Send(client, "mine", "update named 2", withParse: false);
 
         string[] types = [.. client.Transcript.Select(line => line[..1])];
         Assert.Equal("12nCZ12nCZ2nCZ", string.Concat(types));
-        Assert.Equal((3, 4), (world.Database.Conflicts["unnamed"], world.Database.Conflicts["named"]));
+        Assert.Equal((3, 4), (world.Database.AttemptCounts["unnamed"], world.Database.AttemptCounts["named"]));
         world.AssertClean();
 
-        void Send(SimClient sender, string name, string sql, bool parses)
+        void Send(SimClient sender, string name, string sql, bool withParse)
         {
             sender.Send(output =>
             {
-                if (parses)
+                if (withParse)
                     FrontendMessages.WriteParse(output, name, sql);
                 FrontendMessages.WriteBind(output, "", name, [], [], []);
                 FrontendMessages.WriteDescribe(output, ObjectKind.Portal, ""u8);
@@ -140,14 +140,14 @@ public sealed class SerializationRetryTests
     /// The server has another client's statement of the same text: the Parse is answered by the pooler, exactly once.
     /// </summary>
     [Fact]
-    public async Task A_statement_that_the_server_knows_already_is_answered_once()
+    public async Task A_retried_Parse_of_a_cached_statement_gets_one_ParseComplete()
     {
-        await using var world = World.Start(ThreeRetries);
+        await using var world = World.Start(ThreeRetriesSettings);
         var (first, second) = (world.Login(), world.Login());
         foreach (var client in new[] { first, second })
         {
             client.Transcript = [];
-            world.Database.Conflicts.Clear();
+            world.Database.AttemptCounts.Clear();
             client.Send(output =>
             {
                 FrontendMessages.WriteParse(output, "mine", "update one 5");
@@ -162,7 +162,7 @@ public sealed class SerializationRetryTests
                 "1EZ",
                 string.Concat(client.Transcript.Select(line => line[..1])).Replace("2", "", StringComparison.Ordinal)
             );
-            Assert.Equal(4, world.Database.Conflicts["one"]);
+            Assert.Equal(4, world.Database.AttemptCounts["one"]);
             client.ReadResponse();
         }
 
@@ -170,9 +170,9 @@ public sealed class SerializationRetryTests
     }
 
     [Fact]
-    public async Task A_request_with_another_one_behind_it_is_not_retried()
+    public async Task A_pipelined_request_is_not_retried()
     {
-        await using var world = World.Start(ThreeRetries);
+        await using var world = World.Start(ThreeRetriesSettings);
         var client = world.Login();
         client.SendQuery("update one 1");
         client.SendQuery("echo two");
@@ -186,7 +186,7 @@ public sealed class SerializationRetryTests
     [Fact]
     public async Task Disabling_retries_during_a_retry_still_delivers_a_complete_response()
     {
-        await using var world = World.Start(ThreeRetries);
+        await using var world = World.Start(ThreeRetriesSettings);
         var client = world.Login();
         client.Transcript = [];
         client.Send(output =>
@@ -203,14 +203,14 @@ public sealed class SerializationRetryTests
 
         Assert.Equal("40001", client.ReadResponse().SqlState);
         Assert.Equal("1", client.Transcript[0][..1]);
-        Assert.Equal(2, world.Database.Conflicts["one"]);
+        Assert.Equal(2, world.Database.AttemptCounts["one"]);
         world.AssertClean();
     }
 
     [Fact]
     public async Task Requests_that_arrive_during_the_backoff_wait()
     {
-        await using var world = World.Start(ThreeRetries);
+        await using var world = World.Start(ThreeRetriesSettings);
         var client = world.Login();
         client.SendQuery("update one 1");
         world.Run();
@@ -227,29 +227,29 @@ public sealed class SerializationRetryTests
     [InlineData("cancel")]
     [InlineData("vanish")]
     [InlineData("kill")]
-    public async Task A_cancel_a_disconnect_or_a_lost_server_interrupts_the_backoff(string variant)
+    public async Task A_cancel_a_disconnect_or_a_lost_server_interrupts_the_backoff(string interruption)
     {
-        await using var world = World.Start(ThreeRetries);
+        await using var world = World.Start(ThreeRetriesSettings);
         var client = world.Login();
         client.SendQuery("update one 9");
         world.Run();
         Assert.Equal(0, client.ResponseCount);
-        if (variant == "cancel")
+        if (interruption == "cancel")
             world.Cancel(client);
-        else if (variant == "vanish")
+        else if (interruption == "vanish")
             client.Abort();
         else
             world.Database.Backends[0].Kill(null);
         world.AdvanceSeconds(1);
 
-        if (variant != "vanish")
-            Assert.Equal(variant == "cancel" ? "57014" : "40001", client.ReadResponse().SqlState);
-        if (variant != "vanish")
+        if (interruption != "vanish")
+            Assert.Equal(interruption == "cancel" ? "57014" : "40001", client.ReadResponse().SqlState);
+        if (interruption != "vanish")
             Assert.Equal("fine", client.Execute("echo fine").Row);
 
         // After a lost server the retries continue on another one, and earlier attempts still count.
-        Assert.Equal(variant == "kill" ? 4 : 1, world.Database.Conflicts["one"]);
-        Assert.Equal(variant == "kill" ? 2 : 1, world.Database.LoginCount);
+        Assert.Equal(interruption == "kill" ? 4 : 1, world.Database.AttemptCounts["one"]);
+        Assert.Equal(interruption == "kill" ? 2 : 1, world.Database.LoginCount);
         world.AssertClean();
     }
 
@@ -268,7 +268,7 @@ public sealed class SerializationRetryTests
         await using var world = World.Start(
             new WorldOptions
             {
-                Reactors = 2,
+                ReactorCount = 2,
                 Seed = seed,
                 Settings = "retry_serialization = 5\ndefault_pool_size = 3",
             }
@@ -282,15 +282,15 @@ public sealed class SerializationRetryTests
                     (client, i) =>
                     {
                         var failures = random.Next(8);
-                        var isRows = random.Next(2) == 0;
-                        var sql = isRows
+                        var returnsRows = random.Next(2) == 0;
+                        var sql = returnsRows
                             ? $"values c{i}-{round} {failures} {i + 1} 10"
                             : $"update c{i}-{round} {failures}";
                         if (random.Next(2) == 0)
                             client.SendQuery(sql);
                         else
                             client.SendExtended(sql);
-                        return (Failures: failures, IsRows: isRows);
+                        return (Failures: failures, ReturnsRows: returnsRows);
                     }
                 )
                 .ToArray();
@@ -298,11 +298,11 @@ public sealed class SerializationRetryTests
             for (var i = 0; i < clients.Length; i++)
             {
                 var response = clients[i].ReadResponse();
-                var tries = world.Database.Conflicts[$"c{i}-{round}"];
-                var arrivedInOnePiece = seed is null || tries > 1;
-                Assert.Equal(arrivedInOnePiece ? Math.Min(requests[i].Failures + 1, 6) : 1, tries);
-                Assert.Equal(requests[i].Failures >= tries ? "40001" : null, response.SqlState);
-                if (requests[i].IsRows)
+                var attempts = world.Database.AttemptCounts[$"c{i}-{round}"];
+                var arrivedInOnePiece = seed is null || attempts > 1;
+                Assert.Equal(arrivedInOnePiece ? Math.Min(requests[i].Failures + 1, 6) : 1, attempts);
+                Assert.Equal(requests[i].Failures >= attempts ? "40001" : null, response.SqlState);
+                if (requests[i].ReturnsRows)
                     Assert.Equal(i + 1, response.Rows.Count);
                 else if (response.SqlState is null)
                     Assert.Equal("UPDATE 1", response.Tag);

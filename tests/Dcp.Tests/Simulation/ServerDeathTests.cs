@@ -30,21 +30,21 @@ public sealed class ServerDeathTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task Servers_that_end_right_after_their_login_are_not_opened_without_a_pause(int reactors)
+    public async Task Servers_that_close_right_after_login_are_reopened_with_a_backoff(int reactors)
     {
         await using var world = World.Start(
-            new WorldOptions { Reactors = reactors, Settings = "default_pool_size = 4" }
+            new WorldOptions { ReactorCount = reactors, Settings = "default_pool_size = 4" }
         );
         SimClient[] clients = [.. Enumerable.Range(0, 6).Select(_ => world.Login())];
         world.Pools.All.Single().CloseAll("test");
-        world.Database.Behaviour = LoginBehaviour.CloseAfterLogin;
-        var before = world.Database.LoginCount;
+        world.Database.LoginBehaviour = LoginBehaviour.CloseAfterLogin;
+        var loginsBefore = world.Database.LoginCount;
         foreach (var client in clients)
             client.SendQuery("echo x");
         world.AdvanceSeconds(2);
-        Assert.InRange(world.Database.LoginCount - before, 1, 60);
+        Assert.InRange(world.Database.LoginCount - loginsBefore, 1, 60);
 
-        world.Database.Behaviour = LoginBehaviour.Normal;
+        world.Database.LoginBehaviour = LoginBehaviour.Normal;
         world.AdvanceSeconds(5);
         Assert.Equal("in", world.Login().Execute("echo in").Row);
         world.AssertClean();
@@ -198,12 +198,12 @@ public sealed class ServerDeathTests
     }
 
     [Fact]
-    public async Task A_server_that_closes_at_once_after_its_login_costs_one_client_one_query()
+    public async Task A_server_that_closes_right_after_login_fails_only_one_query()
     {
         await using var world = World.Start();
         var client = world.Login();
         world.Pools.All.Single().CloseAll("test");
-        world.Database.Behaviour = LoginBehaviour.CloseAfterLogin;
+        world.Database.LoginBehaviour = LoginBehaviour.CloseAfterLogin;
         client.SendQuery("echo lost");
         world.AdvanceSeconds(10);
 
@@ -222,13 +222,13 @@ public sealed class ServerDeathTests
     {
         await using var world = World.Start("default_pool_size = 3\nmin_pool_size = 2");
         world.Login();
-        world.Database.Behaviour = LoginBehaviour.CloseAfterLogin;
+        world.Database.LoginBehaviour = LoginBehaviour.CloseAfterLogin;
         world.Pools.All.Single().CloseAll("test");
-        var before = world.Database.LoginCount;
+        var loginsBefore = world.Database.LoginCount;
         world.AdvanceSeconds(10);
-        Assert.InRange(world.Database.LoginCount - before, 10, 110);
+        Assert.InRange(world.Database.LoginCount - loginsBefore, 10, 110);
 
-        world.Database.Behaviour = LoginBehaviour.Normal;
+        world.Database.LoginBehaviour = LoginBehaviour.Normal;
         world.AdvanceSeconds(1);
         Assert.Equal(2, world.PoolStats().Servers.Count);
         world.AssertClean();

@@ -23,7 +23,7 @@ public sealed class ServerLoginTests
     }
 
     [Fact]
-    public async Task A_scram_secret_in_the_userlist_serves_both_logins()
+    public async Task A_SCRAM_secret_in_auth_file_works_for_client_and_server_logins()
     {
         var verifier = ScramVerifier.Create("open sesame"u8, 16);
         await using var world = World.Start(
@@ -102,11 +102,11 @@ public sealed class ServerLoginTests
         world.AdvanceSeconds(1.5);
         Assert.Equal((sqlState, message), (application.FatalError?.SqlState, application.FatalError?.Message));
 
-        var later = world.BeginLogin();
+        var laterClient = world.BeginLogin();
         world.AdvanceSeconds(13);
         world.Database.LoginError = null;
         world.AdvanceSeconds(1.1);
-        Assert.Equal("in", later.Execute("echo in").Row);
+        Assert.Equal("in", laterClient.Execute("echo in").Row);
         world.AssertClean();
     }
 
@@ -116,7 +116,7 @@ public sealed class ServerLoginTests
     public async Task Clients_in_login_get_an_error_when_a_server_login_breaks_off(object behaviour)
     {
         await using var world = World.Start();
-        world.Database.Behaviour = (LoginBehaviour)behaviour;
+        world.Database.LoginBehaviour = (LoginBehaviour)behaviour;
         var client = world.BeginLogin();
 
         Assert.NotNull(client.FatalError);
@@ -129,14 +129,14 @@ public sealed class ServerLoginTests
     public async Task A_database_that_does_not_answer_is_given_up_after_server_connect_timeout()
     {
         await using var world = World.Start("server_connect_timeout = 5");
-        world.Database.Behaviour = LoginBehaviour.Silent;
+        world.Database.LoginBehaviour = LoginBehaviour.Silent;
         var client = world.BeginLogin();
         world.AdvanceSeconds(4.9);
         Assert.False(client.IsClosed);
 
         world.AdvanceSeconds(0.2);
         Assert.Empty(world.Database.Backends);
-        world.Database.Behaviour = LoginBehaviour.Normal;
+        world.Database.LoginBehaviour = LoginBehaviour.Normal;
         world.AdvanceSeconds(1);
 
         Assert.True(client.IsLoggedIn);
@@ -169,7 +169,7 @@ public sealed class ServerLoginTests
     }
 
     [Fact]
-    public async Task A_server_connect_timeout_of_0_gives_the_database_all_the_time_it_takes()
+    public async Task A_server_connect_timeout_of_0_disables_the_timeout()
     {
         await using var world = World.Start(
             "server_connect_timeout = 0\nclient_login_timeout = 0\nquery_wait_timeout = 0"
@@ -188,19 +188,19 @@ public sealed class ServerLoginTests
         await using var world = World.Start("query_wait_timeout = 30");
         world.Login().Terminate();
         world.Database.Stop();
-        var (patient, early) = (world.BeginLogin(), world.BeginLogin());
+        var (waitingClient, leavingClient) = (world.BeginLogin(), world.BeginLogin());
         world.AdvanceSeconds(9);
-        Assert.False(patient.IsClosed);
-        early.Terminate();
+        Assert.False(waitingClient.IsClosed);
+        leavingClient.Terminate();
         world.Database.Start();
         world.AdvanceSeconds(10);
-        Assert.True(patient.IsLoggedIn);
+        Assert.True(waitingClient.IsLoggedIn);
 
         world.Database.Stop();
         world.AdvanceSeconds(1);
-        patient.SendQuery("echo never");
+        waitingClient.SendQuery("echo never");
         world.AdvanceSeconds(31);
-        Assert.Equal("query_wait_timeout", patient.FatalError?.Message);
+        Assert.Equal("query_wait_timeout", waitingClient.FatalError?.Message);
         world.AssertClean();
     }
 
@@ -246,10 +246,10 @@ public sealed class ServerLoginTests
     [Theory]
     [InlineData("query")]
     [InlineData("pgsql")]
-    public async Task A_request_for_a_missing_database_does_not_mark_the_host_down(string check)
+    public async Task A_request_for_a_missing_database_does_not_mark_the_host_down(string checkKind)
     {
         await using var world = World.Start(
-            new WorldOptions { Databases = $"* = host=10.0.0.1 check={check} check_user=alice inter=1s fall=1" }
+            new WorldOptions { Databases = $"* = host=10.0.0.1 check={checkKind} check_user=alice inter=1s fall=1" }
         );
         world.Database.Databases = ["app"];
         for (var i = 0; i < 3; i++)
@@ -284,10 +284,10 @@ public sealed class ServerLoginTests
         world.Pools.All.Single().CloseAll("test");
         client.SendQuery("echo patience");
         world.AdvanceSeconds(60);
-        var before = world.Database.LoginCount;
+        var loginsBefore = world.Database.LoginCount;
         world.AdvanceSeconds(150);
 
-        Assert.InRange(world.Database.LoginCount - before, 9, 11);
+        Assert.InRange(world.Database.LoginCount - loginsBefore, 9, 11);
         world.Database.LoginError = null;
         world.AdvanceSeconds(16);
         Assert.Equal("patience", client.ReadResponse().Row);
@@ -325,10 +325,10 @@ public sealed class ServerLoginTests
     }
 
     [Fact]
-    public async Task A_notice_right_behind_the_login_is_no_harm()
+    public async Task A_notice_right_after_the_server_login_is_harmless()
     {
         await using var world = World.Start();
-        world.Database.Behaviour = LoginBehaviour.Notice;
+        world.Database.LoginBehaviour = LoginBehaviour.Notice;
 
         Assert.Equal("in", world.Login().Execute("echo in").Row);
         Assert.Equal(1, world.Database.LoginCount);
@@ -339,7 +339,7 @@ public sealed class ServerLoginTests
     public async Task A_warning_at_the_login_is_logged_once_for_all_servers_of_the_user()
     {
         await using var world = World.Start();
-        world.Database.Behaviour = LoginBehaviour.Warning;
+        world.Database.LoginBehaviour = LoginBehaviour.Warning;
         var first = world.Login();
         first.Execute("begin");
 
@@ -351,10 +351,10 @@ public sealed class ServerLoginTests
     }
 
     [Fact]
-    public async Task A_server_that_is_out_of_sync_from_the_start_is_a_failed_login_and_not_retried_at_once()
+    public async Task An_unexpected_message_after_login_counts_as_a_failed_login_with_backoff()
     {
         await using var world = World.Start("server_login_retry = 15");
-        world.Database.Behaviour = LoginBehaviour.UnexpectedMessage;
+        world.Database.LoginBehaviour = LoginBehaviour.UnexpectedMessage;
         var client = world.BeginLogin();
         world.AdvanceSeconds(60);
 
@@ -367,12 +367,12 @@ public sealed class ServerLoginTests
     public async Task A_server_that_is_closed_right_after_its_login_fails_no_client_login()
     {
         await using var world = World.Start();
-        world.Database.Behaviour = LoginBehaviour.TimedOut;
+        world.Database.LoginBehaviour = LoginBehaviour.TimedOut;
         var client = world.BeginLogin();
         world.Run();
         Assert.True(world.Database.LoginCount > 0);
 
-        world.Database.Behaviour = LoginBehaviour.Normal;
+        world.Database.LoginBehaviour = LoginBehaviour.Normal;
         world.AdvanceSeconds(20);
 
         Assert.Null(client.FatalError);

@@ -9,11 +9,11 @@ namespace Dcp.Tests.Simulation;
 /// </summary>
 public sealed class ServerLossTests
 {
-    private const string Read = "values read 0 1 3";
-    private const string Write = "notify log, 'once'";
-    private const string Replays = "retry_transactions=3";
+    private const string ReadSql = "values read 0 1 3";
+    private const string WriteSql = "notify log, 'once'";
+    private const string ReplayOption = "retry_transactions=3";
 
-    private static readonly ErrorFields s_terminated = ErrorFields.Fatal(
+    private static readonly ErrorFields s_shutdownError = ErrorFields.Fatal(
         SqlState.AdminShutdown,
         "terminating connection due to administrator command"
     );
@@ -28,10 +28,10 @@ public sealed class ServerLossTests
     }
 
     [Theory]
-    [InlineData(Read, Fault.FastShutdown, false)]
-    [InlineData(Read, Fault.FastShutdown, true)]
-    [InlineData(Read, Fault.ImmediateShutdown, false)]
-    [InlineData(Read, Fault.BrokenConnection, true)]
+    [InlineData(ReadSql, Fault.FastShutdown, false)]
+    [InlineData(ReadSql, Fault.FastShutdown, true)]
+    [InlineData(ReadSql, Fault.ImmediateShutdown, false)]
+    [InlineData(ReadSql, Fault.BrokenConnection, true)]
     [InlineData("begin", Fault.FastShutdown, false)]
     [InlineData("begin", Fault.HostCrash, true)]
     [InlineData("begin", Fault.ProcessCrash, false)]
@@ -42,9 +42,9 @@ public sealed class ServerLossTests
         client.Execute("set app.tenant to 7");
         client.Execute("echo the server has the setting");
 
-        var response = Interrupt(world, client, sql, fault, isExtended);
+        var response = ExecuteWithFault(world, client, sql, fault, isExtended);
 
-        Assert.Equal(sql == Read ? "SELECT 1" : "BEGIN", response.Tag);
+        Assert.Equal(sql == ReadSql ? "SELECT 1" : "BEGIN", response.Tag);
         Assert.Empty(response.Notices);
         Assert.Equal("7", client.Execute("show app.tenant").Row);
         Assert.Equal(1, GetCounters(world).RequestRetries);
@@ -56,16 +56,16 @@ public sealed class ServerLossTests
     {
         await using var world = Start();
         var client = world.Login();
-        world.Database.HangOnText = Read;
-        client.SendQuery(Read);
+        world.Database.HangOnText = ReadSql;
+        client.SendQuery(ReadSql);
         for (var i = 0; i < 2; i++)
         {
             world.AdvanceSeconds(2);
-            Inject(world, Fault.FastShutdown);
+            InjectFault(world, Fault.FastShutdown);
         }
 
         AssertError(client.ReadResponse(), "08006", "rolled back", TransactionStatus.Idle);
-        Assert.Equal(2, world.Database.GetExecuted(Read).Count());
+        Assert.Equal(2, world.Database.GetExecuted(ReadSql).Count());
         Assert.Equal("fine", client.Execute("echo fine").Row);
         world.AssertClean();
     }
@@ -73,55 +73,58 @@ public sealed class ServerLossTests
     [Theory]
     [InlineData("", Fault.HostCrash)]
     [InlineData("", Fault.ProcessCrash)]
-    [InlineData(Replays, Fault.HostCrash)]
-    [InlineData(Replays, Fault.ProcessCrash)]
-    public async Task A_statement_that_may_have_crashed_its_host_does_not_run_again(string entry, Fault fault)
+    [InlineData(ReplayOption, Fault.HostCrash)]
+    [InlineData(ReplayOption, Fault.ProcessCrash)]
+    public async Task A_statement_that_may_have_crashed_its_host_does_not_run_again(string entryOptions, Fault fault)
     {
-        await using var world = Start(entry);
+        await using var world = Start(entryOptions);
         var client = world.Login();
 
-        AssertError(Interrupt(world, client, Read, fault), "08006", "rolled back", TransactionStatus.Idle);
+        AssertError(ExecuteWithFault(world, client, ReadSql, fault), "08006", "rolled back", TransactionStatus.Idle);
         client.Execute("begin");
-        AssertError(Interrupt(world, client, Read, fault), "08006", "rolled back", TransactionStatus.Failed);
+        AssertError(ExecuteWithFault(world, client, ReadSql, fault), "08006", "rolled back", TransactionStatus.Failed);
 
-        Assert.Equal(2, world.Database.GetExecuted(Read).Count());
+        Assert.Equal(2, world.Database.GetExecuted(ReadSql).Count());
         world.AssertClean();
     }
 
     [Theory]
     [InlineData("", false)]
-    [InlineData(Replays, false)]
-    [InlineData(Replays, true)]
-    public async Task A_terminated_session_stays_terminated(string entry, bool isIdleInTransaction)
+    [InlineData(ReplayOption, false)]
+    [InlineData(ReplayOption, true)]
+    public async Task A_session_terminated_by_an_administrator_is_not_recovered(
+        string entryOptions,
+        bool isIdleInTransaction
+    )
     {
-        await using var world = Start(entry);
+        await using var world = Start(entryOptions);
         var client = world.Login();
-        world.Database.HangOnText = Read;
-        client.SendQuery(isIdleInTransaction ? "begin" : Read);
+        world.Database.HangOnText = ReadSql;
+        client.SendQuery(isIdleInTransaction ? "begin" : ReadSql);
         world.Run();
 
-        world.Database.Backends[0].Kill(s_terminated);
+        world.Database.Backends[0].Kill(s_shutdownError);
         world.AdvanceSeconds(5);
 
         Assert.Equal(
-            ("57P01", s_terminated.Message, "The transaction was rolled back."),
+            ("57P01", s_shutdownError.Message, "The transaction was rolled back."),
             (client.FatalError?.SqlState, client.FatalError?.Message, client.FatalError?.Detail)
         );
         Assert.True(client.IsClosed);
-        Assert.Single(world.Database.GetExecuted(isIdleInTransaction ? "begin" : Read));
+        Assert.Single(world.Database.GetExecuted(isIdleInTransaction ? "begin" : ReadSql));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_host_that_is_too_slow_to_answer_is_not_taken_for_one_that_shuts_down()
+    public async Task A_slow_host_is_not_mistaken_for_one_that_shuts_down()
     {
         await using var world = Start();
         var client = world.Login();
-        (world.Database.HangOnText, world.Database.LoginDelay) = (Read, TimeSpan.FromSeconds(3));
-        client.SendQuery(Read);
+        (world.Database.HangOnText, world.Database.LoginDelay) = (ReadSql, TimeSpan.FromSeconds(3));
+        client.SendQuery(ReadSql);
         world.Run();
 
-        world.Database.Backends[0].Kill(s_terminated);
+        world.Database.Backends[0].Kill(s_shutdownError);
         world.AdvanceSeconds(10);
 
         Assert.Equal("57P01", client.FatalError?.SqlState);
@@ -129,21 +132,21 @@ public sealed class ServerLossTests
     }
 
     [Theory]
-    [InlineData("", Write)]
-    [InlineData(Replays, Write)]
+    [InlineData("", WriteSql)]
+    [InlineData(ReplayOption, WriteSql)]
     [InlineData("", "commit")]
-    [InlineData(Replays, "commit")]
-    [InlineData(Replays, "prepare transaction 'x'")]
-    [InlineData(Replays, "with gone as (delete from t returning 1) select 1")]
-    public async Task A_request_that_may_have_committed_is_reported_as_unknown(string entry, string sql)
+    [InlineData(ReplayOption, "commit")]
+    [InlineData(ReplayOption, "prepare transaction 'x'")]
+    [InlineData(ReplayOption, "with gone as (delete from t returning 1) select 1")]
+    public async Task A_request_that_may_have_committed_is_reported_as_unknown(string entryOptions, string sql)
     {
-        await using var world = Start(entry);
+        await using var world = Start(entryOptions);
         var client = world.Login();
         if (sql is "commit" or "prepare transaction 'x'")
             client.Execute("begin");
 
         AssertError(
-            Interrupt(world, client, sql, Fault.FastShutdown),
+            ExecuteWithFault(world, client, sql, Fault.FastShutdown),
             "08007",
             "outcome unknown",
             TransactionStatus.Idle
@@ -158,32 +161,34 @@ public sealed class ServerLossTests
     [InlineData(true, "rollback")]
     [InlineData(false, "rollback")]
     [InlineData(false, "commit")]
-    public async Task Without_replays_a_lost_transaction_fails_as_after_any_error(bool isRunning, string end)
+    public async Task Without_replays_a_lost_transaction_fails_as_after_any_error(bool isRunning, string endSql)
     {
         await using var world = Start();
         var client = world.Login();
         client.Execute("begin");
         if (!isRunning)
-            Inject(world, Fault.FastShutdown);
+            InjectFault(world, Fault.FastShutdown);
 
-        var response = isRunning ? Interrupt(world, client, Write, Fault.FastShutdown) : client.ExecuteExtended(Write);
+        var response = isRunning
+            ? ExecuteWithFault(world, client, WriteSql, Fault.FastShutdown)
+            : client.ExecuteExtended(WriteSql);
 
         AssertError(response, "08006", "rolled back", TransactionStatus.Failed);
-        Assert.Equal(SqlState.InFailedTransaction, client.Execute(Write).SqlState);
-        Assert.Equal("ROLLBACK", client.Execute(end).Tag);
+        Assert.Equal(SqlState.InFailedTransaction, client.Execute(WriteSql).SqlState);
+        Assert.Equal("ROLLBACK", client.Execute(endSql).Tag);
         Assert.Empty(world.Database.Notifications);
         world.AssertClean();
     }
 
     [Theory]
     [InlineData("")]
-    [InlineData(Replays)]
-    public async Task The_rollback_of_a_lost_transaction_does_not_wait_for_the_database(string entry)
+    [InlineData(ReplayOption)]
+    public async Task The_rollback_of_a_lost_transaction_does_not_wait_for_the_database(string entryOptions)
     {
-        await using var world = Start(entry);
+        await using var world = Start(entryOptions);
         var client = world.Login();
         client.Execute("begin");
-        world.Database.Stop(s_terminated);
+        world.Database.Stop(s_shutdownError);
         world.Run();
 
         var response = client.Execute("rollback");
@@ -201,7 +206,7 @@ public sealed class ServerLossTests
     [InlineData(Fault.ProcessCrash, false)]
     public async Task A_transaction_is_replayed_with_its_settings_and_statements(Fault fault, bool isRunning)
     {
-        await using var world = Start(Replays);
+        await using var world = Start(ReplayOption);
         var client = world.Login();
         client.Execute("set app.tenant to 7");
         Prepare(client, "show app.tenant");
@@ -210,15 +215,15 @@ public sealed class ServerLossTests
         // On a new server, the second Bind waits for a description, behind the response to the first statement.
         client.Send(output =>
         {
-            FrontendMessages.WriteParse(output, "write", Write);
+            FrontendMessages.WriteParse(output, "write", WriteSql);
             FrontendMessages.WriteBind(output, "", "write", [], [], []);
             FrontendMessages.WriteExecute(output, ""u8);
         });
         Assert.Equal("7", ExecutePrepared(client).Row);
         if (!isRunning)
-            Inject(world, fault);
+            InjectFault(world, fault);
 
-        var response = isRunning ? Interrupt(world, client, Read, fault) : client.Execute(Read);
+        var response = isRunning ? ExecuteWithFault(world, client, ReadSql, fault) : client.Execute(ReadSql);
 
         Assert.Equal(("xxx", TransactionStatus.InTransaction), (response.Row, response.Status));
         Assert.Equal("COMMIT", client.Execute("commit").Tag);
@@ -229,25 +234,25 @@ public sealed class ServerLossTests
     }
 
     [Theory]
-    [InlineData("tick", Read, TransactionStatus.Failed)]
+    [InlineData("tick", ReadSql, TransactionStatus.Failed)]
     [InlineData("tick", "commit", TransactionStatus.Idle)]
     [InlineData("rows 100 1000", "commit", TransactionStatus.Idle)]
     public async Task A_transaction_that_cannot_be_replayed_fails_with_40001(
-        string first,
-        string next,
+        string firstSql,
+        string nextSql,
         TransactionStatus status
     )
     {
-        await using var world = Start(Replays);
+        await using var world = Start(ReplayOption);
         var client = world.Login();
         client.Execute("begin");
-        client.Execute(Write);
-        client.Execute(first);
-        Inject(world, Fault.FastShutdown);
+        client.Execute(WriteSql);
+        client.Execute(firstSql);
+        InjectFault(world, Fault.FastShutdown);
 
-        AssertError(client.ExecuteExtended(next), "40001", "rolled back", status);
+        AssertError(client.ExecuteExtended(nextSql), "40001", "rolled back", status);
 
-        Assert.Empty(world.Database.GetExecuted(next));
+        Assert.Empty(world.Database.GetExecuted(nextSql));
         Assert.Equal(TransactionStatus.Idle, client.Execute("rollback").Status);
         Assert.Empty(world.Database.Notifications);
         Assert.Equal(1, GetCounters(world).TransactionRetriesExhausted);
@@ -257,19 +262,19 @@ public sealed class ServerLossTests
     [Fact]
     public async Task A_replay_that_loses_its_server_too_begins_again()
     {
-        await using var world = Start(Replays);
+        await using var world = Start(ReplayOption);
         var client = world.Login();
         client.Execute("begin");
-        client.Execute(Write);
-        Inject(world, Fault.FastShutdown);
-        world.Database.HangOnText = Write;
+        client.Execute(WriteSql);
+        InjectFault(world, Fault.FastShutdown);
+        world.Database.HangOnText = WriteSql;
         client.SendQuery("commit");
         world.AdvanceSeconds(2);
 
-        Inject(world, Fault.FastShutdown, thenAnswers: true);
+        InjectFault(world, Fault.FastShutdown, clearsHang: true);
 
         Assert.Equal("COMMIT", client.ReadResponse().Tag);
-        Assert.Equal(3, world.Database.GetExecuted(Write).Count());
+        Assert.Equal(3, world.Database.GetExecuted(WriteSql).Count());
         Assert.Single(world.Database.Notifications);
         world.AssertClean();
     }
@@ -277,12 +282,12 @@ public sealed class ServerLossTests
     [Fact]
     public async Task A_cancel_request_ends_the_wait_for_the_database()
     {
-        await using var world = Start(Replays);
+        await using var world = Start(ReplayOption);
         var client = world.Login();
         client.Execute("begin");
-        world.Database.Stop(s_terminated);
+        world.Database.Stop(s_shutdownError);
         world.Run();
-        client.SendQuery(Write);
+        client.SendQuery(WriteSql);
         world.AdvanceSeconds(1);
 
         world.Cancel(client);
@@ -296,14 +301,14 @@ public sealed class ServerLossTests
     [Theory]
     [InlineData("pool_mode=session", "echo one")]
     [InlineData("", "create temp table t")]
-    public async Task A_client_that_depends_on_its_server_is_disconnected(string entry, string first)
+    public async Task A_client_that_depends_on_its_server_is_disconnected(string entryOptions, string firstSql)
     {
-        await using var world = Start($"{Replays} {entry}");
+        await using var world = Start($"{ReplayOption} {entryOptions}");
         var client = world.Login();
-        client.Execute(first);
+        client.Execute(firstSql);
         client.Execute("begin");
 
-        Inject(world, Fault.HostCrash);
+        InjectFault(world, Fault.HostCrash);
 
         Assert.Equal(
             ("08006", "server conn crashed? (rolled back)"),
@@ -318,7 +323,7 @@ public sealed class ServerLossTests
     [InlineData("create index on t (a)")]
     public async Task A_block_that_CockroachDB_may_have_committed_is_not_replayed(string sql)
     {
-        await using var world = Start(Replays);
+        await using var world = Start(ReplayOption);
         world.Database.BecomeCockroach();
         var client = world.Login();
         client.Execute("begin");
@@ -326,18 +331,18 @@ public sealed class ServerLossTests
         client.SendQuery(sql);
         world.Run();
 
-        Inject(world, Fault.FastShutdown, thenAnswers: true);
+        InjectFault(world, Fault.FastShutdown, clearsHang: true);
 
         Assert.Single(world.Database.GetExecuted(sql));
         Assert.Contains("unknown", client.FatalError?.Detail ?? client.ReadResponse().Error?.Message);
         world.AssertClean();
     }
 
-    private static World Start(string entry = "") =>
-        World.Start(new WorldOptions { Databases = $"app = host=10.0.0.1 pool_size=1 {entry}" });
+    private static World Start(string entryOptions = "") =>
+        World.Start(new WorldOptions { Databases = $"app = host=10.0.0.1 pool_size=1 {entryOptions}" });
 
     /// <summary>Lets the fault happen while the statement runs.</summary>
-    private static SimResponse Interrupt(
+    private static SimResponse ExecuteWithFault(
         World world,
         SimClient client,
         string sql,
@@ -345,20 +350,20 @@ public sealed class ServerLossTests
         bool isExtended = false
     )
     {
-        // Unlike PostgreSQL, the scripted database would send its confirmations before the result.
-        world.Database.Stall(isExtended);
+        // Unlike PostgreSQL, the scripted database would send ParseComplete and BindComplete before the result.
+        world.Database.SetStalled(isExtended);
         world.Database.HangOnText = sql;
         if (isExtended)
             client.SendExtended(sql);
         else
             client.SendQuery(sql);
         world.Run();
-        Inject(world, fault, thenAnswers: true);
+        InjectFault(world, fault, clearsHang: true);
         return client.ReadResponse();
     }
 
     /// <summary>Causes the fault, and lets the database come back.</summary>
-    private static void Inject(World world, Fault fault, bool thenAnswers = false)
+    private static void InjectFault(World world, Fault fault, bool clearsHang = false)
     {
         var database = world.Database;
         if (fault != Fault.BrokenConnection)
@@ -372,13 +377,13 @@ public sealed class ServerLossTests
                     output.Close();
                 });
             else
-                backend.Kill(fault == Fault.FastShutdown ? s_terminated : null);
+                backend.Kill(fault == Fault.FastShutdown ? s_shutdownError : null);
             backend.Wake();
         }
 
-        database.HangOnText = thenAnswers ? null : database.HangOnText;
+        database.HangOnText = clearsHang ? null : database.HangOnText;
         world.Run();
-        database.Stall(false);
+        database.SetStalled(false);
         world.AdvanceSeconds(1);
         if (!database.IsListening)
             database.Start();
@@ -415,10 +420,15 @@ public sealed class ServerLossTests
         return client.ReadResponse();
     }
 
-    private static void AssertError(SimResponse response, string sqlState, string words, TransactionStatus status)
+    private static void AssertError(
+        SimResponse response,
+        string sqlState,
+        string expectedText,
+        TransactionStatus status
+    )
     {
         Assert.Equal(("ERROR", sqlState, status), (response.Error?.Severity, response.SqlState, response.Status));
-        Assert.Contains(words, response.Error!.Message);
+        Assert.Contains(expectedText, response.Error!.Message);
     }
 
     private static Counters GetCounters(World world) => Counters.Sum(world.Pools.All[0].CountersByReactor);

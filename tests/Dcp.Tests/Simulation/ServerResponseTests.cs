@@ -16,9 +16,12 @@ public sealed class ServerResponseTests
     {
         await using var world = World.Start();
         var server = AcquireServer(world);
-        Assert.Equal((true, TransactionStatus.Idle), (Read(WriteResponse).IsComplete, Read(WriteResponse).Status));
+        Assert.Equal(
+            (true, TransactionStatus.Idle),
+            (PeekResponse(WriteResponse).IsComplete, PeekResponse(WriteResponse).Status)
+        );
         Assert.False(
-            Read(output =>
+            PeekResponse(output =>
             {
                 WriteResponse(output);
                 BackendMessages.WriteNoticeResponse(output, ErrorFields.Create("NOTICE", "00000", "more"));
@@ -31,7 +34,7 @@ public sealed class ServerResponseTests
             BackendMessages.WriteReadyForQuery(output, TransactionStatus.Idle);
         }
 
-        BufferedResponse Read(Action<IBufferWriter<byte>> write)
+        BufferedResponse PeekResponse(Action<IBufferWriter<byte>> write)
         {
             using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
             BufferedResponse response = default;
@@ -58,8 +61,8 @@ public sealed class ServerResponseTests
         MemoryTransport.RunInContext(server.Reactor, () =>
         {
             server.RouteNotifications(_ => Assert.Fail("the notification belongs to the next answer"));
-            server.Replies.OnSent(Request.Query);
-            server.Replies.OnSent(Request.Query);
+            server.Replies.OnSent(RequestKind.Query);
+            server.Replies.OnSent(RequestKind.Query);
             var connection = server.Connection!;
             connection.PrependInput(
                 MessageBytes.From(output =>
@@ -77,9 +80,9 @@ public sealed class ServerResponseTests
         });
     }
 
-    /// <summary>Otherwise a client whose server has answered such a query would wait forever.</summary>
+    /// <summary>Without the restored owner, the client would wait forever for its server's next response.</summary>
     [Fact]
-    public async Task An_internal_query_leaves_the_server_with_its_owner()
+    public async Task An_internal_query_restores_the_connection_s_owner()
     {
         await using var world = World.Start();
         var server = AcquireServer(world);

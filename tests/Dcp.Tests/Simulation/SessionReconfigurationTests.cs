@@ -136,12 +136,12 @@ public sealed class SessionReconfigurationTests
     [Theory]
     [InlineData("client_login_timeout", "client_login_timeout")]
     [InlineData("query_wait_timeout", "query_wait_timeout")]
-    public async Task Both_changed_timeouts_apply_to_a_login_that_waits_for_a_server(string setting, string message)
+    public async Task A_changed_timeout_applies_to_a_login_that_waits_for_a_server(string setting, string message)
     {
         await using var world = World.Start(
             "client_login_timeout = 60\nquery_wait_timeout = 50\nserver_connect_timeout = 20"
         );
-        world.Database.Behaviour = Scripted.LoginBehaviour.Silent;
+        world.Database.LoginBehaviour = Scripted.LoginBehaviour.Silent;
         var client = world.BeginLogin();
         world.AdvanceSeconds(5);
         Set(world, setting, "7");
@@ -169,7 +169,7 @@ public sealed class SessionReconfigurationTests
     }
 
     [Fact]
-    public async Task The_login_limit_does_not_hold_after_the_login()
+    public async Task Client_login_timeout_does_not_apply_after_the_login()
     {
         await using var world = World.Start("client_login_timeout = 60");
         var client = world.Login();

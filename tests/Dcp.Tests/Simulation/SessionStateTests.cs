@@ -14,12 +14,12 @@ public sealed class SessionStateTests
     {
         await using var world = World.Start("default_pool_size = 1");
         var (one, two) = (world.Login(), world.Login());
-        var rest = FailWithinCopy(world, one);
+        var remainingBytes = FailWithinCopy(world, one);
         two.SendQuery("echo mine");
         world.Run();
         Assert.Equal(0, two.ResponseCount);
 
-        one.SendBytes(rest);
+        one.SendBytes(remainingBytes);
         world.Run();
         Assert.Equal("mine", two.ReadResponse().Row);
         Assert.Equal("UTC", two.Execute("show TimeZone").Row);
@@ -51,7 +51,7 @@ public sealed class SessionStateTests
         await using var world = World.Start(
             new WorldOptions { Settings = "default_pool_size = 1", PipeCapacity = 300 }
         );
-        world.Database.Behaviour = LoginBehaviour.UnexpectedMessage;
+        world.Database.LoginBehaviour = LoginBehaviour.UnexpectedMessage;
         for (var i = 0; i < 20; i++)
         {
             var client = world.BeginLogin("alice", "app", ("application_name", $"c{i}"), ("TimeZone", $"Zone/{i}"));
@@ -65,7 +65,7 @@ public sealed class SessionStateTests
                 Assert.True(client.IsClosed);
         }
 
-        world.Database.Behaviour = LoginBehaviour.Normal;
+        world.Database.LoginBehaviour = LoginBehaviour.Normal;
         world.AssertClean();
     }
 

@@ -37,22 +37,25 @@ public sealed class SharedCheckTests
     [InlineData("check_user=alice", 1)]
     [InlineData("check_user=alice target_session_attrs=primary", 1)]
     [InlineData("check_user=bob", 2)]
-    public async Task Entries_share_a_check_for_each_login(string firstEntryOptions, int checks)
+    public async Task Entries_with_the_same_check_user_share_a_check(string firstEntryOptions, int expectedChecks)
     {
         await using var world = Start($"first = {CheckOptions} {firstEntryOptions}\n{CreateEntries()}");
 
-        Assert.InRange(CountLoginsInTenSeconds(world), 9 * checks, 11 * checks);
+        Assert.InRange(CountLoginsInTenSeconds(world), 9 * expectedChecks, 11 * expectedChecks);
         world.AssertClean();
     }
 
     [Theory]
     [InlineData("", 8)]
     [InlineData("check_dbname=postgres", 1)]
-    public async Task A_custom_check_query_runs_per_database_unless_check_dbname_is_set(string extraOptions, int checks)
+    public async Task A_custom_check_query_runs_per_database_unless_check_dbname_is_set(
+        string extraOptions,
+        int expectedChecks
+    )
     {
         await using var world = Start(CreateEntries($"check_query='echo ok' {extraOptions}"));
 
-        Assert.InRange(CountLoginsInTenSeconds(world), 9 * checks, 11 * checks);
+        Assert.InRange(CountLoginsInTenSeconds(world), 9 * expectedChecks, 11 * expectedChecks);
         world.AssertClean();
     }
 
@@ -79,13 +82,13 @@ public sealed class SharedCheckTests
     }
 
     [Fact]
-    public async Task A_database_that_rejects_the_check_is_down_alone()
+    public async Task Only_the_database_that_rejects_the_check_is_down()
     {
         await using var world = Start(CreateEntries());
         world.Database.Databases = s_databaseNames[1..];
         world.AdvanceSeconds(11);
         Assert.Equal(["d0"], GetDownDatabases(world));
-        Assert.All(s_databaseNames[1..], name => Assert.Equal(0, GetTarget(world, name).Health!.Report.Failures));
+        Assert.All(s_databaseNames[1..], name => Assert.Equal(0, GetTarget(world, name).Health!.Report.FailureCount));
 
         world.Database.Databases = null;
         world.AdvanceSeconds(1.1);
@@ -94,7 +97,7 @@ public sealed class SharedCheckTests
     }
 
     [Fact]
-    public async Task An_entry_with_a_wrong_password_is_down_alone()
+    public async Task Only_the_entry_with_a_wrong_password_is_down()
     {
         await using var world = World.Start(
             new WorldOptions
@@ -136,9 +139,9 @@ public sealed class SharedCheckTests
 
     private static int CountLoginsInTenSeconds(World world)
     {
-        var before = world.Database.LoginCount;
+        var loginsBefore = world.Database.LoginCount;
         world.AdvanceSeconds(10);
-        return world.Database.LoginCount - before;
+        return world.Database.LoginCount - loginsBefore;
     }
 
     private static TargetState GetTarget(World world, string name) =>

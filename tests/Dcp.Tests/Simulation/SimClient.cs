@@ -21,7 +21,7 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
     private readonly Queue<SimResponse> _responses = new();
     private BackendLogin? _login;
     private bool _isReadingPaused;
-    private int _partialLength;
+    private int _partialMessageLength;
 
     internal SimClient(World world, Connection connection)
     {
@@ -48,7 +48,8 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
     /// <summary>The protocol version that the startup packet requests.</summary>
     internal int ProtocolVersion { get; set; } = StartupCode.Protocol30;
 
-    internal (int Version, IReadOnlyList<string> UnknownOptions) Negotiated => (_login!.Version, _login.UnknownOptions);
+    internal (int Version, IReadOnlyList<string> UnknownOptions) NegotiatedProtocol =>
+        (_login!.ProtocolVersion, _login.UnknownOptions);
 
     internal int ProcessId => _login!.ProcessId;
 
@@ -63,7 +64,7 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
     internal List<string>? Transcript { get; set; }
 
     /// <summary>True if exactly this many bytes of an incomplete message have arrived, header included.</summary>
-    internal bool HasPartialMessage(int bytes) => _partialLength == bytes;
+    internal bool HasPartialMessage(int bytes) => _partialMessageLength == bytes;
 
     /// <summary>Received notifications.</summary>
     internal List<(int ProcessId, string Channel, string Payload)> Notifications { get; } = [];
@@ -147,8 +148,8 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
         if (_responses.TryDequeue(out var response))
             return response;
         Assert.Fail(
-            FatalError is { } fatal
-                ? $"instead of an answer came {fatal}"
+            FatalError is { } fatalError
+                ? $"instead of an answer came {fatalError}"
                 : $"no answer came; connection {(IsClosed ? "closed" : "open")}"
         );
         return null!;
@@ -168,10 +169,10 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
     internal Task<bool> WaitForLoginAsync() => WaitUntilAsync(() => IsLoggedIn);
 
     /// <summary>Waits for the given time. Call it on the client's reactor.</summary>
-    internal async Task DelayAsync(TimeSpan time)
+    internal async Task DelayAsync(TimeSpan duration)
     {
         var isDue = false;
-        Connection.Reactor.Schedule(time, () =>
+        Connection.Reactor.Schedule(duration, () =>
         {
             isDue = true;
             _signal.Set();
@@ -261,7 +262,7 @@ internal sealed class SimClient : IConnectionOwner, IDisposable
             if (result == AssembleResult.Message)
                 ReadResponse((BackendCode)type, body);
             Connection.Consume(consumed);
-            _partialLength = result == AssembleResult.NeedMore ? _partialLength + consumed : 0;
+            _partialMessageLength = result == AssembleResult.NeedMore ? _partialMessageLength + consumed : 0;
             if (result == AssembleResult.NeedMore)
                 return;
             Assert.Equal(AssembleResult.Message, result);

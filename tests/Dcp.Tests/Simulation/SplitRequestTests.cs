@@ -8,7 +8,7 @@ namespace Dcp.Tests.Simulation;
 /// <summary>dcp waits for the rest of a request, but a client that sends no Sync or Flush is still served.</summary>
 public sealed class SplitRequestTests
 {
-    private static readonly TimeSpan s_maxWait = 2 * RequestWait.Interval;
+    private static readonly TimeSpan s_maxWait = 2 * RequestWait.Timeout;
 
     [Fact]
     public async Task A_request_takes_no_server_before_its_Sync()
@@ -20,9 +20,9 @@ public sealed class SplitRequestTests
         for (var i = 0; i < 10; i++)
         {
             SendWithoutSync(client, "echo mine");
-            world.Advance(RequestWait.Interval * 0.7);
+            world.Advance(RequestWait.Timeout * 0.7);
             Assert.Equal("other", other.Execute("echo other").Row);
-            Assert.Equal("mine", Sync(client).Row);
+            Assert.Equal("mine", SendSyncAndRead(client).Row);
         }
 
         world.AssertClean();
@@ -34,20 +34,24 @@ public sealed class SplitRequestTests
     [InlineData("transaction", "begin", 0)]
     [InlineData("transaction", "sleep 1", 0)]
     [InlineData("session", "echo idle", 0)]
-    public async Task A_statement_without_Sync_runs_and_reports_its_error(string mode, string before, int syncBytes)
+    public async Task A_statement_without_Sync_runs_and_reports_its_error(
+        string mode,
+        string previousSql,
+        int sentSyncBytes
+    )
     {
         await using var world = World.Start($"pool_mode = {mode}");
         var client = world.Login();
         var sync = MessageBytes.From(FrontendMessages.WriteSync);
         client.ExecuteExtended("echo earlier");
-        client.SendQuery(before);
+        client.SendQuery(previousSql);
         SendWithoutSync(client, "fail");
-        client.SendBytes(sync.AsSpan(0, syncBytes));
+        client.SendBytes(sync.AsSpan(0, sentSyncBytes));
         world.Advance(s_maxWait);
 
         Assert.Null(client.ReadResponse().Error);
         Assert.NotNull(client.PartialResponse.Error);
-        client.SendBytes(sync.AsSpan(syncBytes));
+        client.SendBytes(sync.AsSpan(sentSyncBytes));
         world.Run();
         Assert.NotNull(client.ReadResponse().Error);
         world.AssertClean();
@@ -84,17 +88,17 @@ public sealed class SplitRequestTests
     [Theory]
     [InlineData("echo idle")]
     [InlineData("begin")]
-    public async Task A_cancel_request_ends_a_statement_that_waits_for_its_Sync(string before)
+    public async Task A_cancel_request_ends_a_statement_that_waits_for_its_Sync(string previousSql)
     {
         await using var world = World.Start();
         var client = world.Login();
-        client.Execute(before);
+        client.Execute(previousSql);
         SendWithoutSync(client, "sleep 60000");
 
         world.Cancel(client);
         world.Run();
 
-        Assert.Equal(SqlState.QueryCanceled, Sync(client).SqlState);
+        Assert.Equal(SqlState.QueryCanceled, SendSyncAndRead(client).SqlState);
         world.AssertClean();
     }
 
@@ -125,7 +129,7 @@ public sealed class SplitRequestTests
         Assert.Empty(world.Database.Backends);
         PoolSet.Resume(world.Pooler.Host.Registry.Databases);
 
-        Assert.Equal("mine", Sync(client).Row);
+        Assert.Equal("mine", SendSyncAndRead(client).Row);
         world.AssertClean();
     }
 
@@ -143,7 +147,7 @@ public sealed class SplitRequestTests
 
         Assert.Equal("57P01", idle.FatalError?.SqlState);
         Assert.Empty(world.Database.GetExecuted("echo late"));
-        Assert.Equal("COMMIT", Sync(busy).Tag);
+        Assert.Equal("COMMIT", SendSyncAndRead(busy).Tag);
     }
 
     [Fact]
@@ -159,7 +163,7 @@ public sealed class SplitRequestTests
 
         SendWithoutSync(client, "rollback");
 
-        Assert.Equal("ROLLBACK", Sync(client).Tag);
+        Assert.Equal("ROLLBACK", SendSyncAndRead(client).Tag);
         world.AssertClean();
     }
 
@@ -173,7 +177,7 @@ public sealed class SplitRequestTests
         client.RunWorld();
     }
 
-    private static SimResponse Sync(SimClient client)
+    private static SimResponse SendSyncAndRead(SimClient client)
     {
         client.Send(FrontendMessages.WriteSync);
         client.RunWorld();

@@ -5,8 +5,8 @@ using Xunit.v3;
 namespace Dcp.Tests.Simulation;
 
 /// <summary>
-/// Decides where a <see cref="World"/> splits messages. The places depend only on the test's name and on
-/// <c>DCP_SPLIT_SEED</c>, so a failure repeats. Set the variable to any number to try other places.
+/// Decides where a <see cref="World"/> splits messages. The split points depend only on the test's name and on
+/// <c>DCP_SPLIT_SEED</c>, so a failure repeats. Set the variable to any number to try other split points.
 /// </summary>
 internal static class Splitting
 {

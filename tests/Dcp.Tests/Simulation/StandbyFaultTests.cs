@@ -13,9 +13,9 @@ public sealed class StandbyFaultTests
     [Theory]
     [InlineData("statement")]
     [InlineData("statement reads_consistency=session max_lag=10s")]
-    public async Task A_standby_that_has_crashed_is_not_trusted_with_its_old_position(string reads)
+    public async Task A_standby_that_has_crashed_is_not_trusted_with_its_old_position(string readsOption)
     {
-        await using var world = Start(reads, out var standby);
+        await using var world = Start(readsOption, out var standby);
         AdvanceWal(world.Database, 200);
         AdvanceWal(standby, 200);
         var client = Login(world);
@@ -85,7 +85,7 @@ public sealed class StandbyFaultTests
         Assert.Null(client.Execute(ReadSql).Error);
         if (isInTransaction)
             Assert.Null(client.Execute("begin read only").Error);
-        standby.Stall(true);
+        standby.SetStalled(true);
         if (isExtended)
             client.SendExtended(ReadSql);
         else
@@ -96,53 +96,53 @@ public sealed class StandbyFaultTests
         Assert.Equal(isInTransaction ? TransactionStatus.InTransaction : TransactionStatus.Idle, response.Status);
         Assert.Equal((1, 1), CountExecuted(world, standby, "values"));
         Assert.Null(client.Execute("commit").Error);
-        standby.Stall(false);
+        standby.SetStalled(false);
         world.AssertClean();
     }
 
     [Fact]
-    public async Task A_read_also_leaves_a_frozen_standby_that_has_not_taken_the_clients_settings()
+    public async Task A_read_moves_to_the_primary_if_a_standby_freezes_while_settings_are_applied()
     {
         await using var world = Start("statement", out var standby);
         var client = Login(world);
         Assert.Null(client.Execute(ReadSql).Error);
         Assert.Null(client.Execute("set application_name to 'other'").Error);
-        standby.Stall(true);
+        standby.SetStalled(true);
         client.SendQuery(ReadSql);
         world.AdvanceSeconds(1.5);
         Assert.Null(client.ReadResponse().Error);
         Assert.Equal((1, 1), CountExecuted(world, standby, "values"));
-        standby.Stall(false);
+        standby.SetStalled(false);
         world.AssertClean();
     }
 
     [Fact]
     public async Task A_standby_that_returns_gets_its_share_of_the_clients()
     {
-        await using var world = Start("statement", out var first);
-        ScriptedDatabase second = new(world.Network, new IPEndPoint(IPAddress.Parse("10.0.0.3"), 5432))
+        await using var world = Start("statement", out var firstStandby);
+        ScriptedDatabase secondStandby = new(world.Network, new IPEndPoint(IPAddress.Parse("10.0.0.3"), 5432))
         {
-            ChecksOwners = false,
+            ChecksTransactionOwners = false,
         };
-        SetRole(second, isStandby: true, timeline: 1);
+        SetRole(secondStandby, isStandby: true, timeline: 1);
         var entry = "app = host=10.0.0.1,10.0.0.2,10.0.0.3 check_user=alice reads=statement";
         Assert.Empty(world.Reload(new WorldOptions { Databases = entry }) ?? []);
         var clients = Enumerable.Range(0, 6).Select(_ => Login(world)).ToArray();
         var targets = world.Pooler.Host.Registry.FindOrCreate("app")!.Targets!;
-        targets.TrySetAdmin("10.0.0.3", AdminState.Maint, null);
+        targets.TrySetStateOrWeight("10.0.0.3", AdminState.Maint, null);
         Assert.Equal((6, 0), CountReadsPerStandby());
 
-        targets.TrySetAdmin("10.0.0.3", AdminState.Ready, null);
+        targets.TrySetStateOrWeight("10.0.0.3", AdminState.Ready, null);
         world.AdvanceSeconds(0.2);
         Assert.Equal((3, 3), CountReadsPerStandby());
         world.AssertClean();
 
         (int, int) CountReadsPerStandby()
         {
-            first.Executed.Clear();
-            second.Executed.Clear();
+            firstStandby.ExecutedStatements.Clear();
+            secondStandby.ExecutedStatements.Clear();
             Assert.All(clients, client => Assert.Null(client.Execute(ReadSql).Error));
-            return (first.GetExecuted("values").Count(), second.GetExecuted("values").Count());
+            return (firstStandby.GetExecuted("values").Count(), secondStandby.GetExecuted("values").Count());
         }
     }
 
@@ -176,8 +176,8 @@ public sealed class StandbyFaultTests
         var client = Login(world);
         foreach (var execute in (Func<string, SimResponse>[])[client.Execute, text => client.ExecuteExtended(text)])
         {
-            world.Database.Conflicts["b"] = 9;
-            world.Database.Executed.Clear();
+            world.Database.AttemptCounts["b"] = 9;
+            world.Database.ExecutedStatements.Clear();
             Assert.Null(execute("begin read only").Error);
             Assert.Null(execute("set transaction isolation level repeatable read").Error);
 

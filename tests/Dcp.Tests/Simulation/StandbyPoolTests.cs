@@ -30,10 +30,10 @@ public sealed class StandbyPoolTests
         ReadOnStandby(world);
         Assert.Null(world.Reload(CreateOptions("10.0.0.1,10.0.0.2", "max_host_connections = 4")));
 
-        var host = Assert.Single(world.Pooler.Host.Registry.HostLimits.All);
-        Assert.Equal(2, host.TotalLimit.Count);
+        var hostLimit = Assert.Single(world.Pooler.Host.Registry.HostLimits.All);
+        Assert.Equal(2, hostLimit.TotalLimit.Count);
         world.AssertClean();
-        Assert.Equal(0, host.TotalLimit.Count);
+        Assert.Equal(0, hostLimit.TotalLimit.Count);
     }
 
     [Fact]
@@ -93,9 +93,9 @@ public sealed class StandbyPoolTests
 
     private static void SetRole(ScriptedDatabase database, bool isStandby)
     {
-        database.ChecksOwners = false;
+        database.ChecksTransactionOwners = false;
         database.Defaults[TargetRole.HotStandbyParameter] = isStandby ? "on" : "off";
-        database.Defaults[TargetRole.ReadOnlyParameter] = "off";
+        database.Defaults[TargetRole.DefaultReadOnlyParameter] = "off";
         database.Schema.Wal = new WalPosition(isStandby, 100, 1);
     }
 

@@ -16,14 +16,14 @@ public sealed class StartupResetTests
     [InlineData("transaction", "reset all")]
     [InlineData("transaction", "discard all")]
     [InlineData("transaction", "set DateStyle to default")]
-    public async Task RESET_restores_the_startup_packets_value_over_the_databases_default(string mode, string reset)
+    public async Task RESET_restores_the_startup_packets_value_over_the_databases_default(string mode, string resetSql)
     {
         await using var world = World.Start($"pool_mode = {mode}\ndefault_pool_size = 1");
         var client = world.Login("alice", "app", ("DateStyle", "German"));
         client.Execute("set DateStyle to 'ISO, MDY'");
         Assert.Equal("ISO, MDY", client.Parameters["DateStyle"]);
         client.Transcript = [];
-        client.Execute(reset);
+        client.Execute(resetSql);
 
         Assert.Equal("German", client.Parameters["DateStyle"]);
         Assert.Equal('Z', client.Transcript[^1][0]);
@@ -39,10 +39,12 @@ public sealed class StartupResetTests
     {
         await using var world = World.Start($"pool_mode = {mode}\ndefault_pool_size = 1");
         var client = world.Login("alice", "app", ("DateStyle", "German"), ("options", "-c search_path=mine"));
-        foreach (var reset in (string[])["reset all", "reset search_path", "set search_path to default", "discard all"])
+        foreach (
+            var resetSql in (string[])["reset all", "reset search_path", "set search_path to default", "discard all"]
+        )
         {
             client.Execute("set search_path to other");
-            client.SendQuery(reset);
+            client.SendQuery(resetSql);
             client.SendQuery("show search_path");
             client.SendQuery("begin");
             client.SendQuery("show search_path");
@@ -67,22 +69,22 @@ public sealed class StartupResetTests
             new WorldOptions { Settings = $"pool_mode = {mode}\ndefault_pool_size = 1", PipeCapacity = 300 }
         );
         var client = world.Login("alice", "app", ("DateStyle", "German"), ("options", "-c search_path=mine"));
-        foreach (var reset in (string[])["reset all", "reset search_path", "set search_path to default"])
+        foreach (var resetSql in (string[])["reset all", "reset search_path", "set search_path to default"])
         {
             client.Transcript = [];
             client.Execute("set search_path to other");
-            var response = client.Execute($"echo first;{reset};show search_path;;rows 3 400;show DateStyle;");
+            var response = client.Execute($"echo first;{resetSql};show search_path;;rows 3 400;show DateStyle;");
             Assert.Equal(["first", "mine"], response.Rows.Take(2));
             Assert.Equal("German", response.Rows[^1]);
             Assert.Equal(7, response.Rows.Count + 1);
             Assert.Equal(
-                [reset.StartsWith("set", StringComparison.Ordinal) ? "SET" : "RESET"],
+                [resetSql.StartsWith("set", StringComparison.Ordinal) ? "SET" : "RESET"],
                 response.Tags.Where(tag => tag.EndsWith("SET", StringComparison.Ordinal))
             );
             Assert.DoesNotContain(client.Transcript, message =>
                 message.Contains("dcp_restores", StringComparison.Ordinal)
             );
-            Assert.Equal("22012", client.Execute($"{reset};fail 22012;echo never").SqlState);
+            Assert.Equal("22012", client.Execute($"{resetSql};fail 22012;echo never").SqlState);
             Assert.Equal("mine", client.Execute("show search_path").Row);
         }
 

@@ -12,7 +12,7 @@ public sealed class StatementListTests
     private const string Settings = "track_statements = 1\ndefault_pool_size = 1\nadmin_users = alice";
 
     [Fact]
-    public async Task The_time_of_a_statement_is_listed_with_its_parts()
+    public async Task A_statement_s_time_is_split_into_wait_database_and_send_time()
     {
         await using var world = World.Start(Settings);
         var (one, two) = (world.Login(), world.Login());
@@ -36,7 +36,7 @@ public sealed class StatementListTests
     }
 
     [Fact]
-    public async Task A_statement_that_only_waits_for_a_server_comes_after_the_one_that_works()
+    public async Task Statements_are_ranked_without_their_wait_for_a_server()
     {
         await using var world = World.Start(Settings);
         var (worker, one, two) = (world.Login(), world.Login(), world.Login());
@@ -98,7 +98,7 @@ public sealed class StatementListTests
     [Theory]
     [InlineData("transaction")]
     [InlineData("session")]
-    public async Task A_prepared_statement_is_known_by_its_name(string mode)
+    public async Task A_Bind_of_a_named_statement_is_counted_under_its_SQL(string mode)
     {
         await using var world = World.Start($"{Settings}\npool_mode = {mode}");
         var client = world.Login();
@@ -108,11 +108,11 @@ public sealed class StatementListTests
             FrontendMessages.WriteSync(output);
         });
         world.Run();
-        foreach (var time in (string[])["100", "200"])
+        foreach (var milliseconds in (string[])["100", "200"])
         {
             client.Send(output =>
             {
-                WriteBindExecute(output, "mine", time);
+                WriteBindExecute(output, "mine", milliseconds);
                 FrontendMessages.WriteSync(output);
             });
             world.AdvanceSeconds(1);
@@ -188,7 +188,7 @@ public sealed class StatementListTests
     }
 
     [Fact]
-    public async Task The_cheapest_statements_are_evicted_and_stay_in_the_sum()
+    public async Task The_cheapest_statements_are_evicted_into_the_others_row()
     {
         const int fingerprintCount = QueryStatsTable.MaxEntries * 2;
         await using var world = World.Start(Settings);
@@ -197,14 +197,14 @@ public sealed class StatementListTests
         world.AdvanceSeconds(6);
         for (var i = 0; i < fingerprintCount; i++)
             client.Execute($"echo t{i}");
-        var list = GetShortLines(world);
+        var lines = GetShortLines(world);
 
-        Assert.InRange(list.Length, 2, QueryStatsTable.MaxEntries + 1);
-        Assert.Equal("1 5000 sleep ?", list[0]);
-        Assert.EndsWith("(others)", list[^1], StringComparison.Ordinal);
+        Assert.InRange(lines.Length, 2, QueryStatsTable.MaxEntries + 1);
+        Assert.Equal("1 5000 sleep ?", lines[0]);
+        Assert.EndsWith("(others)", lines[^1], StringComparison.Ordinal);
         Assert.Equal(
             fingerprintCount + 1,
-            list.Sum(line => int.Parse(line.Split(' ')[0], CultureInfo.InvariantCulture))
+            lines.Sum(line => int.Parse(line.Split(' ')[0], CultureInfo.InvariantCulture))
         );
         world.AssertClean();
     }
@@ -213,11 +213,11 @@ public sealed class StatementListTests
     [Theory]
     [InlineData("copy in")]
     [InlineData("copy in fail 1")]
-    public async Task Data_that_comes_in_pieces_is_never_taken_for_a_statement(string copy)
+    public async Task Split_COPY_data_is_never_mistaken_for_a_statement(string copySql)
     {
         await using var world = World.Start(Settings);
         var client = world.Login();
-        client.SendQuery(copy);
+        client.SendQuery(copySql);
         world.Run();
         byte[] query = [(byte)'Q', 0, 0, 0, 12, .. "secret1\0"u8];
         client.SendBytes([(byte)'d', 0, 0, 0, 5, 0]);
@@ -239,7 +239,10 @@ public sealed class StatementListTests
         client.ReadResponse();
         client.Execute("echo 1");
 
-        Assert.Equal([$"1 {copy.Replace('1', '?')}", "1 echo ?"], GetShortLines(world, hasTimes: false).Order());
+        Assert.Equal(
+            [$"1 {copySql.Replace('1', '?')}", "1 echo ?"],
+            GetShortLines(world, includesTimes: false).Order()
+        );
         world.AssertClean();
     }
 
@@ -283,8 +286,8 @@ public sealed class StatementListTests
         ];
 
     /// <summary>Formats each row as calls, total time and statement.</summary>
-    private static string[] GetShortLines(World world, bool hasTimes = true) =>
-        [.. QueryStatementRows(world).Select(row => $"{row[2]} {(hasTimes ? $"{row[3]} " : "")}{row[11]}")];
+    private static string[] GetShortLines(World world, bool includesTimes = true) =>
+        [.. QueryStatementRows(world).Select(row => $"{row[2]} {(includesTimes ? $"{row[3]} " : "")}{row[11]}")];
 
     private static IEnumerable<string[]> QueryStatementRows(World world)
     {

@@ -43,13 +43,13 @@ public sealed class StreamTests
     {
         await using var world = World.Start();
         var client = world.Login();
-        world.Database.Stall(true);
+        world.Database.SetStalled(true);
         client.SendQuery("echo " + new string('x', PayloadBytes));
         world.AdvanceSeconds(1);
         Assert.InRange(CountRentedBlocks(world), 1, MaxBlocks);
         Assert.Equal(0, client.ResponseCount);
 
-        world.Database.Stall(false);
+        world.Database.SetStalled(false);
         world.Run();
 
         Assert.Equal(PayloadBytes, client.ReadResponse().Row.Length);
@@ -81,14 +81,14 @@ public sealed class StreamTests
         var client = world.Login();
         client.SendQuery("copy in");
         world.Run();
-        world.Database.Stall(true);
+        world.Database.SetStalled(true);
         for (var i = 0; i < 8192; i++)
             client.Send(output => FrontendMessages.WriteCopyData(output, new byte[1024]));
         client.Send(FrontendMessages.WriteCopyDone);
         world.Run();
         Assert.InRange(CountRentedBlocks(world), 1, MaxBlocks);
 
-        world.Database.Stall(false);
+        world.Database.SetStalled(false);
         world.Run();
 
         Assert.Equal($"COPY {PayloadBytes}", client.ReadResponse().Tag);

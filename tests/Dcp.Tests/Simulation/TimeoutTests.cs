@@ -28,7 +28,7 @@ public sealed class TimeoutTests
     }
 
     [Fact]
-    public async Task A_client_that_waits_in_vain_learns_why_the_database_rejects_logins()
+    public async Task A_query_wait_timeout_error_includes_the_last_server_login_error()
     {
         await using var world = World.Start("query_wait_timeout = 2");
         var client = world.Login();
@@ -74,12 +74,12 @@ public sealed class TimeoutTests
     [Theory]
     [InlineData(3)]
     [InlineData(1)]
-    public async Task Half_a_message_does_not_keep_a_transaction_from_its_timeout(int bytes)
+    public async Task A_partial_message_does_not_prevent_idle_transaction_timeout(int sentBytes)
     {
         await using var world = World.Start("idle_transaction_timeout = 2");
         var client = world.Login();
         client.Execute("begin");
-        client.SendBytes(MessageBytes.From(output => FrontendMessages.WriteQuery(output, "echo no"))[..bytes]);
+        client.SendBytes(MessageBytes.From(output => FrontendMessages.WriteQuery(output, "echo no"))[..sentBytes]);
         world.AdvanceSeconds(3);
 
         Assert.Equal("25P03", client.FatalError?.SqlState);
@@ -102,7 +102,7 @@ public sealed class TimeoutTests
         world.AdvanceSeconds(1.5);
 
         Assert.Equal(("57P05", "client_idle_timeout"), (client.FatalError?.SqlState, client.FatalError?.Message));
-        Assert.Equal(1, world.PoolStats().Idle);
+        Assert.Equal(1, world.PoolStats().IdleCount);
         world.AssertClean();
     }
 
@@ -139,7 +139,7 @@ public sealed class TimeoutTests
     public async Task A_client_in_login_waits_for_a_server_no_longer_than_client_login_timeout()
     {
         await using var world = World.Start("client_login_timeout = 4\nserver_connect_timeout = 15");
-        world.Database.Behaviour = Scripted.LoginBehaviour.Silent;
+        world.Database.LoginBehaviour = Scripted.LoginBehaviour.Silent;
         var client = world.BeginLogin();
         world.AdvanceSeconds(4.3);
 
@@ -201,12 +201,12 @@ public sealed class TimeoutTests
     {
         await using var world = World.Start("query_wait_timeout = 0\nclient_login_timeout = 0\ndefault_pool_size = 1");
         var (one, two) = (world.Login(), world.Login());
-        var silent = world.Connect();
+        var silentClient = world.Connect();
         one.Execute("begin");
         two.SendQuery("echo two");
         world.AdvanceSeconds(Effort.Scale(100_000));
 
-        Assert.False(silent.IsClosed);
+        Assert.False(silentClient.IsClosed);
         Assert.Equal("COMMIT", one.Execute("commit").Tag);
         Assert.Equal("two", two.ReadResponse().Row);
         world.AssertClean();

@@ -9,14 +9,14 @@ namespace Dcp.Tests.Simulation;
 /// </summary>
 public sealed class TransactionRetryTests
 {
-    private const string ThreeRetries = "app = host=10.0.0.1 pool_size=1 retry_transactions=3";
+    private const string ThreeRetriesEntry = "app = host=10.0.0.1 pool_size=1 retry_transactions=3";
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_transaction_is_retried_and_its_client_does_not_notice(bool isExtended)
     {
-        await using var world = Start(ThreeRetries);
+        await using var world = Start(ThreeRetriesEntry);
         var client = world.Login();
         Assert.Equal("BEGIN", Execute(world, client, "begin", isExtended).Tag);
         Assert.Equal("first", Execute(world, client, "echo first", isExtended).Row);
@@ -45,16 +45,16 @@ public sealed class TransactionRetryTests
     [Theory]
     [InlineData(3, "COMMIT", null)]
     [InlineData(4, null, "40001")]
-    public async Task A_failed_commit_retries_the_whole_transaction(int failures, string? tag, string? error)
+    public async Task A_failed_commit_retries_the_whole_transaction(int failures, string? tag, string? sqlState)
     {
-        await using var world = Start(ThreeRetries);
+        await using var world = Start(ThreeRetriesEntry);
         world.Database.FailingCommits = failures;
         var client = world.Login();
         Execute(world, client, "begin");
         Execute(world, client, "echo first");
         var response = Execute(world, client, "commit");
 
-        Assert.Equal((tag, error), (response.SqlState is null ? response.Tag : null, response.SqlState));
+        Assert.Equal((tag, sqlState), (response.SqlState is null ? response.Tag : null, response.SqlState));
         Assert.Equal(TransactionStatus.Idle, response.Status);
         Assert.Equal(4, world.Database.GetExecuted("echo first").Count());
         Assert.Equal((3, tag is null ? 0 : 1, tag is null ? 1 : 0), GetRetryCounts(world));
@@ -66,14 +66,17 @@ public sealed class TransactionRetryTests
     [Theory]
     [InlineData("update one 1", TransactionStatus.Failed)]
     [InlineData("commit", TransactionStatus.Idle)]
-    public async Task A_replay_with_different_results_returns_the_original_error(string last, TransactionStatus status)
+    public async Task A_replay_with_different_results_returns_the_original_error(
+        string lastSql,
+        TransactionStatus status
+    )
     {
-        await using var world = Start(ThreeRetries);
-        world.Database.FailingCommits = last == "commit" ? 1 : 0;
+        await using var world = Start(ThreeRetriesEntry);
+        world.Database.FailingCommits = lastSql == "commit" ? 1 : 0;
         var client = world.Login();
         Execute(world, client, "begin");
         Assert.Equal("1", Execute(world, client, "tick").Row);
-        var response = Execute(world, client, last);
+        var response = Execute(world, client, lastSql);
 
         Assert.Equal(("40001", status), (response.SqlState, response.Status));
         Assert.Equal((1, 0, 1), GetRetryCounts(world));
@@ -90,12 +93,12 @@ public sealed class TransactionRetryTests
     [Fact]
     public async Task After_the_last_retry_the_client_gets_the_error()
     {
-        await using var world = Start(ThreeRetries);
+        await using var world = Start(ThreeRetriesEntry);
         var client = world.Login();
         Execute(world, client, "begin");
         var response = Execute(world, client, "update one 9");
         Assert.Equal(("40001", TransactionStatus.Failed), (response.SqlState, response.Status));
-        Assert.Equal(4, world.Database.Conflicts["one"]);
+        Assert.Equal(4, world.Database.AttemptCounts["one"]);
         Assert.Equal((3, 0, 1), GetRetryCounts(world));
         Execute(world, client, "rollback");
 
@@ -110,7 +113,7 @@ public sealed class TransactionRetryTests
     [Fact]
     public async Task Statements_prepared_in_a_replayed_transaction_stay_usable()
     {
-        await using var world = Start(ThreeRetries);
+        await using var world = Start(ThreeRetriesEntry);
         var client = world.Login();
         Execute(world, client, "begin");
         Assert.Equal("hello you", ExecutePrepared(world, client, "echo hello $1", "you").Row);
@@ -127,16 +130,16 @@ public sealed class TransactionRetryTests
     [InlineData("begin; echo a; commit; begin", "update one 1")]
     [InlineData("begin", "echo a; commit; begin; update one 1")]
     [InlineData("echo a", "echo a; update one 1")]
-    public async Task A_transaction_after_a_committed_change_is_not_replayed(string first, string second)
+    public async Task A_transaction_after_a_committed_change_is_not_replayed(string firstSql, string secondSql)
     {
-        await using var world = Start(ThreeRetries);
+        await using var world = Start(ThreeRetriesEntry);
         var client = world.Login();
-        Execute(world, client, first);
-        Assert.Equal("40001", Execute(world, client, second).SqlState);
+        Execute(world, client, firstSql);
+        Assert.Equal("40001", Execute(world, client, secondSql).SqlState);
         Execute(world, client, "rollback");
 
         Assert.Equal((0, 0, 0), GetRetryCounts(world));
-        Assert.Equal(1, world.Database.Conflicts["one"]);
+        Assert.Equal(1, world.Database.AttemptCounts["one"]);
         world.AssertClean();
     }
 
@@ -147,7 +150,7 @@ public sealed class TransactionRetryTests
     [InlineData("LONG", "a long request")]
     public async Task A_transaction_that_cannot_be_recorded_is_not_retried(string sql, string reason)
     {
-        await using var world = Start(ThreeRetries);
+        await using var world = Start(ThreeRetriesEntry);
         var client = world.Login();
         Execute(world, client, "begin");
         Assert.Null(Execute(world, client, sql == "LONG" ? $"echo {new string('x', 70_000)}" : sql).Error);
@@ -205,19 +208,19 @@ public sealed class TransactionRetryTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_client_or_server_that_disconnects_during_a_retry_leaves_nothing_behind(bool isClient)
+    public async Task A_client_or_server_that_disconnects_during_a_retry_leaves_nothing_behind(bool isClientDisconnect)
     {
         await using var world = Start("app = host=10.0.0.1 pool_size=1 retry_transactions=100");
         var client = world.Login();
         Execute(world, client, "begin");
         client.SendQuery("update one 1000");
         world.AdvanceSeconds(0.2);
-        if (isClient)
+        if (isClientDisconnect)
             client.Abort();
         else
             world.Database.Backends[0].Kill(null);
         world.AdvanceSeconds(0.2);
-        if (!isClient)
+        if (!isClientDisconnect)
             Assert.Equal(SqlState.ConnectionFailure, client.FatalError?.SqlState);
         Assert.Equal("fine", world.Login().Execute("echo fine").Row);
         world.AssertClean();
@@ -249,7 +252,7 @@ public sealed class TransactionRetryTests
         return client.ReadResponse();
     }
 
-    private static (long Retries, long Recovered, long GivenUp) GetRetryCounts(World world)
+    private static (long Retries, long Recovered, long Exhausted) GetRetryCounts(World world)
     {
         Counters sum = new();
         foreach (var counters in world.Pools.All[0].CountersByReactor)

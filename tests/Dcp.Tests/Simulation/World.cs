@@ -31,7 +31,7 @@ internal sealed class World : IAsyncDisposable
         Network = new MemoryTransport(
             new MemorySettings
             {
-                Reactors = options.Reactors,
+                ReactorCount = options.ReactorCount,
                 Seed = options.Seed,
                 SplitSeed = Splitting.GetSeed(),
                 SplitsRequests = Splitting.SplitsRequests(),
@@ -68,8 +68,8 @@ internal sealed class World : IAsyncDisposable
     internal static World Start(WorldOptions options)
     {
         World world = new(options);
-        var started = world.Pooler.StartAsync();
-        Assert.True(started.IsCompletedSuccessfully, started.Exception?.ToString());
+        var startTask = world.Pooler.StartAsync();
+        Assert.True(startTask.IsCompletedSuccessfully, startTask.Exception?.ToString());
         world.Run();
         return world;
     }
@@ -99,7 +99,7 @@ internal sealed class World : IAsyncDisposable
     internal void Run() => Network.Run();
 
     /// <summary>Lets time pass.</summary>
-    internal void Advance(TimeSpan time) => Network.Advance(time);
+    internal void Advance(TimeSpan duration) => Network.Advance(duration);
 
     internal void AdvanceSeconds(double seconds) => Advance(TimeSpan.FromSeconds(seconds));
 
@@ -123,7 +123,7 @@ internal sealed class World : IAsyncDisposable
     }
 
     /// <summary>
-    /// A client that has logged in to the database itself; its responses are the expected ones for all clients.
+    /// Logs a client in to the database directly. Its responses are the reference for pooled clients.
     /// </summary>
     internal SimClient LoginDirectly()
     {
@@ -229,18 +229,18 @@ internal sealed class World : IAsyncDisposable
                 (0, 0, 0, 0, 0, 0),
                 (
                     pool.ClientCount,
-                    snapshot.Waiting,
-                    snapshot.Login,
-                    snapshot.Active,
-                    snapshot.Tested,
-                    snapshot.BeingCanceled
+                    snapshot.WaitingCount,
+                    snapshot.LoginCount,
+                    snapshot.ActiveCount,
+                    snapshot.TestedCount,
+                    snapshot.BeingCanceledCount
                 )
             );
         }
 
         Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.BlockPool.RentedCount));
-        Assert.All(Pools.All, pool => Assert.Empty(pool.Snapshot().Listening));
-        Assert.Equal(0, Pools.All.Sum(pool => pool.CountersByReactor.Sum(counters => counters.Subscriptions)));
+        Assert.All(Pools.All, pool => Assert.Empty(pool.Snapshot().ListeningServers));
+        Assert.Equal(0, Pools.All.Sum(pool => pool.CountersByReactor.Sum(counters => counters.ChannelSubscriptions)));
         foreach (var pool in Pools.All)
             pool.CloseAll("the test is over");
         Run();

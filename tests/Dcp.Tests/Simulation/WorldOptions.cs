@@ -5,7 +5,7 @@ namespace Dcp.Tests.Simulation;
 /// <summary>Options of a <see cref="World"/>. The texts are lines of the pooler's file.</summary>
 internal sealed record WorldOptions
 {
-    /// <summary>Lines of [pgbouncer], which win over the world's own.</summary>
+    /// <summary>Lines of [pgbouncer], which override the world's defaults.</summary>
     internal string Settings { get; init; } = "";
 
     /// <summary>Lines of [databases]; 10.0.0.1 is where the database listens.</summary>
@@ -18,7 +18,7 @@ internal sealed record WorldOptions
     internal Dictionary<string, string> Userlist { get; init; } =
         new[] { "alice", "bob", "carol", "dave" }.ToDictionary(name => name, _ => World.Password);
 
-    internal int Reactors { get; init; } = 1;
+    internal int ReactorCount { get; init; } = 1;
 
     /// <summary>
     /// Each reactor has a thread of its own, and time passes by itself: see <see cref="World.StartThreadsAsync"/>.

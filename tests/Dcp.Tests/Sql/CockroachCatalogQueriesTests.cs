@@ -5,7 +5,7 @@ namespace Dcp.Tests.Sql;
 /// <summary>Rows in CockroachDB's own spelling, which the fake of the system tests does not produce.</summary>
 public sealed class CockroachCatalogQueriesTests
 {
-    private const string SetsTenant = "SELECT set_config('app.tenant':::STRING, 'a'::STRING, false);";
+    private const string SetTenantSql = "SELECT set_config('app.tenant':::STRING, 'a'::STRING, false);";
 
     [Theory]
     [InlineData("[FUNCTION 100106]()")]
@@ -25,9 +25,9 @@ public sealed class CockroachCatalogQueriesTests
         string?[][] rows = [FunctionRow("2279"), ["r", "107", "orders", "r"], ["r", "108", "notes", "r"]];
         Assert.True(GetEffects(rows).ContainsKey(WriteKey("notes")));
 
-        var listed = GetEffects([.. rows, ["t", "107", "100106", null]]);
-        Assert.True(listed.ContainsKey(WriteKey("orders")));
-        Assert.False(listed.ContainsKey(WriteKey("notes")));
+        var effectsWithTrigger = GetEffects([.. rows, ["t", "107", "100106", null]]);
+        Assert.True(effectsWithTrigger.ContainsKey(WriteKey("orders")));
+        Assert.False(effectsWithTrigger.ContainsKey(WriteKey("notes")));
     }
 
     [Theory]
@@ -43,8 +43,8 @@ public sealed class CockroachCatalogQueriesTests
             BuiltIns.InferEffect(name, true, "", extension: null).Effects != StateEffects.None
         );
 
-    private static string?[] FunctionRow(string type) =>
-        ["f", "100106", "enter", "v", type, null, "sql", SetsTenant, null, null, null];
+    private static string?[] FunctionRow(string returnTypeOid) =>
+        ["f", "100106", "enter", "v", returnTypeOid, null, "sql", SetTenantSql, null, null, null];
 
     private static ulong WriteKey(string table) => NameKey.WithUse(NameKey.From(table), NameUse.Write);
 

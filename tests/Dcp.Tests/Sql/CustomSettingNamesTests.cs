@@ -90,7 +90,7 @@ public sealed class CustomSettingNamesTests
     }
 
     [Fact]
-    public void A_name_that_the_database_reads_differently_is_flagged_as_unknown()
+    public void A_name_that_the_database_may_truncate_or_reencode_is_flagged_as_unknown()
     {
         Assert.True(Analyze($"set app.{new string('a', 64)} = 1").AllEffects.HasFlag(StateEffects.UnknownSettingName));
         Assert.True(

@@ -17,11 +17,15 @@ public sealed class DdlReaderTests
     [InlineData("create function a() returns int language sql as 'select 1'", "a", "None")]
     [InlineData("create function a() returns void language plpgsql as 'begin listen b; end'", "a", "Unknown")]
     [InlineData("create function a() returns int language c as 'library'", "a", "Unknown")]
-    public void A_change_of_the_schema_names_its_targets(string sql, string targets, string effects)
+    public void A_DDL_statement_reports_the_objects_it_changes_and_their_effects(
+        string sql,
+        string targets,
+        string effects
+    )
     {
         var change = Assert.Single(TestSchema.Analyze(sql, s_schema).Details!.SchemaChanges);
 
-        Assert.Equal(targets.Split(' ').Select(NameKey.From).Order(), change.Targets.Order());
+        Assert.Equal(targets.Split(' ').Select(NameKey.From).Order(), change.TargetKeys.Order());
         Assert.Equal(effects, change.Effects.ToString());
     }
 
@@ -51,7 +55,7 @@ public sealed class DdlReaderTests
             + "FROM pg_temp.testfunc(); DROP FUNCTION IF EXISTS pg_temp.testfunc();",
         "TempObjects, ReleasesState"
     )]
-    public void A_temporary_object_concerns_only_its_own_client(string sql, string effects)
+    public void Creating_a_temporary_object_is_not_a_schema_change(string sql, string effects)
     {
         var analysis = TestSchema.Analyze(sql, s_schema);
 

@@ -49,7 +49,7 @@ public sealed class PrimaryKeywordScannerTests
     [InlineData("txid_")]
     [InlineData("inet_server")]
     [InlineData("last_value")]
-    public void Finds_the_word_wherever_it_is(string word)
+    public void A_keyword_is_found_at_any_position(string word)
     {
         Assert.False(MayContainKeyword(Filler));
         for (var length = 0; length <= Filler.Length; length++)
@@ -64,15 +64,15 @@ public sealed class PrimaryKeywordScannerTests
     public void Without_a_keyword_match_the_full_analysis_never_requires_the_primary() =>
         Gen.Int[0, s_words.Length - 1]
             .Array[0, 12]
-            .Select(words => $"select {string.Concat(words.Select(word => s_words[word]))}\0")
+            .Select(wordIndexes => $"select {string.Concat(wordIndexes.Select(word => s_words[word]))}\0")
             .Seeded()
             .Sample(text =>
                 MayContainKeyword(text)
                 || !SqlAnalyzer
-                    .Analyze(Encoding.UTF8.GetBytes(text), default, TestSchema.TrustingEffects)
+                    .Analyze(Encoding.UTF8.GetBytes(text), default, TestSchema.LenientEffects)
                     .HasAny(SqlTraits.RequiresPrimary)
             );
 
     private static bool MayContainKeyword(string text) =>
-        PrimaryKeywordScanner.MayContain(Encoding.UTF8.GetBytes(text));
+        PrimaryKeywordScanner.MayContainKeyword(Encoding.UTF8.GetBytes(text));
 }

@@ -50,10 +50,10 @@ public sealed class QueryFingerprintTests
         Gen.Select(OneOf(s_constants), OneOf(s_constants), OneOf(s_constants).Array[1, 9])
             .Seeded()
             .Sample(
-                (one, other, list) =>
+                (firstConstant, secondConstant, listConstants) =>
                 {
                     var fingerprint = Fingerprint(
-                        $"select f({one}) from t where a = {other} and b in ({string.Join(", ", list)}) limit {one}"
+                        $"select f({firstConstant}) from t where a = {secondConstant} and b in ({string.Join(", ", listConstants)}) limit {firstConstant}"
                     );
 
                     Assert.Equal(
@@ -71,10 +71,10 @@ public sealed class QueryFingerprintTests
         Gen.Select(OneOf(blanks).Array[words.Length], Gen.Bool.Array[words.Length])
             .Seeded()
             .Sample(
-                (between, isUpper) =>
+                (separators, isUpper) =>
                 {
                     var sql = string.Concat(
-                        words.Select((word, i) => (isUpper[i] ? word.ToUpperInvariant() : word) + between[i])
+                        words.Select((word, i) => (isUpper[i] ? word.ToUpperInvariant() : word) + separators[i])
                     );
                     return Fingerprint(sql) == "select a, b from t where a = ?";
                 }
@@ -108,16 +108,16 @@ public sealed class QueryFingerprintTests
     [InlineData("1e+")]
     [InlineData("1,")]
     [InlineData("(1),")]
-    public void A_long_text_takes_linear_time(string part)
+    public void A_long_text_takes_linear_time(string repeatedText)
     {
-        var sql = Encoding.UTF8.GetBytes(string.Concat(Enumerable.Repeat(part, 1_000_000)));
+        var sql = Encoding.UTF8.GetBytes(string.Concat(Enumerable.Repeat(repeatedText, 1_000_000)));
 
         Assert.InRange(QueryFingerprint.Write(sql, new byte[1 << 22]).Length, 0, 1 << 22);
     }
 
-    /// <summary>Otherwise a bulk INSERT would have a different fingerprint for each number of rows.</summary>
+    /// <summary>A bulk INSERT must not have a different fingerprint for each number of rows.</summary>
     [Fact]
-    public void Only_the_beginning_of_a_long_text_is_read_and_a_list_may_end_anywhere()
+    public void A_truncated_VALUES_list_has_one_fingerprint_wherever_it_is_cut()
     {
         foreach (var row in (string[])["(1, 'a'), ", "(12345, 'b c'), "])
         {
@@ -140,11 +140,11 @@ public sealed class QueryFingerprintTests
     [InlineData("select E'a'\n'\\'', 'zqx'")]
     [InlineData("select $a$ $b$ zqx $a$, 'zqx' -- zqx")]
     [InlineData("do $$begin perform zqx; end$$")]
-    public void No_value_is_shown(string sql) =>
+    public void No_literal_value_appears_in_the_fingerprint(string sql) =>
         Assert.DoesNotContain("zqx", Fingerprint(sql), StringComparison.Ordinal);
 
     [Fact]
-    public void No_value_is_shown_after_a_character_that_ends_like_a_backslash()
+    public void No_value_leaks_after_a_multibyte_character_that_ends_in_a_backslash_byte()
     {
         byte[] sql = [.. "select E'"u8, 0x95, .. "\\', 'zqx', 'b'"u8];
         Assert.Equal("select ?...", QueryFingerprint.ToText(QueryFingerprint.Write(sql, new byte[100])));

@@ -93,12 +93,21 @@ public sealed class QuickScanTests
         "atomic",
     ];
 
-    private static readonly string[] s_starts = ["", "select ", "select", "insert into ", "update ", "delete", "begin"];
+    private static readonly string[] s_prefixes =
+    [
+        "",
+        "select ",
+        "select",
+        "insert into ",
+        "update ",
+        "delete",
+        "begin",
+    ];
 
     private static readonly Gen<string> s_texts = Gen.Select(
-        Gen.Int[0, s_starts.Length - 1],
+        Gen.Int[0, s_prefixes.Length - 1],
         Gen.Int[0, s_words.Length - 1].Array[0, 10],
-        (start, words) => s_starts[start] + string.Concat(words.Select(word => s_words[word]))
+        (prefixIndex, wordIndexes) => s_prefixes[prefixIndex] + string.Concat(wordIndexes.Select(word => s_words[word]))
     );
 
     private static readonly LexerRules[] s_rules =
@@ -136,8 +145,8 @@ public sealed class QuickScanTests
                     {
                         foreach (var rules in s_rules)
                         {
-                            if (QuickScan.TryAnalyze(sql, rules, schema, out var quick))
-                                AssertSame(SqlAnalyzer.Analyze(sql, rules, schema), quick, schema);
+                            if (QuickScan.TryAnalyze(sql, rules, schema, out var quickAnalysis))
+                                AssertSame(SqlAnalyzer.Analyze(sql, rules, schema), quickAnalysis, schema);
                         }
                     }
                 },
@@ -153,12 +162,12 @@ public sealed class QuickScanTests
             )
             .Seeded()
             .Sample(
-                (text, types, schemaIndex) =>
+                (text, typeOidBytes, schemaIndex) =>
                 {
                     var schema = s_schemas[schemaIndex];
                     byte[] query = [.. Encoding.UTF8.GetBytes(text.Replace('\0', ' ')), 0];
-                    var count = types.Length / sizeof(int);
-                    byte[] parse = [.. query, 0, (byte)count, .. types.AsSpan(0, count * sizeof(int))];
+                    var count = typeOidBytes.Length / sizeof(int);
+                    byte[] parse = [.. query, 0, (byte)count, .. typeOidBytes.AsSpan(0, count * sizeof(int))];
                     AssertSame(
                         SqlAnalysis.Analyze(query, default, schema),
                         SqlAnalysis.Analyze(parse, default, schema),
@@ -169,7 +178,7 @@ public sealed class QuickScanTests
             );
 
     [Fact]
-    public void Any_bytes_are_read_to_the_end() =>
+    public void Analysis_of_random_bytes_terminates_without_throwing() =>
         Gen.OneOf(Gen.Byte.Array[0, 200], s_texts.Select(text => Encoding.UTF8.GetBytes(text)))
             .Seeded()
             .Sample(
@@ -177,9 +186,9 @@ public sealed class QuickScanTests
                 {
                     foreach (var rules in s_rules)
                     {
-                        SqlLexer reader = new(bytes, rules);
-                        for (var last = -1; reader.Read(); last = reader.TokenEnd)
-                            Assert.True(reader.TokenEnd > last);
+                        SqlLexer lexer = new(bytes, rules);
+                        for (var previousEnd = -1; lexer.Read(); previousEnd = lexer.TokenEnd)
+                            Assert.True(lexer.TokenEnd > previousEnd);
 
                         SqlAnalysis.Analyze(bytes, rules, s_schemas[^1]);
                     }
@@ -196,10 +205,10 @@ public sealed class QuickScanTests
 
     private static void AssertSame(SqlAnalysis expected, SqlAnalysis actual, SchemaEffects schema)
     {
-        var ignored = schema.RoutesReads ? SqlTraits.None : SqlTraits.RequiresPrimary;
+        var ignoredTraits = schema.RoutesReads ? SqlTraits.None : SqlTraits.RequiresPrimary;
         Assert.Equal(
-            (expected.Effects, expected.IndirectEffects, expected.Traits | ignored),
-            (actual.Effects, actual.IndirectEffects, actual.Traits | ignored)
+            (expected.Effects, expected.IndirectEffects, expected.Traits | ignoredTraits),
+            (actual.Effects, actual.IndirectEffects, actual.Traits | ignoredTraits)
         );
         Assert.Equal(
             expected.Steps.ToArray().Select(step => step.Kind),

@@ -20,7 +20,7 @@ public sealed class ReadRoutingScanTests
     [InlineData("copy (select * from t) to stdout with (format csv)")]
     [InlineData("select substring(a for 3), random() from t")]
     [InlineData("select * from pg_class")]
-    public void A_plain_read_may_run_on_a_standby(string sql) => Assert.True(IsRead(sql));
+    public void A_plain_read_may_run_on_a_standby(string sql) => Assert.True(IsStandbyRead(sql));
 
     [Theory]
     [InlineData("insert into t values (1)")]
@@ -41,7 +41,7 @@ public sealed class ReadRoutingScanTests
     [InlineData("select last_value from s")]
     [InlineData("show work_mem")]
     [InlineData("")]
-    public void Any_other_statement_may_not_run_on_a_standby(string sql) => Assert.False(IsRead(sql));
+    public void Any_other_statement_may_not_run_on_a_standby(string sql) => Assert.False(IsStandbyRead(sql));
 
     [Theory]
     [InlineData("begin read only", true, false, null)]
@@ -65,9 +65,9 @@ public sealed class ReadRoutingScanTests
             Assert.Equal(expected, TransactionStart.ParseSet(Encoding.UTF8.GetBytes(ToSetTransaction(sql))));
     }
 
-    private static string ToSetTransaction(string begin) =>
+    private static string ToSetTransaction(string beginSql) =>
         "set transaction"
-        + begin[begin.IndexOf(' ', StringComparison.Ordinal)..]
+        + beginSql[beginSql.IndexOf(' ', StringComparison.Ordinal)..]
             .Replace(" work", "", StringComparison.OrdinalIgnoreCase)
             .Replace(" transaction", "", StringComparison.OrdinalIgnoreCase);
 
@@ -105,13 +105,13 @@ public sealed class ReadRoutingScanTests
     [InlineData("-- from the shop\n /* dcp: standby */ select 1", null)]
     [InlineData("/*dcp:standby*/select 1", true)]
     [InlineData("/* controller=shop */ select 1", null)]
-    public void A_leading_comment_may_choose_the_route(string sql, bool? standby)
+    public void A_leading_comment_may_choose_the_route(string sql, bool? expectedStandbyHint)
     {
         var rest = ReadRoutingScan.SkipLeadingComments(Encoding.UTF8.GetBytes(sql), out var hint);
-        Assert.Equal(("select 1", standby), (Encoding.UTF8.GetString(rest), hint));
+        Assert.Equal(("select 1", expectedStandbyHint), (Encoding.UTF8.GetString(rest), hint));
     }
 
-    private static bool IsRead(string sql) => TestSchema.Analyze(sql, s_schemaWithWriters).IsStandbyRead;
+    private static bool IsStandbyRead(string sql) => TestSchema.Analyze(sql, s_schemaWithWriters).IsStandbyRead;
 
     private static ulong HashFingerprint(string sql) => ReadRoutingScan.HashFingerprint(Encoding.UTF8.GetBytes(sql));
 }

@@ -25,7 +25,7 @@ public sealed class RoutineReaderTests
         "None"
     )]
     [InlineData("declare listen int; begin listen := 1; close c; set local a.b = 1; end", "None")]
-    public void Statements_are_found_within_any_structure(string body, string effects) =>
+    public void Statements_are_found_inside_any_PL_pgSQL_control_structure(string body, string effects) =>
         Assert.Equal(Enum.Parse<StateEffects>(effects), GetEffects(body));
 
     [Theory]
@@ -80,15 +80,15 @@ public sealed class RoutineReaderTests
     [InlineData("'select pg_advisory'", "v || ' from '", "v || '_lock(7)'")]
     [InlineData("'select pg_advisory'", "'select '", "v || '_lock(7)'")]
     [InlineData("'select 1 '", "v || ', '' '", "v || '; listen a '")]
-    public void An_optional_part_that_changes_the_tokens_after_it_is_unknown(
-        string first,
-        string optional,
-        string last
+    public void Dynamic_SQL_is_unknown_if_a_conditional_part_changes_how_the_rest_is_parsed(
+        string initialValue,
+        string conditionalValue,
+        string finalValue
     ) =>
         Assert.Equal(
             StateEffects.Unknown,
             GetEffects(
-                $"declare v text := {first}; begin if n > 0 then v := {optional}; end if; v := {last}; execute v; end"
+                $"declare v text := {initialValue}; begin if n > 0 then v := {conditionalValue}; end if; v := {finalValue}; execute v; end"
             )
         );
 

@@ -4,7 +4,7 @@ namespace Dcp.Tests.Sql;
 
 public sealed class SchemaEffectsTests
 {
-    private const string SetsTenant = "begin perform set_config('app.tenant', name, false); end";
+    private const string SetTenantBody = "begin perform set_config('app.tenant', name, false); end";
     private const StateEffects NotResettable = StateEffects.Unknown | StateEffects.NotResettable;
 
     private static readonly SchemaEffects s_tenantSchema = NewTenantSchema
@@ -20,7 +20,7 @@ public sealed class SchemaEffectsTests
         .AddCFunction("isn_weak")
         .BuildEffects();
 
-    private static TestSchema NewTenantSchema => new TestSchema().AddFunction("set_tenant", SetsTenant);
+    private static TestSchema NewTenantSchema => new TestSchema().AddFunction("set_tenant", SetTenantBody);
 
     [Theory]
     [InlineData("select set_tenant('a')")]
@@ -68,7 +68,7 @@ public sealed class SchemaEffectsTests
     [InlineData("select 1; select set_limit from t", "None")]
     [InlineData("select 1; select \"public\".\"User\".\"set_limit\", app.s_42.t.set_limit from t", "None")]
     [InlineData("insert into set_limits values (1), (2)", "None")]
-    public void A_function_counts_where_it_is_called(string sql, string effects) =>
+    public void A_function_has_effects_only_where_it_is_called(string sql, string effects) =>
         Assert.Equal(Enum.Parse<StateEffects>(effects), GetEffects(s_cFunctionSchema, sql));
 
     [Theory]
@@ -77,7 +77,7 @@ public sealed class SchemaEffectsTests
     [InlineData("insert into visit values (1)", "ChangesScope")]
     [InlineData("select enter('a'), set_limit(0.9)", "Unknown, ChangesScope")]
     [InlineData("select enter from t", "None")]
-    public void Effects_on_one_transaction_change_how_later_texts_are_read(string sql, string expected)
+    public void A_function_that_sets_search_path_locally_changes_the_scope(string sql, string expected)
     {
         var schema = new TestSchema()
             .AddFunction("enter", "begin set local search_path = a; end")
@@ -99,15 +99,15 @@ public sealed class SchemaEffectsTests
     [Fact]
     public void The_effects_of_several_names_are_combined()
     {
-        const StateEffects both = StateEffects.Settings | StateEffects.Listens;
+        const StateEffects combinedEffects = StateEffects.Settings | StateEffects.Listens;
         var schema = NewTenantSchema
             .AddFunction("l", "begin listen a; end")
             .AddTrigger("Audit log", "l")
             .AddView("a", "set_tenant")
             .AddView("A", "l")
             .BuildEffects();
-        Assert.Equal(both, GetEffects(schema, "insert into \"Audit log\" select set_tenant('a')"));
-        Assert.Equal(both, GetEffects(schema, "select a"));
+        Assert.Equal(combinedEffects, GetEffects(schema, "insert into \"Audit log\" select set_tenant('a')"));
+        Assert.Equal(combinedEffects, GetEffects(schema, "select a"));
     }
 
     [Theory]
@@ -153,7 +153,7 @@ public sealed class SchemaEffectsTests
     [InlineData("select set_tenant('a')", "Settings")]
     [InlineData("select dblink_connect('x')", "Unknown, NotResettable")]
     [InlineData("insert into t values (1)", "None")]
-    public void A_tables_effect_on_writers_does_not_count_for_readers(string sql, string effects) =>
+    public void A_trigger_s_effects_apply_to_writes_but_not_to_reads(string sql, string effects) =>
         Assert.Equal(Enum.Parse<StateEffects>(effects), GetEffects(s_tenantSchema, sql));
 
     [Fact]
@@ -167,7 +167,7 @@ public sealed class SchemaEffectsTests
     }
 
     [Fact]
-    public void Without_effects_no_table_is_looked_up()
+    public void An_untracked_schema_reports_no_effects()
     {
         Assert.False(SchemaEffects.Untracked.HasWriteEffects);
         Assert.True(SchemaEffects.CreateUnknown(new CustomSettingNames()).HasReadEffects);
@@ -205,7 +205,7 @@ public sealed class SchemaEffectsTests
         var analysis = TestSchema.Analyze(sql, schema);
 
         Assert.Equal((StateEffects.None, StateEffects.Settings), (analysis.Effects, analysis.IndirectEffects));
-        Assert.Equal(["app.tenant"], analysis.Details!.Settings);
+        Assert.Equal(["app.tenant"], analysis.Details!.SettingsChangedByCode);
         Assert.Equal(reason, analysis.Details.StateCause?.Reason);
     }
 
@@ -218,14 +218,17 @@ public sealed class SchemaEffectsTests
     {
         var analysis = TestSchema.Analyze(sql, s_cFunctionSchema);
         Assert.Equal(StateEffects.Unknown, analysis.AllEffects);
-        Assert.Equal([NameKey.From("fresh")], analysis.Details!.UnknownCalls);
+        Assert.Equal([NameKey.From("fresh")], analysis.Details!.UnknownCallKeys);
     }
 
     [Fact]
     public void A_function_declared_harmless_gives_its_callers_no_effects() =>
         Assert.Equal(
             StateEffects.None,
-            GetEffects(NewTenantSchema.AddView("v", "set_tenant").BuildEffects(harmless: "app.set_tenant"), "table v")
+            GetEffects(
+                NewTenantSchema.AddView("v", "set_tenant").BuildEffects(harmlessFunctions: "app.set_tenant"),
+                "table v"
+            )
         );
 
     private static StateEffects GetEffects(SchemaEffects schema, string sql) =>

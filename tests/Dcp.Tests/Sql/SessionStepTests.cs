@@ -34,7 +34,7 @@ public sealed class SessionStepTests
     [InlineData("select set_config('a.b', 'abc'::varchar(2), true)", "a.b ?")]
     [InlineData("select set_config('a.b', 17::text, 'on'::boolean)", "a.b =17")]
     [InlineData("select set_config('sort_mem', E'it\\'s', true)", "work_mem =it's")]
-    public void Settings_for_one_transaction_are_recognised(string sql, string expected)
+    public void Transaction_local_settings_are_recognised(string sql, string expected)
     {
         var steps = TestSchema.Analyze(sql).Steps.ToArray().Where(step => step.IsLocal.GetBoolean(default) != false);
 
@@ -46,7 +46,7 @@ public sealed class SessionStepTests
     [InlineData(25, 2, 3)]
     [InlineData(16, 0, 3)]
     [InlineData(23, 0, 0)]
-    public void A_parameter_is_only_a_value_if_its_type_keeps_the_text(
+    public void A_set_config_parameter_is_tracked_only_if_its_type_preserves_the_text(
         byte typeOid,
         int valueParameter,
         int isLocalParameter
@@ -70,11 +70,11 @@ public sealed class SessionStepTests
             0,
             typeOid,
         ];
-        var step = Assert.Single(SqlAnalysis.Analyze(parse, default, TestSchema.TrustingEffects).Steps.ToArray());
+        var step = Assert.Single(SqlAnalysis.Analyze(parse, default, TestSchema.LenientEffects).Steps.ToArray());
 
         Assert.Equal(
             (1, valueParameter, isLocalParameter),
-            (step.Name.Parameter, step.Value.Parameter, step.IsLocal.Parameter)
+            (step.Name.ParameterNumber, step.Value.ParameterNumber, step.IsLocal.ParameterNumber)
         );
     }
 
@@ -83,8 +83,8 @@ public sealed class SessionStepTests
             ? $"{Format(step.Name, "")} {Format(step.IsUncertain ? default : step.Value, "=")}"
             : step.Kind.ToString();
 
-    private static string Format(StepArgument value, string sign) =>
-        value.Text is { } text ? sign + text
-        : value.Parameter > 0 ? $"${value.Parameter}"
+    private static string Format(StepArgument value, string prefix) =>
+        value.Text is { } text ? prefix + text
+        : value.ParameterNumber > 0 ? $"${value.ParameterNumber}"
         : "?";
 }

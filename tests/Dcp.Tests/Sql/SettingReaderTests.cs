@@ -19,14 +19,14 @@ public sealed class SettingReaderTests
     [InlineData("set time zone local", "timezone", true)]
     [InlineData("set schema 'x'", "search_path", false)]
     [InlineData("reset time zone", "timezone", true)]
-    public void One_setting_by_itself_is_read(string sql, string? name, bool resets)
+    public void A_standalone_SET_or_RESET_is_one_locally_answerable_step(string sql, string? name, bool isReset)
     {
         foreach (var text in (string[])[sql, sql + "\0", sql + "\0\0\0"])
         {
             var analysis = TestSchema.Analyze(text);
             var step = Assert.Single(analysis.Steps.ToArray());
-            Assert.Equal((name, resets), (step.Name.Text, step.Kind != StepKind.Set));
-            Assert.Equal(resets, analysis.MayReset);
+            Assert.Equal((name, isReset), (step.Name.Text, step.Kind != StepKind.Set));
+            Assert.Equal(isReset, analysis.MayReset);
             Assert.True(analysis.HasAny(SqlTraits.LocallyAnswerable));
         }
     }
@@ -52,7 +52,7 @@ public sealed class SettingReaderTests
     [InlineData("set time zone interval '1' hour", "Set timezone")]
     [InlineData("select set_config('a.b', 'c', false)", "Set a.b=c")]
     [InlineData("select pg_advisory_unlock_all(), 1", "")]
-    public void Other_texts_are_left_to_the_database(string sql, string steps) =>
+    public void Other_statements_are_not_locally_answerable(string sql, string steps) =>
         AssertSteps(sql, steps, isLocallyAnswerable: false);
 
     [Theory]

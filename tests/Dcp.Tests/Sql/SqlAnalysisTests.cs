@@ -111,21 +111,21 @@ public sealed class SqlAnalysisTests
         var schema = new TestSchema().AddFunction("enter", "begin listen a; end").BuildEffects();
         string[] blanks = ["", " ", "\t", "\r\n", "/* c */", " -- c\n  "];
         string[] values = ["(7::int8)", "x[1]", "$1", "$12", "(7)_._int8", "(7)_._\"a b\"", "$1_._größe"];
-        var starts =
+        var sqlPrefixes =
             from value in values
             from inner in blanks
             from before in blanks
             from after in blanks
             select $"select {value.Replace("_", inner, StringComparison.Ordinal)}{before}.{after}";
 
-        Assert.All(starts, start =>
+        Assert.All(sqlPrefixes, prefix =>
         {
-            Assert.Equal(StateEffects.AdvisoryLocks, GetEffects($"{start}pg_advisory_lock"));
+            Assert.Equal(StateEffects.AdvisoryLocks, GetEffects($"{prefix}pg_advisory_lock"));
             Assert.Equal(
                 StateEffects.AdvisoryLocks,
-                GetEffects($"{start}\"pg_advisory_lock\" from a_table_with_a_long_name")
+                GetEffects($"{prefix}\"pg_advisory_lock\" from a_table_with_a_long_name")
             );
-            Assert.Equal(StateEffects.Listens, TestSchema.Analyze($"{start}enter", schema).IndirectEffects);
+            Assert.Equal(StateEffects.Listens, TestSchema.Analyze($"{prefix}enter", schema).IndirectEffects);
         });
     }
 
@@ -141,7 +141,7 @@ public sealed class SqlAnalysisTests
         );
 
     [Fact]
-    public void Names_of_custom_settings_are_noted()
+    public void Names_of_custom_settings_are_recorded()
     {
         CustomSettingNames names = new();
         foreach (
@@ -160,7 +160,7 @@ public sealed class SqlAnalysisTests
     }
 
     [Fact]
-    public void The_rules_of_the_session_decide_where_a_string_ends()
+    public void The_session_s_lexer_rules_decide_where_a_string_ends()
     {
         const string sql = "select '\\'; set x = 1; --'";
         Assert.Equal(StateEffects.None, TestSchema.Analyze(sql, rules: LexerRules.BackslashEscapes).AllEffects);
@@ -185,7 +185,7 @@ public sealed class SqlAnalysisTests
     [Theory]
     [InlineData("create table t(a int)")]
     [InlineData("select * into t from u")]
-    public void A_new_table_may_be_temporary_by_the_search_path(string sql)
+    public void A_new_table_may_be_temporary_depending_on_search_path(string sql)
     {
         var analysis = TestSchema.Analyze(sql);
         Assert.Equal((StateEffects.None, StateEffects.TempObjects), (analysis.Effects, analysis.IndirectEffects));
@@ -244,7 +244,7 @@ public sealed class SqlAnalysisTests
     [InlineData("select \"public\".\"User\".\"id\", (address).city from \"public\".\"User\" where id = $1")]
     [InlineData("select a as into, b as execute from t")]
     [InlineData("copy t (a, b) from stdin with (format csv)")]
-    public void An_everyday_statement_is_plain_and_needs_no_memory(string sql)
+    public void An_everyday_statement_is_plain_and_allocates_nothing(string sql)
     {
         var schema = new TestSchema()
             .AddFunction("f", "begin listen a; end")
@@ -255,10 +255,10 @@ public sealed class SqlAnalysisTests
         Assert.True(analysis is { IsPlain: true, Details: null }, analysis.Details?.StateCause?.Reason);
         Assert.True(SqlAnalysis.Analyze(bytes, default, SchemaEffects.Untracked).IsPlain);
 
-        var before = GC.GetAllocatedBytesForCurrentThread();
+        var allocatedBefore = GC.GetAllocatedBytesForCurrentThread();
         SqlAnalysis.Analyze(bytes, default, schema);
         SqlAnalysis.Analyze(bytes, default, SchemaEffects.Untracked);
-        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+        Assert.Equal(allocatedBefore, GC.GetAllocatedBytesForCurrentThread());
     }
 
     private static StateEffects GetEffects(string sql) => TestSchema.Analyze(sql).AllEffects;

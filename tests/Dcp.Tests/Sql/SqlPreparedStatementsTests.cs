@@ -11,11 +11,14 @@ public sealed class SqlPreparedStatementsTests
     [InlineData("select 1; /* ; */ PREPARE \"A b\"(int) AS select $1;", "A b", "PREPARE \"A b\"(int) AS select $1")]
     [InlineData("prepare A as select 1; deallocate a; prepare a as select 2", "a", "prepare a as select 2")]
     [InlineData("prepare a as select 1", "b", null)]
-    public void A_prepare_is_found_in_the_string_that_it_came_in(string sql, string name, string? expected) =>
-        Assert.Equal(expected, SqlPreparedStatement.ExtractPrepare(sql, name));
+    public void A_PREPARE_is_extracted_by_name_from_a_multi_statement_query(
+        string sql,
+        string name,
+        string? expected
+    ) => Assert.Equal(expected, SqlPreparedStatement.ExtractPrepare(sql, name));
 
     [Fact]
-    public void Removal_drops_unwanted_and_changed_statements()
+    public void Unwanted_and_changed_statements_are_obsolete()
     {
         var desired = SqlPreparedStatements.From([
             CreateStatement("a", "prepare a as select 1"),
@@ -43,7 +46,7 @@ public sealed class SqlPreparedStatementsTests
 
         Assert.True(later.CanServe(earlier));
         Assert.False(earlier.CanServe(later));
-        Assert.False((later with { Scope = [new("TimeZone", "UTC")] }).CanServe(earlier));
+        Assert.False((later with { ScopeSettings = [new("TimeZone", "UTC")] }).CanServe(earlier));
     }
 
     [Theory]
@@ -75,7 +78,7 @@ public sealed class SqlPreparedStatementsTests
     [InlineData("deallocate a; select 1", null)]
     [InlineData("deallocate", null)]
     [InlineData("deallocated", null)]
-    public void A_deallocate_of_one_name_is_known(string sql, string? expected)
+    public void A_standalone_DEALLOCATE_reports_its_statement_name(string sql, string? expected)
     {
         var name = TestSchema.Analyze(sql).Details?.DeallocatedName;
 
@@ -92,10 +95,10 @@ public sealed class SqlPreparedStatementsTests
     [Fact]
     public void A_long_name_is_truncated_at_a_character_boundary()
     {
-        var start = new string('a', 60);
-        var sql = $"prepare {start}😀 as select 1";
+        var namePrefix = new string('a', 60);
+        var sql = $"prepare {namePrefix}😀 as select 1";
 
-        Assert.Equal(sql, SqlPreparedStatement.ExtractPrepare(sql, start));
+        Assert.Equal(sql, SqlPreparedStatement.ExtractPrepare(sql, namePrefix));
     }
 
     /// <summary>CockroachDB lists a statement in normalized form, without the quotes that its name needs.</summary>
@@ -105,8 +108,11 @@ public sealed class SqlPreparedStatementsTests
     [InlineData("a \"b\"", "PREPARE a \"b\" AS SELECT 1", "PREPARE \"a \"\"b\"\"\" AS SELECT 1")]
     [InlineData("mine", "PREPARE mine AS SELECT 1", "PREPARE mine AS SELECT 1")]
     [InlineData("MyStmt", "prepare \"MyStmt\" as select 1", "prepare \"MyStmt\" as select 1")]
-    public void A_text_that_is_listed_prepares_the_same_name_again(string name, string listedSql, string expected) =>
-        Assert.Equal(expected, CreateStatement(name, listedSql).Sql);
+    public void A_listed_PREPARE_text_gets_the_quotes_that_its_name_needs(
+        string name,
+        string listedSql,
+        string expected
+    ) => Assert.Equal(expected, CreateStatement(name, listedSql).Sql);
 
     private static SqlPreparedStatement CreateStatement(string name, string listedSql) =>
         SqlPreparedStatement.Create(name, listedSql, []);

@@ -32,10 +32,8 @@ public sealed class SqlTraitsTests
     [InlineData("/* one /* within */ */ select 1", true)]
     [InlineData("/* one /* within */ select 1", false)]
     [InlineData("-- only a comment", false)]
-    public void One_statement_that_cannot_end_a_transaction_within_itself_may_be_retried(
-        string sql,
-        bool isRetryable
-    ) => Assert.Equal(isRetryable, TestSchema.Analyze(sql).HasAny(SqlTraits.Dml));
+    public void Only_a_single_DML_statement_is_retryable(string sql, bool isRetryable) =>
+        Assert.Equal(isRetryable, TestSchema.Analyze(sql).HasAny(SqlTraits.Dml));
 
     [Theory]
     [InlineData("select nextval('s'), setval('t', 1)", "Ordinary, Dml, Query, RequiresPrimary, UsesSequence")]
@@ -45,6 +43,6 @@ public sealed class SqlTraitsTests
     )]
     [InlineData("select pg_advisory_unlock(1)", "Ordinary, Dml, Query, RequiresPrimary, UsesAdvisoryLock")]
     [InlineData("call p()", "CallsRoutine")]
-    public void A_text_has_traits(string sql, string traits) =>
+    public void A_statement_has_the_expected_traits(string sql, string traits) =>
         Assert.Equal(traits, TestSchema.Analyze(sql).Traits.ToString());
 }

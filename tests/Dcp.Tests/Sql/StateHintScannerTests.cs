@@ -28,17 +28,17 @@ public sealed class StateHintScannerTests
     [InlineData(" .")]
     [InlineData("\n.")]
     [InlineData("/.")]
-    public void Finds_the_mark_wherever_it_is(string mark)
+    public void A_marker_is_found_at_any_position(string marker)
     {
         for (var length = 0; length <= Filler.Length; length++)
         {
             for (var position = 0; position <= length; position++)
-                Assert.Equal([position], FindAll(Filler[..length].Insert(position, mark)));
+                Assert.Equal([position], FindAll(Filler[..length].Insert(position, marker)));
         }
     }
 
     [Fact]
-    public void Finds_what_a_search_byte_by_byte_finds() =>
+    public void The_scanner_matches_a_naive_byte_by_byte_search() =>
         Gen.Char["nNtToOpPgG_;(&)[]./ \n$09,x"]
             .Array[0, 60]
             .Select(letters => new string(letters))
@@ -49,11 +49,11 @@ public sealed class StateHintScannerTests
 
     private static List<int> FindAll(string text)
     {
-        List<int> found = [];
+        List<int> positions = [];
         StateHintScanner scanner = new(Encoding.ASCII.GetBytes(text));
         while (scanner.TryNext(out var position))
-            found.Add(position);
-        return found;
+            positions.Add(position);
+        return positions;
     }
 
     private static List<int> FindAllNaive(string text) =>

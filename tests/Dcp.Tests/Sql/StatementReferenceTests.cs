@@ -26,7 +26,7 @@ public sealed class StatementReferenceTests
     [InlineData("execute", "")]
     [InlineData("execute ;execute 'a'", "")]
     [InlineData("", "")]
-    public void Names_of_statements_are_found_where_the_database_takes_them_for_names(string sql, string expected) =>
+    public void Prepared_statement_names_are_found_only_in_PREPARE_and_EXECUTE(string sql, string expected) =>
         Assert.Equal(
             expected,
             string.Join(

@@ -17,11 +17,11 @@ public sealed class StatementTitleTests
     [InlineData("create table t (a int)", "CREATE")]
     [InlineData("(unknown)", "")]
     [InlineData("", "")]
-    public void A_statement_has_a_short_name(string sql, string title) =>
+    public void A_title_consists_of_the_command_and_its_table(string sql, string title) =>
         Assert.Equal(title, $"{StatementTitle.Parse(Encoding.UTF8.GetBytes(sql))}");
 
     [Fact]
-    public void Any_bytes_have_a_title() =>
+    public void Random_bytes_after_the_command_do_not_break_the_title() =>
         Gen
             .Byte.Array[0, 100]
             .Seeded()

@@ -25,14 +25,14 @@ internal sealed class TestSchema
     private readonly Dictionary<string, int> _ids = [];
 
     /// <summary>An empty schema that treats unknown functions as harmless.</summary>
-    internal static SchemaEffects TrustingEffects =>
+    internal static SchemaEffects LenientEffects =>
         SchemaEffects.CreateEmpty(new CustomSettingNames(), routesReads: true);
 
     internal static SqlAnalysis Analyze(
         string sql,
         SchemaEffects? schema = null,
         LexerRules rules = LexerRules.Standard
-    ) => SqlAnalysis.Analyze(Encoding.UTF8.GetBytes(sql + '\0'), rules, schema ?? TrustingEffects);
+    ) => SqlAnalysis.Analyze(Encoding.UTF8.GetBytes(sql + '\0'), rules, schema ?? LenientEffects);
 
     /// <summary>Adds a function in PL/pgSQL with the arguments <c>name text</c> and <c>n integer</c>.</summary>
     internal TestSchema AddFunction(string name, string body, string volatility = "v") =>
@@ -51,16 +51,16 @@ internal sealed class TestSchema
     internal TestSchema AddOperator(string function) =>
         AddRow("o", GetId($"o {function}"), "0", "o", GetId($"f {function}"));
 
-    internal SchemaEffects BuildEffects(bool routesReads = false, string harmless = "")
+    internal SchemaEffects BuildEffects(bool routesReads = false, string harmlessFunctions = "")
     {
         SchemaRows rows = new();
         rows.Add(_rows);
-        SchemaGraph graph = new(rows, s_builtIns, new FunctionDeclarations(harmless, "", "", routesReads));
+        SchemaGraph graph = new(rows, s_builtIns, new FunctionDeclarations(harmlessFunctions, "", "", routesReads));
         return new SchemaEffects(graph, s_builtIns, new HashSet<ulong>(), routesReads, new CustomSettingNames());
     }
 
-    private TestSchema AddDependency(string part, string owner, string role, string uses) =>
-        AddRow("r", GetId(owner), owner, "r").AddRow(part, GetId($"{owner} {uses}"), GetId(owner), role, uses);
+    private TestSchema AddDependency(string rowKind, string owner, string role, string usedId) =>
+        AddRow("r", GetId(owner), owner, "r").AddRow(rowKind, GetId($"{owner} {usedId}"), GetId(owner), role, usedId);
 
     private TestSchema AddRow(params string?[] row)
     {

@@ -13,7 +13,7 @@ public sealed class TraceParentTests
     [InlineData($"select '/*' from t /*traceparent='{SampleTraceParent}'*/;\n")]
     [InlineData($"/*traceparent='{SampleTraceParent}'*/ select 1")]
     [InlineData($"select 1 /* traceparent={SampleTraceParent} */\0\0\0")]
-    public void The_comment_of_an_application_names_its_span(string sql)
+    public void A_traceparent_comment_gives_the_trace_and_span_ids(string sql)
     {
         var parent = Parse(sql);
 
@@ -39,7 +39,7 @@ public sealed class TraceParentTests
         Assert.False(Parse($"/*traceparent='{SampleTraceParent[..^1]}0'*/").IsSampled);
 
     [Fact]
-    public void Any_bytes_can_be_read() =>
+    public void Random_bytes_parse_without_throwing() =>
         Gen
             .Byte.Array[0, 100]
             .Seeded()

@@ -10,6 +10,9 @@ public sealed class OldProcessConsoleTests
     [InlineData(1001u, 1000u, false)]
     [InlineData(1001u, 0u, false)]
     [InlineData(null, 0u, false)]
-    public void Only_our_own_user_s_process_and_root_s_can_be_taken_over(uint? peerUid, uint ownUid, bool isTrusted) =>
-        Assert.Equal(isTrusted, OldProcessConsole.IsTrusted(peerUid, ownUid));
+    public void Only_a_process_of_the_same_user_or_of_root_can_be_taken_over(
+        uint? peerUid,
+        uint ownUid,
+        bool isTrusted
+    ) => Assert.Equal(isTrusted, OldProcessConsole.IsTrusted(peerUid, ownUid));
 }

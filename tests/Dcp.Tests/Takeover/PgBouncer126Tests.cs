@@ -36,11 +36,11 @@ public sealed class PgBouncer126Tests
         for (var i = 0; i < 2; i++)
         {
             await using NetworkStream stream = new(await listener.AcceptAsync(), ownsSocket: true);
-            _ = await ReadAsync(stream);
+            _ = await ReadBodyAsync(stream);
             await RespondAsync(stream, BackendMessages.WriteAuthenticationOk);
             while (stream.ReadByte() == (int)FrontendCode.Query)
             {
-                queries.Add(Encoding.UTF8.GetString(await ReadAsync(stream)).TrimEnd('\0'));
+                queries.Add(Encoding.UTF8.GetString(await ReadBodyAsync(stream)).TrimEnd('\0'));
                 var error = ErrorFields.Create("ERROR", "08P01", $"invalid command '{queries[^1]}', use SHOW HELP;");
                 await RespondAsync(stream, output => BackendMessages.WriteErrorResponse(output, error));
             }
@@ -57,11 +57,11 @@ public sealed class PgBouncer126Tests
         await stream.WriteAsync(output.WrittenMemory);
     }
 
-    private static async Task<byte[]> ReadAsync(Stream stream)
+    private static async Task<byte[]> ReadBodyAsync(Stream stream)
     {
-        var length = new byte[4];
-        await stream.ReadExactlyAsync(length);
-        var body = new byte[BinaryPrimitives.ReadInt32BigEndian(length) - 4];
+        var lengthBytes = new byte[4];
+        await stream.ReadExactlyAsync(lengthBytes);
+        var body = new byte[BinaryPrimitives.ReadInt32BigEndian(lengthBytes) - 4];
         await stream.ReadExactlyAsync(body);
         return body;
     }

@@ -5,7 +5,7 @@ namespace Dcp.Tests.Targets;
 public sealed class AgentReplyTests
 {
     [Fact]
-    public void Words_of_an_agent_are_understood()
+    public void Agent_check_keywords_are_parsed()
     {
         Assert.Equal(
             new AgentReply(true, 75, AdminState.Ready, 30),

@@ -10,16 +10,16 @@ public sealed class CheckConnectionTests
     private static readonly IPEndPoint s_target = new(IPAddress.Parse("10.0.0.1"), 8080);
 
     [Fact]
-    public async Task A_handshake_that_begins_when_the_time_is_over_ends_at_once()
+    public async Task A_TLS_handshake_that_begins_after_the_deadline_fails_at_once()
     {
         await using MemoryTransport network = new();
         MemoryPeer.Listen(network, s_target, _ => { });
-        Task<CheckResult?>? handshakeResult = null;
-        MemoryTransport.RunInContext(network.Reactors[0], () => handshakeResult = HandshakeAsync());
+        Task<CheckResult?>? handshakeTask = null;
+        MemoryTransport.RunInContext(network.Reactors[0], () => handshakeTask = HandshakeAsync());
         network.Advance(TimeSpan.FromSeconds(3));
 
-        Assert.True(handshakeResult!.IsCompleted);
-        Assert.Equal("L6RSP", (await handshakeResult)?.Code);
+        Assert.True(handshakeTask!.IsCompleted);
+        Assert.Equal("L6RSP", (await handshakeTask)?.Code);
 
         async Task<CheckResult?> HandshakeAsync()
         {

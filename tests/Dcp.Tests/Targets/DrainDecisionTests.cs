@@ -54,7 +54,7 @@ public sealed class DrainDecisionTests
         SetRoles(SessionAttrs.Any, s_primary, s_standby);
         FailUntilDown(_hostA);
         Assert.Equal(DrainAction.Suspect, DrainDecision.Decide(_hostA, [_hostA], SessionAttrs.Any).Action);
-        _hostA.Admin = AdminState.Maint;
+        _hostA.AdminState = AdminState.Maint;
         Assert.Equal(DrainAction.Drain, DrainDecision.Decide(_hostA, [_hostA], SessionAttrs.Any).Action);
     }
 
@@ -70,17 +70,17 @@ public sealed class DrainDecisionTests
     }
 
     [Fact]
-    public void A_draining_host_is_only_left_if_another_is_available()
+    public void A_host_that_shuts_down_is_drained_only_if_another_is_available()
     {
         _hostA.IsShuttingDown = true;
         Assert.Equal(DrainAction.Drain, Decide(_hostA, SessionAttrs.Any).Action);
         Assert.Equal(DrainAction.Keep, DrainDecision.Decide(_hostA, [_hostA], SessionAttrs.Any).Action);
-        _hostA.Admin = AdminState.Drain;
+        _hostA.AdminState = AdminState.Drain;
         Assert.Equal(DrainAction.Drain, DrainDecision.Decide(_hostA, [_hostA], SessionAttrs.Any).Action);
     }
 
     [Fact]
-    public void Prefer_standby_leaves_a_primary_for_a_host_that_may_be_a_standby()
+    public void Prefer_standby_drains_a_primary_while_another_host_may_be_a_standby()
     {
         _topology.Update(_hostA, s_primary);
         Assert.Equal(DrainAction.Drain, Decide(_hostA, SessionAttrs.PreferStandby).Action);
@@ -91,11 +91,11 @@ public sealed class DrainDecisionTests
     private DrainDecision Decide(TargetState target, SessionAttrs attrs) =>
         DrainDecision.Decide(target, [_hostA, _hostB], attrs);
 
-    private void SetRoles(SessionAttrs attrs, HostInfo first, HostInfo second)
+    private void SetRoles(SessionAttrs attrs, HostInfo hostAInfo, HostInfo hostBInfo)
     {
         _topology.Configure(attrs, [_hostA, _hostB]);
-        _topology.Update(_hostA, first);
-        _topology.Update(_hostB, second);
+        _topology.Update(_hostA, hostAInfo);
+        _topology.Update(_hostB, hostBInfo);
     }
 
     private static void FailUntilDown(TargetState target)

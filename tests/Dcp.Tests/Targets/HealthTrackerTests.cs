@@ -59,22 +59,22 @@ public sealed class HealthTrackerTests
     }
 
     [Fact]
-    public void The_time_between_checks_is_that_of_the_state()
+    public void The_check_interval_depends_on_the_health_state()
     {
         HealthTracker tracker = new(s_config);
         Pass(tracker);
-        Assert.Equal(s_config.Interval, tracker.NextDelay);
+        Assert.Equal(s_config.Interval, tracker.NextCheckDelay);
         Fail(tracker);
-        Assert.Equal(s_config.FastInterval, tracker.NextDelay);
+        Assert.Equal(s_config.FastInterval, tracker.NextCheckDelay);
         Fail(tracker);
         Fail(tracker);
-        Assert.Equal(s_config.DownInterval, tracker.NextDelay);
+        Assert.Equal(s_config.DownInterval, tracker.NextCheckDelay);
         Pass(tracker);
-        Assert.Equal(s_config.FastInterval, tracker.NextDelay);
+        Assert.Equal(s_config.FastInterval, tracker.NextCheckDelay);
     }
 
     [Fact]
-    public void The_last_results_are_kept_and_no_more()
+    public void The_history_keeps_only_the_latest_results()
     {
         HealthTracker tracker = new(s_config);
         for (var i = 0; i < 100; i++)
@@ -82,11 +82,11 @@ public sealed class HealthTrackerTests
 
         Assert.Equal(HealthTracker.HistoryLength, tracker.Report.History.Count);
         Assert.Equal("99", tracker.Report.LastResult!.Info);
-        Assert.Equal((100, 0), (tracker.Report.Checks, tracker.Report.Failures));
+        Assert.Equal((100, 0), (tracker.Report.CheckCount, tracker.Report.FailureCount));
     }
 
     [Fact]
-    public void Up_means_that_fewer_than_fall_checks_failed_in_a_row_since_it_came_up() =>
+    public void Any_sequence_of_results_obeys_rise_and_fall() =>
         Gen.Select(Gen.Int[1, 5], Gen.Int[1, 5], Gen.Bool.Array[0, 60])
             .Seeded()
             .Sample(
@@ -95,11 +95,11 @@ public sealed class HealthTrackerTests
                     HealthTracker tracker = new(new CheckConfig { Rise = rise, Fall = fall });
                     int passesInRow = 0,
                         failuresInRow = 0;
-                    foreach (var result in results)
+                    foreach (var isPass in results)
                     {
                         var wasUp = tracker.Report.IsUp;
-                        var change = tracker.Observe(result ? CheckResult.Pass("L4OK") : CheckResult.Fail("L4CON"));
-                        (passesInRow, failuresInRow) = result ? (passesInRow + 1, 0) : (0, failuresInRow + 1);
+                        var change = tracker.Observe(isPass ? CheckResult.Pass("L4OK") : CheckResult.Fail("L4CON"));
+                        (passesInRow, failuresInRow) = isPass ? (passesInRow + 1, 0) : (0, failuresInRow + 1);
                         var isUp = tracker.Report.IsUp;
                         if (change == HealthChange.WentUp)
                             Assert.True(!wasUp && isUp && passesInRow >= rise);

@@ -9,7 +9,7 @@ public sealed class PolicyTests
     private static readonly Gen<int[]> s_weights = Gen.Int[1, 10].Array[1, 8];
 
     [Fact]
-    public void Round_robin_gives_each_its_weight_in_every_cycle() =>
+    public void Round_robin_picks_each_target_by_its_weight_in_every_cycle() =>
         s_weights
             .Seeded()
             .Sample(weights =>
@@ -51,7 +51,7 @@ public sealed class PolicyTests
     }
 
     [Fact]
-    public void Leastconn_keeps_loads_within_one_connection_whatever_ends_meanwhile() =>
+    public void Leastconn_always_picks_a_least_loaded_target_as_connections_close() =>
         Gen.Select(Gen.Int[2, 6], Gen.Int[0, 1000].Array[1, 200])
             .Seeded()
             .Sample(
@@ -61,12 +61,12 @@ public sealed class PolicyTests
                     var order = 0L;
                     foreach (var pick in picks)
                     {
-                        var min = candidates.Min(candidate => candidate.Target.ActiveCount);
+                        var minActive = candidates.Min(candidate => candidate.Target.ConnectionCount);
                         var chosen = Choose(BalanceKind.LeastConn, candidates);
-                        Assert.Equal(min, chosen.ActiveCount);
+                        Assert.Equal(minActive, chosen.ConnectionCount);
                         chosen.Acquire(++order);
                         var pickedTarget = candidates[pick % count].Target;
-                        if (pick % 3 == 0 && pickedTarget.ActiveCount > 0)
+                        if (pick % 3 == 0 && pickedTarget.ConnectionCount > 0)
                             pickedTarget.Release();
                     }
                 }
@@ -84,7 +84,7 @@ public sealed class PolicyTests
 
                 Assert.All(candidates, candidate =>
                     Assert.InRange(
-                        candidate.Target.ActiveCount,
+                        candidate.Target.ConnectionCount,
                         (int)(9 * candidate.Weight),
                         (int)(11 * candidate.Weight) + 1
                     )
@@ -96,16 +96,21 @@ public sealed class PolicyTests
         Gen.Select(Gen.Int[2, 8], Gen.ULong.Array[50, 50], Gen.Int[0, 7])
             .Seeded()
             .Sample(
-                (count, clients, removed) =>
+                (count, clientHashes, removedIndex) =>
                 {
                     var candidates = TestTargets.Candidates([.. Enumerable.Repeat(1, count)]);
-                    var before = clients.Select(client => Choose(BalanceKind.Source, candidates, client)).ToList();
-                    Assert.Equal(before, clients.Select(client => Choose(BalanceKind.Source, candidates, client)));
-                    var remaining = candidates.Where((_, i) => i != removed % count).ToArray();
-                    for (var i = 0; i < clients.Length; i++)
+                    var originalTargets = clientHashes
+                        .Select(client => Choose(BalanceKind.Source, candidates, client))
+                        .ToList();
+                    Assert.Equal(
+                        originalTargets,
+                        clientHashes.Select(client => Choose(BalanceKind.Source, candidates, client))
+                    );
+                    var remaining = candidates.Where((_, i) => i != removedIndex % count).ToArray();
+                    for (var i = 0; i < clientHashes.Length; i++)
                     {
-                        if (remaining.Any(candidate => candidate.Target == before[i]))
-                            Assert.Same(before[i], Choose(BalanceKind.Source, remaining, clients[i]));
+                        if (remaining.Any(candidate => candidate.Target == originalTargets[i]))
+                            Assert.Same(originalTargets[i], Choose(BalanceKind.Source, remaining, clientHashes[i]));
                     }
                 }
             );
@@ -122,7 +127,7 @@ public sealed class PolicyTests
     }
 
     [Fact]
-    public void First_takes_the_first() =>
+    public void The_first_policy_picks_the_first_target() =>
         Assert.Equal("s0", Choose(BalanceKind.First, TestTargets.Candidates(1, 9)).Name);
 
     [Fact]
@@ -133,7 +138,7 @@ public sealed class PolicyTests
         for (var i = 1; i <= 900; i++)
             Choose(BalanceKind.Random, candidates, random: random).Acquire(i);
 
-        Assert.All(candidates, candidate => Assert.InRange(candidate.Target.ActiveCount, 290, 310));
+        Assert.All(candidates, candidate => Assert.InRange(candidate.Target.ConnectionCount, 290, 310));
     }
 
     [Fact]
@@ -151,28 +156,28 @@ public sealed class PolicyTests
         Gen.Select(s_weights, Gen.Int[0, 40].Array[8, 8])
             .Seeded()
             .Sample(
-                (weights, active) =>
+                (weights, activeCounts) =>
                 {
                     Candidate[] candidates =
                     [
                         .. weights.Select(
-                            (weight, i) => new Candidate(TestTargets.Create(i, weight, active[i]), weight)
+                            (weight, i) => new Candidate(TestTargets.Create(i, weight, activeCounts[i]), weight)
                         ),
                     ];
-                    var total = candidates.Sum(candidate => candidate.Target.ActiveCount);
+                    var total = candidates.Sum(candidate => candidate.Target.ConnectionCount);
                     var moves = 0;
                     while (Imbalance.Find(candidates) is var (from, to, surplus))
                     {
-                        Assert.InRange(surplus, 1, from.ActiveCount);
+                        Assert.InRange(surplus, 1, from.ConnectionCount);
                         from.Release();
                         to.Acquire(0);
                         Assert.True(++moves <= total, "connections are moved in circles");
                     }
 
-                    Assert.Equal(total, candidates.Sum(candidate => candidate.Target.ActiveCount));
+                    Assert.Equal(total, candidates.Sum(candidate => candidate.Target.ConnectionCount));
                     foreach (var candidate in candidates)
                         Assert.InRange(
-                            candidate.Target.ActiveCount - (total * candidate.Weight / weights.Sum()),
+                            candidate.Target.ConnectionCount - (total * candidate.Weight / weights.Sum()),
                             -candidates.Length,
                             candidates.Length
                         );
@@ -182,7 +187,7 @@ public sealed class PolicyTests
     private static TargetState Choose(
         BalanceKind kind,
         Candidate[] candidates,
-        ulong source = 0,
+        ulong sourceHash = 0,
         Random? random = null
-    ) => BalancePolicies.Choose(new BalanceChoice(kind), candidates, source, random ?? Random.Shared);
+    ) => BalancePolicies.Choose(new BalanceChoice(kind), candidates, sourceHash, random ?? Random.Shared);
 }

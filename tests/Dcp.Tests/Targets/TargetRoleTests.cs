@@ -16,14 +16,19 @@ public sealed class TargetRoleTests
     [InlineData(SessionAttrs.Primary, true, true, false)]
     [InlineData(SessionAttrs.Standby, false, false, true)]
     [InlineData(SessionAttrs.PreferStandby, true, true, true)]
-    public void Roles_satisfy_what_libpq_says(SessionAttrs attrs, bool primary, bool readOnly, bool standby) =>
+    public void Roles_match_target_session_attrs_as_in_libpq(
+        SessionAttrs attrs,
+        bool acceptsPrimary,
+        bool acceptsReadOnly,
+        bool acceptsStandby
+    ) =>
         Assert.Equal(
-            (primary, readOnly, standby),
+            (acceptsPrimary, acceptsReadOnly, acceptsStandby),
             (s_primary.Satisfies(attrs), s_readOnly.Satisfies(attrs), s_standby.Satisfies(attrs))
         );
 
     [Fact]
-    public void A_role_is_read_from_what_servers_report_at_login_if_they_report_it()
+    public void A_role_is_read_from_the_login_parameters_if_they_include_it()
     {
         Assert.Equal(
             s_standby,

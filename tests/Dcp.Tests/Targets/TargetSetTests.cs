@@ -14,7 +14,7 @@ public sealed class TargetSetTests : IAsyncDisposable
     [Fact]
     public void Only_the_first_backup_is_used_when_no_regular_target_is_up()
     {
-        var set = Create(
+        var set = CreateSet(
             Entry("a"),
             Entry("b"),
             Entry("x") with
@@ -27,19 +27,19 @@ public sealed class TargetSetTests : IAsyncDisposable
             }
         );
         Assert.Equal("a b a", SelectNames(set, 3));
-        set.TrySetAdmin("a", AdminState.Maint, null);
-        set.TrySetAdmin("b", AdminState.Drain, null);
+        set.TrySetStateOrWeight("a", AdminState.Maint, null);
+        set.TrySetStateOrWeight("b", AdminState.Drain, null);
         Assert.Equal("x x", SelectNames(set, 2));
-        set.Configure(set.Balance, [.. set.Members.Select(target => target.Entry)], allBackups: true);
+        set.Configure(set.Balance, [.. set.Members.Select(target => target.Entry)], usesAllBackups: true);
         Assert.Equal("x y", string.Join(' ', SelectNames(set, 2).Split(' ').Order()));
-        set.TrySetAdmin("b", AdminState.Ready, null);
+        set.TrySetStateOrWeight("b", AdminState.Ready, null);
         Assert.Equal("b b", SelectNames(set, 2));
     }
 
     [Fact]
     public void A_full_set_reports_it_and_does_not_overflow_to_backups()
     {
-        var set = Create(Entry("a") with { MaxConn = 1 }, Entry("x") with { IsBackup = true });
+        var set = CreateSet(Entry("a") with { MaxConn = 1 }, Entry("x") with { IsBackup = true });
         var first = set.Acquire(default, out _)!;
 
         Assert.Null(set.Acquire(default, out var isFull));
@@ -49,11 +49,11 @@ public sealed class TargetSetTests : IAsyncDisposable
     }
 
     [Fact]
-    public void A_target_that_failed_is_skipped_and_comes_last_for_others()
+    public void A_target_whose_connect_failed_is_tried_last_for_a_second()
     {
-        var set = Create(Entry("a"), Entry("b"));
-        var a = set.Members[0];
-        set.OnConnectFailed(a, "refused");
+        var set = CreateSet(Entry("a"), Entry("b"));
+        var targetA = set.Members[0];
+        set.OnConnectFailed(targetA, "refused");
 
         Assert.Equal("b b b", SelectNames(set, 3));
         Assert.Null(set.Acquire(new BalanceRequest(TriedTargets: set.Members), out var isFull));
@@ -64,12 +64,12 @@ public sealed class TargetSetTests : IAsyncDisposable
     }
 
     [Fact]
-    public void Weight_0_gets_nothing_and_a_weight_given_at_run_time_counts()
+    public void Weight_0_gets_no_connections_until_an_admin_overrides_it()
     {
-        var set = Create(Entry("a"), Entry("b") with { Weight = 0 });
+        var set = CreateSet(Entry("a"), Entry("b") with { Weight = 0 });
         Assert.Equal("a a", SelectNames(set, 2));
-        Assert.True(set.TrySetAdmin("b", null, _ => 3));
-        Assert.False(set.TrySetAdmin("c", null, _ => 3));
+        Assert.True(set.TrySetStateOrWeight("b", null, _ => 3));
+        Assert.False(set.TrySetStateOrWeight("c", null, _ => 3));
 
         Assert.Equal(3, SelectNames(set, 4).Count(c => c == 'b'));
     }
@@ -77,22 +77,25 @@ public sealed class TargetSetTests : IAsyncDisposable
     [Fact]
     public void Slow_start_lets_a_target_that_came_back_grow_into_its_share()
     {
-        var set = Create(Entry("a") with { SlowStart = TimeSpan.FromSeconds(10) }, Entry("b"));
-        set.TrySetAdmin("a", AdminState.Maint, null);
-        set.TrySetAdmin("a", AdminState.Ready, null);
-        var early = SelectNames(set, 20).Count(c => c == 'a');
+        var set = CreateSet(Entry("a") with { SlowStart = TimeSpan.FromSeconds(10) }, Entry("b"));
+        set.TrySetStateOrWeight("a", AdminState.Maint, null);
+        set.TrySetStateOrWeight("a", AdminState.Ready, null);
+        var picksAtStart = SelectNames(set, 20).Count(c => c == 'a');
         _network.Advance(TimeSpan.FromSeconds(5));
-        var half = SelectNames(set, 30).Count(c => c == 'a');
+        var picksHalfway = SelectNames(set, 30).Count(c => c == 'a');
         _network.Advance(TimeSpan.FromSeconds(5));
-        var full = SelectNames(set, 20).Count(c => c == 'a');
+        var picksAtEnd = SelectNames(set, 20).Count(c => c == 'a');
 
-        Assert.True(early <= 1 && half is >= 8 and <= 12 && full is >= 9 and <= 11, $"{early} {half} {full}");
+        Assert.True(
+            picksAtStart <= 1 && picksHalfway is >= 8 and <= 12 && picksAtEnd is >= 9 and <= 11,
+            $"{picksAtStart} {picksHalfway} {picksAtEnd}"
+        );
     }
 
     [Fact]
-    public void A_role_that_is_known_to_be_wrong_comes_last()
+    public void A_target_known_to_have_the_wrong_role_is_tried_last()
     {
-        var set = Create(Entry("a"), Entry("b"), Entry("c"));
+        var set = CreateSet(Entry("a"), Entry("b"), Entry("c"));
         set.UpdateHostInfo(set.Members[0], new HostInfo(new TargetRole(InRecovery: true, ReadOnly: false)));
         set.UpdateHostInfo(set.Members[1], new HostInfo(new TargetRole(InRecovery: false, ReadOnly: false)));
 
@@ -108,20 +111,20 @@ public sealed class TargetSetTests : IAsyncDisposable
     }
 
     [Fact]
-    public void A_reload_keeps_what_is_known_of_targets_that_stay()
+    public void A_reload_keeps_the_state_of_remaining_targets()
     {
-        var set = Create(Entry("a"), Entry("b"));
-        var a = set.Acquire(default, out _)!;
-        set.TrySetAdmin("b", AdminState.Drain, null);
+        var set = CreateSet(Entry("a"), Entry("b"));
+        var targetA = set.Acquire(default, out _)!;
+        set.TrySetStateOrWeight("b", AdminState.Drain, null);
         set.Configure(
             new BalanceChoice(BalanceKind.LeastConn),
             [Entry("b") with { Weight = 5 }, Entry("a"), Entry("c")],
-            allBackups: false
+            usesAllBackups: false
         );
 
         Assert.Equal(["b", "a", "c"], set.Members.Select(target => target.Name));
-        Assert.Same(a, set.Members[1]);
-        Assert.Equal((AdminState.Drain, 5), (set.Members[0].Admin, set.Members[0].Entry.Weight));
+        Assert.Same(targetA, set.Members[1]);
+        Assert.Equal((AdminState.Drain, 5), (set.Members[0].AdminState, set.Members[0].Entry.Weight));
         Assert.Equal("c", SelectNames(set, 1));
     }
 
@@ -134,18 +137,18 @@ public sealed class TargetSetTests : IAsyncDisposable
             () => TimeSpan.FromSeconds(15),
             _ => Task.FromResult(addresses.Select(System.Net.IPAddress.Parse).ToArray())
         );
-        var set = Create(resolver, Entry("a") with { Target = new Target("db.example.org", 5432) });
-        Assert.True(set.RefreshAsync().IsCompletedSuccessfully);
+        var set = CreateSet(resolver, Entry("a") with { Target = new Target("db.example.org", 5432) });
+        Assert.True(set.RefreshAddressesAsync().IsCompletedSuccessfully);
         Assert.Equal(["10.1.0.1:5432", "10.1.0.2:5432"], GetEndPoints(set));
 
         addresses = ["10.1.0.2", "10.1.0.3"];
         _network.Advance(TimeSpan.FromSeconds(16));
-        _ = set.RefreshAsync();
+        _ = set.RefreshAddressesAsync();
         Assert.Equal(["10.1.0.2:5432", "10.1.0.3:5432"], GetEndPoints(set));
 
         addresses = [];
         _network.Advance(TimeSpan.FromSeconds(16));
-        _ = set.RefreshAsync();
+        _ = set.RefreshAddressesAsync();
         Assert.Equal(["10.1.0.2:5432", "10.1.0.3:5432"], GetEndPoints(set));
 
         static string[] GetEndPoints(TargetSet set) =>
@@ -159,7 +162,7 @@ public sealed class TargetSetTests : IAsyncDisposable
     }
 
     [Fact]
-    public void What_an_operator_has_set_also_applies_to_a_names_new_address()
+    public void Admin_state_and_weight_carry_over_to_a_host_name_s_new_address()
     {
         var address = "10.1.0.1";
         Resolver resolver = new(
@@ -167,63 +170,63 @@ public sealed class TargetSetTests : IAsyncDisposable
             () => TimeSpan.FromSeconds(15),
             _ => Task.FromResult<System.Net.IPAddress[]>([System.Net.IPAddress.Parse(address)])
         );
-        var set = Create(resolver, Entry("a") with { Target = new Target("db.example.org", 5432) });
-        _ = set.RefreshAsync();
-        set.TrySetAdmin("a", AdminState.Maint, _ => 5);
+        var set = CreateSet(resolver, Entry("a") with { Target = new Target("db.example.org", 5432) });
+        _ = set.RefreshAddressesAsync();
+        set.TrySetStateOrWeight("a", AdminState.Maint, _ => 5);
 
         address = "10.1.0.2";
         _network.Advance(TimeSpan.FromSeconds(16));
-        _ = set.RefreshAsync();
+        _ = set.RefreshAddressesAsync();
 
         var target = Assert.Single(set.Members);
         Assert.Equal(
             ("10.1.0.2:5432", AdminState.Maint, 5.0),
-            ($"{target.EndPoint}", target.Admin, target.WeightOverride)
+            ($"{target.EndPoint}", target.AdminState, target.WeightOverride)
         );
     }
 
     [Fact]
-    public async Task A_new_connection_waits_for_the_new_address_and_the_old_one_is_left()
+    public async Task A_refresh_waits_for_DNS_and_removes_the_old_address()
     {
-        TaskCompletionSource<System.Net.IPAddress[]> response = new();
-        response.SetResult([System.Net.IPAddress.Parse("10.1.0.1")]);
-        List<string> removed = [];
-        Resolver resolver = new(_network.Clock, () => TimeSpan.FromSeconds(15), _ => response.Task);
-        var set = Create(
+        TaskCompletionSource<System.Net.IPAddress[]> dnsResponse = new();
+        dnsResponse.SetResult([System.Net.IPAddress.Parse("10.1.0.1")]);
+        List<string> removedAddresses = [];
+        Resolver resolver = new(_network.Clock, () => TimeSpan.FromSeconds(15), _ => dnsResponse.Task);
+        var set = CreateSet(
             resolver,
-            target => removed.Add($"{target.EndPoint}"),
+            target => removedAddresses.Add($"{target.EndPoint}"),
             Entry("a") with
             {
                 Target = new Target("db.example.org", 5432),
             }
         );
-        await set.RefreshAsync();
+        await set.RefreshAddressesAsync();
         _network.Advance(TimeSpan.FromSeconds(16));
-        response = new TaskCompletionSource<System.Net.IPAddress[]>();
+        dnsResponse = new TaskCompletionSource<System.Net.IPAddress[]>();
 
-        var refresh = set.RefreshAsync();
-        Assert.False(refresh.IsCompleted);
-        response.SetResult([System.Net.IPAddress.Parse("10.1.0.2")]);
-        await refresh;
+        var refreshTask = set.RefreshAddressesAsync();
+        Assert.False(refreshTask.IsCompleted);
+        dnsResponse.SetResult([System.Net.IPAddress.Parse("10.1.0.2")]);
+        await refreshTask;
 
         Assert.Equal("10.1.0.2:5432", $"{set.Acquire(default, out _)!.EndPoint}");
         _network.Run();
-        Assert.Equal(["10.1.0.1:5432"], removed);
+        Assert.Equal(["10.1.0.1:5432"], removedAddresses);
     }
 
     [Fact]
     public async Task The_old_address_stays_in_use_while_the_name_server_is_silent()
     {
-        var response = Task.FromResult<System.Net.IPAddress[]>([System.Net.IPAddress.Parse("10.1.0.1")]);
-        Resolver resolver = new(_network.Clock, () => TimeSpan.FromSeconds(15), _ => response);
-        var set = Create(resolver, Entry("a") with { Target = new Target("db.example.org", 5432) });
-        await set.RefreshAsync();
+        var dnsResponse = Task.FromResult<System.Net.IPAddress[]>([System.Net.IPAddress.Parse("10.1.0.1")]);
+        Resolver resolver = new(_network.Clock, () => TimeSpan.FromSeconds(15), _ => dnsResponse);
+        var set = CreateSet(resolver, Entry("a") with { Target = new Target("db.example.org", 5432) });
+        await set.RefreshAddressesAsync();
         _network.Advance(TimeSpan.FromSeconds(16));
-        response = new TaskCompletionSource<System.Net.IPAddress[]>().Task;
+        dnsResponse = new TaskCompletionSource<System.Net.IPAddress[]>().Task;
 
-        var refresh = set.RefreshAsync();
+        var refreshTask = set.RefreshAddressesAsync();
         _network.Advance(TimeSpan.FromSeconds(3));
-        await refresh;
+        await refreshTask;
 
         Assert.Equal("10.1.0.1:5432", $"{set.Acquire(default, out _)!.EndPoint}");
     }
@@ -246,12 +249,13 @@ public sealed class TargetSetTests : IAsyncDisposable
                 })
         );
 
-    private TargetSet Create(params TargetEntry[] entries) =>
-        Create(new Resolver(_network.Clock, () => TimeSpan.FromSeconds(15)), entries);
+    private TargetSet CreateSet(params TargetEntry[] entries) =>
+        CreateSet(new Resolver(_network.Clock, () => TimeSpan.FromSeconds(15)), entries);
 
-    private TargetSet Create(Resolver resolver, params TargetEntry[] entries) => Create(resolver, _ => { }, entries);
+    private TargetSet CreateSet(Resolver resolver, params TargetEntry[] entries) =>
+        CreateSet(resolver, _ => { }, entries);
 
-    private TargetSet Create(Resolver resolver, Action<TargetState> onAddressRemoved, params TargetEntry[] entries)
+    private TargetSet CreateSet(Resolver resolver, Action<TargetState> onAddressRemoved, params TargetEntry[] entries)
     {
         PoolerLog log = new(new LogLines(), () => new LogSwitches(true, true, true));
         TargetServices services = new(_network.Reactors, resolver, log, _ => new CheckAccess(

@@ -49,7 +49,7 @@ public sealed class TopologyTests
     }
 
     [Fact]
-    public void Without_timelines_a_promotion_that_was_seen_decides()
+    public void Without_timelines_the_host_seen_to_be_promoted_is_the_primary()
     {
         _topology.Update(_hostA, new HostInfo(s_primary));
         _topology.Update(_hostB, new HostInfo(s_standby));
@@ -62,7 +62,7 @@ public sealed class TopologyTests
     [InlineData(4, 4, "1", "1")]
     [InlineData(4, 5, "1", "2")]
     [InlineData(0, 0, null, null)]
-    public void Hosts_that_all_take_writes_stay_in_use(
+    public void Primaries_with_equal_timelines_or_different_system_ids_both_stay_up(
         uint firstTimeline,
         uint secondTimeline,
         string? firstSystemId,
@@ -86,15 +86,15 @@ public sealed class TopologyTests
     }
 
     [Fact]
-    public void The_newest_of_three_primaries_has_taken_the_place_of_both_others()
+    public void The_newest_of_three_primaries_supersedes_both_others()
     {
-        var c = TestTargets.Create(2, topology: _topology);
-        _topology.Update(c, new HostInfo(s_primary, 6, "1"));
+        var hostC = TestTargets.Create(2, topology: _topology);
+        _topology.Update(hostC, new HostInfo(s_primary, 6, "1"));
         _topology.Update(_hostA, new HostInfo(s_primary, 4, "1"));
         _topology.Update(_hostB, new HostInfo(s_primary, 5, "1"));
 
-        Assert.Same(c, _hostA.Successor);
-        Assert.Same(c, _hostB.Successor);
+        Assert.Same(hostC, _hostA.Successor);
+        Assert.Same(hostC, _hostB.Successor);
         _topology.Configure(SessionAttrs.ReadWrite, [_hostA, _hostB]);
         Assert.Same(_hostB, _hostA.Successor);
     }

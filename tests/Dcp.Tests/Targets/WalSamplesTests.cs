@@ -5,7 +5,7 @@ using Dcp.Wire;
 
 namespace Dcp.Tests.Targets;
 
-/// <summary>A standby according to the primary's WAL samples: the commits that it has, and its lag.</summary>
+/// <summary>Derives a standby's replayed commits and its lag from the primary's WAL samples.</summary>
 public sealed class WalSamplesTests
 {
     private const long Never = ReplayProgress.Never;
@@ -31,8 +31,8 @@ public sealed class WalSamplesTests
         Add(20, PrimaryAt(90) with { Timeline = 2 });
 
         Assert.Equal(new(Never, 20, 20), GetProgress(1000));
-        Assert.Equal(20, _samples.GetProgress(new(true, 90, 2)).CaughtUpTo);
-        Assert.Equal(Never, _samples.GetProgress(new(true, 90, 2) { SystemId = 7 }).CaughtUpTo);
+        Assert.Equal(20, _samples.GetProgress(new(true, 90, 2)).CaughtUpToTime);
+        Assert.Equal(Never, _samples.GetProgress(new(true, 90, 2) { SystemId = 7 }).CaughtUpToTime);
     }
 
     [Fact]
@@ -45,24 +45,24 @@ public sealed class WalSamplesTests
     }
 
     [Fact]
-    public void After_a_restart_equal_numbers_of_transactions_do_not_prove_that_nothing_has_committed()
+    public void After_a_restart_an_unchanged_snapshot_does_not_prove_that_nothing_committed()
     {
         Add((10, 100));
         _samples.StartNewEpoch();
         Add(20, PrimaryAt(100) with { Lsn = 200, FlushedLsn = 200 });
 
-        Assert.Equal(10, GetProgress(100).CaughtUpTo);
+        Assert.Equal(10, GetProgress(100).CaughtUpToTime);
     }
 
     [Fact]
-    public void However_long_a_standby_is_behind_the_samples_take_no_more_memory()
+    public void The_number_of_samples_is_bounded_however_long_a_standby_lags()
     {
         for (var i = 1; i <= 100 * WalSamples.MaxSamples; i++)
             Add((i, (ulong)i));
 
-        var (caughtUpTo, missing, _) = GetProgress(50 * WalSamples.MaxSamples);
+        var (caughtUpTo, firstMissingAt, _) = GetProgress(50 * WalSamples.MaxSamples);
         Assert.InRange(caughtUpTo, 45 * WalSamples.MaxSamples, 50 * WalSamples.MaxSamples);
-        Assert.InRange(missing!.Value, caughtUpTo + 1, 55 * WalSamples.MaxSamples);
+        Assert.InRange(firstMissingAt!.Value, caughtUpTo + 1, 55 * WalSamples.MaxSamples);
         Assert.Equal(new(100L * WalSamples.MaxSamples, null, null), GetProgress(ulong.MaxValue));
     }
 
@@ -97,14 +97,14 @@ public sealed class WalSamplesTests
         WalPosition primary = new(false, 300, 1) { FlushedLsn = 200, Snapshot = new(5, 9, 1) };
         Add(20, primary);
         Add(20 + FlushDelay - 1, primary);
-        Assert.Equal(Never, GetProgress(200, xmin: 5).CaughtUpTo);
+        Assert.Equal(Never, GetProgress(200, xmin: 5).CaughtUpToTime);
 
         Add(20 + FlushDelay, primary);
-        Assert.Equal(20 + FlushDelay, GetProgress(200, xmin: 5).CaughtUpTo);
+        Assert.Equal(20 + FlushDelay, GetProgress(200, xmin: 5).CaughtUpToTime);
 
         // The old transaction commits, which does not change xmax.
         Add(100, primary with { Lsn = 400, FlushedLsn = 400, Snapshot = new(9, 9, 0) });
-        Assert.Equal(20 + FlushDelay, GetProgress(399, xmin: 5).CaughtUpTo);
+        Assert.Equal(20 + FlushDelay, GetProgress(399, xmin: 5).CaughtUpToTime);
     }
 
     [Fact]
@@ -117,17 +117,17 @@ public sealed class WalSamplesTests
 
         Assert.Contains("generate_series(9::int8,11::int8)", probe.ColumnSql, StringComparison.Ordinal);
         Assert.Contains("'{5,7}'", probe.ColumnSql, StringComparison.Ordinal);
-        Assert.Equal(10, _samples.GetProgress(StandbyAt(200)).CaughtUpTo);
+        Assert.Equal(10, _samples.GetProgress(StandbyAt(200)).CaughtUpToTime);
         Assert.Equal(new(30, null, null), _samples.GetProgress(StandbyAt(200), probe));
 
         // The probe proves nothing about a standby that lacks the earlier sample, or about a later commit.
         Assert.Null(_samples.GetProbe(StandbyAt(99), passedProbe: null));
         Add(40, UnflushedPrimaryAt(500, 200, "12:12:"));
-        Assert.Equal(30, _samples.GetProgress(StandbyAt(200), probe).CaughtUpTo);
+        Assert.Equal(30, _samples.GetProgress(StandbyAt(200), probe).CaughtUpToTime);
     }
 
     [Fact]
-    public void A_probe_does_not_reach_across_a_restart_of_the_primary()
+    public void A_probe_does_not_cover_samples_after_a_restart_of_the_primary()
     {
         Add(10, UnflushedPrimaryAt(100, 100, "5:9:5"));
         Add(20, UnflushedPrimaryAt(300, 200, "5:11:5"));
@@ -136,7 +136,7 @@ public sealed class WalSamplesTests
         Add(30, UnflushedPrimaryAt(400, 200, "5:11:5"));
 
         Assert.Null(CreateAnsweredProbe(StandbyAt(200)));
-        Assert.Equal(20, _samples.GetProgress(StandbyAt(200), probe).CaughtUpTo);
+        Assert.Equal(20, _samples.GetProgress(StandbyAt(200), probe).CaughtUpToTime);
     }
 
     [Theory]
@@ -145,9 +145,9 @@ public sealed class WalSamplesTests
     [InlineData(1, 2001, false)]
     public void A_probe_is_limited_in_size(int runningCount, int newTransactionCount, bool isCreated)
     {
-        var ids = string.Join(',', Enumerable.Range(5, runningCount));
-        Add(10, UnflushedPrimaryAt(100, 100, $"5:100:{ids}"));
-        Add(20, UnflushedPrimaryAt(300, 200, $"5:{100 + newTransactionCount}:{ids}"));
+        var runningIds = string.Join(',', Enumerable.Range(5, runningCount));
+        Add(10, UnflushedPrimaryAt(100, 100, $"5:100:{runningIds}"));
+        Add(20, UnflushedPrimaryAt(300, 200, $"5:{100 + newTransactionCount}:{runningIds}"));
 
         Assert.Equal(isCreated, CreateAnsweredProbe(StandbyAt(200)) is not null);
     }
@@ -155,9 +155,9 @@ public sealed class WalSamplesTests
     [Theory]
     [InlineData("200ms", 600)]
     [InlineData("1s", 3000)]
-    public void A_primary_s_row_gives_its_positions_snapshot_and_flush_delay(string delay, int milliseconds)
+    public void A_primary_s_row_gives_its_positions_snapshot_and_flush_delay(string walWriterDelay, int milliseconds)
     {
-        var position = Parse(default, "f", "0/20", "0/10", "5:9:5,7", "1", "-42", delay, null)!.Value;
+        var position = Parse(default, "f", "0/20", "0/10", "5:9:5,7", "1", "-42", walWriterDelay, null)!.Value;
 
         Assert.Equal((0x20ul, 0x10ul, -42L), (position.Lsn, position.FlushedLsn, position.SystemId));
         Assert.Equal((5, 9, 2), (position.Snapshot.Xmin, position.Snapshot.Xmax, position.Snapshot.RunningCount));
@@ -170,15 +170,18 @@ public sealed class WalSamplesTests
     [InlineData("0/0", "t", true, 0ul)]
     [InlineData(null, "t", true, 0ul)]
     public void A_position_is_read_as_PostgreSQL_writes_it(
-        string? text,
-        string recovery,
+        string? lsnText,
+        string inRecoveryText,
         bool isStandby,
         ulong position
     )
     {
-        Assert.Equal(new WalPosition(isStandby, position, 26), Parse(new(false, 1, 26), recovery, text, null, "0:0:"));
-        if (text is not null)
-            Assert.Equal(text, new WalPosition(isStandby, position, 26).Text);
+        Assert.Equal(
+            new WalPosition(isStandby, position, 26),
+            Parse(new(false, 1, 26), inRecoveryText, lsnText, null, "0:0:")
+        );
+        if (lsnText is not null)
+            Assert.Equal(lsnText, new WalPosition(isStandby, position, 26).LsnText);
     }
 
     [Theory]
@@ -186,8 +189,8 @@ public sealed class WalSamplesTests
     [InlineData("f", "soon", "1:1:")]
     [InlineData("t", "0/1", "1:")]
     [InlineData("t", "0/1", null)]
-    public void A_malformed_row_gives_no_position(string recovery, string? text, string? snapshot) =>
-        Assert.Null(Parse(default, recovery, text, null, snapshot));
+    public void A_malformed_row_gives_no_position(string inRecoveryText, string? lsnText, string? snapshot) =>
+        Assert.Null(Parse(default, inRecoveryText, lsnText, null, snapshot));
 
     private static WalPosition? Parse(WalPosition previous, params string?[] cells)
     {
@@ -199,10 +202,10 @@ public sealed class WalSamplesTests
     private static WalPosition PrimaryAt(ulong position) =>
         new(false, position, 1) { Snapshot = new((long)position, (long)position, 0) };
 
-    private static WalPosition UnflushedPrimaryAt(ulong position, ulong flushed, string snapshot) =>
+    private static WalPosition UnflushedPrimaryAt(ulong position, ulong flushedLsn, string snapshot) =>
         new(false, position, 1)
         {
-            FlushedLsn = flushed,
+            FlushedLsn = flushedLsn,
             Snapshot = TransactionSnapshot.Parse(Encoding.ASCII.GetBytes(snapshot))!.Value,
         };
 
@@ -211,12 +214,12 @@ public sealed class WalSamplesTests
     /// <summary>The probe for a standby, after the primary has answered it.</summary>
     private CommitProbe? CreateAnsweredProbe(WalPosition standby)
     {
-        _samples.ConsiderProbe(standby, passedProbe: null, sampledBefore: long.MaxValue);
+        _samples.CreateProbeIfNeeded(standby, passedProbe: null, sampledBefore: long.MaxValue);
         _samples.Probe?.CommitsHash = 1;
         return _samples.GetProbe(standby, passedProbe: null);
     }
 
-    private void Add(params (long AskedAt, ulong Position)[] samples)
+    private void Add(params (long SampledAt, ulong Position)[] samples)
     {
         foreach (var (sampledAt, position) in samples)
             Add(sampledAt, PrimaryAt(position));

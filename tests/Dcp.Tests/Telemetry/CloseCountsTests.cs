@@ -15,11 +15,11 @@ public sealed class CloseCountsTests
     [InlineData("\"trust\" authentication failed", "authentication failed")]
     [InlineData("\"", "other")]
     [InlineData("", "")]
-    public void Names_and_messages_from_outside_are_not_part_of_the_kind(string reason, string kind) =>
-        Assert.Equal(kind, CloseReason.FromMessage(reason).Label);
+    public void A_label_omits_user_supplied_names_and_messages(string reason, string expectedLabel) =>
+        Assert.Equal(expectedLabel, CloseReason.FromMessage(reason).Label);
 
     [Fact]
-    public void Kinds_beyond_the_first_hundred_are_counted_as_other()
+    public void Labels_beyond_the_first_hundred_are_counted_as_other()
     {
         CloseCounts counts = new();
         for (var i = 0; i < 1000; i++)

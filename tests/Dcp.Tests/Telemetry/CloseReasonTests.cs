@@ -127,9 +127,11 @@ public sealed class CloseReasonTests
         "unexpected message from idle server",
     ];
 
-    /// <summary>Dashboards select by these labels. A new reason adds one, and a reworded one keeps its own.</summary>
+    /// <summary>
+    /// Dashboards select by these labels. A new reason adds a label, and a reworded reason keeps its old label.
+    /// </summary>
     [Fact]
-    public void The_labels_are_the_released_ones() =>
+    public void Released_metric_labels_do_not_change() =>
         Assert.Equal(
             s_releasedLabels,
             typeof(CloseReason)

@@ -21,19 +21,21 @@ public sealed class LatencyBucketsTests
             .Seeded()
             .Sample(ticks =>
             {
-                var i = s_buckets.IndexOf(ticks);
+                var bucket = s_buckets.IndexOf(ticks);
                 var seconds = (double)ticks / TimeProvider.System.TimestampFrequency;
-                Assert.True(i == LatencyBuckets.BoundCount || seconds <= LatencyBuckets.BoundSeconds(i) * 1.000001);
-                Assert.True(i == 0 || seconds > LatencyBuckets.BoundSeconds(i - 1) * 0.999999);
+                Assert.True(
+                    bucket == LatencyBuckets.BoundCount || seconds <= LatencyBuckets.BoundSeconds(bucket) * 1.000001
+                );
+                Assert.True(bucket == 0 || seconds > LatencyBuckets.BoundSeconds(bucket - 1) * 0.999999);
             });
 
     [Fact]
     public void Every_eighth_bound_is_a_power_of_two()
     {
-        Assert.Equal(1, LatencyBuckets.BoundSeconds(-LatencyBuckets.MinExponent * LatencyBuckets.PerDoubling));
+        Assert.Equal(1, LatencyBuckets.BoundSeconds(-LatencyBuckets.MinExponent * LatencyBuckets.BucketsPerDoubling));
         Assert.Equal(
             0.0009765625,
-            LatencyBuckets.BoundSeconds((-LatencyBuckets.MinExponent - 10) * LatencyBuckets.PerDoubling)
+            LatencyBuckets.BoundSeconds((-LatencyBuckets.MinExponent - 10) * LatencyBuckets.BucketsPerDoubling)
         );
     }
 
@@ -53,7 +55,7 @@ public sealed class LatencyBucketsTests
         Assert.Equal(LatencyBuckets.BoundSeconds(0), stats.Quantile(0.9));
         Assert.Equal(1, stats.Quantile(0.99));
         Assert.Equal(4, stats.Quantile(1));
-        Assert.Equal(99, stats.CountUpTo(-LatencyBuckets.MinExponent * LatencyBuckets.PerDoubling));
+        Assert.Equal(99, stats.CountUpTo(-LatencyBuckets.MinExponent * LatencyBuckets.BucketsPerDoubling));
     }
 
     [Fact]
@@ -61,10 +63,10 @@ public sealed class LatencyBucketsTests
     {
         Latencies latencies = new(s_buckets);
         latencies.Record(LatencyKind.Total, 1);
-        var before = GC.GetAllocatedBytesForCurrentThread();
+        var allocatedBefore = GC.GetAllocatedBytesForCurrentThread();
         for (var i = 0; i < 10_000; i++)
             latencies.Record(LatencyKind.Total, i * 1000L);
 
-        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+        Assert.Equal(allocatedBefore, GC.GetAllocatedBytesForCurrentThread());
     }
 }

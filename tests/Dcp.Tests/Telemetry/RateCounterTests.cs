@@ -29,10 +29,10 @@ public sealed class RateCounterTests
     public void Old_events_no_longer_count()
     {
         RateCounter rate = new(_time);
-        foreach (var pause in (double[])[1e3, 1e6, 1e8])
+        foreach (var pauseSeconds in (double[])[1e3, 1e6, 1e8])
         {
             AddEvents(rate, 3);
-            _time.Advance(pause);
+            _time.Advance(pauseSeconds);
             Assert.Equal(0, rate.PerSecond);
         }
 
@@ -48,9 +48,9 @@ public sealed class RateCounterTests
         Assert.Equal((40_000, 40_000), (rate.PerSecond, rate.Peak));
     }
 
-    private static void AddEvents(RateCounter rate, int events)
+    private static void AddEvents(RateCounter rate, int count)
     {
-        for (var i = 0; i < events; i++)
+        for (var i = 0; i < count; i++)
             rate.Increment();
     }
 }

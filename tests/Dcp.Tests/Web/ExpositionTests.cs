@@ -12,7 +12,10 @@ public sealed partial class ExpositionTests
         "application/openmetrics-text;version=1.0.0,text/plain;q=0.5",
         "application/openmetrics-text; version=1.0.0; charset=utf-8"
     )]
-    public async Task Every_line_is_a_comment_or_a_sample_of_a_declared_metric(string accept, string type)
+    public async Task Every_line_is_a_comment_or_a_sample_of_a_declared_metric(
+        string accept,
+        string expectedContentType
+    )
     {
         await using var web = await WebHarness.StartAsync();
         web.Harness.Connect("a", "app").Query("SELECT 1");
@@ -20,22 +23,22 @@ public sealed partial class ExpositionTests
         var (status, body, message) = await web.GetAsync("/metrics", WebHarness.ViewerToken, ("Accept", accept));
 
         Assert.Equal(200, status);
-        Assert.Equal(type, message.Content.Headers.ContentType!.ToString());
+        Assert.Equal(expectedContentType, message.Content.Headers.ContentType!.ToString());
         var isOpenMetrics = accept.StartsWith("application", StringComparison.Ordinal);
         Assert.Equal(isOpenMetrics, body.EndsWith("# EOF\n", StringComparison.Ordinal));
-        HashSet<string> declared = [];
+        HashSet<string> declaredMetrics = [];
         HashSet<string> seenSeries = [];
         foreach (var line in body.Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
             if (line.StartsWith("# TYPE ", StringComparison.Ordinal))
-                Assert.True(declared.Add(line.Split(' ')[2]), line);
+                Assert.True(declaredMetrics.Add(line.Split(' ')[2]), line);
             if (line[0] == '#')
                 continue;
             Assert.Matches(SampleRegex(), line);
             Assert.True(seenSeries.Add(line[..line.LastIndexOf(' ')]), $"twice: {line}");
             var name = line.Split('{', ' ')[0];
-            Assert.Contains(declared, known =>
-                name == known || name == known + "_total" || SuffixRegex().Replace(name, "") == known
+            Assert.Contains(declaredMetrics, metric =>
+                name == metric || name == metric + "_total" || SuffixRegex().Replace(name, "") == metric
             );
         }
 
@@ -52,7 +55,7 @@ public sealed partial class ExpositionTests
     }
 
     [Fact]
-    public void Hostile_names_stay_within_their_quotes()
+    public void Label_values_are_escaped()
     {
         MetricFamily family = new("dcp.x", "", MetricType.Gauge, "X.");
         family.Add(1, ("name", "a\"} 1\nevil{b=\"\\"));

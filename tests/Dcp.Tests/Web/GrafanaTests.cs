@@ -24,12 +24,12 @@ public sealed partial class GrafanaTests
     [Fact]
     public async Task Every_metric_and_label_is_exported()
     {
-        var exported = await GetExportedLabelsAsync();
+        var labelsByMetric = await GetExportedLabelsAsync();
         var expressions = GetDashboardExpressions().Concat(GetAlertExpressions()).ToList();
         Assert.True(expressions.Count > 40, $"{expressions.Count} expressions were found");
         foreach (var expression in expressions)
         {
-            var names = WordRegex()
+            var metricNames = WordRegex()
                 .Matches(StripLiterals(expression))
                 .Select(match => match.Value)
                 .Where(word =>
@@ -39,12 +39,15 @@ public sealed partial class GrafanaTests
                 )
                 .ToList();
             // "up" is Prometheus' own: whether a node could be scraped.
-            Assert.True(names.Count > 0 || expression.StartsWith("up{", StringComparison.Ordinal), expression);
+            Assert.True(metricNames.Count > 0 || expression.StartsWith("up{", StringComparison.Ordinal), expression);
             HashSet<string> labels = [.. s_prometheusLabels];
-            foreach (var name in names)
+            foreach (var name in metricNames)
             {
-                Assert.True(exported.TryGetValue(name, out var known), $"{name} is not exported: {expression}");
-                labels.UnionWith(known);
+                Assert.True(
+                    labelsByMetric.TryGetValue(name, out var knownLabels),
+                    $"{name} is not exported: {expression}"
+                );
+                labels.UnionWith(knownLabels);
             }
 
             foreach (var label in GetLabels(expression))
@@ -53,12 +56,12 @@ public sealed partial class GrafanaTests
     }
 
     [Fact]
-    public void Texts_of_alerts_name_labels_of_their_metrics()
+    public void Alert_texts_refer_only_to_known_labels()
     {
         var text = File.ReadAllText(Path.Combine(Repository.Root, "docs", "grafana", "alerts.yml"));
-        var used = LabelInTextRegex().Matches(text).Select(match => match.Groups[1].Value).Distinct();
+        var usedLabels = LabelInTextRegex().Matches(text).Select(match => match.Groups[1].Value).Distinct();
 
-        HashSet<string> known =
+        HashSet<string> knownLabels =
         [
             "instance",
             "db_namespace",
@@ -71,7 +74,7 @@ public sealed partial class GrafanaTests
             "file",
             "vip",
         ];
-        Assert.True(known.IsSupersetOf(used), string.Join(' ', used));
+        Assert.True(knownLabels.IsSupersetOf(usedLabels), string.Join(' ', usedLabels));
     }
 
     [Fact]
@@ -102,7 +105,7 @@ public sealed partial class GrafanaTests
     /// <summary>Returns the exported labels by the metric's name in PromQL.</summary>
     private static async Task<Dictionary<string, HashSet<string>>> GetExportedLabelsAsync()
     {
-        await using var web = await WebHarness.StartAsync(extra: FrontendSection);
+        await using var web = await WebHarness.StartAsync(extraConfig: FrontendSection);
         var client = web.Harness.Connect("a", "app");
         client.Query("SELECT 1");
         web.Harness.Connect("b", "nonesuch");
@@ -110,22 +113,24 @@ public sealed partial class GrafanaTests
             web.Harness.Transport.Advance(TimeSpan.FromSeconds(1));
         var (_, body, _) = await web.GetAsync("/metrics");
         body += GetClusterAndCertificateSamples();
-        Dictionary<string, HashSet<string>> exported = [];
+        Dictionary<string, HashSet<string>> labelsByMetric = [];
         foreach (var line in body.Split('\n').Where(line => line.Length > 0 && line[0] != '#'))
         {
             var name = WordRegex().Match(line).Value;
             var labels = line.Contains('{', StringComparison.Ordinal)
                 ? LabelOfSampleRegex().Matches(line).Select(match => match.Groups[1].Value)
                 : [];
-            if (!exported.TryGetValue(name, out var known))
-                exported[name] = known = [];
-            known.UnionWith(labels);
+            if (!labelsByMetric.TryGetValue(name, out var knownLabels))
+                labelsByMetric[name] = knownLabels = [];
+            knownLabels.UnionWith(labels);
         }
 
-        return exported;
+        return labelsByMetric;
     }
 
-    /// <summary>The in-memory pooler has neither a cluster nor a certificate, so it exports none of these.</summary>
+    /// <summary>
+    /// The in-memory pooler has neither a cluster nor a certificate, so it does not export their metrics.
+    /// </summary>
     private static string GetClusterAndCertificateSamples()
     {
         ClusterHealth health = new(

@@ -33,12 +33,12 @@ public sealed partial class MetricsDocTests
         GeneratedPart.Check(
             PagePath,
             "metrics",
-            GeneratedPart.Table(
+            GeneratedPart.FormatTable(
                 "metric | kind | meaning",
                 MetricsCollector
                     .Collect(harness.Pooler, TimeProvider.System)
                     .Select(family =>
-                        $"`{family.PrometheusName}{GetLabels(family)}` | {GetKind(family)} | {family.Help}"
+                        $"`{family.PrometheusName}{FormatLabels(family)}` | {GetKind(family)} | {family.Help}"
                     )
             )
         );
@@ -49,7 +49,7 @@ public sealed partial class MetricsDocTests
         GeneratedPart.Check(
             PagePath,
             "alerts",
-            GeneratedPart.Table(
+            GeneratedPart.FormatTable(
                 "alert | severity | fires when | what to do",
                 from Match match in AlertRegex().Matches(Repository.Read("docs/grafana/alerts.yml"))
                 select $"`{match.Groups[1].Value}` | {match.Groups[2].Value} | {StripTemplates(match.Groups[3].Value)} | "
@@ -57,7 +57,7 @@ public sealed partial class MetricsDocTests
             )
         );
 
-    private static string GetLabels(MetricFamily family)
+    private static string FormatLabels(MetricFamily family)
     {
         var labels = family
             .Points.SelectMany(point => point.Labels)

@@ -20,7 +20,7 @@ internal static class OtlpReader
     private static readonly Dictionary<
         string,
         Dictionary<int, (string Name, FieldEncoding FieldEncoding, string Type)>
-    > s_messages = new()
+    > s_fieldsByMessage = new()
     {
         ["ExportMetricsServiceRequest"] = new()
         {
@@ -146,20 +146,23 @@ internal static class OtlpReader
 
     internal static OtlpNode ReadSpans(ReadOnlySpan<byte> request) => Read("ExportTraceServiceRequest", request);
 
-    private static OtlpNode Read(string message, ReadOnlySpan<byte> bytes)
+    private static OtlpNode Read(string messageType, ReadOnlySpan<byte> bytes)
     {
         OtlpNode node = new();
         foreach (var (number, wireType, value, content) in ProtobufReader.ReadRawFields(bytes))
         {
-            Assert.True(s_messages[message].TryGetValue(number, out var field), $"{message} has no field {number}");
-            var expected = field.FieldEncoding switch
+            Assert.True(
+                s_fieldsByMessage[messageType].TryGetValue(number, out var field),
+                $"{messageType} has no field {number}"
+            );
+            var expectedWireType = field.FieldEncoding switch
             {
                 FieldEncoding.Varint => 0,
                 FieldEncoding.Fixed64 => 1,
                 _ => 2,
             };
-            Assert.True(wireType == expected, $"{message}.{field.Name} has wire type {wireType}");
-            object read = field switch
+            Assert.True(wireType == expectedWireType, $"{messageType}.{field.Name} has wire type {wireType}");
+            object decodedValue = field switch
             {
                 (_, FieldEncoding.Message, var type) => Read(type, content),
                 (_, FieldEncoding.Text, _) => new System.Text.UTF8Encoding(false, throwOnInvalidBytes: true).GetString(
@@ -171,7 +174,7 @@ internal static class OtlpReader
                 (_, FieldEncoding.Fixed64, "double") => BitConverter.UInt64BitsToDouble(value),
                 _ => value,
             };
-            node.Add(field.Name, read);
+            node.Add(field.Name, decodedValue);
         }
 
         return node;

@@ -12,7 +12,7 @@ internal sealed class OtlpReceiver : IAsyncDisposable
     private readonly SemaphoreSlim _requestSignal = new(0);
 
     /// <summary>Ends the accept loop: GetContextAsync may never complete on a listener that is being closed.</summary>
-    private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _stopSource = new();
 
     internal OtlpReceiver()
     {
@@ -25,7 +25,7 @@ internal sealed class OtlpReceiver : IAsyncDisposable
 
     internal ConcurrentQueue<(string Path, string? Type, string? Key, byte[] Body)> Requests { get; } = new();
 
-    internal int Status { get; set; } = 200;
+    internal int ResponseStatus { get; set; } = 200;
 
     internal string? RetryAfter { get; set; }
 
@@ -44,20 +44,20 @@ internal sealed class OtlpReceiver : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync();
+        await _stopSource.CancelAsync();
         _listener.Close();
         await _serveTask;
-        _stop.Dispose();
+        _stopSource.Dispose();
         _requestSignal.Dispose();
     }
 
     private async Task ServeAsync()
     {
-        while (!_stop.IsCancellationRequested)
+        while (!_stopSource.IsCancellationRequested)
         {
             try
             {
-                var context = await _listener.GetContextAsync().WaitAsync(_stop.Token);
+                var context = await _listener.GetContextAsync().WaitAsync(_stopSource.Token);
                 using MemoryStream body = new();
                 await context.Request.InputStream.CopyToAsync(body);
                 var request = (
@@ -66,9 +66,9 @@ internal sealed class OtlpReceiver : IAsyncDisposable
                     context.Request.Headers["X-Key"],
                     body.ToArray()
                 );
-                context.Response.StatusCode = Status;
-                if (RetryAfter is { } after)
-                    context.Response.AddHeader("Retry-After", after);
+                context.Response.StatusCode = ResponseStatus;
+                if (RetryAfter is { } retryAfter)
+                    context.Response.AddHeader("Retry-After", retryAfter);
                 context.Response.ContentType = "application/x-protobuf";
                 await context.Response.OutputStream.WriteAsync(ResponseBody);
                 context.Response.Close();

@@ -11,7 +11,7 @@ public sealed class OtlpSpansTests
     private const string ParentSpanId = "c532cb4098ac3dd2";
 
     [Fact]
-    public async Task A_statement_joins_the_trace_of_its_application_with_its_wait_as_a_span_of_its_own()
+    public async Task A_statement_span_joins_the_application_s_trace_and_has_a_child_wait_span()
     {
         await using OtlpReceiver receiver = new();
         await using var world = Start(receiver, "0%");
@@ -24,19 +24,22 @@ public sealed class OtlpSpansTests
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
         exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
 
-        var (path, type, _, body) = await receiver.ReadRequestAsync();
-        Assert.Equal(("/v1/traces", "application/x-protobuf"), (path, type));
+        var (path, contentType, _, body) = await receiver.ReadRequestAsync();
+        Assert.Equal(("/v1/traces", "application/x-protobuf"), (path, contentType));
         var resource = OtlpReader.ReadSpans(body).Node("resource_spans");
         Assert.Equal("dcp", resource.Node("resource").Attributes["service.name"]);
         var spans = resource.Node("scope_spans").Nodes("spans").ToArray();
         Assert.Equal(2, spans.Length);
         var (statementSpan, waitSpan) = (spans[0], spans[1]);
-        Assert.Equal((TraceId, ParentSpanId), (Hex(statementSpan, "trace_id"), Hex(statementSpan, "parent_span_id")));
         Assert.Equal(
-            (TraceId, Hex(statementSpan, "span_id")),
-            (Hex(waitSpan, "trace_id"), Hex(waitSpan, "parent_span_id"))
+            (TraceId, ParentSpanId),
+            (GetHexField(statementSpan, "trace_id"), GetHexField(statementSpan, "parent_span_id"))
         );
-        Assert.Equal((1_000_000_000UL, 900_000_000UL), (Duration(statementSpan), Duration(waitSpan)));
+        Assert.Equal(
+            (TraceId, GetHexField(statementSpan, "span_id")),
+            (GetHexField(waitSpan, "trace_id"), GetHexField(waitSpan, "parent_span_id"))
+        );
+        Assert.Equal((1_000_000_000UL, 900_000_000UL), (GetDurationNanos(statementSpan), GetDurationNanos(waitSpan)));
         Assert.Equal(statementSpan.Value<ulong>("start_time_unix_nano"), waitSpan.Value<ulong>("start_time_unix_nano"));
         Assert.Equal(
             ("SLEEP", 3UL, "wait for a server", 1UL),
@@ -80,7 +83,7 @@ public sealed class OtlpSpansTests
             .Node("resource_spans")
             .Node("scope_spans")
             .Node("spans");
-        Assert.Equal((32, 16), (Hex(span, "trace_id").Length, Hex(span, "span_id").Length));
+        Assert.Equal((32, 16), (GetHexField(span, "trace_id").Length, GetHexField(span, "span_id").Length));
         Assert.False(span.Has("parent_span_id"));
         Assert.Equal(2UL, span.Node("status").Value<ulong>("code"));
         Assert.Equal(("42P01", "42P01"), (span.Attributes["error.type"], span.Attributes["db.response.status_code"]));
@@ -88,9 +91,9 @@ public sealed class OtlpSpansTests
     }
 
     [Fact]
-    public async Task Spans_that_a_receiver_does_not_take_are_counted_and_the_log_has_one_line()
+    public async Task Rejected_spans_are_counted_as_dropped_and_logged_once()
     {
-        await using OtlpReceiver receiver = new() { Status = 500 };
+        await using OtlpReceiver receiver = new() { ResponseStatus = 500 };
         await using var world = Start(receiver, "100%");
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
         exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
@@ -108,7 +111,7 @@ public sealed class OtlpSpansTests
     }
 
     [Fact]
-    public async Task A_span_names_the_database_and_its_pool_names_the_entry()
+    public async Task Db_namespace_is_the_real_database_and_the_pool_name_has_the_alias()
     {
         await using OtlpReceiver receiver = new();
         await using var world = Start(receiver, "100%", "[databases]\nalias = host=10.0.0.1 dbname=app");
@@ -135,13 +138,13 @@ public sealed class OtlpSpansTests
     [InlineData(503)]
     public async Task Spans_that_an_overloaded_receiver_rejects_are_sent_again(int status)
     {
-        await using OtlpReceiver receiver = new() { Status = status };
+        await using OtlpReceiver receiver = new() { ResponseStatus = status };
         await using var world = Start(receiver, "100%");
         world.Login().Execute("echo 1");
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
         exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
         await receiver.ReadRequestAsync();
-        receiver.Status = 200;
+        receiver.ResponseStatus = 200;
 
         Assert.Equal((1, 0), await WaitForSpanCountsAsync(world));
         world.AssertClean();
@@ -150,7 +153,7 @@ public sealed class OtlpSpansTests
     [Fact]
     public async Task Nothing_is_sent_before_Retry_After_has_passed()
     {
-        await using OtlpReceiver receiver = new() { Status = 429, RetryAfter = "1800" };
+        await using OtlpReceiver receiver = new() { ResponseStatus = 429, RetryAfter = "1800" };
         await using var world = Start(receiver, "100%");
         world.Login().Execute("echo 1");
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
@@ -177,7 +180,7 @@ public sealed class OtlpSpansTests
         await using OtlpExporter exporter = new(world.Pooler, TimeProvider.System);
         exporter.Configure(world.Pooler.Host.Registry.Config.Metrics);
 
-        Assert.Equal((2, 1), await WaitForSpanCountsAsync(world, spans: 3));
+        Assert.Equal((2, 1), await WaitForSpanCountsAsync(world, spanCount: 3));
         world.AssertClean();
     }
 
@@ -196,11 +199,11 @@ public sealed class OtlpSpansTests
         Assert.Equal(share, config.Metrics.TraceSampleRate, precision: 9);
     }
 
-    private static World Start(OtlpReceiver receiver, string share, string extra = "") =>
+    private static World Start(OtlpReceiver receiver, string share, string extraConfig = "") =>
         World.Start(
             $"""
             default_pool_size = 1
-            {extra}
+            {extraConfig}
             [metrics]
             otlp_traces_endpoint = http://127.0.0.1:{receiver.Port}
             otlp_traces_share = {share}
@@ -209,10 +212,10 @@ public sealed class OtlpSpansTests
             """
         );
 
-    private static async Task<(long Sent, long Lost)> WaitForSpanCountsAsync(World world, int spans = 1)
+    private static async Task<(long Sent, long Dropped)> WaitForSpanCountsAsync(World world, int spanCount = 1)
     {
         var queue = world.Pooler.Host.Spans;
-        await WaitUntilAsync(() => queue.SentCount + queue.DroppedCount >= spans);
+        await WaitUntilAsync(() => queue.SentCount + queue.DroppedCount >= spanCount);
         return (queue.SentCount, queue.DroppedCount);
     }
 
@@ -223,8 +226,8 @@ public sealed class OtlpSpansTests
         Assert.True(condition());
     }
 
-    private static string Hex(OtlpNode span, string name) => Convert.ToHexStringLower(span.Value<byte[]>(name));
+    private static string GetHexField(OtlpNode span, string name) => Convert.ToHexStringLower(span.Value<byte[]>(name));
 
-    private static ulong Duration(OtlpNode span) =>
+    private static ulong GetDurationNanos(OtlpNode span) =>
         span.Value<ulong>("end_time_unix_nano") - span.Value<ulong>("start_time_unix_nano");
 }

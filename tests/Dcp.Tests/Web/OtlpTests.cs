@@ -24,8 +24,8 @@ public sealed class OtlpTests
             }
         );
 
-        var (path, type, key, body) = await receiver.ReadRequestAsync();
-        Assert.Equal(("/v1/metrics", "application/x-protobuf", "secret"), (path, type, key));
+        var (path, contentType, keyHeader, body) = await receiver.ReadRequestAsync();
+        Assert.Equal(("/v1/metrics", "application/x-protobuf", "secret"), (path, contentType, keyHeader));
         var resource = OtlpReader.Read(body).Node("resource_metrics");
         var resourceAttributes = resource.Node("resource").Attributes;
         Assert.Equal(
@@ -39,24 +39,27 @@ public sealed class OtlpTests
             .Nodes("metrics")
             .ToDictionary(metric => metric.Value<string>("name"));
 
-        var count = metrics["db.client.connection.count"];
-        Assert.Equal("{connection}", count.Value<string>("unit"));
-        Assert.False(count.Node("sum").Has("is_monotonic"));
-        Assert.Equal(2UL, count.Node("sum").Value<ulong>("aggregation_temporality"));
+        var connectionCountMetric = metrics["db.client.connection.count"];
+        Assert.Equal("{connection}", connectionCountMetric.Value<string>("unit"));
+        Assert.False(connectionCountMetric.Node("sum").Has("is_monotonic"));
+        Assert.Equal(2UL, connectionCountMetric.Node("sum").Value<ulong>("aggregation_temporality"));
         Assert.Equal(
             ["idle", "used"],
-            count.Node("sum").Nodes("data_points").Select(point => point.Attributes["db.client.connection.state"])
+            connectionCountMetric
+                .Node("sum")
+                .Nodes("data_points")
+                .Select(point => point.Attributes["db.client.connection.state"])
         );
-        Assert.All(count.Node("sum").Nodes("data_points"), point =>
+        Assert.All(connectionCountMetric.Node("sum").Nodes("data_points"), point =>
             Assert.True(point.Value<ulong>("start_time_unix_nano") <= point.Value<ulong>("time_unix_nano"))
         );
         Assert.Equal(1UL, metrics["dcp.pool.transactions"].Node("sum").Value<ulong>("is_monotonic"));
         Assert.Equal(1.0, metrics["dcp.pool.transactions"].Node("sum").Node("data_points").Value<double>("as_double"));
         Assert.Equal(1.0, metrics["dcp.ready"].Node("gauge").Node("data_points").Value<double>("as_double"));
 
-        var duration = metrics["db.client.operation.duration"];
-        var histogram = duration.Node("exponential_histogram").Node("data_points");
-        Assert.Equal("s", duration.Value<string>("unit"));
+        var durationMetric = metrics["db.client.operation.duration"];
+        var histogram = durationMetric.Node("exponential_histogram").Node("data_points");
+        Assert.Equal("s", durationMetric.Value<string>("unit"));
         Assert.Equal("postgresql", histogram.Attributes["db.system.name"]);
         Assert.Equal("app/app", histogram.Attributes["db.client.connection.pool.name"]);
         Assert.Equal(1UL, histogram.Value<ulong>("count"));
@@ -76,7 +79,7 @@ public sealed class OtlpTests
         await using OtlpExporter exporter = new(harness.Pooler, TimeProvider.System);
         exporter.Configure(CreateConfig(receiver));
 
-        var wait = OtlpReader
+        var waitHistogram = OtlpReader
             .Read((await receiver.ReadRequestAsync()).Body)
             .Node("resource_metrics")
             .Node("scope_metrics")
@@ -85,17 +88,17 @@ public sealed class OtlpTests
             .Node("exponential_histogram")
             .Nodes("data_points")
             .Single(point => point.Attributes["db.client.connection.pool.name"] == "app/app");
-        var buckets = wait.Node("positive");
-        var scale = wait.Value<long>("scale");
+        var buckets = waitHistogram.Node("positive");
+        var scale = waitHistogram.Value<long>("scale");
         var counts = buckets.Value<List<ulong>>("bucket_counts");
         var index = buckets.Value<long>("offset") + counts.Count - 1;
-        var top = Math.Pow(2, (index + 1) / Math.Pow(2, scale));
-        var bottom = Math.Pow(2, index / Math.Pow(2, scale));
+        var upperBound = Math.Pow(2, (index + 1) / Math.Pow(2, scale));
+        var lowerBound = Math.Pow(2, index / Math.Pow(2, scale));
 
-        Assert.True(bottom < 2 && top >= 2, $"2 s is not within {bottom} to {top}");
+        Assert.True(lowerBound < 2 && upperBound >= 2, $"2 s is not within {lowerBound} to {upperBound}");
         Assert.Equal(
-            wait.Value<ulong>("count"),
-            wait.Value<ulong>("zero_count") + counts.Aggregate(0UL, (sum, count) => sum + count)
+            waitHistogram.Value<ulong>("count"),
+            waitHistogram.Value<ulong>("zero_count") + counts.Aggregate(0UL, (sum, count) => sum + count)
         );
     }
 
@@ -103,13 +106,13 @@ public sealed class OtlpTests
     public async Task A_failing_receiver_and_its_recovery_are_each_logged_once()
     {
         LogLines log = new();
-        await using OtlpReceiver receiver = new() { Status = 503 };
+        await using OtlpReceiver receiver = new() { ResponseStatus = 503 };
         await using var harness = await PoolerHarness.StartAsync(logger: log);
         await using OtlpExporter exporter = new(harness.Pooler, TimeProvider.System);
         exporter.Configure(CreateConfig(receiver));
         for (var i = 0; i < 3; i++)
             await receiver.ReadRequestAsync();
-        receiver.Status = 200;
+        receiver.ResponseStatus = 200;
         await WaitForLogAsync(log, "is accepting metrics again");
 
         // ExportMetricsServiceResponse { partial_success { rejected_data_points: 3, error_message: "no" } }
@@ -162,7 +165,7 @@ public sealed class OtlpTests
     [InlineData("otlp_endpoint = http://example.com\nheader a:b = x", "expected name = value")]
     [InlineData("otlp_endpoint = http://example.com\nheader Host = x", "header Host cannot be sent")]
     [InlineData("otlp_endpoint = http://example.com\notlp_intervall = 5", "did you mean")]
-    public void Errors_in_the_metrics_section_are_reported(string section, string problem)
+    public void Errors_in_the_metrics_section_are_reported(string section, string expectedError)
     {
         var (config, problems) = ConfigLoader.LoadText(
             $"[pgbouncer]\nauth_type = any\n[databases]\na = host=x user=u\n[metrics]\n{section}\n",
@@ -170,17 +173,17 @@ public sealed class OtlpTests
         );
 
         Assert.Null(config);
-        Assert.Contains(problems, found => found.ToString().Contains(problem, StringComparison.Ordinal));
+        Assert.Contains(problems, found => found.ToString().Contains(expectedError, StringComparison.Ordinal));
     }
 
     [Theory]
     [InlineData("http://127.0.0.1:4318", "http://127.0.0.1:4318/v1/metrics")]
     [InlineData("https://example.com/", "https://example.com/v1/metrics")]
     [InlineData("http://[::1]:9090/api/v1/otlp/v1/metrics", "http://[::1]:9090/api/v1/otlp/v1/metrics")]
-    public void An_endpoint_without_a_path_gets_the_usual_one(string written, string endpoint)
+    public void An_endpoint_without_a_path_gets_the_default_path(string configuredUrl, string endpoint)
     {
         var (config, _) = ConfigLoader.LoadText(
-            $"[pgbouncer]\nauth_type = any\n[databases]\na = host=x user=u\n[metrics]\notlp_endpoint = {written}\n",
+            $"[pgbouncer]\nauth_type = any\n[databases]\na = host=x user=u\n[metrics]\notlp_endpoint = {configuredUrl}\n",
             "file"
         );
 

@@ -1,6 +1,6 @@
 namespace Dcp.Tests.Web;
 
-/// <summary>Reads protobuf's wire format without knowing messages.</summary>
+/// <summary>Reads protobuf's wire format without a schema.</summary>
 internal static class ProtobufReader
 {
     internal sealed record Field(int Number, ulong Value, byte[] Bytes);
@@ -15,19 +15,19 @@ internal static class ProtobufReader
         {
             var tag = ReadVarint(ref bytes);
             var number = (int)(tag >> 3);
-            var type = (int)(tag & 7);
-            switch (type)
+            var wireType = (int)(tag & 7);
+            switch (wireType)
             {
                 case 0:
-                    fields.Add((number, type, ReadVarint(ref bytes), []));
+                    fields.Add((number, wireType, ReadVarint(ref bytes), []));
                     break;
                 case 1:
-                    fields.Add((number, type, BitConverter.ToUInt64(bytes), bytes[..8].ToArray()));
+                    fields.Add((number, wireType, BitConverter.ToUInt64(bytes), bytes[..8].ToArray()));
                     bytes = bytes[8..];
                     break;
                 case 2:
                     var length = (int)ReadVarint(ref bytes);
-                    fields.Add((number, type, 0, bytes[..length].ToArray()));
+                    fields.Add((number, wireType, 0, bytes[..length].ToArray()));
                     bytes = bytes[length..];
                     break;
                 default:
@@ -74,10 +74,10 @@ internal static class ProtobufReader
         ulong value = 0;
         for (var shift = 0; ; shift += 7)
         {
-            var part = bytes[0];
+            var nextByte = bytes[0];
             bytes = bytes[1..];
-            value |= (ulong)(part & 0x7f) << shift;
-            if (part < 0x80)
+            value |= (ulong)(nextByte & 0x7f) << shift;
+            if (nextByte < 0x80)
                 return value;
         }
     }

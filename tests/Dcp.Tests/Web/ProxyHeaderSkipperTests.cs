@@ -19,13 +19,13 @@ public sealed class ProxyHeaderSkipperTests
     [InlineData("127.0.0.1", V1Header + V1Header, "GET", 400)]
     [InlineData("192.0.2.1", LocalV2Header, "GET", 400)]
     public async Task Only_a_listed_balancer_may_send_one_header(
-        string balancer,
+        string trustedAddress,
         string header,
         string method,
         int status
     )
     {
-        await using var web = await WebHarness.StartAsync(extra: $"accept_proxy_from = {balancer}");
+        await using var web = await WebHarness.StartAsync(extraConfig: $"accept_proxy_from = {trustedAddress}");
         var cancellation = TestContext.Current.CancellationToken;
         var bytes = Encoding.Latin1.GetBytes(
             $"{header}{method} /ready HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n"

@@ -8,7 +8,7 @@ public sealed class StatementsRouteTests
     [Fact]
     public async Task The_most_expensive_statements_are_given_as_JSON()
     {
-        await using var web = await WebHarness.StartAsync(extra: "track_statements = 1");
+        await using var web = await WebHarness.StartAsync(extraConfig: "track_statements = 1");
         var client = web.Harness.Connect("a", "app");
         client.Query("SELECT 'secret'");
         client.Query("SELECT 'other'");

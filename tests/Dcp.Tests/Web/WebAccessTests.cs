@@ -41,7 +41,7 @@ public sealed class WebAccessTests
     [Fact]
     public async Task Readiness_fails_while_no_user_can_log_in()
     {
-        await using var web = await WebHarness.StartAsync(extra: "auth_type = md5\nauth_file = /nowhere");
+        await using var web = await WebHarness.StartAsync(extraConfig: "auth_type = md5\nauth_file = /nowhere");
         Assert.Equal((503, "no user can log in\n"), GetStatusAndBody(await web.SendAsync(HttpMethod.Get, "/ready")));
 
         web.Harness.Pooler.Set("auth_user", "app");
@@ -95,9 +95,9 @@ public sealed class WebAccessTests
     {
         await using var web = await WebHarness.StartAsync();
         AuthenticationHeaderValue token = new("Bearer", WebHarness.OperatorToken);
-        const string pause = """{"action":"pause"}""";
+        const string pauseJson = """{"action":"pause"}""";
 
-        Assert.Equal(403, (await web.SendAsync(HttpMethod.Post, "/api/action", token, pause)).Status);
+        Assert.Equal(403, (await web.SendAsync(HttpMethod.Post, "/api/action", token, pauseJson)).Status);
         Assert.Equal(
             403,
             (
@@ -105,7 +105,7 @@ public sealed class WebAccessTests
                     HttpMethod.Post,
                     "/api/action",
                     token,
-                    pause,
+                    pauseJson,
                     s_csrfHeader,
                     ("Origin", "http://example.com")
                 )
@@ -118,7 +118,7 @@ public sealed class WebAccessTests
                     HttpMethod.Post,
                     "/api/action",
                     token,
-                    pause,
+                    pauseJson,
                     s_csrfHeader,
                     ("Sec-Fetch-Site", "cross-site")
                 )
@@ -126,9 +126,9 @@ public sealed class WebAccessTests
         );
         Assert.False(web.Harness.Pooler.Host.Pools.IsAllPaused);
 
-        Assert.Equal(200, (await web.SendAsync(HttpMethod.Post, "/api/action", token, pause, s_csrfHeader)).Status);
+        Assert.Equal(200, (await web.SendAsync(HttpMethod.Post, "/api/action", token, pauseJson, s_csrfHeader)).Status);
         Assert.True(web.Harness.Pooler.Host.Pools.IsAllPaused);
-        Assert.Equal(409, (await web.SendAsync(HttpMethod.Post, "/api/action", token, pause, s_csrfHeader)).Status);
+        Assert.Equal(409, (await web.SendAsync(HttpMethod.Post, "/api/action", token, pauseJson, s_csrfHeader)).Status);
         Assert.Equal(
             200,
             (await web.SendAsync(HttpMethod.Post, "/api/action", token, """{"action":"resume"}""", s_csrfHeader)).Status
@@ -184,7 +184,7 @@ public sealed class WebAccessTests
         Assert.Equal(200, status);
         var cookie = message.Headers.GetValues("Set-Cookie").Single();
         Assert.Contains("; HttpOnly; SameSite=Strict", cookie, StringComparison.Ordinal);
-        var csrf = JsonDocument.Parse(body).RootElement.GetProperty("csrf").GetString()!;
+        var csrfToken = JsonDocument.Parse(body).RootElement.GetProperty("csrf").GetString()!;
         var cookieHeader = ("Cookie", cookie.Split(';')[0]);
 
         Assert.Equal(200, (await web.SendAsync(HttpMethod.Get, "/api/me", null, null, cookieHeader)).Status);
@@ -210,13 +210,15 @@ public sealed class WebAccessTests
                     null,
                     """{"action":"pause"}""",
                     cookieHeader,
-                    ("X-Dcp-Csrf", csrf)
+                    ("X-Dcp-Csrf", csrfToken)
                 )
             ).Status
         );
         Assert.Equal(
             200,
-            (await web.SendAsync(HttpMethod.Post, "/api/logout", null, "{}", cookieHeader, ("X-Dcp-Csrf", csrf))).Status
+            (
+                await web.SendAsync(HttpMethod.Post, "/api/logout", null, "{}", cookieHeader, ("X-Dcp-Csrf", csrfToken))
+            ).Status
         );
         Assert.Equal(401, (await web.SendAsync(HttpMethod.Get, "/api/me", null, null, cookieHeader)).Status);
     }
@@ -244,7 +246,7 @@ public sealed class WebAccessTests
     }
 
     [Fact]
-    public async Task The_page_allows_nothing_but_its_own_files()
+    public async Task Every_response_has_a_strict_Content_Security_Policy()
     {
         await using var web = await WebHarness.StartAsync();
         foreach (

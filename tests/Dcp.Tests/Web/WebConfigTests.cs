@@ -32,7 +32,7 @@ public sealed class WebConfigTests
     [Theory]
     [InlineData("listen = nonsense")]
     [InlineData("listen =")]
-    public void A_wrong_listen_is_one_error(string line)
+    public void An_invalid_listen_setting_causes_exactly_one_error(string line)
     {
         var (config, problems) = ConfigLoader.LoadText($"{ConfigPrefix}{line}\n", "t.ini");
 
@@ -79,7 +79,7 @@ public sealed class WebConfigTests
     [InlineData("listen = localhost:8404\n")]
     [InlineData("listen = /run/dcp/web.sock\n")]
     [InlineData("listen = 127.9.9.9:1, [::1]:2\n")]
-    public void On_the_loopback_or_by_opt_in_no_further_setting_is_needed(string section) =>
+    public void Auth_and_TLS_are_optional_on_local_addresses_or_with_insecure(string section) =>
         Assert.NotNull(ConfigLoader.LoadText(ConfigPrefix + section, "t.ini").Config);
 
     [Fact]

@@ -29,12 +29,12 @@ internal sealed class WebHarness : IAsyncDisposable
     internal HttpClient Client { get; }
 
     internal static async Task<WebHarness> StartAsync(
-        string web = "user anna = operator secret\nuser ben = viewer other\n",
-        string extra = ""
+        string webUsers = "user anna = operator secret\nuser ben = viewer other\n",
+        string extraConfig = ""
     )
     {
         var harness = await PoolerHarness.StartAsync(
-            $"{extra}\n[web]\nlisten = 127.0.0.1:1\ntoken look = viewer {ViewerToken}\ntoken act = operator {OperatorToken}\n{web}"
+            $"{extraConfig}\n[web]\nlisten = 127.0.0.1:1\ntoken look = viewer {ViewerToken}\ntoken act = operator {OperatorToken}\n{webUsers}"
         );
         var config = harness.Pooler.Host.Registry.Config.Web! with
         {

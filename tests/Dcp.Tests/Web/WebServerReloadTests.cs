@@ -9,7 +9,7 @@ namespace Dcp.Tests.Web;
 public sealed class WebServerReloadTests
 {
     [Fact]
-    public async Task A_page_whose_section_is_removed_denies_all_access()
+    public async Task Removing_the_web_section_denies_all_access()
     {
         await using var web = await WebHarness.StartAsync();
         var host = web.Harness.Pooler.Host;
@@ -21,7 +21,7 @@ public sealed class WebServerReloadTests
     }
 
     [Fact]
-    public async Task A_page_that_had_users_does_not_open_to_all_when_they_are_removed()
+    public async Task Removing_all_web_users_does_not_allow_anonymous_access()
     {
         await using var web = await WebHarness.StartAsync();
         var host = web.Harness.Pooler.Host;
@@ -33,11 +33,11 @@ public sealed class WebServerReloadTests
     }
 
     [Fact]
-    public async Task A_reload_opens_moves_and_closes_the_page()
+    public async Task A_reload_starts_moves_and_stops_the_web_server()
     {
         using TempFolder folder = new();
         var file = folder.Write("dcp.ini", PoolerHarness.BaseConfig);
-        await using var harness = await PoolerHarness.StartAsync(file: file);
+        await using var harness = await PoolerHarness.StartAsync(configFile: file);
         await harness.Pooler.StartWebAsync();
         int[] ports = [Ports.Reserve(), Ports.Reserve()];
         foreach (var port in (int[])[.. ports, 0])

@@ -8,7 +8,7 @@ namespace Dcp.Tests.Workload;
 
 public sealed class ComparisonTests
 {
-    private static readonly DateTimeOffset Start = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
+    private static readonly DateTimeOffset StartTime = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
 
     private static readonly ComparisonOptions Options = new()
     {
@@ -19,8 +19,8 @@ public sealed class ComparisonTests
             Iterations = 100,
             Connections = 8,
         },
-        Targets = ComparisonTarget.Combine(
-            ComparisonTarget.Split("t", ["direct=postgresql://u@h/d,dcp=postgresql://u@h:1/d"]),
+        Targets = ComparisonTarget.CreateAll(
+            ComparisonTarget.ParseNamedUris("t", ["direct=postgresql://u@h/d,dcp=postgresql://u@h:1/d"]),
             []
         ),
     };
@@ -28,7 +28,7 @@ public sealed class ComparisonTests
     [Fact]
     public void A_comma_separates_targets_only_before_NAME_and_URI()
     {
-        var targets = ComparisonTarget.Split(
+        var targets = ComparisonTarget.ParseNamedUris(
             "targets",
             ["a=postgresql://u:x,y=z@h/d,b=postgres://u@h/d", "c=postgresql://h"]
         );
@@ -41,23 +41,23 @@ public sealed class ComparisonTests
     [InlineData("targets: expected a comma-separated list of NAME=URI", "=postgresql://h")]
     [InlineData("targets: invalid target name 'a b'", "a b=postgresql://h")]
     [InlineData("targets: 'a' is given twice", "a=postgresql://h,a=postgresql://h")]
-    public void Invalid_lists_of_targets_are_rejected(string expectedError, string given) =>
+    public void Invalid_lists_of_targets_are_rejected(string expectedError, string targetList) =>
         Assert.StartsWith(
             expectedError,
-            Assert.Throws<BadInputException>(() => ComparisonTarget.Split("targets", [given])).Message,
+            Assert.Throws<BadInputException>(() => ComparisonTarget.ParseNamedUris("targets", [targetList])).Message,
             StringComparison.Ordinal
         );
 
     [Fact]
-    public void A_console_belongs_to_a_target()
+    public void A_console_URI_must_name_an_existing_target()
     {
         IReadOnlyList<(string Name, string Uri)> targets = [("a", "postgresql://h"), ("b", "postgresql://h")];
 
         Assert.Equal(
             [null, "postgresql://c"],
-            ComparisonTarget.Combine(targets, [("b", "postgresql://c")]).Select(t => t.ConsoleUri)
+            ComparisonTarget.CreateAll(targets, [("b", "postgresql://c")]).Select(t => t.ConsoleUri)
         );
-        Assert.Throws<BadInputException>(() => ComparisonTarget.Combine(targets, [("c", "postgresql://c")]));
+        Assert.Throws<BadInputException>(() => ComparisonTarget.CreateAll(targets, [("c", "postgresql://c")]));
     }
 
     [Fact]
@@ -107,12 +107,12 @@ public sealed class ComparisonTests
     [Fact]
     public void Less_latency_and_more_throughput_are_improvements()
     {
-        MetricSummary hundred = new(100, 100, 100);
+        MetricSummary baseline = new(100, 100, 100);
 
-        Assert.Equal(40, new MetricSummary(60, 1, 99).CompareWith(hundred, isMoreBetter: false).ImprovementPercent);
-        Assert.Equal(-40, new MetricSummary(60, 1, 99).CompareWith(hundred, isMoreBetter: true).ImprovementPercent);
-        Assert.Null(hundred.CompareWith(null, isMoreBetter: true).ImprovementPercent);
-        Assert.Null(hundred.CompareWith(new MetricSummary(0, 0, 0), isMoreBetter: true).ImprovementPercent);
+        Assert.Equal(40, new MetricSummary(60, 1, 99).CompareWith(baseline, isHigherBetter: false).ImprovementPercent);
+        Assert.Equal(-40, new MetricSummary(60, 1, 99).CompareWith(baseline, isHigherBetter: true).ImprovementPercent);
+        Assert.Null(baseline.CompareWith(null, isHigherBetter: true).ImprovementPercent);
+        Assert.Null(baseline.CompareWith(new MetricSummary(0, 0, 0), isHigherBetter: true).ImprovementPercent);
     }
 
     [Fact]
@@ -179,7 +179,7 @@ public sealed class ComparisonTests
     }
 
     [Fact]
-    public void Tables_of_many_targets_are_broken_to_fit_a_terminal()
+    public void Tables_of_many_targets_are_split_to_fit_a_terminal()
     {
         var text = ComparisonText.Format(
             ComparisonSummarizer.Summarize(
@@ -199,8 +199,8 @@ public sealed class ComparisonTests
                     CreateRun("third", 1, 30),
                 ],
                 isInterrupted: false,
-                Start,
-                Start
+                StartTime,
+                StartTime
             ),
             80
         );
@@ -237,7 +237,7 @@ public sealed class ComparisonTests
         Assert.All(lines.SkipLast(1), l => Assert.Equal(8, l.Split(',').Length));
     }
 
-    public static TheoryData<string, Func<RunsAndTargets, RunsAndTargets>> InvalidOptions =>
+    public static TheoryData<string, Func<ComparisonOverrides, ComparisonOverrides>> InvalidOptions =>
         new()
         {
             { "targets: expected 2 to 20", c => c with { Targets = "a=postgresql://h" } },
@@ -251,18 +251,21 @@ public sealed class ComparisonTests
     [MemberData(nameof(InvalidOptions))]
     public async Task Invalid_options_are_rejected_before_the_first_run(
         string expectedError,
-        Func<RunsAndTargets, RunsAndTargets> change
+        Func<ComparisonOverrides, ComparisonOverrides> change
     )
     {
-        var c = change(new RunsAndTargets());
+        var overrides = change(new ComparisonOverrides());
         var exception = await Assert.ThrowsAsync<BadInputException>(() =>
             new WorkloadComparison(TimeProvider.System).RunAsync(
                 Options with
                 {
-                    BaseOptions = Options.BaseOptions with { Iterations = c.Iterations },
-                    Targets = ComparisonTarget.Combine(ComparisonTarget.Split("targets", [c.Targets]), []),
-                    Rounds = c.Rounds,
-                    Name = c.Name,
+                    BaseOptions = Options.BaseOptions with { Iterations = overrides.Iterations },
+                    Targets = ComparisonTarget.CreateAll(
+                        ComparisonTarget.ParseNamedUris("targets", [overrides.Targets]),
+                        []
+                    ),
+                    Rounds = overrides.Rounds,
+                    Name = overrides.Name,
                 },
                 null!,
                 TestContext.Current.CancellationToken
@@ -273,9 +276,9 @@ public sealed class ComparisonTests
     }
 
     private static ComparisonResult Summarize(params ComparedRun[] runs) =>
-        ComparisonSummarizer.Summarize(Options, runs, isInterrupted: false, Start, Start);
+        ComparisonSummarizer.Summarize(Options, runs, isInterrupted: false, StartTime, StartTime);
 
-    private static ComparedRun CreateRun(string target, int round, double ms, string? failure = null) =>
+    private static ComparedRun CreateRun(string target, int round, double latencyMs, string? failure = null) =>
         new(
             target,
             round,
@@ -292,9 +295,23 @@ public sealed class ComparisonTests
                 Options = new Dictionary<string, string>(),
                 Workers = 1,
                 Connections = 8,
-                StartTime = Start,
-                EndTime = Start.AddSeconds(10),
-                Operations = [new OperationResult("__cycle__", 8, 100, ms, ms, ms, ms, ms, ms, "")],
+                StartTime = StartTime,
+                EndTime = StartTime.AddSeconds(10),
+                Operations =
+                [
+                    new OperationResult(
+                        "__cycle__",
+                        8,
+                        100,
+                        latencyMs,
+                        latencyMs,
+                        latencyMs,
+                        latencyMs,
+                        latencyMs,
+                        latencyMs,
+                        ""
+                    ),
+                ],
                 Connect = new OperationResult("__connect__", 8, 8, 1, 1, 1, 1, 1, 1, ""),
                 Errors = [],
                 Retries = 0,
@@ -303,7 +320,7 @@ public sealed class ComparisonTests
             }
         );
 
-    public sealed record RunsAndTargets(
+    public sealed record ComparisonOverrides(
         string Targets = "a=postgresql://h,b=postgresql://h",
         int Rounds = 3,
         long? Iterations = 10,

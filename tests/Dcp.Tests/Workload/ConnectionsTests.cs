@@ -9,8 +9,8 @@ public sealed class ConnectionsTests
     [InlineData("PostgreSQL 15.18 (Debian 15.18-0+deb12u1) on x86_64-pc-linux-gnu", "PostgreSQL 15.18")]
     [InlineData("PostgreSQL 18beta1 on x86_64", "PostgreSQL 18beta1")]
     [InlineData("", "")]
-    public void PostgreSQL_is_shown_with_its_version_number(string version, string shown) =>
-        Assert.Equal(new ServerIdentity(Dialect.PostgreSql, shown), ServerIdentity.Parse(version));
+    public void PostgreSQL_is_shown_with_its_version_number(string version, string expectedDisplayName) =>
+        Assert.Equal(new ServerIdentity(Dialect.PostgreSql, expectedDisplayName), ServerIdentity.Parse(version));
 
     [Theory]
     [InlineData(
@@ -19,11 +19,11 @@ public sealed class ConnectionsTests
     )]
     [InlineData("CockroachDB OSS v19.1.0", "CockroachDB v19.1.0")]
     [InlineData("CockroachDB", "CockroachDB")]
-    public void CockroachDB_is_recognised_by_its_version_text(string version, string shown) =>
-        Assert.Equal(new ServerIdentity(Dialect.CockroachDb, shown), ServerIdentity.Parse(version));
+    public void CockroachDB_is_recognised_by_its_version_text(string version, string expectedDisplayName) =>
+        Assert.Equal(new ServerIdentity(Dialect.CockroachDb, expectedDisplayName), ServerIdentity.Parse(version));
 
     [Fact]
-    public void A_follower_read_is_asked_of_CockroachDb_alone_and_not_inside_a_transaction()
+    public void Follower_reads_are_used_only_on_CockroachDB_with_autocommit()
     {
         Assert.Contains(
             "AS OF SYSTEM TIME follower_read_timestamp()",

@@ -15,11 +15,11 @@ public sealed class LatencyHistogramTests
         Gen.Select(Latencies, Latencies)
             .Seeded()
             .Sample(
-                (one, other) =>
+                (firstValues, secondValues) =>
                 {
-                    var merged = CreateHistogram(one);
-                    merged.Add(CreateHistogram(other));
-                    var union = CreateHistogram([.. one, .. other]);
+                    var merged = CreateHistogram(firstValues);
+                    merged.Add(CreateHistogram(secondValues));
+                    var union = CreateHistogram([.. firstValues, .. secondValues]);
 
                     Assert.Equal(union.Count, merged.Count);
                     Assert.Equal(union.MeanMs, merged.MeanMs, 9);
@@ -90,7 +90,7 @@ public sealed class LatencyHistogramTests
     }
 
     [Fact]
-    public void An_empty_histogram_says_zero_and_survives_its_encoding()
+    public void An_empty_histogram_round_trips_and_reports_zeros()
     {
         var empty = LatencyHistogram.FromBase64(new LatencyHistogram().ToBase64());
 

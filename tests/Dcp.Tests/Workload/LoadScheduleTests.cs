@@ -10,7 +10,7 @@ public sealed class LoadScheduleTests : IDisposable
     public void Dispose() => File.Delete(_file);
 
     [Fact]
-    public void A_line_is_a_phase()
+    public void Each_line_is_parsed_as_one_phase()
     {
         File.WriteAllText(
             _file,
@@ -52,11 +52,11 @@ public sealed class LoadScheduleTests : IDisposable
     {
         LoadPhase[] phases =
         [
-            Phase(4, ramp: 8),
-            Phase(4, ramp: 0),
-            Phase(2, ramp: 4),
-            Phase(0, ramp: 0),
-            Phase(1, ramp: 0),
+            Phase(4, rampSeconds: 8),
+            Phase(4, rampSeconds: 0),
+            Phase(2, rampSeconds: 4),
+            Phase(0, rampSeconds: 0),
+            Phase(1, rampSeconds: 0),
         ];
 
         Assert.Equal([(0, 10), (10, 20), (20, 30), (40, 50)], GetActiveSeconds(0));
@@ -65,12 +65,12 @@ public sealed class LoadScheduleTests : IDisposable
         Assert.Equal([(6, 10), (10, 20), (20, 22)], GetActiveSeconds(3));
         Assert.Empty(GetActiveSeconds(4));
 
-        static LoadPhase Phase(int connections, int ramp) =>
-            new(connections, null, TimeSpan.FromSeconds(ramp), TimeSpan.FromSeconds(10));
+        static LoadPhase Phase(int connections, int rampSeconds) =>
+            new(connections, null, TimeSpan.FromSeconds(rampSeconds), TimeSpan.FromSeconds(10));
 
         IEnumerable<(int From, int To)> GetActiveSeconds(int clientIndex) =>
             LoadSchedule
                 .GetActiveIntervals(phases, clientIndex)
-                .Select(time => ((int)time.From.TotalSeconds, (int)time.To.TotalSeconds));
+                .Select(interval => ((int)interval.From.TotalSeconds, (int)interval.To.TotalSeconds));
     }
 }

@@ -12,14 +12,16 @@ namespace Dcp.Tests.Workload;
 public sealed class MetricsEndpointTests
 {
     [Fact]
-    public async Task Metrics_are_served_until_the_end()
+    public async Task Metrics_are_served_until_the_endpoint_is_disposed()
     {
         var port = Ports.Reserve().ToString(CultureInfo.InvariantCulture);
         using HttpClient client = new();
         var endpoint = MetricsEndpoint.Listen(port);
         await using (endpoint)
         {
-            endpoint.SetRun(() => new RunSnapshot("flights", "direct", 8, 7, [], new LatencyHistogram(), [], [], 0, 0));
+            endpoint.SetSnapshotSource(() =>
+                new RunSnapshot("flights", "direct", 8, 7, [], new LatencyHistogram(), [], [], 0, 0)
+            );
             var text = await client.GetStringAsync(
                 $"http://127.0.0.1:{port}/metrics",
                 TestContext.Current.CancellationToken
@@ -30,8 +32,11 @@ public sealed class MetricsEndpointTests
                 text,
                 StringComparison.Ordinal
             );
-            using var other = await client.GetAsync($"http://127.0.0.1:{port}/", TestContext.Current.CancellationToken);
-            Assert.Equal(HttpStatusCode.NotFound, other.StatusCode);
+            using var rootResponse = await client.GetAsync(
+                $"http://127.0.0.1:{port}/",
+                TestContext.Current.CancellationToken
+            );
+            Assert.Equal(HttpStatusCode.NotFound, rootResponse.StatusCode);
         }
 
         await Assert.ThrowsAsync<HttpRequestException>(() =>
@@ -45,7 +50,7 @@ public sealed class MetricsEndpointTests
     [Fact]
     public async Task Requests_at_the_moment_of_the_start_are_answered()
     {
-        for (var start = 0; start < 100; start++)
+        for (var attempt = 0; attempt < 100; attempt++)
         {
             var port = Ports.Reserve();
             Task<string>[] earlyRequests =
@@ -65,13 +70,16 @@ public sealed class MetricsEndpointTests
     [InlineData("GET /metricsx HTTP/1.1\r\n\r\n", "HTTP/1.1 404 ")]
     [InlineData("nonsense\r\n\r\n", "HTTP/1.1 400 ")]
     [InlineData("GET /metrics HTTP/1.1\r\n", "")]
-    public async Task Any_request_has_its_response_and_the_connection_ends(string request, string response)
+    public async Task Each_request_gets_the_right_status_and_its_connection_is_closed(
+        string request,
+        string expectedPrefix
+    )
     {
         var port = Ports.Reserve();
         await using var endpoint = MetricsEndpoint.Listen($"*:{port}");
         var output = await QueryAsync(port, request);
-        Assert.StartsWith(response, output, StringComparison.Ordinal);
-        Assert.Equal(response.Length == 0, output.Length == 0);
+        Assert.StartsWith(expectedPrefix, output, StringComparison.Ordinal);
+        Assert.Equal(expectedPrefix.Length == 0, output.Length == 0);
     }
 
     [Theory]

@@ -37,7 +37,7 @@ public sealed class PasswordFileTests : IDisposable
         Assert.Equal(password, PasswordFile.Find([line], "h", 6432, "d", "u"));
 
     [Fact]
-    public void The_first_line_that_fits_counts() =>
+    public void The_first_matching_line_wins() =>
         Assert.Equal(
             "second",
             PasswordFile.Find(
@@ -74,7 +74,7 @@ public sealed class PasswordFileTests : IDisposable
     [Fact]
     public void A_file_that_others_may_read_is_not_trusted()
     {
-        var path = Write("*:*:*:*:secret");
+        var path = WritePasswordFile("*:*:*:*:secret");
         Assert.Equal("secret", Find(path));
         Assert.Empty(_warnings);
 
@@ -109,7 +109,7 @@ public sealed class PasswordFileTests : IDisposable
             _warnings.Add
         );
 
-    private string Write(string text)
+    private string WritePasswordFile(string text)
     {
         var path = Path.Combine(_directory, "pgpass");
         File.WriteAllText(path, text);

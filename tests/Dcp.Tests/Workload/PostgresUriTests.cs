@@ -25,7 +25,7 @@ public sealed class PostgresUriTests
     }
 
     [Fact]
-    public void Npgsql_gets_the_checks_that_libpq_would_make()
+    public void Libpq_s_TLS_and_auth_requirements_are_mapped_to_Npgsql()
     {
         var settings = PostgresUri
             .Parse("postgresql://h/d?ssl=true&sslrootcert=/ca.crt&require_auth=!password,!md5")
@@ -82,13 +82,20 @@ public sealed class PostgresUriTests
         "Require Prefer 1024",
         ""
     )]
-    public void Cloud_providers_connection_strings_are_accepted_unchanged(string uri, string settings, string ignored)
+    public void Cloud_providers_connection_strings_are_accepted_unchanged(
+        string uri,
+        string expectedSettings,
+        string ignoredParameters
+    )
     {
         var parsed = PostgresUri.Parse(uri);
 
         var parsedSettings = parsed.Settings;
-        Assert.Equal(settings, $"{parsedSettings.SslMode} {parsedSettings.ChannelBinding} {parsedSettings.Timeout}");
-        Assert.Equal(ignored, string.Join(' ', parsed.IgnoredParameters));
+        Assert.Equal(
+            expectedSettings,
+            $"{parsedSettings.SslMode} {parsedSettings.ChannelBinding} {parsedSettings.Timeout}"
+        );
+        Assert.Equal(ignoredParameters, string.Join(' ', parsed.IgnoredParameters));
         Assert.Null(parsedSettings.RootCertificate);
         Assert.Equal(
             uri.Contains("direct", StringComparison.Ordinal) ? SslNegotiation.Direct : SslNegotiation.Postgres,
@@ -112,7 +119,7 @@ public sealed class PostgresUriTests
     [InlineData("postgresql://u@h1:1,h2,[::1]:3/d?load_balance_hosts=random", "h1:1,h2:5432,::1:3", true)]
     [InlineData("postgresql:///d?host=10.0.0.1,10.0.0.2&port=26257", "10.0.0.1:26257,10.0.0.2:26257", false)]
     [InlineData("postgresql://h1,h2/d?port=1,2", "h1:1,h2:2", false)]
-    public void Several_hosts_are_tried_or_share_the_connections(string uri, string hosts, bool isLoadBalanced)
+    public void Multiple_hosts_and_load_balancing_are_parsed(string uri, string hosts, bool isLoadBalanced)
     {
         var parsed = PostgresUri.Parse(uri);
 
@@ -130,8 +137,8 @@ public sealed class PostgresUriTests
     )]
     [InlineData("postgresql://u@h/d?pass%77ord=secret", "postgresql://u@h/d")]
     [InlineData("postgresql://h", "postgresql://h")]
-    public void No_secret_is_shown(string uri, string shown) =>
-        Assert.Equal(shown, PostgresUri.Parse(uri).WithoutPassword);
+    public void WithoutPassword_removes_every_password(string uri, string expected) =>
+        Assert.Equal(expected, PostgresUri.Parse(uri).WithoutPassword);
 
     [Theory]
     [InlineData("", "begin with postgresql://")]

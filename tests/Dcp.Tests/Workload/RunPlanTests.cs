@@ -37,13 +37,13 @@ public sealed class RunPlanTests
     [InlineData(true, "false", true)]
     [InlineData(true, "true", false)]
     [InlineData(false, "false", false)]
-    public void Transaction_pooling_means_no_prepared_statements(bool prepare, string pooling, bool expected)
+    public void Transaction_pooling_means_no_prepared_statements(bool prepare, string txnPooling, bool expected)
     {
         var plan = RunPlan.Create(
             Options with
             {
                 PreparesStatements = prepare,
-                Arguments = new Dictionary<string, string> { ["txn_pooling"] = pooling },
+                Arguments = new Dictionary<string, string> { ["txn_pooling"] = txnPooling },
             }
         );
 
@@ -52,7 +52,7 @@ public sealed class RunPlanTests
     }
 
     [Fact]
-    public void A_run_without_a_name_is_called_by_workload_and_start() =>
+    public void An_unnamed_run_is_named_after_its_workload_and_start_time() =>
         Assert.Equal(
             "flights.20260102_030405",
             RunPlan.Create(Options).GetRunName(new DateTimeOffset(2026, 1, 2, 3, 4, 5, TimeSpan.Zero))
@@ -69,7 +69,7 @@ public sealed class RunPlanTests
         Assert.True(RunResultFile.IsValidName(name));
     }
 
-    public static TheoryData<string, Func<RunOptionsChange, RunOptionsChange>> InvalidOptions =>
+    public static TheoryData<string, Func<RunOptionsOverrides, RunOptionsOverrides>> InvalidOptions =>
         new()
         {
             { "workers: must be between 1 and 256", c => c with { Workers = 0 } },
@@ -93,25 +93,28 @@ public sealed class RunPlanTests
 
     [Theory]
     [MemberData(nameof(InvalidOptions))]
-    public void Invalid_options_are_rejected(string expectedError, Func<RunOptionsChange, RunOptionsChange> change)
+    public void Invalid_options_are_rejected(
+        string expectedError,
+        Func<RunOptionsOverrides, RunOptionsOverrides> change
+    )
     {
-        var c = change(new RunOptionsChange());
+        var overrides = change(new RunOptionsOverrides());
         var exception = Assert.Throws<BadInputException>(() =>
             RunPlan.Create(
                 Options with
                 {
-                    Workload = c.Workload,
-                    Workers = c.Workers,
-                    Connections = c.Connections,
-                    Iterations = c.Iterations,
-                    Duration = c.Duration is double d ? TimeSpan.FromSeconds(d) : null,
-                    Ramp = TimeSpan.FromSeconds(c.Ramp),
-                    WarmUp = TimeSpan.FromSeconds(c.WarmUp),
-                    OpenTimeout = TimeSpan.FromSeconds(c.OpenLimit),
-                    Rate = c.Rate,
-                    Steps = c.Steps ?? [],
-                    RunName = c.Name,
-                    ConsoleUri = c.Console,
+                    Workload = overrides.Workload,
+                    Workers = overrides.Workers,
+                    Connections = overrides.Connections,
+                    Iterations = overrides.Iterations,
+                    Duration = overrides.Duration is double d ? TimeSpan.FromSeconds(d) : null,
+                    Ramp = TimeSpan.FromSeconds(overrides.Ramp),
+                    WarmUp = TimeSpan.FromSeconds(overrides.WarmUp),
+                    OpenTimeout = TimeSpan.FromSeconds(overrides.OpenLimit),
+                    Rate = overrides.Rate,
+                    Steps = overrides.Steps ?? [],
+                    RunName = overrides.Name,
+                    ConsoleUri = overrides.Console,
                 }
             )
         );
@@ -119,7 +122,7 @@ public sealed class RunPlanTests
         Assert.StartsWith(expectedError, exception.Message, StringComparison.Ordinal);
     }
 
-    public sealed record RunOptionsChange(
+    public sealed record RunOptionsOverrides(
         string Workload = "flights",
         int Workers = 1,
         int Connections = 1,

@@ -12,13 +12,13 @@ public sealed class RunResultFileTests : IDisposable
     [Fact]
     public void A_written_result_can_be_read_back()
     {
-        var written = CreateResult();
-        var path = RunResultFile.GetPath(_directory, written.RunName);
-        RunResultFile.Write(path, written);
-        var read = RunResultFile.Read(path);
+        var originalResult = CreateResult();
+        var path = RunResultFile.GetPath(_directory, originalResult.RunName);
+        RunResultFile.Write(path, originalResult);
+        var loadedResult = RunResultFile.Read(path);
 
         Assert.Equal("flights.direct.1.run.json", Path.GetFileName(path));
-        Assert.Equivalent(written, read, strict: true);
+        Assert.Equivalent(originalResult, loadedResult, strict: true);
         Assert.Equal([path], Directory.GetFiles(_directory));
     }
 
@@ -61,30 +61,30 @@ public sealed class RunResultFileTests : IDisposable
     public void Lists_that_an_older_version_did_not_write_are_empty()
     {
         var path = Path.Combine(_directory, "old.run.json");
-        var file = JsonNode.Parse(RunResultFile.Format(CreateResult()))!.AsObject();
+        var json = JsonNode.Parse(RunResultFile.Format(CreateResult()))!.AsObject();
         foreach (var name in new[] { "levels", "samples", "statements", "opening" })
-            file.Remove(name);
-        File.WriteAllText(path, file.ToJsonString());
+            json.Remove(name);
+        File.WriteAllText(path, json.ToJsonString());
 
-        var read = RunResultFile.Read(path);
+        var loadedResult = RunResultFile.Read(path);
 
-        Assert.Empty(read.Levels);
-        Assert.Empty(read.Samples);
-        Assert.Empty(read.Statements);
-        Assert.Empty(read.Opening);
+        Assert.Empty(loadedResult.Levels);
+        Assert.Empty(loadedResult.Samples);
+        Assert.Empty(loadedResult.Statements);
+        Assert.Empty(loadedResult.Opening);
     }
 
     [Fact]
     public void Results_of_the_first_release_can_be_read()
     {
         var path = Path.Combine(_directory, "old.run.json");
-        var written = CreateResult();
-        var file = JsonNode.Parse(RunResultFile.Format(written))!.AsObject();
-        file.Remove("isControl");
-        File.WriteAllText(path, file.ToJsonString());
+        var originalResult = CreateResult();
+        var json = JsonNode.Parse(RunResultFile.Format(originalResult))!.AsObject();
+        json.Remove("isControl");
+        File.WriteAllText(path, json.ToJsonString());
 
         Assert.DoesNotContain("skipped", File.ReadAllText(path), StringComparison.Ordinal);
-        Assert.Equivalent(written, RunResultFile.Read(path), strict: true);
+        Assert.Equivalent(originalResult, RunResultFile.Read(path), strict: true);
     }
 
     [Fact]

@@ -41,10 +41,10 @@ public sealed class TransactionRunnerTests
     public async Task A_transaction_s_latency_spans_all_attempts()
     {
         await RunAsync("40001", failures: 2);
-        var latency = LatencyHistogram.FromBase64(_statistics.Drain(0).Latencies["pay"]).MaxMs;
+        var latencyMs = LatencyHistogram.FromBase64(_statistics.Drain(0).Latencies["pay"]).MaxMs;
 
-        var waited = _time.Waits.Sum(w => w.TotalMilliseconds);
-        Assert.InRange(latency, waited * 0.999, waited * 1.001);
+        var waitedMs = _time.Waits.Sum(w => w.TotalMilliseconds);
+        Assert.InRange(latencyMs, waitedMs * 0.999, waitedMs * 1.001);
     }
 
     [Fact]
@@ -77,18 +77,21 @@ public sealed class TransactionRunnerTests
     [InlineData(0, 1)]
     [InlineData(2, 3)]
     [InlineData(9, 4)]
-    public async Task A_transaction_can_lower_the_runner_s_retry_limit(int retries, int attempts)
+    public async Task A_transaction_can_lower_the_runner_s_retry_limit(int maxRetries, int expectedAttempts)
     {
-        await RunAsync(attempt => attempt <= 100 ? throw CreateError("40001") : Task.CompletedTask, retries: retries);
+        await RunAsync(
+            attempt => attempt <= 100 ? throw CreateError("40001") : Task.CompletedTask,
+            maxRetries: maxRetries
+        );
 
-        Assert.Equal(attempts, _attempts);
+        Assert.Equal(expectedAttempts, _attempts);
     }
 
     [Theory]
     [InlineData("40003")]
     [InlineData("57014")]
     [InlineData("23505")]
-    public async Task No_other_error_is_repeated(string sqlState)
+    public async Task Other_errors_are_not_retried(string sqlState)
     {
         await RunAsync(sqlState, failures: 1);
         var report = _statistics.Drain(0);
@@ -99,7 +102,7 @@ public sealed class TransactionRunnerTests
     }
 
     [Fact]
-    public async Task An_error_that_ends_the_session_is_not_repeated_on_it()
+    public async Task A_FATAL_serialization_error_is_not_retried_on_its_connection()
     {
         var outcome = await RunAsync(_ => throw new PostgresException("conflict", "FATAL", "FATAL", "40001"));
 
@@ -121,7 +124,7 @@ public sealed class TransactionRunnerTests
     [InlineData("42501", "SQLSTATE 42501")]
     [InlineData("42P05", "--no-prepare")]
     [InlineData("26000", "--no-prepare")]
-    public async Task An_error_that_all_clients_will_meet_ends_the_run(string sqlState, string hint)
+    public async Task A_setup_error_that_affects_all_clients_ends_the_run(string sqlState, string hint)
     {
         var exception = await Assert.ThrowsAsync<ExternalFailureException>(() => RunAsync(sqlState, failures: 1));
 
@@ -179,19 +182,19 @@ public sealed class TransactionRunnerTests
 
     private async Task<TransactionOutcome> RunAsync(
         Func<int, Task>? attempt,
-        int? retries = null,
+        int? maxRetries = null,
         bool isMeasured = true,
         TimeSpan lag = default,
         CancellationToken stop = default
     )
     {
         TransactionRunner runner = new(Policy, _statistics, autocommit: true, "flights", new Random(1), _time);
-        await using WorkloadConnection connection = new(new NpgsqlConnection(), prepare: false);
+        await using WorkloadConnection connection = new(new NpgsqlConnection(), preparesStatements: false);
         return await runner.RunAsync(
             new WorkloadTransaction(
                 "pay",
                 attempt is null ? null : (_, _) => attempt(++_attempts),
-                MaxRetries: retries
+                MaxRetries: maxRetries
             ),
             connection,
             isMeasured,

@@ -27,10 +27,10 @@ internal sealed record BalancerOptions
     /// <summary>The parts to run, a subset of <see cref="AllParts"/>.</summary>
     public IReadOnlyList<string> Parts { get; init; } = [];
 
-    internal const string Passthrough = "passthrough";
-    internal const string Connections = "connections";
-    internal const string Outage = "outage";
-    internal const string FullStack = "front";
+    internal const string PassthroughPart = "passthrough";
+    internal const string ConnectionsPart = "connections";
+    internal const string OutagePart = "outage";
+    internal const string FullStackPart = "front";
 
-    internal static readonly string[] AllParts = [Passthrough, Connections, Outage, FullStack];
+    internal static readonly string[] AllParts = [PassthroughPart, ConnectionsPart, OutagePart, FullStackPart];
 }

@@ -2,7 +2,7 @@ namespace Dcp.Bench.Balancer;
 
 /// <summary>
 /// Benchmarks dcp against HAProxy: forwarding pgbench traffic, connection rate, a backend outage, and the full stack
-/// with poolers. Both are restarted for each part and take turns within it.
+/// with poolers. dcp and HAProxy are restarted for each part and take turns within it.
 /// </summary>
 internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
 {
@@ -20,11 +20,11 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
     {
         var balancers = await Balancers.FindAsync(options.HaproxyThreads, run.Cancellation);
         (IReadOnlyList<BenchSeries> passthrough, IReadOnlyList<BenchSeries> fullStack) = ([], []);
-        var connections = IncludesPart(BalancerOptions.Connections) ? await MeasureConnectsAsync(balancers) : [];
-        IReadOnlyList<OutageSample> outages = IncludesPart(BalancerOptions.Outage)
-            ? [await MeasureOutageAsync(balancers.Haproxy), await MeasureOutageAsync(Balancers.Dcp)]
+        var connections = IncludesPart(BalancerOptions.ConnectionsPart) ? await MeasureConnectRateAsync(balancers) : [];
+        IReadOnlyList<OutageSample> outages = IncludesPart(BalancerOptions.OutagePart)
+            ? [await MeasureOutageAsync(balancers.ConfigureHaproxy), await MeasureOutageAsync(Balancers.ConfigureDcp)]
             : [];
-        if (IncludesPart(BalancerOptions.Passthrough) || IncludesPart(BalancerOptions.FullStack))
+        if (IncludesPart(BalancerOptions.PassthroughPart) || IncludesPart(BalancerOptions.FullStackPart))
         {
             run.ReportProgress("starting PostgreSQL");
             await using var environment = await BenchEnvironment.StartAsync(
@@ -33,9 +33,9 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
             );
             Pgbench pgbench = new(environment.Postgres, CreatePoolerOptions(options.Pool), run.Cancellation);
             await pgbench.InitializeAsync();
-            if (IncludesPart(BalancerOptions.Passthrough))
+            if (IncludesPart(BalancerOptions.PassthroughPart))
                 passthrough = await MeasurePassthroughAsync(balancers, environment, pgbench);
-            if (IncludesPart(BalancerOptions.FullStack))
+            if (IncludesPart(BalancerOptions.FullStackPart))
                 fullStack = await MeasureFullStackAsync(balancers, environment, pgbench);
         }
 
@@ -67,7 +67,7 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
             Scale = options.Scale,
         };
 
-    private async Task<BenchTarget> StartAsync(BenchProcesses processes, BenchProgram program)
+    private async Task<BenchTarget> StartTargetAsync(BenchProcesses processes, BenchProgram program)
     {
         run.ReportProgress($"starting {program.Name}");
         var target = await processes.StartAsync(program, run.Cancellation);
@@ -84,8 +84,8 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
         await using BenchProcesses processes = new();
         return await CompareAsync(
             pgbench,
-            await StartAsync(processes, balancers.Haproxy(environment.Postgres.Port)),
-            await StartAsync(processes, Balancers.Dcp(environment.Postgres.Port))
+            await StartTargetAsync(processes, balancers.ConfigureHaproxy(environment.Postgres.Port)),
+            await StartTargetAsync(processes, Balancers.ConfigureDcp(environment.Postgres.Port))
         );
     }
 
@@ -103,7 +103,7 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
             await StartPoolerAsync(BenchOptions.PgBouncer, options.Pool / 2),
         ];
         var balancer = await processes.StartAsync(
-            balancers.Haproxy(poolers[0].Port, poolers[1].Port),
+            balancers.ConfigureHaproxy(poolers[0].Port, poolers[1].Port),
             run.Cancellation
         );
         var stack = balancer with
@@ -117,24 +117,24 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
 
         async Task<BenchTarget> StartPoolerAsync(string name, int poolSize)
         {
-            var setup = CreatePoolerOptions(poolSize);
-            var program = await Poolers.FindAsync(name, setup, run.Cancellation);
-            return await processes.StartAsync(program.Configure(setup, environment.Postgres), run.Cancellation);
+            var poolerOptions = CreatePoolerOptions(poolSize);
+            var program = await Poolers.FindAsync(name, poolerOptions, run.Cancellation);
+            return await processes.StartAsync(program.Configure(poolerOptions, environment.Postgres), run.Cancellation);
         }
     }
 
     private Task<IReadOnlyList<BenchSeries>> CompareAsync(Pgbench pgbench, params BenchTarget[] targets) =>
         new BenchRunner(CreatePoolerOptions(options.Pool), run).CompareAsync(pgbench, targets);
 
-    private async Task<IReadOnlyList<ConnectSample>> MeasureConnectsAsync(Balancers balancers)
+    private async Task<IReadOnlyList<ConnectSample>> MeasureConnectRateAsync(Balancers balancers)
     {
         using EchoTarget firstBackend = new();
         using EchoTarget secondBackend = new();
         await using BenchProcesses processes = new();
         BenchTarget[] targets =
         [
-            await StartAsync(processes, balancers.Haproxy(firstBackend.Port, secondBackend.Port)),
-            await StartAsync(processes, Balancers.Dcp(firstBackend.Port, secondBackend.Port)),
+            await StartTargetAsync(processes, balancers.ConfigureHaproxy(firstBackend.Port, secondBackend.Port)),
+            await StartTargetAsync(processes, Balancers.ConfigureDcp(firstBackend.Port, secondBackend.Port)),
         ];
         var samples = await run.CompareAsync("connections", targets, options.Rounds, MeasureAsync);
         return [.. samples.SelectMany(rounds => rounds)];
@@ -163,7 +163,7 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
         using EchoTarget firstBackend = new();
         using EchoTarget secondBackend = new();
         await using BenchProcesses processes = new();
-        var target = await StartAsync(processes, createBalancer([firstBackend.Port, secondBackend.Port]));
+        var target = await StartTargetAsync(processes, createBalancer([firstBackend.Port, secondBackend.Port]));
         EchoClients clients = new(target.Port, OutageClients, OutageConnectInterval, run.Time);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(run.Cancellation);
         var clientsTask = clients.RunAsync(stop.Token);
@@ -173,12 +173,12 @@ internal sealed class BalancerRunner(BalancerOptions options, BenchRun run)
         await Task.Delay(TimeAfterKill, run.Cancellation);
         await stop.CancelAsync();
         await clientsTask;
-        long[] errors = [.. clients.ErrorTimes.Where(failedAt => failedAt >= killedAt)];
+        long[] errorTimes = [.. clients.ErrorTimes.Where(failedAt => failedAt >= killedAt)];
         return new OutageSample(
             target.Name,
             clients.SuccessCount,
-            errors.Length,
-            errors.Length == 0 ? 0 : run.Time.GetElapsedTime(killedAt, errors.Max()).TotalMilliseconds,
+            errorTimes.Length,
+            errorTimes.Length == 0 ? 0 : run.Time.GetElapsedTime(killedAt, errorTimes.Max()).TotalMilliseconds,
             clients.MaxLatency.TotalMilliseconds
         );
     }

@@ -11,13 +11,13 @@ internal sealed class Balancers(string haproxyPath, string version, int threads)
     /// <exception cref="BenchException">HAProxy is not installed.</exception>
     internal static async Task<Balancers> FindAsync(int threads, CancellationToken cancellation)
     {
-        var program = BenchProgram.FindExecutable("haproxy")
+        var path = BenchProgram.FindExecutable("haproxy")
             ?? throw new BenchException("HAProxy is not installed (Debian, Ubuntu: apt-get install haproxy)");
-        var version = await BenchProgram.ReadFirstLineAsync(cancellation, program, "-v");
-        return new Balancers(program, string.Join(' ', version.Split(' ').Take(3)), threads);
+        var version = await BenchProgram.ReadFirstLineAsync(cancellation, path, "-v");
+        return new Balancers(path, string.Join(' ', version.Split(' ').Take(3)), threads);
     }
 
-    internal BenchProgram Haproxy(params int[] targetPorts) =>
+    internal BenchProgram ConfigureHaproxy(params int[] targetPorts) =>
         new(
             BalancerOptions.Haproxy,
             version,
@@ -53,8 +53,8 @@ internal sealed class Balancers(string haproxyPath, string version, int threads)
             )
         );
 
-    internal static BenchProgram Dcp(params int[] targetPorts) =>
-        DcpExecutable.Serve(
+    internal static BenchProgram ConfigureDcp(params int[] targetPorts) =>
+        DcpExecutable.CreateServeProgram(
             (
                 "dcp.ini",
                 $$"""

@@ -70,9 +70,9 @@ internal sealed class EchoTarget : IDisposable
         var buffer = new byte[16];
         try
         {
-            var read = await socket.ReceiveAsync(buffer.AsMemory(), SocketFlags.None);
-            if (read > 0)
-                await socket.SendAsync(buffer.AsMemory(0, read), SocketFlags.None);
+            var bytesRead = await socket.ReceiveAsync(buffer.AsMemory(), SocketFlags.None);
+            if (bytesRead > 0)
+                await socket.SendAsync(buffer.AsMemory(0, bytesRead), SocketFlags.None);
             socket.Shutdown(SocketShutdown.Send);
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)

@@ -20,8 +20,8 @@ internal sealed class CopyClients(
     /// <exception cref="BenchException">The database rejected the login.</exception>
     internal async Task PrepareAsync()
     {
-        await using var direct = await OpenAsync(postgres.Port, 1);
-        var connection = direct.Connections[0];
+        await using var directClients = await OpenAsync(postgres.Port, 1);
+        var connection = directClients.Connections[0];
         await connection.RunAsync(
             $"create unlogged table copied_out as select repeat('x', {CopyRows.TextBytes}) as line from generate_series(1, {RowCount})",
             cancellation
@@ -32,18 +32,18 @@ internal sealed class CopyClients(
 
     /// <returns>Time until the last client received all data.</returns>
     /// <exception cref="BenchException">A client got an error or the wrong number of bytes.</exception>
-    internal Task<TimeSpan> CopyOutAsync(int port) => RunAllAsync(port, ReadAsync);
+    internal Task<TimeSpan> CopyOutAsync(int port) => RunAllAsync(port, ReceiveRowsAsync);
 
     /// <summary>Each client copies into its own table.</summary>
     /// <returns>Time until the server confirmed the last COPY.</returns>
     /// <exception cref="BenchException">A client got an error, or a table has the wrong row count.</exception>
     internal async Task<TimeSpan> CopyInAsync(int port)
     {
-        await using var direct = await OpenAsync(postgres.Port, 1);
-        var connection = direct.Connections[0];
+        await using var directClients = await OpenAsync(postgres.Port, 1);
+        var connection = directClients.Connections[0];
         for (var client = 0; client < clientCount; client++)
             await connection.RunAsync($"truncate {GetTableName(client)}", cancellation);
-        var elapsed = await RunAllAsync(port, WriteAsync);
+        var elapsed = await RunAllAsync(port, SendRowsAsync);
         for (var client = 0; client < clientCount; client++)
         {
             var rows = await connection.QueryScalarAsync<long>(
@@ -79,22 +79,22 @@ internal sealed class CopyClients(
         return Stopwatch.GetElapsedTime(startedAt);
     }
 
-    private async Task ReadAsync(NpgsqlConnection connection, int client)
+    private async Task ReceiveRowsAsync(NpgsqlConnection connection, int client)
     {
         var buffer = new byte[64 * 1024];
-        long total = 0;
+        long totalBytes = 0;
         await using var stream = await connection.BeginRawBinaryCopyAsync(
             "copy copied_out to stdout (format binary)",
             cancellation
         );
         for (int read; (read = await stream.ReadAsync(buffer, cancellation)) > 0; )
-            total += read;
-        var expected = CopyRows.Header.Length + (RowCount * CopyRows.RowBytes) + CopyRows.Trailer.Length;
-        if (total != expected)
-            throw new BenchException($"client {client} received {total} bytes, expected {expected}");
+            totalBytes += read;
+        var expectedBytes = CopyRows.Header.Length + (RowCount * CopyRows.RowBytes) + CopyRows.Trailer.Length;
+        if (totalBytes != expectedBytes)
+            throw new BenchException($"client {client} received {totalBytes} bytes, expected {expectedBytes}");
     }
 
-    private async Task WriteAsync(NpgsqlConnection connection, int client)
+    private async Task SendRowsAsync(NpgsqlConnection connection, int client)
     {
         await using var stream = await connection.BeginRawBinaryCopyAsync(
             $"copy {GetTableName(client)} from stdin (format binary)",

@@ -6,13 +6,13 @@ internal sealed class CopyRunner(CopyOptions options, BenchRun run)
     public async Task<CopyReport> RunAsync()
     {
         run.ReportProgress("starting PostgreSQL and the poolers");
-        BenchOptions setup = new()
+        BenchOptions benchOptions = new()
         {
             Clients = [options.Clients],
             Targets = [BenchOptions.Direct, BenchOptions.PgBouncer, BenchOptions.Dcp],
             Pool = options.Clients,
         };
-        await using var environment = await BenchEnvironment.StartAsync(setup, run.Cancellation);
+        await using var environment = await BenchEnvironment.StartAsync(benchOptions, run.Cancellation);
         CopyClients clients = new(environment.Postgres, options.Clients, options.Megabytes, run.Cancellation);
         await clients.PrepareAsync();
         return new CopyReport(

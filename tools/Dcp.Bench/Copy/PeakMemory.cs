@@ -25,13 +25,13 @@ internal static class PeakMemory
     /// <summary>In bytes.</summary>
     internal static long Read(int pid) => Read(pid, "VmHWM:");
 
-    private static long Read(int pid, string name)
+    private static long Read(int pid, string fieldName)
     {
         try
         {
             // VmHWM:     12345 kB
             string line = File.ReadLines($"/proc/{pid}/status")
-                .First(line => line.StartsWith(name, StringComparison.Ordinal));
+                .First(line => line.StartsWith(fieldName, StringComparison.Ordinal));
             return long.Parse(
                     line.Split(' ', '\t').First(word => word.Length > 0 && char.IsAsciiDigit(word[0])),
                     CultureInfo.InvariantCulture

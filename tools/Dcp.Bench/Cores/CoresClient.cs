@@ -19,7 +19,7 @@ internal sealed class CoresClient(CoresRequests requests, CoresQuota? quota = nu
 
     public override ReadOnlyMemory<byte> Respond(ReadOnlySpan<byte> bytes)
     {
-        if (!bytes.EndsWith("SELECT 1\0Z\0\0\0\u0005I"u8) && !IsReady(bytes))
+        if (!bytes.EndsWith("SELECT 1\0Z\0\0\0\u0005I"u8) && !EndsWithReadyForQuery(bytes))
             return default;
         var request = _request;
         _request = requests.Next;
@@ -27,7 +27,7 @@ internal sealed class CoresClient(CoresRequests requests, CoresQuota? quota = nu
     }
 
     /// <summary>Detects the end of a login or of a fragmented reply. The client stops after an error.</summary>
-    private bool IsReady(ReadOnlySpan<byte> bytes)
+    private bool EndsWithReadyForQuery(ReadOnlySpan<byte> bytes)
     {
         if (bytes.IndexOf("SERROR\0"u8) < 0 && bytes.IndexOf("SFATAL\0"u8) < 0)
             return bytes.EndsWith("Z\0\0\0\u0005I"u8);

@@ -13,8 +13,8 @@ namespace Dcp.Bench.Cores;
 internal sealed class CoresDatabase : ScriptedPeer
 {
     // A type's OID and length.
-    private const string Int4 = "\0\0\0\u0017\0\u0004";
-    private const string Text = "\0\0\0\u0019\u00ff\u00ff";
+    private const string Int4Type = "\0\0\0\u0017\0\u0004";
+    private const string TextType = "\0\0\0\u0019\u00ff\u00ff";
 
     private static readonly byte[] s_loginResponse =
     [
@@ -43,11 +43,14 @@ internal sealed class CoresDatabase : ScriptedPeer
     ];
 
     private static readonly byte[] s_statement = Encoding.Latin1.GetBytes(CoresRequests.Statement + '\0');
-    private static readonly byte[] s_clientName = Encoding.Latin1.GetBytes(CoresClient.ApplicationName);
-    private static readonly byte[] s_nameChanged = Message('S', $"application_name\0{CoresClient.ApplicationName}\0");
-    private static readonly byte[] s_ready = Message('Z', "I");
-    private static readonly byte[] s_noColumns = Message('T', "\0\0");
-    private static readonly byte[] s_noRows = Message('C', "SELECT 0\0");
+    private static readonly byte[] s_applicationName = Encoding.Latin1.GetBytes(CoresClient.ApplicationName);
+    private static readonly byte[] s_applicationNameStatus = Message(
+        'S',
+        $"application_name\0{CoresClient.ApplicationName}\0"
+    );
+    private static readonly byte[] s_readyForQuery = Message('Z', "I");
+    private static readonly byte[] s_emptyRowDescription = Message('T', "\0\0");
+    private static readonly byte[] s_noRowsComplete = Message('C', "SELECT 0\0");
 
     /// <summary>The row that reports an empty catalog to dcp.</summary>
     private static readonly byte[] s_emptySchemaRow = Message(
@@ -55,12 +58,16 @@ internal sealed class CoresDatabase : ScriptedPeer
         "\0\u0005\0\0\0\u0001n\0\0\0\u00011\0\0\0\0\0\0\0\u00010\0\0\0\0"
     );
 
-    private static readonly byte[] s_columns = Message(
+    private static readonly byte[] s_rowDescription = Message(
         'T',
-        "\0\u0004" + Column("aid", Int4) + Column("bid", Int4) + Column("abalance", Int4) + Column("filler", Text)
+        "\0\u0004"
+            + Column("aid", Int4Type)
+            + Column("bid", Int4Type)
+            + Column("abalance", Int4Type)
+            + Column("filler", TextType)
     );
 
-    private static readonly byte[] s_row =
+    private static readonly byte[] s_rowAndComplete =
     [
         .. Message('D', "\0\u0004\0\0\0\u0006424242\0\0\0\u00015\0\0\0\u00010\0\0\0\u0054" + new string(' ', 84)),
         .. Message('C', "SELECT 1\0"),
@@ -79,7 +86,7 @@ internal sealed class CoresDatabase : ScriptedPeer
 
     public override ReadOnlyMemory<byte> Respond(ReadOnlySpan<byte> bytes)
     {
-        // The mock's instructions are counted with the pooler's, so the most common request has a fast path.
+        // The mock's CPU instructions are counted with the pooler's, so the most common request has a fast path.
         if (bytes.SequenceEqual(CoresRequests.Query))
             return s_queryResponse;
         if (_isLoggedIn)
@@ -127,15 +134,15 @@ internal sealed class CoresDatabase : ScriptedPeer
                 return s_queryResponse;
             case 'Q' when body.IndexOf("txid_snapshot_xmin"u8) >= 0:
                 Write(s_emptySchemaRow);
-                Write(s_noRows);
-                return s_ready;
+                Write(s_noRowsComplete);
+                return s_readyForQuery;
             case 'Q':
-                Write(s_noColumns);
-                Write(s_noRows);
+                Write(s_emptyRowDescription);
+                Write(s_noRowsComplete);
                 ReportApplicationName(body);
-                return s_ready;
+                return s_readyForQuery;
             case 'P':
-                Prepare(body);
+                HandleParse(body);
                 return "1\0\0\0\u0004"u8;
             case 'B':
                 _portalHasRow = IndexOfStatement(body[ReadFirstString(body).Length..]) >= 0;
@@ -145,21 +152,21 @@ internal sealed class CoresDatabase : ScriptedPeer
             case 'D' when body[0] == 'S':
                 var hasRow = IndexOfStatement(body[1..]) >= 0;
                 Write(hasRow ? "t\0\0\0\n\0\u0001\0\0\0\u0017"u8 : "t\0\0\0\u0006\0\0"u8);
-                return hasRow ? s_columns : s_noColumns;
+                return hasRow ? s_rowDescription : s_emptyRowDescription;
             case 'D':
-                return _portalHasRow ? s_columns : s_noColumns;
+                return _portalHasRow ? s_rowDescription : s_emptyRowDescription;
             case 'E':
-                return _portalHasRow ? s_row : s_noRows;
+                return _portalHasRow ? s_rowAndComplete : s_noRowsComplete;
             case 'C':
                 return "3\0\0\0\u0004"u8;
             case 'S':
-                return s_ready;
+                return s_readyForQuery;
             default:
                 return default;
         }
     }
 
-    private void Prepare(ReadOnlySpan<byte> body)
+    private void HandleParse(ReadOnlySpan<byte> body)
     {
         var name = ReadFirstString(body);
         var index = IndexOfStatement(name);
@@ -192,8 +199,8 @@ internal sealed class CoresDatabase : ScriptedPeer
     /// </summary>
     private void ReportApplicationName(ReadOnlySpan<byte> body)
     {
-        if (body.IndexOf(s_clientName) >= 0)
-            Write(s_nameChanged);
+        if (body.IndexOf(s_applicationName) >= 0)
+            Write(s_applicationNameStatus);
     }
 
     private void Write(ReadOnlySpan<byte> bytes)

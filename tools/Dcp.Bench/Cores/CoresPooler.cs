@@ -28,7 +28,7 @@ internal sealed class CoresPooler : IAsyncDisposable
 
     internal static async Task<CoresPooler> StartAsync(int reactorCount, int poolSize, TimeProvider clock)
     {
-        MemoryTransport transport = new(new MemorySettings { Reactors = reactorCount, Clock = clock });
+        MemoryTransport transport = new(new MemorySettings { ReactorCount = reactorCount, Clock = clock });
         transport.ServeScripted(s_databaseAddress, () => new CoresDatabase());
         transport.StartThreads();
         CoresPooler instance = new(transport, new Pooler(CreateConfig(poolSize), transport, NullLogger.Instance));

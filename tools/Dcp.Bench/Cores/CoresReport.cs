@@ -71,7 +71,7 @@ internal sealed record CoresOptions
     public bool PinsReactors { get; init; }
 
     /// <summary>Measures contention on the pool's lock.</summary>
-    public bool MetersLock { get; init; }
+    public bool MeasuresLock { get; init; }
 
     /// <summary>CPU microseconds of a complete transaction. The model is also computed for this cost.</summary>
     public double? TransactionMicroseconds { get; init; }

@@ -16,23 +16,23 @@ internal sealed record CoresRequests(byte[] First, byte[] Next)
     /// <summary>The query of pgbench -S.</summary>
     internal static readonly byte[] Query = Message('Q', "SELECT abalance FROM pgbench_accounts WHERE aid = 424242;\0");
 
-    private static readonly byte[] s_execute = [.. Message('E', "\0\0\0\0\0"), .. Message('S', "")];
+    private static readonly byte[] s_executeAndSync = [.. Message('E', "\0\0\0\0\0"), .. Message('S', "")];
 
     internal static CoresRequests ForMode(string mode)
     {
-        byte[] unnamed = [.. Parse(""), .. Bind(""), .. Message('D', "P\0"), .. s_execute];
-        byte[] named = [.. Bind("account"), .. s_execute];
+        byte[] unnamedRequest = [.. CreateParse(""), .. CreateBind(""), .. Message('D', "P\0"), .. s_executeAndSync];
+        byte[] namedRequest = [.. CreateBind("account"), .. s_executeAndSync];
         return mode switch
         {
             "simple" => new(Query, Query),
-            "extended" => new(unnamed, unnamed),
-            "prepared" => new([.. Parse("account"), .. named], named),
+            "extended" => new(unnamedRequest, unnamedRequest),
+            "prepared" => new([.. CreateParse("account"), .. namedRequest], namedRequest),
             _ => throw new ArgumentOutOfRangeException(nameof(mode)),
         };
     }
 
-    private static byte[] Parse(string name) => Message('P', $"{name}\0{Statement}\0\0\0");
+    private static byte[] CreateParse(string name) => Message('P', $"{name}\0{Statement}\0\0\0");
 
     /// <summary>One parameter, and everything in text format.</summary>
-    private static byte[] Bind(string name) => Message('B', $"\0{name}\0\0\0\0\u0001\0\0\0\u0006424242\0\0");
+    private static byte[] CreateBind(string name) => Message('B', $"\0{name}\0\0\0\0\u0001\0\0\0\u0006424242\0\0");
 }

@@ -25,7 +25,7 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
                 options.Reactors,
                 options.Rounds,
                 (reactors, _) => MeasureAsync(clients, reactors),
-                warmsUp: false
+                hasWarmUpRound: false
             );
             series.AddRange(
                 options.Reactors.Zip(samples, (reactors, rounds) => new CoresSeries(clients, reactors, rounds))
@@ -40,7 +40,7 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
             options.Rounds,
             options.Seconds,
             options.PinsReactors,
-            options.MetersLock,
+            options.MeasuresLock,
             series
         )
         {
@@ -80,26 +80,26 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
             pooler.Connect(new CoresClient(requests));
         await Task.Delay(s_warmUp, run.Cancellation);
         var pool = pooler.OnlyPool;
-        var meter = options.MetersLock ? pool.StartLockMeter() : null;
+        var meter = options.MeasuresLock ? pool.StartLockMeter() : null;
         var before = ReadCounters(transport, pool);
         await Task.Delay(TimeSpan.FromSeconds(options.Seconds), run.Cancellation);
         var after = ReadCounters(transport, pool);
 
         var elapsed = after.Time - before.Time;
         var cpuTime = after.Cpu - before.Cpu;
-        double completed = after.Transactions - before.Transactions;
-        if (completed == 0)
+        double transactions = after.Transactions - before.Transactions;
+        if (transactions == 0)
             throw new BenchException("no transactions completed");
-        var holds = Math.Max(meter?.HoldCount ?? 0, 1);
+        var holdCount = Math.Max(meter?.HoldCount ?? 0, 1);
         return new CoresSample(
-            completed / elapsed,
-            completed / cpuTime,
+            transactions / elapsed,
+            transactions / cpuTime,
             cpuTime / elapsed,
-            (after.Moves - before.Moves) / completed,
-            (after.Allocated - before.Allocated) / completed,
-            (meter?.HoldCount ?? 0) / completed,
-            (double)(meter?.ContendedCount ?? 0) / holds,
-            (double)(meter?.TotalNanoseconds ?? 0) / holds,
+            (after.Moves - before.Moves) / transactions,
+            (after.Allocated - before.Allocated) / transactions,
+            (meter?.HoldCount ?? 0) / transactions,
+            (double)(meter?.ContendedCount ?? 0) / holdCount,
+            (double)(meter?.TotalNanoseconds ?? 0) / holdCount,
             meter?.Quantile(0.5) ?? 0,
             meter?.Quantile(0.99) ?? 0,
             meter?.MaxNanoseconds ?? 0
@@ -124,8 +124,8 @@ internal sealed class CoresRunner(CoresOptions options, BenchRun run)
     }
 
     /// <summary>
-    /// A stopped clock. With a real one, a busy machine would inflate the count: whenever the process is descheduled,
-    /// server connections appear to have been idle and are checked.
+    /// A stopped clock. With a real one, a busy machine would inflate the instruction count: whenever the process is
+    /// descheduled, server connections appear to have been idle and are checked.
     /// </summary>
     private sealed class StoppedClock : TimeProvider
     {

@@ -18,8 +18,8 @@ internal static class BestTime
             string[] command = [.. program.WriteFiles(directory, FreePort.Find())];
             return await MeasureBestAsync(async () =>
             {
-                var (code, _, error) = await ExternalProgram.RunAsync(new(command[0], command[1..]), cancellation);
-                if (code != 0)
+                var (exitCode, _, error) = await ExternalProgram.RunAsync(new(command[0], command[1..]), cancellation);
+                if (exitCode != 0)
                     throw new BenchException($"dcp {command[^2]} failed: {error.Trim()}");
             });
         }

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Dcp.Bench.Growth;
 
-/// <summary>Times <c>dcp check</c> and RELOAD with many databases and as many users.</summary>
+/// <summary>Times <c>dcp check</c> and RELOAD with many databases and an equal number of users.</summary>
 internal sealed class ConfigCase(int size) : IGrowthCase
 {
     private const string AdminUser = "admin";
@@ -15,17 +15,17 @@ internal sealed class ConfigCase(int size) : IGrowthCase
     public async Task<double[]> MeasureAsync(int size, CancellationToken cancellation)
     {
         StringBuilder entries = new("[databases]\n");
-        StringBuilder secrets = new($"\"{AdminUser}\" \"\"\n");
+        StringBuilder authFile = new($"\"{AdminUser}\" \"\"\n");
         for (var i = 0; i < size; i++)
             entries.Append($"app{i} = host=127.0.0.1 port=1 pool_size=5\n");
         entries.Append("[users]\n");
         for (var i = 0; i < size; i++)
         {
             entries.Append($"user{i} = pool_size=5\n");
-            secrets.Append($"\"user{i}\" \"secret{i}\"\n");
+            authFile.Append($"\"user{i}\" \"secret{i}\"\n");
         }
 
-        var program = GrowthPooler.Configure(entries.ToString(), AdminUser, secrets.ToString());
+        var program = GrowthPooler.Configure(entries.ToString(), AdminUser, authFile.ToString());
         var checkMs = await BestTime.MeasureCommandAsync(
             program with
             {

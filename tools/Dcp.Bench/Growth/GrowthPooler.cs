@@ -21,15 +21,15 @@ internal sealed class GrowthPooler : IAsyncDisposable
     internal double CpuMs => _target.ReadCpuMicroseconds() / 1000;
 
     /// <summary>Starts dcp in front of a scratch PostgreSQL.</summary>
-    /// <param name="name">Name of the database entry.</param>
+    /// <param name="databaseName">Name of the database entry.</param>
     internal static Task<GrowthPooler> StartAsync(
         ScratchPostgres postgres,
-        string name,
+        string databaseName,
         CancellationToken cancellation
     ) =>
         StartAsync(
             Configure(
-                $"[databases]\n{name} = host={postgres.Host} port={postgres.Port} dbname={postgres.Database}",
+                $"[databases]\n{databaseName} = host={postgres.Host} port={postgres.Port} dbname={postgres.Database}",
                 postgres.User,
                 $"\"{postgres.User}\" \"{postgres.UserPassword}\"\n"
             ),
@@ -58,9 +58,9 @@ internal sealed class GrowthPooler : IAsyncDisposable
 
     /// <param name="entries">The [databases] section and any other sections.</param>
     /// <param name="user">The admin console user.</param>
-    /// <param name="secrets">Lines of auth_file.</param>
-    internal static BenchProgram Configure(string entries, string user, string secrets) =>
-        DcpExecutable.Serve(
+    /// <param name="authFile">Lines of auth_file.</param>
+    internal static BenchProgram Configure(string entries, string user, string authFile) =>
+        DcpExecutable.CreateServeProgram(
             (
                 "bench.ini",
                 $$"""
@@ -80,7 +80,7 @@ internal sealed class GrowthPooler : IAsyncDisposable
 
                 """
             ),
-            ("userlist.txt", secrets)
+            ("userlist.txt", authFile)
         );
 
     public ValueTask DisposeAsync() => _processes.DisposeAsync();
@@ -119,14 +119,14 @@ internal sealed class GrowthPooler : IAsyncDisposable
     ) => BestTime.MeasureBestAsync(Rounds, async () =>
         {
             double maxWait = 0;
-            var background = backgroundAsync();
-            while (!background.IsCompleted)
+            var backgroundTask = backgroundAsync();
+            while (!backgroundTask.IsCompleted)
             {
                 var elapsed = await BestTime.MeasureOnceAsync(() => client.QueryAsync("select 1", cancellation));
                 maxWait = Math.Max(maxWait, elapsed);
             }
 
-            await background;
+            await backgroundTask;
             return maxWait;
         });
 

@@ -15,7 +15,7 @@ internal sealed class GrowthRunner(GrowthOptions options, BenchRun run)
         var sizeDivisor = options.IsQuick ? 10 : 1;
         IGrowthCase[] cases =
         [
-            new FallbackCase(postgres, 50 / sizeDivisor),
+            new FallbackDatabaseCase(postgres, 50 / sizeDivisor),
             new ConfigCase(100 / sizeDivisor),
             new PipelineCase(postgres, PipelineKind.Queries, 1000 / sizeDivisor),
             new PipelineCase(postgres, PipelineKind.Parses, 1000 / sizeDivisor),

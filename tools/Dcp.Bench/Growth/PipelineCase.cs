@@ -34,25 +34,25 @@ internal sealed class PipelineCase(ScratchPostgres postgres, PipelineKind kind, 
         await using var pooler = await GrowthPooler.StartAsync(postgres, "app", cancellation);
         using var otherClient = await pooler.ConnectAsync("app", cancellation);
         await otherClient.QueryAsync("select 1", cancellation);
-        await SendAsync(pooler, 1, cancellation);
+        await RunPipelineAsync(pooler, 1, cancellation);
         var repeats = BaseSize * GrowthRunner.SizeFactors[^1] / size;
-        double cpu = 0;
+        double totalCpuMs = 0;
         for (var i = 0; i < repeats; i++)
         {
             var cpuBefore = pooler.CpuMs;
-            await SendAsync(pooler, size, cancellation);
-            cpu += pooler.CpuMs - cpuBefore;
+            await RunPipelineAsync(pooler, size, cancellation);
+            totalCpuMs += pooler.CpuMs - cpuBefore;
         }
 
         var maxWaitMs = await GrowthPooler.MeasureMaxWaitAsync(
             otherClient,
-            () => Task.Run(() => SendAsync(pooler, size, cancellation), cancellation),
+            () => Task.Run(() => RunPipelineAsync(pooler, size, cancellation), cancellation),
             cancellation
         );
-        return [cpu / repeats, maxWaitMs];
+        return [totalCpuMs / repeats, maxWaitMs];
     }
 
-    private async Task SendAsync(GrowthPooler pooler, int size, CancellationToken cancellation)
+    private async Task RunPipelineAsync(GrowthPooler pooler, int size, CancellationToken cancellation)
     {
         // Use a statement that no server connection has prepared, so that all responses queue behind the first Parse.
         var sql = $"select {++_pipelineCount}";
@@ -68,13 +68,13 @@ internal sealed class PipelineCase(ScratchPostgres postgres, PipelineKind kind, 
         if (kind == PipelineKind.Parses)
             FrontendMessages.WriteSync(output);
         await using var stream = await pooler.OpenStreamAsync("app", cancellation);
-        var readTask = ReadAsync(stream, kind == PipelineKind.Queries ? size : 1, cancellation);
+        var readTask = ReadResponsesAsync(stream, kind == PipelineKind.Queries ? size : 1, cancellation);
         await stream.WriteAsync(output.WrittenMemory, cancellation);
         await readTask;
     }
 
     /// <summary>Reads until the given number of ReadyForQuery messages has arrived.</summary>
-    private static async Task ReadAsync(Stream stream, int readyCount, CancellationToken cancellation)
+    private static async Task ReadResponsesAsync(Stream stream, int readyCount, CancellationToken cancellation)
     {
         var buffer = new byte[64 * 1024];
         var buffered = 0;

@@ -18,7 +18,7 @@ internal sealed class IdleRunner(BenchOptions options, BenchRun run)
             options.Targets,
             options.Rounds,
             (name, _) => MeasureAsync(name, clients),
-            warmsUp: false
+            hasWarmUpRound: false
         );
         return new IdleReport(
             run.Started,
@@ -44,14 +44,14 @@ internal sealed class IdleRunner(BenchOptions options, BenchRun run)
         // The first client triggers the creation of the pool and other one-time allocations.
         await using var firstClient = await OpenAsync(1);
         await Task.Delay(SettleTime, run.Cancellation);
-        var emptyBytes = ReadMemory(target);
+        var baselineBytes = ReadMemory(target);
         await using var clients = await OpenAsync(clientCount);
         await Task.Delay(SettleTime, run.Cancellation);
         return new IdleSample(
             target.Version,
             target.StartMs ?? 0,
-            emptyBytes,
-            (ReadMemory(target) - emptyBytes) / clientCount
+            baselineBytes,
+            (ReadMemory(target) - baselineBytes) / clientCount
         );
 
         Task<BenchClients> OpenAsync(int connectionCount) =>
@@ -59,6 +59,6 @@ internal sealed class IdleRunner(BenchOptions options, BenchRun run)
     }
 
     private double ReadMemory(BenchTarget target) =>
-        _proc.ProportionalMemory(target.Pid!.Value)
+        _proc.ReadPssBytes(target.Pid!.Value)
         ?? throw new BenchException($"could not read the memory usage of {target.Name}");
 }

@@ -8,11 +8,11 @@ namespace Dcp.Bench.Overload;
 internal static class OverloadChart
 {
     private const int Width = 640;
-    private const int Height = 250;
+    private const int PanelHeight = 250;
     private const int Left = 48;
     private const int Right = Width - 76;
     private const int Top = 62;
-    private const int Bottom = Height - 36;
+    private const int Bottom = PanelHeight - 36;
 
     private const string Style = """
         <style>
@@ -28,14 +28,14 @@ internal static class OverloadChart
     internal static string Draw(OverloadReport report)
     {
         var panels = report.Results.GroupBy(result => (result.Case, result.Load)).ToList();
-        var height = Height * panels.Count;
+        var height = PanelHeight * panels.Count;
         StringBuilder svg = new();
         Add(svg, $"<svg xmlns='http://www.w3.org/2000/svg' width='{Width}' viewBox='0 0 {Width} {height}' role='img'>");
         Add(svg, $"<title>Goodput under overload, in responses per second</title>{Style}");
         Add(svg, $"<rect width='{Width}' height='{height}' fill='#fff'/>");
-        foreach (var (number, panel) in panels.Index())
+        foreach (var (index, panel) in panels.Index())
         {
-            Add(svg, $"<g transform='translate(0 {number * Height})'>");
+            Add(svg, $"<g transform='translate(0 {index * PanelHeight})'>");
             Add(
                 svg,
                 $"<text class='title' x='{Left}' y='22'>Goodput/s at {panel.Key.Load}x load ({panel.Key.Case})</text>"
@@ -51,11 +51,14 @@ internal static class OverloadChart
     {
         var (options, capacity) = (report.Options, report.Capacity);
         var maxValue = Math.Max(capacity * 1.1, results.Max(result => result.Useful.Max()));
-        var (from, to) = (X(OverloadOptions.LeadInSeconds), X(options.End));
-        Add(svg, $"<rect x='{from:0.#}' y='{Top}' width='{to - from:0.#}' height='{Bottom - Top}' fill='#f1f3f6'/>");
+        var (overloadLeft, overloadRight) = (X(OverloadOptions.LeadInSeconds), X(options.End));
         Add(
             svg,
-            $"<text x='{(from + to) / 2:0.#}' y='{Bottom + 22}' text-anchor='middle'>overload for {options.Seconds} s</text>"
+            $"<rect x='{overloadLeft:0.#}' y='{Top}' width='{overloadRight - overloadLeft:0.#}' height='{Bottom - Top}' fill='#f1f3f6'/>"
+        );
+        Add(
+            svg,
+            $"<text x='{(overloadLeft + overloadRight) / 2:0.#}' y='{Bottom + 22}' text-anchor='middle'>overload for {options.Seconds} s</text>"
         );
         Add(svg, $"<text x='{Right}' y='{Bottom + 22}' text-anchor='end'>then half capacity</text>");
         foreach (var value in (double[])[0, capacity / 2, capacity])
@@ -65,7 +68,7 @@ internal static class OverloadChart
         }
 
         Add(svg, $"<text x='{Right + 8}' y='{Y(capacity) + 5:0.#}'>capacity</text>");
-        foreach (var (number, result) in results.Index())
+        foreach (var (index, result) in results.Index())
         {
             var points = result.Useful.Select(
                 (count, second) => string.Create(CultureInfo.InvariantCulture, $"{X(second + 0.5):0.#},{Y(count):0.#}")
@@ -74,7 +77,7 @@ internal static class OverloadChart
             Add(svg, $"<polyline class='{result.Target}' points='{string.Join(' ', points)}'/>");
             Add(
                 svg,
-                $"<text class='{result.Target}' x='{Left + (number * 260)}' y='46'>{name}: {result.UsefulRate:0}</text>"
+                $"<text class='{result.Target}' x='{Left + (index * 260)}' y='46'>{name}: {result.UsefulRate:0}</text>"
             );
         }
 

@@ -20,15 +20,15 @@ internal sealed class OverloadJobs(
     private const double NormalLoad = 0.5;
 
     /// <summary>Seconds between attempts.</summary>
-    private const double RetryDelay = 0.05;
+    private const double RetryDelaySeconds = 0.05;
 
     /// <summary>Seconds allowed for a cancel request and the response, before the client disconnects.</summary>
-    private const double CancelTimeout = 2;
+    private const double CancelTimeoutSeconds = 2;
 
     private readonly Stack<OverloadClient> _idleClients = new();
     private readonly int[] _goodput = new int[options.Length];
     private readonly List<double> _scheduleLags = [];
-    private long _start;
+    private long _startedAt;
 
     /// <summary>Goodput for each second: responses that arrived before the client timed out.</summary>
     internal IReadOnlyList<int> Goodput => _goodput;
@@ -38,7 +38,7 @@ internal sealed class OverloadJobs(
 
     internal double ScheduleLagP99Ms => _scheduleLags.Order().ElementAtOrDefault(_scheduleLags.Count * 99 / 100) * 1000;
 
-    private double ElapsedSeconds => reactor.Clock.GetElapsedTime(_start).TotalSeconds;
+    private double ElapsedSeconds => reactor.Clock.GetElapsedTime(_startedAt).TotalSeconds;
 
     /// <summary>Runs normal load, overload, then normal load again. Unfinished jobs are dropped.</summary>
     /// <param name="load">The overload, as a multiple of capacity.</param>
@@ -52,22 +52,22 @@ internal sealed class OverloadJobs(
         );
         List<Task> jobs = [];
         Random random = new(1);
-        _start = reactor.Clock.GetTimestamp();
-        for (var due = 0.0; due < options.Length && !cancellation.IsCancellationRequested; )
+        _startedAt = reactor.Clock.GetTimestamp();
+        for (var dueSecond = 0.0; dueSecond < options.Length && !cancellation.IsCancellationRequested; )
         {
-            if (due > ElapsedSeconds)
-                await DelayAsync(due - ElapsedSeconds);
-            _scheduleLags.Add(Math.Max(0, ElapsedSeconds - due));
+            if (dueSecond > ElapsedSeconds)
+                await DelayAsync(dueSecond - ElapsedSeconds);
+            _scheduleLags.Add(Math.Max(0, ElapsedSeconds - dueSecond));
             jobs.Add(
                 RunAsync(
-                    overloadCase.Timeouts[random.Next(overloadCase.Timeouts.Length)],
+                    overloadCase.TimeoutsSeconds[random.Next(overloadCase.TimeoutsSeconds.Length)],
                     random.NextDouble() < overloadCase.CancelFraction
                 )
             );
             var rate =
-                OverloadCase.JobsPerSecond
-                * (due >= OverloadOptions.LeadInSeconds && due < options.End ? load : NormalLoad);
-            due -= Math.Log(1 - random.NextDouble()) / rate;
+                OverloadCase.CapacityPerSecond
+                * (dueSecond >= OverloadOptions.LeadInSeconds && dueSecond < options.End ? load : NormalLoad);
+            dueSecond -= Math.Log(1 - random.NextDouble()) / rate;
         }
 
         await Task.WhenAll(jobs);
@@ -80,19 +80,19 @@ internal sealed class OverloadJobs(
     {
         for (
             var attemptsLeft = options.Attempts;
-            attemptsLeft > 0 && ElapsedSeconds < options.Length && !await TryRunAsync(timeout, sendsCancel);
+            attemptsLeft > 0 && ElapsedSeconds < options.Length && !await TryAttemptAsync(timeout, sendsCancel);
             attemptsLeft--
         )
-            await DelayAsync(RetryDelay);
+            await DelayAsync(RetryDelaySeconds);
     }
 
-    private async Task<bool> TryRunAsync(double timeout, bool sendsCancel)
+    private async Task<bool> TryAttemptAsync(double timeout, bool sendsCancel)
     {
         var expiresAt = GetDeadline(timeout);
-        while (_idleClients.TryPeek(out var last) && !last.IsAlive)
+        while (_idleClients.TryPeek(out var lastClient) && !lastClient.IsAlive)
             _idleClients.Pop().Close();
-        var client = _idleClients.TryPop(out var idle)
-            ? idle
+        var client = _idleClients.TryPop(out var idleClient)
+            ? idleClient
             : await OverloadClient.LogInAsync(reactor, poolerAddress, startupParameters, expiresAt);
         bool? succeeded = client is not null;
         for (var i = 0; i < overloadCase.Statements.Length && succeeded == true; i++)
@@ -111,7 +111,7 @@ internal sealed class OverloadJobs(
     /// <summary>Keeps a connection for the next job if it can be made idle, and closes it otherwise.</summary>
     private async Task RecycleAsync(OverloadClient client, bool hasResponse, bool sendsCancel)
     {
-        var expiresAt = GetDeadline(CancelTimeout);
+        var expiresAt = GetDeadline(CancelTimeoutSeconds);
         var isIdle =
             (hasResponse || (sendsCancel && await client.CancelAsync(poolerAddress, expiresAt))) && client.IsAlive;
         if (isIdle && (!client.IsInTransaction || await client.QueryAsync("rollback", expiresAt) == true))
@@ -122,7 +122,8 @@ internal sealed class OverloadJobs(
 
     /// <summary>The timestamp the given number of seconds from now, capped at the end of the run.</summary>
     private long GetDeadline(double seconds) =>
-        _start + reactor.ToTicks(TimeSpan.FromSeconds(Math.Min(ElapsedSeconds + seconds, options.Length + RetryDelay)));
+        _startedAt
+        + reactor.ToTicks(TimeSpan.FromSeconds(Math.Min(ElapsedSeconds + seconds, options.Length + RetryDelaySeconds)));
 
     private Task DelayAsync(double seconds)
     {

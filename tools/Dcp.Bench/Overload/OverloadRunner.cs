@@ -53,7 +53,9 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
             foreach (var load in options.Loads)
             {
                 foreach (
-                    var program in programs.Where(item => overloadCase.Reactors == 1 || item.Name == BenchOptions.Dcp)
+                    var program in programs.Where(item =>
+                        overloadCase.ReactorCount == 1 || item.Name == BenchOptions.Dcp
+                    )
                 )
                     results.Add(
                         await MeasureAsync(
@@ -67,7 +69,7 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
             }
         }
 
-        return new OverloadReport(run.Started, run.Machine, options, OverloadCase.JobsPerSecond, results);
+        return new OverloadReport(run.Started, run.Machine, options, OverloadCase.CapacityPerSecond, results);
     }
 
     private static IPEndPoint GetAddress(ScratchPostgres postgres, int port) =>
@@ -78,7 +80,7 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
         if (program.Name != BenchOptions.Dcp)
             return program;
         var (name, text) = program.Files[0];
-        var settings = $"reactors = {overloadCase.Reactors}\nqueue_timeout = {options.QueueTimeout ?? 0}ms\n";
+        var settings = $"reactors = {overloadCase.ReactorCount}\nqueue_timeout = {options.QueueTimeout ?? 0}ms\n";
         return program with { Files = [(name, text + settings), .. program.Files.Skip(1)] };
     }
 
@@ -90,24 +92,28 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
         SimpleQueryClient monitorClient
     )
     {
-        var where = $"WHERE datname = '{postgres.Database}'";
-        var countSql = $"SELECT count(*) FROM pg_stat_activity {where} AND backend_type = 'client backend'";
+        var whereClause = $"WHERE datname = '{postgres.Database}'";
+        var countSql = $"SELECT count(*) FROM pg_stat_activity {whereClause} AND backend_type = 'client backend'";
         var sessionsBefore = await CountSessionsAsync();
         OverloadJobs jobs;
-        var peakActive = 0L;
+        var peakActiveCount = 0L;
         await using (BenchProcesses processes = new())
         {
             var target = await processes.StartAsync(program, run.Cancellation);
             await using var transport = TransportFactory.Create(new TransportSettings { ReactorCount = 1 });
-            KeyValuePair<string, string>[] login = [new("user", postgres.User), new("database", postgres.Database)];
-            jobs = new(transport.Reactors[0], GetAddress(postgres, target.Port), login, overloadCase, options);
-            TaskCompletionSource<Task> started = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            transport.Reactors[0].Post(() => started.SetResult(jobs.RunAsync(load, run.Cancellation)));
-            var jobsTask = await started.Task;
+            KeyValuePair<string, string>[] parameters =
+            [
+                new("user", postgres.User),
+                new("database", postgres.Database),
+            ];
+            jobs = new(transport.Reactors[0], GetAddress(postgres, target.Port), parameters, overloadCase, options);
+            TaskCompletionSource<Task> jobsStarted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            transport.Reactors[0].Post(() => jobsStarted.SetResult(jobs.RunAsync(load, run.Cancellation)));
+            var jobsTask = await jobsStarted.Task;
             while (
                 await Task.WhenAny(jobsTask, Task.Delay(s_pollInterval, run.Time, CancellationToken.None)) != jobsTask
             )
-                peakActive = Math.Max(peakActive, await QueryNumberAsync($"{countSql} AND state = 'active'"));
+                peakActiveCount = Math.Max(peakActiveCount, await QueryNumberAsync($"{countSql} AND state = 'active'"));
             await jobsTask;
         }
 
@@ -123,7 +129,7 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
                 .Average(),
             jobs.LastFailureSecond > options.Length - 0.5 ? null : Math.Max(0, jobs.LastFailureSecond - options.End),
             await CountSessionsAsync() - sessionsBefore,
-            (int)peakActive,
+            (int)peakActiveCount,
             jobs.ScheduleLagP99Ms
         );
         run.ReportProgress($"{overloadCase.Name}, {load}x capacity: {program.Name}, goodput {result.UsefulRate:0}/s");
@@ -134,7 +140,7 @@ internal sealed class OverloadRunner(OverloadOptions options, BenchRun run)
         {
             while (await QueryNumberAsync(countSql) > 0)
                 await Task.Delay(s_pollInterval / 4, run.Time, run.Cancellation);
-            return await QueryNumberAsync($"SELECT sessions FROM pg_stat_database {where}");
+            return await QueryNumberAsync($"SELECT sessions FROM pg_stat_database {whereClause}");
         }
 
         async Task<long> QueryNumberAsync(string sql) =>

@@ -6,23 +6,23 @@ namespace Dcp.Lab.Drill;
 /// <summary>
 /// A client that connects every 20 ms, regardless of the result of its last attempt, and runs one query. Any thread.
 /// </summary>
-internal sealed class ConnectProbe(SimpleQuerySettings pooler, TimeProvider clock)
+internal sealed class ConnectProbe(SimpleQuerySettings poolerSettings, TimeProvider clock)
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(20);
 
     private readonly Lock _gate = new();
     private TimeSpan _timeout = DrillPlan.DefaultConnectTimeout;
 
-    internal GapTimer Successes { get; } = new(clock);
+    internal GapTimer SuccessGaps { get; } = new(clock);
 
     internal string? LastError { get; private set; }
 
     /// <param name="timeout">The timeout for each attempt.</param>
-    internal void Begin(TimeSpan timeout)
+    internal void BeginMeasurement(TimeSpan timeout)
     {
         lock (_gate)
             _timeout = timeout;
-        Successes.Reset();
+        SuccessGaps.Reset();
         LastError = null;
     }
 
@@ -41,9 +41,9 @@ internal sealed class ConnectProbe(SimpleQuerySettings pooler, TimeProvider cloc
         using CancellationTokenSource timeoutSource = new(timeout, clock);
         try
         {
-            using var client = await SimpleQueryClient.ConnectAsync(pooler, timeoutSource.Token);
+            using var client = await SimpleQueryClient.ConnectAsync(poolerSettings, timeoutSource.Token);
             await client.QueryAsync("select 1", timeoutSource.Token);
-            Successes.RecordSuccess();
+            SuccessGaps.RecordSuccess();
         }
         catch (Exception e)
             when (e is SocketException or IOException or ServerErrorException or OperationCanceledException)

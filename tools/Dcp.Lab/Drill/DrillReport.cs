@@ -3,7 +3,10 @@ using System.Text.Json.Serialization;
 
 namespace Dcp.Lab.Drill;
 
-/// <summary>The results of a drill.</summary>
+/// <summary>
+/// The results of a drill. <c>TokenMs</c> is Corosync's token timeout, and <c>Load</c> is the number of CPU-bound
+/// background processes.
+/// </summary>
 internal sealed record DrillReport(
     int Nodes,
     int TokenMs,
@@ -20,18 +23,22 @@ internal sealed record DrillReport(
         text.Append($"{Nodes} hosts, token {TokenMs} ms, {Load} background load processes\n\n");
         text.Append("                                ms without a connection\n");
         text.Append("fault                  rounds      min   median      max  rows lost  duplicate ARPs\n");
-        foreach (var line in Summary)
+        foreach (var summary in Summary)
         {
-            text.Append($"{line.Fault, -22} {line.Rounds, 6} {line.MinMs, 8:0} {line.MedianMs, 8:0} {line.MaxMs, 8:0}");
-            text.Append($" {line.RowsLost, 10} {line.DoubleAnswers, 15}\n");
+            text.Append(
+                $"{summary.Fault, -22} {summary.Rounds, 6} {summary.MinMs, 8:0} {summary.MedianMs, 8:0} {summary.MaxMs, 8:0}"
+            );
+            text.Append($" {summary.RowsLost, 10} {summary.DoubleAnswers, 15}\n");
         }
 
         text.Append("\n                                    ms without a commit    errors at\n");
         text.Append("fault                              min   median      max    connect  BEGIN  statement  COMMIT\n");
-        foreach (var line in Summary)
+        foreach (var summary in Summary)
         {
-            var (connect, begin, statement, commit) = line.Errors;
-            text.Append($"{line.Fault, -29} {line.MinStallMs, 8:0} {line.MedianStallMs, 8:0} {line.MaxStallMs, 8:0}");
+            var (connect, begin, statement, commit) = summary.Errors;
+            text.Append(
+                $"{summary.Fault, -29} {summary.MinStallMs, 8:0} {summary.MedianStallMs, 8:0} {summary.MaxStallMs, 8:0}"
+            );
             text.Append($" {connect, 10} {begin, 6} {statement, 10} {commit, 7}\n");
         }
 

@@ -15,7 +15,7 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
     private static readonly TimeSpan s_recoveryTimeout = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan s_restartTimeout = TimeSpan.FromMinutes(4);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan s_minSuccessAge = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan s_maxSuccessAgeFloor = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_failoverClientTimeout = TimeSpan.FromSeconds(5);
 
     // While dcp holds a request, a client that timed out early would only hide the outcome of its transaction.
@@ -38,14 +38,14 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
         CorosyncTiming.For(hosts.Info.Nodes, hosts.Info.TokenMs).DetectionTime + TimeSpan.FromSeconds(8);
 
     /// <summary>Maximum age of a success that still proves the outage is over.</summary>
-    private TimeSpan MaxSuccessAge => TimeSpan.FromTicks(Math.Max(s_minSuccessAge.Ticks, _connectTimeout.Ticks));
+    private TimeSpan MaxSuccessAge => TimeSpan.FromTicks(Math.Max(s_maxSuccessAgeFloor.Ticks, _connectTimeout.Ticks));
 
     internal async Task RunAsync(DrillPlan plan, CancellationToken cancellation)
     {
         _busyProcessCount = plan.BusyProcessCount;
         await hosts.Database.RestoreStandbyAsync(cancellation);
-        await using var probe = await ProbeClient.StartAsync(hosts, plan.Port);
-        await using var busy = await BusyLoad.StartAsync(hosts.Lab, plan.BusyProcessCount);
+        await using var probe = await ProbeController.StartAsync(hosts, plan.Port);
+        await using var busyLoad = await BusyLoad.StartAsync(hosts.Lab, plan.BusyProcessCount);
         _connectTimeout = plan.ConnectTimeout;
         for (var i = 0; i < plan.RoundCount; i++)
         {
@@ -61,54 +61,61 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
         }
     }
 
-    private async Task<DrillRound> RunRoundAsync(ProbeClient probe, DrillFault fault, CancellationToken cancellation)
+    private async Task<DrillRound> RunRoundAsync(
+        ProbeController probe,
+        DrillFault fault,
+        CancellationToken cancellation
+    )
     {
         await hosts.WaitUntilStableAsync(s_settleTimeout, cancellation);
-        var host = hosts.GetVipHolders()[0];
-        var target = IsDatabaseFault(fault) ? hosts.Database.Primary : host;
-        var timeout = IsPlanned(fault) || IsDatabaseFault(fault) ? s_waitingClientTimeout : s_failoverClientTimeout;
-        await probe.BeginAsync(_connectTimeout, timeout);
-        await WaitForSuccessAsync(probe, cancellation);
+        var vipHolder = hosts.GetVipHolders()[0];
+        var faultHost = IsDatabaseFault(fault) ? hosts.Database.Primary : vipHolder;
+        var transactionTimeout =
+            IsPlanned(fault) || IsDatabaseFault(fault) ? s_waitingClientTimeout : s_failoverClientTimeout;
+        await probe.BeginMeasurementAsync(_connectTimeout, transactionTimeout);
+        await WaitForSteadyConnectsAsync(probe, cancellation);
         await WaitForCommitAsync(probe, cancellation);
         var fencingCountBefore = FenceEvent.Read(hosts.Lab).Count;
-        await probe.BeginAsync(_connectTimeout, timeout);
+        await probe.BeginMeasurementAsync(_connectTimeout, transactionTimeout);
         List<string> violations = [];
         List<string> failures = [];
-        bool isServed;
+        bool canConnect;
         bool hasCommitted;
         ProbeReport outageReport;
 
         // A lab node boots in a second and then resets its old connections, which would release their locks too early.
-        using (CreateFlag(hosts.Lab.DelayBootFile))
+        using (CreateFlagFile(hosts.Lab.DelayBootFile))
         {
             if (fault == DrillFault.FencingRefused)
-                await IsolateUnfencedAsync(probe, host, violations, cancellation);
+                await IsolateUnfencedAsync(probe, vipHolder, violations, cancellation);
             else
-                await TryStepAsync(() => InjectAsync(fault, host, cancellation), failures);
-            isServed = await TryStepAsync(() => WaitForSuccessAsync(probe, cancellation), failures);
-            hasCommitted = isServed && await TryStepAsync(() => WaitForCommitAsync(probe, cancellation), failures);
-            outageReport = await probe.ReportAsync();
+                await TryStepAsync(() => InjectAsync(fault, vipHolder, cancellation), failures);
+            canConnect = await TryStepAsync(() => WaitForSteadyConnectsAsync(probe, cancellation), failures);
+            hasCommitted = canConnect && await TryStepAsync(() => WaitForCommitAsync(probe, cancellation), failures);
+            outageReport = await probe.GetReportAsync();
         }
 
         if (!hasCommitted)
-            await TryStepAsync(() => hosts.Database.DisconnectAsync(host, cancellation), failures);
+            await TryStepAsync(() => hosts.Database.TerminateBackendsAsync(vipHolder, cancellation), failures);
         if (fault is DrillFault.DatabaseUnreachable)
-            await LabFaults.RepairAsync(host);
+            await LabFaults.RepairAsync(vipHolder);
         await hosts.Database.RestoreStandbyAsync(cancellation);
         var isRecovered =
-            (isServed && await TryStepAsync(() => hosts.WaitUntilStableAsync(s_settleTimeout, cancellation), failures))
-            || await TryStepAsync(() => RepairAsync(host, cancellation), failures);
+            (
+                canConnect
+                && await TryStepAsync(() => hosts.WaitUntilStableAsync(s_settleTimeout, cancellation), failures)
+            ) || await TryStepAsync(() => RepairAsync(vipHolder, cancellation), failures);
 
-        var finalReport = await probe.ReportLostRowsAsync(hosts.Database);
+        var finalReport = await probe.GetFinalReportAsync(hosts.Database);
         IReadOnlyList<FenceEvent> fencings =
         [
             .. FenceEvent.Read(hosts.Lab).Skip(fencingCountBefore).Where(fencing => fencing.WasExecuted),
         ];
-        CheckGuarantees(fault, host, outageReport, finalReport, fencings, violations);
+        CheckGuarantees(fault, vipHolder, outageReport, finalReport, fencings, violations);
         return new DrillRound
         {
             Fault = DrillFaultNames.GetName(fault),
-            Host = target.Name,
+            Host = faultHost.Name,
             OutageMs = outageReport.LongestGapMs,
             StallMs = outageReport.LongestStallMs,
             Committed = finalReport.Committed,
@@ -123,7 +130,7 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
     }
 
     /// <summary>Creates an empty file that exists until the result is disposed.</summary>
-    private static FileStream CreateFlag(string path) => File.Create(path, 1, FileOptions.DeleteOnClose);
+    private static FileStream CreateFlagFile(string path) => File.Create(path, 1, FileOptions.DeleteOnClose);
 
     /// <summary>Returns false if the step fails. The failure is recorded, and the drill continues.</summary>
     private static async Task<bool> TryStepAsync(Func<Task> step, List<string> failures)
@@ -159,13 +166,13 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
                 await _faults.MoveAsync(null, cancellation);
                 break;
             case DrillFault.DcpRestarted:
-                var restart = await host.RunAsync(
+                var restartResult = await host.RunAsync(
                     [.. SelfCommand.Arguments, "cluster", "restart"],
                     s_restartTimeout,
                     cancellation
                 );
-                if (!restart.Ok)
-                    throw new ClusterException(restart.ErrorMessage);
+                if (!restartResult.Ok)
+                    throw new ClusterException(restartResult.ErrorMessage);
                 break;
             case DrillFault.DcpKilled:
                 await LabFaults.KillAsync(host, "dcp");
@@ -180,10 +187,10 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
                 LabFaults.Freeze(host, "host");
                 break;
             case DrillFault.LinkCut:
-                await LabFaults.CutAsync(host, "link");
+                await LabFaults.CutNetworkAsync(host, "link");
                 break;
             case DrillFault.DatabaseUnreachable:
-                await LabFaults.CutAsync(host, "db");
+                await LabFaults.CutNetworkAsync(host, "db");
                 break;
             case DrillFault.DatabaseRestarted:
                 await hosts.Database.RestartAsync();
@@ -205,16 +212,16 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
     /// Isolates a host that cannot be fenced. The VIP must not fail over, because this host may still hold it.
     /// </summary>
     private async Task IsolateUnfencedAsync(
-        ProbeClient probe,
+        ProbeController probe,
         LabHost host,
         List<string> violations,
         CancellationToken cancellation
     )
     {
-        await using var refusal = CreateFlag(hosts.Lab.RefuseFencingFile);
-        await LabFaults.CutAsync(host, "link");
+        await using var refusalFlag = CreateFlagFile(hosts.Lab.RefuseFencingFile);
+        await LabFaults.CutNetworkAsync(host, "link");
         await Task.Delay(FencingRefusalTime, clock, cancellation);
-        var report = await probe.ReportAsync();
+        var report = await probe.GetReportAsync();
         if (report.TakenOverAt != 0)
             violations.Add("the VIP failed over although fencing was refused");
         if (hosts.GetVipHolders().Any(holder => holder.Name != host.Name))
@@ -237,8 +244,8 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
     {
         if (finalReport.RowsLost is not 0)
             violations.Add(
-                finalReport.RowsLost is { } lost
-                    ? $"{lost} committed rows were lost"
+                finalReport.RowsLost is { } lostRows
+                    ? $"{lostRows} committed rows were lost"
                     : "could not query the database for the committed rows"
             );
         if (finalReport.DoubleAnswers > 0)
@@ -273,9 +280,9 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
     /// Waits for the next commit. New connections do not prove that work flows: the row may still be locked, and a
     /// client of a dead host notices nothing until its own timeout expires.
     /// </summary>
-    private async Task WaitForCommitAsync(ProbeClient probe, CancellationToken cancellation)
+    private async Task WaitForCommitAsync(ProbeController probe, CancellationToken cancellation)
     {
-        for (var startedAt = clock.GetTimestamp(); (await probe.ReportAsync()).LastCommit < startedAt; )
+        for (var startedAt = clock.GetTimestamp(); (await probe.GetReportAsync()).LastCommit < startedAt; )
         {
             await Task.Delay(s_pollInterval, clock, cancellation);
             if (clock.GetElapsedTime(startedAt) > s_recoveryTimeout)
@@ -289,20 +296,20 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
     /// Waits until connections have succeeded without a gap for a while. The last success must be recent, because the
     /// outage may not be over.
     /// </summary>
-    private async Task WaitForSuccessAsync(ProbeClient probe, CancellationToken cancellation)
+    private async Task WaitForSteadyConnectsAsync(ProbeController probe, CancellationToken cancellation)
     {
         var steadyPeriod = MaxSuccessAge * 2;
         var startedAt = clock.GetTimestamp();
-        for (var since = startedAt; ; )
+        for (var steadySince = startedAt; ; )
         {
             await Task.Delay(s_pollInterval, clock, cancellation);
-            var report = await probe.ReportAsync();
+            var report = await probe.GetReportAsync();
             var isRecent =
                 report.LastSuccess != 0 && clock.GetElapsedTime(report.LastSuccess, report.Now) < MaxSuccessAge;
             // Use the report's timestamp, because an outage may have begun since then.
             if (!isRecent)
-                since = report.Now;
-            else if (clock.GetElapsedTime(since, report.Now) >= steadyPeriod)
+                steadySince = report.Now;
+            else if (clock.GetElapsedTime(steadySince, report.Now) >= steadyPeriod)
                 return;
             if (clock.GetElapsedTime(startedAt) > s_recoveryTimeout)
                 throw new ClusterException(

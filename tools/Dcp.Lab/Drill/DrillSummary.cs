@@ -2,7 +2,10 @@ using Dcp.Workload.Report;
 
 namespace Dcp.Lab.Drill;
 
-/// <summary>Statistics over all rounds of one fault.</summary>
+/// <summary>
+/// Statistics over all rounds of one fault. <c>MinMs</c> to <c>MaxMs</c> are times without a connection, a stall is a
+/// time without a commit, and <c>DoubleAnswers</c> counts duplicate ARP replies.
+/// </summary>
 internal sealed record DrillSummary(
     string Fault,
     int Rounds,
@@ -22,23 +25,23 @@ internal sealed record DrillSummary(
     internal static IReadOnlyList<DrillSummary> From(IEnumerable<DrillRound> rounds) =>
         [
             .. from round in rounds
-            group round by round.Fault into all
-            let outage = RoundStats.FromValues([.. all.Select(round => round.OutageMs)])!.Value
-            let stall = RoundStats.FromValues([.. all.Select(round => round.StallMs)])!.Value
+            group round by round.Fault into faultRounds
+            let outage = RoundStats.FromValues([.. faultRounds.Select(round => round.OutageMs)])!.Value
+            let stall = RoundStats.FromValues([.. faultRounds.Select(round => round.StallMs)])!.Value
             select new DrillSummary(
-                all.Key,
-                all.Count(),
+                faultRounds.Key,
+                faultRounds.Count(),
                 outage.Low,
                 outage.Median,
                 outage.High,
-                all.Sum(round => round.TransactionsFailed),
-                all.Sum(round => round.RowsLost ?? 0),
-                all.Sum(round => round.DoubleAnswers),
-                all.Sum(round => round.Violations.Count),
+                faultRounds.Sum(round => round.TransactionsFailed),
+                faultRounds.Sum(round => round.RowsLost ?? 0),
+                faultRounds.Sum(round => round.DoubleAnswers),
+                faultRounds.Sum(round => round.Violations.Count),
                 stall.Low,
                 stall.Median,
                 stall.High,
-                all.Aggregate(default(ClientErrors), (sum, round) => sum.Add(round.Errors))
+                faultRounds.Aggregate(default(ClientErrors), (sum, round) => sum.Add(round.Errors))
             ),
         ];
 }

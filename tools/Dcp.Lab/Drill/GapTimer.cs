@@ -4,11 +4,11 @@ namespace Dcp.Lab.Drill;
 internal sealed class GapTimer(TimeProvider clock)
 {
     private readonly Lock _gate = new();
-    private long _lastSuccess;
-    private long _maxGap;
+    private long _lastSuccessAt;
+    private long _maxGapTicks;
 
     /// <summary>The timestamp of the last success; 0 if there was none.</summary>
-    internal long LastSuccess => Volatile.Read(ref _lastSuccess);
+    internal long LastSuccessAt => Volatile.Read(ref _lastSuccessAt);
 
     /// <summary>The longest gap since <see cref="Reset"/>, including the current one.</summary>
     internal TimeSpan MaxGap
@@ -16,14 +16,14 @@ internal sealed class GapTimer(TimeProvider clock)
         get
         {
             lock (_gate)
-                return clock.GetElapsedTime(0, GetMaxGap(clock.GetTimestamp()));
+                return clock.GetElapsedTime(0, GetMaxGapTicks(clock.GetTimestamp()));
         }
     }
 
     internal void Reset()
     {
         lock (_gate)
-            _maxGap = 0;
+            _maxGapTicks = 0;
     }
 
     internal void RecordSuccess()
@@ -31,10 +31,10 @@ internal sealed class GapTimer(TimeProvider clock)
         lock (_gate)
         {
             var now = clock.GetTimestamp();
-            _maxGap = GetMaxGap(now);
-            Volatile.Write(ref _lastSuccess, now);
+            _maxGapTicks = GetMaxGapTicks(now);
+            Volatile.Write(ref _lastSuccessAt, now);
         }
     }
 
-    private long GetMaxGap(long now) => _lastSuccess == 0 ? 0 : Math.Max(_maxGap, now - _lastSuccess);
+    private long GetMaxGapTicks(long now) => _lastSuccessAt == 0 ? 0 : Math.Max(_maxGapTicks, now - _lastSuccessAt);
 }

@@ -17,10 +17,10 @@ internal sealed class ProbeProgram(int port, TextReader input, TextWriter output
     private readonly TransactionProbe _transactionProbe = new(CreateSettings(LabPlan.Vip, port), clock);
     private readonly VipMonitor _vipMonitor = new(clock);
 
-    internal async Task RunAsync(string primary)
+    internal async Task RunAsync(string primaryAddress)
     {
         using CancellationTokenSource stop = new();
-        await _transactionProbe.PrepareAsync(CreateDatabaseSettings(primary), stop.Token);
+        await _transactionProbe.PrepareAsync(CreateDatabaseSettings(primaryAddress), stop.Token);
         Task[] probeTasks =
         [
             _connectProbe.RunAsync(stop.Token),
@@ -31,12 +31,12 @@ internal sealed class ProbeProgram(int port, TextReader input, TextWriter output
         await output.FlushAsync();
         while (await input.ReadLineAsync() is { } line)
         {
-            if (probeTasks.FirstOrDefault(task => task.IsFaulted) is { } failed)
-                await failed;
+            if (probeTasks.FirstOrDefault(task => task.IsFaulted) is { } failedTask)
+                await failedTask;
             if (line.Split(' ') is ["begin", var connectTimeout, var transactionTimeout])
-                Begin(ParseMilliseconds(connectTimeout), ParseMilliseconds(transactionTimeout));
+                BeginMeasurement(ParseMilliseconds(connectTimeout), ParseMilliseconds(transactionTimeout));
             var lostRows = line.Split(' ') is ["count", var address]
-                ? await _transactionProbe.CountLostAsync(CreateDatabaseSettings(address), stop.Token)
+                ? await _transactionProbe.CountLostRowsAsync(CreateDatabaseSettings(address), stop.Token)
                 : null;
             await output.WriteLineAsync(
                 JsonSerializer.Serialize(CreateReport(lostRows), ProbeReportJson.Default.ProbeReport)
@@ -48,11 +48,11 @@ internal sealed class ProbeProgram(int port, TextReader input, TextWriter output
         await Task.WhenAll(probeTasks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private void Begin(TimeSpan connectTimeout, TimeSpan transactionTimeout)
+    private void BeginMeasurement(TimeSpan connectTimeout, TimeSpan transactionTimeout)
     {
-        _connectProbe.Begin(connectTimeout);
-        _transactionProbe.Begin(transactionTimeout);
-        _vipMonitor.Begin();
+        _connectProbe.BeginMeasurement(connectTimeout);
+        _transactionProbe.BeginMeasurement(transactionTimeout);
+        _vipMonitor.BeginMeasurement();
     }
 
     private static SimpleQuerySettings CreateDatabaseSettings(string address) =>
@@ -68,13 +68,13 @@ internal sealed class ProbeProgram(int port, TextReader input, TextWriter output
         new()
         {
             Now = clock.GetTimestamp(),
-            LastSuccess = _connectProbe.Successes.LastSuccess,
-            LongestGapMs = _connectProbe.Successes.MaxGap.TotalMilliseconds,
+            LastSuccess = _connectProbe.SuccessGaps.LastSuccessAt,
+            LongestGapMs = _connectProbe.SuccessGaps.MaxGap.TotalMilliseconds,
             TakenOverAt = _vipMonitor.TakenOverAt,
             DoubleAnswers = _vipMonitor.DuplicateReplies,
             Committed = _transactionProbe.CommittedCount,
-            LastCommit = _transactionProbe.Commits.LastSuccess,
-            LongestStallMs = _transactionProbe.Commits.MaxGap.TotalMilliseconds,
+            LastCommit = _transactionProbe.CommitGaps.LastSuccessAt,
+            LongestStallMs = _transactionProbe.CommitGaps.MaxGap.TotalMilliseconds,
             Errors = _transactionProbe.Errors,
             RowsLost = lostRows,
             LastError = _connectProbe.LastError ?? _transactionProbe.LastError,

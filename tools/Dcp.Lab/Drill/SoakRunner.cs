@@ -18,39 +18,39 @@ internal sealed class SoakRunner(LabHosts hosts, Action<string> log, TimeProvide
     internal async Task<SoakReport> RunAsync(TimeSpan duration, CancellationToken cancellation)
     {
         await hosts.WaitUntilStableAsync(s_settleTimeout, cancellation);
-        var holder = hosts.GetVipHolders()[0].Name;
+        var holderName = hosts.GetVipHolders()[0].Name;
         var fencingCountBefore = FenceEvent.Read(hosts.Lab).Count;
-        await using var probe = await ProbeClient.StartAsync(hosts);
-        await probe.BeginAsync(s_clientTimeout, s_clientTimeout);
-        var moves = 0;
+        await using var probe = await ProbeController.StartAsync(hosts);
+        await probe.BeginMeasurementAsync(s_clientTimeout, s_clientTimeout);
+        var vipMoves = 0;
         int busyProcessCount;
         TimeSpan elapsed;
-        await using (var busy = await BusyLoad.StartInHostsAsync(hosts))
+        await using (var busyLoad = await BusyLoad.StartInHostsAsync(hosts))
         {
-            busyProcessCount = busy.Count;
+            busyProcessCount = busyLoad.Count;
             var loggedAt = clock.GetTimestamp();
             var startedAt = loggedAt;
             while ((elapsed = clock.GetElapsedTime(startedAt)) < duration && !cancellation.IsCancellationRequested)
             {
                 await Task.Delay(s_pollInterval, clock, cancellation)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (hosts.GetVipHolders() is [var currentHolder] && currentHolder.Name != holder)
+                if (hosts.GetVipHolders() is [var currentHolder] && currentHolder.Name != holderName)
                 {
-                    moves++;
-                    holder = currentHolder.Name;
+                    vipMoves++;
+                    holderName = currentHolder.Name;
                 }
 
                 if (clock.GetElapsedTime(loggedAt) < s_logInterval)
                     continue;
                 loggedAt = clock.GetTimestamp();
                 log(
-                    $"{elapsed.TotalMinutes:0} minutes, {ReadFencings(fencingCountBefore).Count} fencing actions, {moves} moves"
+                    $"{elapsed.TotalMinutes:0} minutes, {ReadFencings(fencingCountBefore).Count} fencing actions, {vipMoves} moves"
                 );
             }
         }
 
         var problem = await FindProblemAsync(cancellation);
-        var finalReport = await probe.ReportLostRowsAsync(hosts.Database);
+        var finalReport = await probe.GetFinalReportAsync(hosts.Database);
         return new SoakReport
         {
             Nodes = hosts.Nodes.Count,
@@ -59,7 +59,7 @@ internal sealed class SoakRunner(LabHosts hosts, Action<string> log, TimeProvide
             Burners = busyProcessCount,
             Cores = Environment.ProcessorCount,
             Fenced = [.. ReadFencings(fencingCountBefore).Select(fencing => fencing.Host)],
-            Moves = moves,
+            Moves = vipMoves,
             LongestGapMs = finalReport.LongestGapMs,
             Committed = finalReport.Committed,
             TransactionsFailed = finalReport.Errors.Requests,

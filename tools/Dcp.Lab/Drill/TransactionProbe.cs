@@ -8,16 +8,16 @@ namespace Dcp.Lab.Drill;
 /// Clients that run transactions in a loop and record which commits were acknowledged. Every transaction updates the
 /// same row, so a lock that outlives its client stops them all. A client reconnects after any error. Any thread.
 /// </summary>
-internal sealed class TransactionProbe(SimpleQuerySettings pooler, TimeProvider clock)
+internal sealed class TransactionProbe(SimpleQuerySettings poolerSettings, TimeProvider clock)
 {
     private const int Clients = 4;
 
-    /// <summary>Shorter than the drill's timeout for the response.</summary>
+    /// <summary>The time allowed for counting lost rows. Shorter than the drill's timeout for a report.</summary>
     private static readonly TimeSpan s_countTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan s_thinkTime = TimeSpan.FromMilliseconds(5);
 
     /// <summary>As long as the think time, so that the row is nearly always locked when a fault strikes.</summary>
-    private static readonly TimeSpan s_lockTime = s_thinkTime;
+    private static readonly TimeSpan s_lockHoldTime = s_thinkTime;
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(1);
 
@@ -26,13 +26,13 @@ internal sealed class TransactionProbe(SimpleQuerySettings pooler, TimeProvider 
 
     // Each run uses its own range of IDs and its own counter, so that it never waits for the locks of an earlier run.
     private readonly long _firstId = clock.GetUtcNow().ToUnixTimeMilliseconds() * 1_000_000;
-    private long _nextId;
+    private long _lastIdOffset;
     private ClientErrors _errors;
-    private TimeSpan _timeout = TimeSpan.FromSeconds(5);
+    private TimeSpan _transactionTimeout = TimeSpan.FromSeconds(5);
 
-    internal GapTimer Commits { get; } = new(clock);
+    internal GapTimer CommitGaps { get; } = new(clock);
 
-    /// <summary>Counted since <see cref="Begin"/>.</summary>
+    /// <summary>Counted since <see cref="BeginMeasurement"/>.</summary>
     internal ClientErrors Errors
     {
         get
@@ -55,14 +55,14 @@ internal sealed class TransactionProbe(SimpleQuerySettings pooler, TimeProvider 
 
     /// <param name="timeout">The timeout for a transaction's responses. TCP takes many minutes to detect a dead
     /// host.</param>
-    internal void Begin(TimeSpan timeout)
+    internal void BeginMeasurement(TimeSpan timeout)
     {
         lock (_gate)
         {
-            _timeout = timeout;
+            _transactionTimeout = timeout;
             _committedIds.Clear();
             _errors = default;
-            Commits.Reset();
+            CommitGaps.Reset();
             LastError = null;
         }
     }
@@ -85,7 +85,7 @@ internal sealed class TransactionProbe(SimpleQuerySettings pooler, TimeProvider 
         Task.WhenAll(Enumerable.Range(0, Clients).Select(_ => RunClientAsync(cancellation)));
 
     /// <summary>Counts committed rows that are missing from the database; null if it cannot be queried.</summary>
-    internal async Task<int?> CountLostAsync(SimpleQuerySettings database, CancellationToken cancellation)
+    internal async Task<int?> CountLostRowsAsync(SimpleQuerySettings database, CancellationToken cancellation)
     {
         long[] committedIds;
         lock (_gate)
@@ -111,7 +111,7 @@ internal sealed class TransactionProbe(SimpleQuerySettings pooler, TimeProvider 
         while (!cancellation.IsCancellationRequested)
         {
             client ??= await ConnectAsync();
-            if (client is not null && !await TransactAsync(client))
+            if (client is not null && !await TryRunTransactionAsync(client))
             {
                 client.Dispose();
                 client = null;
@@ -128,7 +128,7 @@ internal sealed class TransactionProbe(SimpleQuerySettings pooler, TimeProvider 
         using CancellationTokenSource timeoutSource = new(s_connectTimeout, clock);
         try
         {
-            return await SimpleQueryClient.ConnectAsync(pooler, timeoutSource.Token);
+            return await SimpleQueryClient.ConnectAsync(poolerSettings, timeoutSource.Token);
         }
         catch (Exception e) when (IsFailure(e))
         {
@@ -138,40 +138,40 @@ internal sealed class TransactionProbe(SimpleQuerySettings pooler, TimeProvider 
     }
 
     /// <summary>Returns false if the connection has become unusable.</summary>
-    private async Task<bool> TransactAsync(SimpleQueryClient client)
+    private async Task<bool> TryRunTransactionAsync(SimpleQueryClient client)
     {
         TimeSpan timeout;
         lock (_gate)
-            timeout = _timeout;
+            timeout = _transactionTimeout;
         using CancellationTokenSource timeoutSource = new(timeout, clock);
-        var id = _firstId + Interlocked.Increment(ref _nextId);
-        ClientErrors step = new(Begin: 1);
+        var id = _firstId + Interlocked.Increment(ref _lastIdOffset);
+        ClientErrors stepError = new(Begin: 1);
         try
         {
             await client.QueryAsync("begin", timeoutSource.Token);
-            step = new(Statement: 1);
+            stepError = new(Statement: 1);
             await client.QueryAsync($"update drill_counter set n = n + 1 where id = {_firstId}", timeoutSource.Token);
-            await Task.Delay(s_lockTime, clock, CancellationToken.None);
+            await Task.Delay(s_lockHoldTime, clock, CancellationToken.None);
             await client.QueryAsync($"insert into drill values ({id})", timeoutSource.Token);
-            step = new(Commit: 1);
+            stepError = new(Commit: 1);
             await client.QueryAsync("commit", timeoutSource.Token);
             lock (_gate)
                 _committedIds.Add(id);
-            Commits.RecordSuccess();
+            CommitGaps.RecordSuccess();
             return true;
         }
         catch (Exception e) when (IsFailure(e))
         {
-            RecordError(step, e);
+            RecordError(stepError, e);
             return false;
         }
     }
 
-    private void RecordError(ClientErrors step, Exception error)
+    private void RecordError(ClientErrors stepError, Exception error)
     {
         lock (_gate)
         {
-            _errors = _errors.Add(step);
+            _errors = _errors.Add(stepError);
             LastError = error.Message;
         }
     }

@@ -19,7 +19,7 @@ internal sealed class VipMonitor(TimeProvider clock)
 
     internal int DuplicateReplies => Volatile.Read(ref _duplicateReplies);
 
-    internal void Begin()
+    internal void BeginMeasurement()
     {
         _initialMac = _holderMac;
         Volatile.Write(ref _takenOverAt, 0);
@@ -32,13 +32,13 @@ internal sealed class VipMonitor(TimeProvider clock)
         using PeriodicTimer timer = new(s_interval, clock);
         while (await timer.WaitForNextTickAsync(cancellation))
         {
-            var replies = arp.ReadReplies(LabPlan.Vip).Distinct().ToList();
-            if (replies.Count > 1)
+            var replyMacs = arp.ReadReplies(LabPlan.Vip).Distinct().ToList();
+            if (replyMacs.Count > 1)
                 Interlocked.Increment(ref _duplicateReplies);
-            foreach (var reply in replies)
+            foreach (var mac in replyMacs)
             {
-                _holderMac = reply;
-                if (_initialMac is { } before && reply != before && TakenOverAt == 0)
+                _holderMac = mac;
+                if (_initialMac is { } initialMac && mac != initialMac && TakenOverAt == 0)
                     Volatile.Write(ref _takenOverAt, clock.GetTimestamp());
             }
 

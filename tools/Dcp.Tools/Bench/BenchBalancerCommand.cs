@@ -13,7 +13,7 @@ internal static class BenchBalancerCommand
 {
     internal static Command Create()
     {
-        BenchVerb<BalancerOptions> verb = new(
+        BenchCommandBuilder<BalancerOptions> verb = new(
             "balancer",
             "Compare dcp with HAProxy: TCP passthrough, connection rate, host failure, and HAProxy with PgBouncer."
         );

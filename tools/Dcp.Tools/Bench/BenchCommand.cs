@@ -15,7 +15,7 @@ internal static class BenchCommand
 
     internal static Command Create()
     {
-        BenchVerb<BenchOptions> verb = new(
+        BenchCommandBuilder<BenchOptions> verb = new(
             "bench",
             "Benchmark dcp against PgBouncer and direct connections. Uses pgbench and a temporary database."
         );
@@ -45,7 +45,7 @@ internal static class BenchCommand
     internal static Option<string?> PgBouncerOption() =>
         new("--pgbouncer") { Description = "PgBouncer binary to use instead of the installed one.", HelpName = "PATH" };
 
-    private static void AddRunOptions(BenchVerb<BenchOptions> verb)
+    private static void AddRunOptions(BenchCommandBuilder<BenchOptions> verb)
     {
         verb.AddNumbers("--clients", [16, 200], "Client counts, one series each", (o, v) => o with { Clients = v });
         string[] modes = ["simple", "extended", "prepared"];
@@ -74,7 +74,7 @@ internal static class BenchCommand
         );
     }
 
-    private static void AddConnectionOptions(BenchVerb<BenchOptions> verb)
+    private static void AddConnectionOptions(BenchCommandBuilder<BenchOptions> verb)
     {
         verb.AddFlag("--connect", "Open a new connection for each transaction, to measure logins.", o =>
             o with

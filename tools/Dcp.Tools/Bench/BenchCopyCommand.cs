@@ -12,7 +12,7 @@ internal static class BenchCopyCommand
 {
     internal static Command Create()
     {
-        BenchVerb<CopyOptions> verb = new(
+        BenchCommandBuilder<CopyOptions> verb = new(
             "copy",
             "Compare COPY throughput and peak memory for dcp, PgBouncer and direct connections."
         );

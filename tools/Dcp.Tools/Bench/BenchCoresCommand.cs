@@ -10,11 +10,11 @@ namespace Dcp.Tools.Bench;
 /// </summary>
 internal static class BenchCoresCommand
 {
-    private static readonly int[] s_modelledReactors = [2, 4, 16, 64];
+    private static readonly int[] s_modelReactorCounts = [2, 4, 16, 64];
 
     internal static Command Create()
     {
-        BenchVerb<CoresOptions> verb = new(
+        BenchCommandBuilder<CoresOptions> verb = new(
             "cores",
             "Measure how one busy pool scales across cores, using an in-memory network."
         );
@@ -39,7 +39,7 @@ internal static class BenchCoresCommand
         verb.AddFlag("--lock", "Also measure how long the pool's lock is held. This adds some overhead.", o =>
             o with
             {
-                MetersLock = true,
+                MeasuresLock = true,
             }
         );
         verb.Add(
@@ -124,17 +124,20 @@ internal static class BenchCoresCommand
         return ExitCode.Success;
     }
 
-    private static void PrintModel(CoresSeries oneReactor, CoresSeries twoReactors, double? transactionCost)
+    private static void PrintModel(CoresSeries oneReactor, CoresSeries twoReactors, double? transactionMicroseconds)
     {
         var workTime = Summarize(oneReactor, CpuMicroseconds).Median;
         var holdTime = Summarize(twoReactors, sample => sample.Holds * sample.HoldMean / 1e3).Median;
         var sharingCost = Math.Max(0, Summarize(twoReactors, CpuMicroseconds).Median - workTime);
-        foreach (var totalCost in (double[])[workTime, .. transactionCost is { } cost ? [cost] : Array.Empty<double>()])
+        foreach (
+            var totalCost in (double[])
+                [workTime, .. transactionMicroseconds is { } cost ? [cost] : Array.Empty<double>()]
+        )
         {
             CoresModel model = new(totalCost, sharingCost, holdTime);
             Console.WriteLine(
                 $"  model for {totalCost:0.00} us per transaction ({holdTime:0.000} us locked, {sharingCost:0.000} us extra if "
-                    + $"shared): {string.Join(", ", s_modelledReactors.Select(n => $"{n} cores {model.Speedup(n):0.0}"))}"
+                    + $"shared): {string.Join(", ", s_modelReactorCounts.Select(n => $"{n} cores {model.Speedup(n):0.0}"))}"
             );
         }
     }

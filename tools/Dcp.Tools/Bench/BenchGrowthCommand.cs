@@ -14,7 +14,7 @@ internal static class BenchGrowthCommand
 {
     internal static Command Create()
     {
-        BenchVerb<GrowthOptions> verb = new(
+        BenchCommandBuilder<GrowthOptions> verb = new(
             "growth",
             "Measure the cost of databases, users, pipelines and imports at 1x, 10x and 100x scale."
         );

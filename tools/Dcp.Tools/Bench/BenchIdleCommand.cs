@@ -12,7 +12,10 @@ internal static class BenchIdleCommand
 {
     internal static Command Create()
     {
-        BenchVerb<BenchOptions> verb = new("idle", "Compare dcp's and PgBouncer's startup time and memory per client.");
+        BenchCommandBuilder<BenchOptions> verb = new(
+            "idle",
+            "Compare dcp's and PgBouncer's startup time and memory per client."
+        );
         string[] defaultTargets = [BenchOptions.PgBouncer, BenchOptions.Dcp];
         string[] targets = [.. defaultTargets, BenchOptions.DcpWithOpenSsl];
         verb.AddChoices("--targets", defaultTargets, targets, "What to compare", (o, v) => o with { Targets = v });

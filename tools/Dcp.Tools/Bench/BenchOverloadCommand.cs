@@ -14,9 +14,12 @@ internal static class BenchOverloadCommand
 {
     internal static Command Create()
     {
-        BenchVerb<OverloadOptions> verb = new("overload", "Compare dcp's and PgBouncer's goodput under overload.");
+        BenchCommandBuilder<OverloadOptions> verb = new(
+            "overload",
+            "Compare dcp's and PgBouncer's goodput under overload."
+        );
         string[] targets = [BenchOptions.PgBouncer, BenchOptions.Dcp];
-        string[] cases = [.. OverloadCase.All.Select(kind => kind.Name)];
+        string[] cases = [.. OverloadCase.All.Select(overloadCase => overloadCase.Name)];
         verb.AddChoices("--targets", targets, targets, "What to compare", (o, v) => o with { Targets = v });
         verb.AddChoices("--cases", [cases[0]], [.. cases, "all"], "Client behaviors", (o, v) =>
             o with

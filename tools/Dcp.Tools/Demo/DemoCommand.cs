@@ -14,19 +14,19 @@ internal static class DemoCommand
     public static Command Create()
     {
         DemoSizeOptions sizeOptions = new();
-        Option<string?> database = new("--database")
+        Option<string?> databaseOption = new("--database")
         {
             Description =
                 "cockroach or postgres to start a temporary database, or the URI of an existing one [default: "
                 + "cockroach if it is on the PATH, otherwise postgres].",
             HelpName = "kind|uri",
         };
-        Option<string?> binary = new("--binary")
+        Option<string?> binaryOption = new("--binary")
         {
             Description = "Binary for --database cockroach [default: the one on the PATH].",
             HelpName = "path",
         };
-        Option<string> output = new("--out")
+        Option<string> outputOption = new("--out")
         {
             Description = "Directory for the results and the report. Created if necessary.",
             DefaultValueFactory = _ => "dcp-demo",
@@ -34,18 +34,18 @@ internal static class DemoCommand
         };
         Command command = new("demo", "Show the effect of pooling. Runs a workload directly and through dcp.")
         {
-            database,
-            binary,
-            output,
+            databaseOption,
+            binaryOption,
+            outputOption,
         };
         sizeOptions.AddTo(command);
         return command.WithAction(
             (parsed, interruption) =>
             {
-                var options = sizeOptions.Read(parsed, parsed.GetRequiredValue(output)) with
+                var options = sizeOptions.Read(parsed, parsed.GetRequiredValue(outputOption)) with
                 {
-                    Database = parsed.GetValue(database),
-                    CockroachPath = parsed.GetValue(binary),
+                    Database = parsed.GetValue(databaseOption),
+                    CockroachPath = parsed.GetValue(binaryOption),
                 };
                 return RunAsync(options, interruption.Token);
             }
@@ -55,7 +55,7 @@ internal static class DemoCommand
     private static async Task<int> RunAsync(DemoOptions options, CancellationToken cancellation)
     {
         DemoProgram.Validate(options);
-        var directory = OutputDirectory.Check(options.OutputPath);
+        var directory = OutputDirectory.Validate(options.OutputPath);
         IDemoDisplay display =
             Console.IsOutputRedirected || !AnsiConsole.Profile.Capabilities.Interactive
                 ? new PlainDisplay(Console.Out, TimeProvider.System)
@@ -77,7 +77,8 @@ internal static class DemoCommand
     /// reported, but do not fail the demo.
     /// </summary>
     private static string? DescribeFailure(RunResult run) =>
-        run.Options.GetValueOrDefault("rate", "").Length == 0 && RunFailures.From(run) is { AreTooMany: true } failures
+        run.Options.GetValueOrDefault("rate", "").Length == 0
+        && RunFailures.From(run) is { ExceedsLimit: true } failures
             ? failures.ToString()
             : null;
 }

@@ -11,7 +11,7 @@ internal sealed class DemoSizeOptions
 {
     private readonly Option<bool> _quick = new("--quick") { Description = "Use fewer clients and shorter runs." };
     private readonly Option<int?> _connections = CreateCountOption("--connections", "Client connections", s =>
-        s.Connections
+        s.ClientCount
     );
     private readonly Option<int?> _poolSize = new("--pool-size")
     {
@@ -62,30 +62,34 @@ internal sealed class DemoSizeOptions
     }
 
     /// <exception cref="BadInputException">A value is invalid.</exception>
-    internal DemoOptions Read(ParseResult parsed, string output)
+    internal DemoOptions Read(ParseResult parsed, string outputPath)
     {
-        var size = parsed.GetValue(_quick) ? DemoSize.Quick : DemoSize.Full;
+        var preset = parsed.GetValue(_quick) ? DemoPreset.Quick : DemoPreset.Full;
         return new DemoOptions
         {
-            Connections = parsed.GetValue(_connections) ?? size.Connections,
+            ClientCount = parsed.GetValue(_connections) ?? preset.ClientCount,
             PoolSize = parsed.GetValue(_poolSize) ?? 4 * Environment.ProcessorCount,
-            Workers = parsed.GetValue(_workers) ?? size.Workers,
-            Rounds = parsed.GetValue(_rounds) ?? size.Rounds,
+            Workers = parsed.GetValue(_workers) ?? preset.Workers,
+            Rounds = parsed.GetValue(_rounds) ?? preset.Rounds,
             Duration = WorkloadOptions.ParseSeconds(_duration.Name, parsed.GetValue(_duration))
-                ?? TimeSpan.FromSeconds(size.Seconds),
+                ?? TimeSpan.FromSeconds(preset.Seconds),
             Iterations = parsed.GetValue(_iterations),
-            ClientSteps = parsed.GetValue(_steps) is { } steps ? WorkloadOptions.ParseSteps(steps) : size.ClientSteps,
-            FlightCount = parsed.GetValue(_flights) ?? size.FlightCount,
-            OutputPath = output,
+            ClientSteps = parsed.GetValue(_steps) is { } steps ? WorkloadOptions.ParseSteps(steps) : preset.ClientSteps,
+            FlightCount = parsed.GetValue(_flights) ?? preset.FlightCount,
+            OutputPath = outputPath,
         };
     }
 
-    private static Option<int?> CreateCountOption(string name, string description, Func<DemoSize, int> value) =>
-        new(name) { Description = $"{description}{DescribeDefault(size => $"{value(size)}")}.", HelpName = "n" };
+    private static Option<int?> CreateCountOption(string name, string description, Func<DemoPreset, int> getDefault) =>
+        new(name)
+        {
+            Description = $"{description}{DescribeDefault(preset => $"{getDefault(preset)}")}.",
+            HelpName = "n",
+        };
 
-    private static string DescribeDefault(Func<DemoSize, string> value)
+    private static string DescribeDefault(Func<DemoPreset, string> formatDefault)
     {
-        var (full, quick) = (value(DemoSize.Full), value(DemoSize.Quick));
+        var (full, quick) = (formatDefault(DemoPreset.Full), formatDefault(DemoPreset.Quick));
         return $" [default: {full}{(quick == full ? "" : $", or {quick} with --quick")}]";
     }
 

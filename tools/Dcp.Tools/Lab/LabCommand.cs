@@ -11,7 +11,7 @@ namespace Dcp.Tools.Lab;
 /// <summary><c>dcp lab</c>: runs a cluster on a single machine, to test failover and fencing.</summary>
 internal static class LabCommand
 {
-    private static readonly Option<string> s_name = new("--name")
+    private static readonly Option<string> s_nameOption = new("--name")
     {
         Description = "Name of the lab, if you run more than one.",
         HelpName = "NAME",
@@ -26,13 +26,13 @@ internal static class LabCommand
             "Test failover and fencing in a cluster on this machine. Runs the real daemons; requires Linux and root."
         )
         {
-            s_name,
+            s_nameOption,
             CreateCheck(),
             LabUpCommand.Create(),
             CreateStatus(),
         };
-        foreach (var fault in LabFaultCommands.Create())
-            command.Add(fault);
+        foreach (var faultCommand in LabFaultCommands.Create())
+            command.Add(faultCommand);
         command.Add(CreateExec());
         command.Add(LabDrillCommand.Create());
         command.Add(LabSoakCommand.Create());
@@ -43,13 +43,13 @@ internal static class LabCommand
     }
 
     /// <summary>Like <see cref="Verb.WithAction"/>, but also passes the lab selected on the command line.</summary>
-    internal static Command WithHandler(
+    internal static Command WithLabAction(
         this Command command,
         Func<ParseResult, LabDirectory, CancellationToken, Task<int>> handler
     ) =>
         command.WithAction(
             (parsed, interruption) =>
-                handler(parsed, new LabDirectory(parsed.GetRequiredValue(s_name)), interruption.Token)
+                handler(parsed, new LabDirectory(parsed.GetRequiredValue(s_nameOption)), interruption.Token)
         );
 
     private static Command CreateCheck() =>
@@ -67,7 +67,7 @@ internal static class LabCommand
     {
         Option<bool> json = new("--json") { Description = "Print the status as JSON." };
         Command command = new("status", "Show the VIP's host, the quorum, and dcp's state on each host.") { json };
-        return command.WithHandler(
+        return command.WithLabAction(
             async (parsed, lab, _) =>
             {
                 var status = await LabStatus.ReadAsync(new LabHosts(lab));
@@ -81,7 +81,7 @@ internal static class LabCommand
         );
     }
 
-    /// <summary>Returns the command's exit code.</summary>
+    /// <summary>Creates <c>dcp lab exec</c>, which exits with the exit code of the command that it runs.</summary>
     private static Command CreateExec()
     {
         Argument<string> host = new("host") { Description = "ha1, ha2, ..., client, db or db2" };
@@ -91,7 +91,7 @@ internal static class LabCommand
             Arity = ArgumentArity.OneOrMore,
         };
         Command command = new("exec", "Run a command on a lab host.") { host, commandLine };
-        return command.WithHandler(
+        return command.WithLabAction(
             async (parsed, lab, _) =>
             {
                 var wrappedCommand = new LabHosts(lab)
@@ -105,18 +105,18 @@ internal static class LabCommand
     }
 
     private static Command CreateDown() =>
-        new Command("down", "Stop the lab and remove all its resources.").WithHandler(
+        new Command("down", "Stop the lab and remove all its resources.").WithLabAction(
             async (_, lab, _) =>
             {
                 if (!Environment.IsPrivilegedProcess)
                     throw new ClusterException("this command must be run as root");
                 var existed = lab.Exists;
-                var terminated = await LabCleaner.CleanAsync(lab, TimeProvider.System);
+                var killedCount = await LabCleaner.CleanAsync(lab, TimeProvider.System);
                 var leftovers = LabCleaner.FindLeftovers(lab);
                 foreach (var leftover in leftovers)
                     await Console.Error.WriteLineAsync($"could not remove: {leftover}");
                 await Console.Out.WriteLineAsync(
-                    existed || terminated > 0 ? $"removed lab {lab.Name}" : $"lab {lab.Name} does not exist"
+                    existed || killedCount > 0 ? $"removed lab {lab.Name}" : $"lab {lab.Name} does not exist"
                 );
                 return leftovers.Count == 0 ? ExitCode.Success : ExitCode.Violation;
             }

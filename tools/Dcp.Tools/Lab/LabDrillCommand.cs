@@ -15,12 +15,12 @@ internal static class LabDrillCommand
         Description = "Number of times to inject each fault.",
         DefaultValueFactory = _ => 1,
     };
-    private static readonly Option<int?> s_total = new("--total")
+    private static readonly Option<int?> s_totalFaults = new("--total")
     {
         Description = "Total number of faults, instead of --rounds.",
         HelpName = "N",
     };
-    private static readonly Option<int> s_load = new("--load")
+    private static readonly Option<int> s_busyProcesses = new("--load")
     {
         Description = "Number of CPU-bound processes to run during the drill.",
         DefaultValueFactory = _ => 0,
@@ -46,13 +46,13 @@ internal static class LabDrillCommand
         AllowMultipleArgumentsPerToken = true,
     };
 
-    private static readonly ReportFileOption s_json = new();
+    private static readonly ReportFileOption s_reportFile = new();
 
     internal static Command Create()
     {
         s_rounds.Validators.Add(result => RequireRange(result, "--rounds", 1, 10_000));
-        s_total.Validators.Add(result => RequireRange(result, "--total", 1, 10_000));
-        s_load.Validators.Add(result => RequireRange(result, "--load", 0, 1024));
+        s_totalFaults.Validators.Add(result => RequireRange(result, "--total", 1, 10_000));
+        s_busyProcesses.Validators.Add(result => RequireRange(result, "--load", 0, 1024));
         s_connectTimeout.Validators.Add(result => RequireRange(result, "--patience", 20, 10_000));
         s_port.Validators.Add(result => RequireRange(result, "--port", 1, 65_535));
         Command command = new(
@@ -61,32 +61,32 @@ internal static class LabDrillCommand
         )
         {
             s_rounds,
-            s_total,
+            s_totalFaults,
             s_faults,
-            s_load,
+            s_busyProcesses,
             s_connectTimeout,
             s_port,
-            s_json,
+            s_reportFile,
         };
-        return command.WithHandler(
+        return command.WithLabAction(
             async (parsed, lab, cancellation) =>
             {
-                IReadOnlyList<DrillFault> requested =
+                IReadOnlyList<DrillFault> requestedFaults =
                 [
                     .. (parsed.GetValue(s_faults) ?? [])
                         .SelectMany(words => words.Split(',', StringSplitOptions.RemoveEmptyEntries))
                         .Select(DrillFaultNames.Parse),
                 ];
                 LabHosts hosts = new(lab);
-                var faults = DrillPlan.SelectFaults(requested, hosts.Info);
+                var faults = DrillPlan.SelectFaults(requestedFaults, hosts.Info);
                 DrillRunner runner = new(hosts, Console.Error.WriteLine, TimeProvider.System);
                 DrillPlan plan = new()
                 {
                     Faults = faults,
-                    RoundCount = parsed.GetValue(s_total) ?? faults.Count * parsed.GetValue(s_rounds),
+                    RoundCount = parsed.GetValue(s_totalFaults) ?? faults.Count * parsed.GetValue(s_rounds),
                     ConnectTimeout = TimeSpan.FromMilliseconds(parsed.GetValue(s_connectTimeout)),
                     Port = parsed.GetValue(s_port),
-                    BusyProcessCount = parsed.GetValue(s_load),
+                    BusyProcessCount = parsed.GetValue(s_busyProcesses),
                 };
                 try
                 {
@@ -98,7 +98,7 @@ internal static class LabDrillCommand
                     if (runner.Report is { Rounds.Count: > 0 } report)
                     {
                         await Console.Out.WriteAsync(report.ToText());
-                        await s_json.WriteAsync(parsed, report, DrillReportJson.Default.DrillReport);
+                        await s_reportFile.WriteAsync(parsed, report, DrillReportJson.Default.DrillReport);
                     }
                 }
 

@@ -20,9 +20,9 @@ internal static class LabFaultCommands
             "freeze",
             "Freeze all processes on a host, or only its dcp.",
             ["host", "dcp"],
-            (host, part) =>
+            (host, scope) =>
             {
-                LabFaults.Freeze(host, part);
+                LabFaults.Freeze(host, scope);
                 return Task.CompletedTask;
             }
         );
@@ -30,24 +30,27 @@ internal static class LabFaultCommands
             "cut",
             "Disconnect a host from the network, or only from the database.",
             ["link", "db"],
-            LabFaults.CutAsync
+            LabFaults.CutNetworkAsync
         );
         yield return CreateFault("heal", "Undo all faults on a host.", null, (host, _) => LabFaults.RepairAsync(host));
     }
 
     private static Command CreateMove()
     {
-        Argument<string?> to = new("to")
+        Argument<string?> destination = new("to")
         {
             Description = "Destination host [default: any other host].",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        Command command = new("move", "Move the virtual IP address in a planned switchover.") { to };
-        return command.WithHandler(
+        Command command = new("move", "Move the virtual IP address in a planned switchover.") { destination };
+        return command.WithLabAction(
             async (parsed, lab, cancellation) =>
             {
-                var target = await new LabFaults(new LabHosts(lab)).MoveAsync(parsed.GetValue(to), cancellation);
-                await Console.Out.WriteLineAsync($"the VIP is on {target}");
+                var newHolder = await new LabFaults(new LabHosts(lab)).MoveAsync(
+                    parsed.GetValue(destination),
+                    cancellation
+                );
+                await Console.Out.WriteLineAsync($"the VIP is on {newHolder}");
                 return ExitCode.Success;
             }
         );
@@ -56,31 +59,31 @@ internal static class LabFaultCommands
     private static Command CreateFault(
         string name,
         string description,
-        string[]? parts,
+        string[]? scopes,
         Func<LabHost, string, Task> inject
     )
     {
         Argument<string> host = new("host") { Description = "ha1, ha2, ..." };
         Command command = new(name, description) { host };
-        var part = parts is null
+        var scope = scopes is null
             ? null
             : new Argument<string>("part")
             {
-                Description = string.Join(" or ", parts),
-                DefaultValueFactory = _ => parts[0],
+                Description = string.Join(" or ", scopes),
+                DefaultValueFactory = _ => scopes[0],
             };
-        if (part is not null)
+        if (scope is not null)
         {
-            part.AcceptOnlyFromAmong(parts!);
-            command.Add(part);
+            scope.AcceptOnlyFromAmong(scopes!);
+            command.Add(scope);
         }
 
-        return command.WithHandler(
+        return command.WithLabAction(
             async (parsed, lab, _) =>
             {
                 await inject(
                     new LabHosts(lab).FindNode(parsed.GetRequiredValue(host)),
-                    part is null ? "" : parsed.GetRequiredValue(part)
+                    scope is null ? "" : parsed.GetRequiredValue(scope)
                 );
                 return ExitCode.Success;
             }

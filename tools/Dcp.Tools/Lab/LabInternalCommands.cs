@@ -13,7 +13,7 @@ internal static class LabInternalCommands
 {
     internal static IEnumerable<Command> Create()
     {
-        yield return new Command("bmc", "Run the lab's power controller.") { Hidden = true }.WithHandler(
+        yield return new Command("bmc", "Run the lab's power controller.") { Hidden = true }.WithLabAction(
             async (_, lab, cancellation) =>
             {
                 await new LabBmc(lab, TimeProvider.System).RunAsync(cancellation);
@@ -21,9 +21,9 @@ internal static class LabInternalCommands
             }
         );
         Argument<string> outerNamespace = new("outside");
-        Command forwarder = new("doors", "Forward loopback ports into the lab.") { outerNamespace };
-        forwarder.Hidden = true;
-        yield return forwarder.WithHandler(
+        Command forwarderCommand = new("doors", "Forward loopback ports into the lab.") { outerNamespace };
+        forwarderCommand.Hidden = true;
+        yield return forwarderCommand.WithLabAction(
             async (parsed, lab, cancellation) =>
             {
                 await new LabPortForwarder(lab).RunAsync(parsed.GetRequiredValue(outerNamespace), cancellation);
@@ -31,12 +31,12 @@ internal static class LabInternalCommands
             }
         );
         Option<string?> action = new("--action", "-o") { Description = "Overrides the action from stdin." };
-        Command fence = new("fence", "Run the lab's fence agent, with options from stdin.") { action };
-        fence.Hidden = true;
-        fence.SetAction(
+        Command fenceCommand = new("fence", "Run the lab's fence agent, with options from stdin.") { action };
+        fenceCommand.Hidden = true;
+        fenceCommand.SetAction(
             (parsed, _) => LabFenceAgent.RunAsync(Console.In, Console.Out, Console.Error, parsed.GetValue(action))
         );
-        yield return fence;
+        yield return fenceCommand;
         yield return CreateProbe();
         yield return CreateSql();
     }
@@ -44,14 +44,14 @@ internal static class LabInternalCommands
     private static Command CreateProbe()
     {
         Argument<int> port = new("port");
-        Argument<string> primary = new("primary");
-        Command command = new("probe", "Run a drill's clients, controlled through stdin.") { port, primary };
+        Argument<string> primaryAddress = new("primary");
+        Command command = new("probe", "Run a drill's clients, controlled through stdin.") { port, primaryAddress };
         command.Hidden = true;
         return command.WithAction(
             async (parsed, _) =>
             {
                 ProbeProgram probe = new(parsed.GetRequiredValue(port), Console.In, Console.Out, TimeProvider.System);
-                await probe.RunAsync(parsed.GetRequiredValue(primary));
+                await probe.RunAsync(parsed.GetRequiredValue(primaryAddress));
                 return ExitCode.Success;
             }
         );

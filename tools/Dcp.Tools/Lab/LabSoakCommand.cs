@@ -13,7 +13,7 @@ internal static class LabSoakCommand
         Description = "Duration of the test.",
         DefaultValueFactory = _ => 10,
     };
-    private static readonly ReportFileOption s_json = new();
+    private static readonly ReportFileOption s_reportFile = new();
 
     internal static Command Create()
     {
@@ -25,15 +25,15 @@ internal static class LabSoakCommand
         Command command = new("soak", "Saturate the CPUs on all hosts, and check that none is declared dead.")
         {
             s_minutes,
-            s_json,
+            s_reportFile,
         };
-        return command.WithHandler(
+        return command.WithLabAction(
             async (parsed, lab, cancellation) =>
             {
                 SoakRunner runner = new(new LabHosts(lab), Console.Error.WriteLine, TimeProvider.System);
                 var report = await runner.RunAsync(TimeSpan.FromMinutes(parsed.GetValue(s_minutes)), cancellation);
                 await Console.Out.WriteAsync(report.ToText());
-                await s_json.WriteAsync(parsed, report, SoakReportJson.Default.SoakReport);
+                await s_reportFile.WriteAsync(parsed, report, SoakReportJson.Default.SoakReport);
                 cancellation.ThrowIfCancellationRequested();
                 return report.HasViolations ? ExitCode.Violation : ExitCode.Success;
             }

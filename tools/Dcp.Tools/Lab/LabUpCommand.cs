@@ -56,7 +56,7 @@ internal static class LabUpCommand
             s_tokenTimeout,
             s_install,
         };
-        return command.WithHandler(
+        return command.WithLabAction(
             async (parsed, lab, cancellation) =>
             {
                 if (parsed.GetValue(s_install))

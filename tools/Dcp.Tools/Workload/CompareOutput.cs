@@ -17,9 +17,9 @@ internal sealed class CompareOutput(bool printsJson, string? directory, int roun
 {
     private readonly ResultFileWriter _fileWriter = new();
 
-    public IProgress<RunProgress>? Begin(string target, int round) => null;
+    public IProgress<RunProgress>? OnRunStarting(string target, int round) => null;
 
-    public void End(ComparedRun run)
+    public void OnRunFinished(ComparedRun run)
     {
         if (!printsJson)
             Console.Out.WriteLine($"round {run.Round} of {rounds}, {ComparisonText.Describe(run)}");

@@ -27,12 +27,12 @@ internal static class ReportCommand
             async (parsed, _) =>
             {
                 List<string> fileProblems = [];
-                var console = parsed.InvocationConfiguration;
-                await console.Output.WriteLineAsync(
+                var invocation = parsed.InvocationConfiguration;
+                await invocation.Output.WriteLineAsync(
                     ReportBuilder.Write(parsed.GetRequiredValue(directory), fileProblems)
                 );
                 foreach (var problem in fileProblems)
-                    await Verb.ReportErrorAsync(console.Error, $"skipped: {problem}", ExitCode.BadInput);
+                    await Verb.ReportErrorAsync(invocation.Error, $"skipped: {problem}", ExitCode.BadInput);
                 return fileProblems.Count == 0 ? ExitCode.Success : ExitCode.BadInput;
             }
         );

@@ -18,12 +18,12 @@ internal sealed class RunOutput(bool printsJson, bool quiet, string? saveDirecto
         IDisposable
 {
     private readonly ResultFileWriter _fileWriter = new();
-    private StreamWriter? _csv;
+    private StreamWriter? _csvWriter;
 
     /// <summary>Prints and stores the table of a completed period.</summary>
     public void Report(RunProgress value)
     {
-        if (value.Period is not IReadOnlyList<PeriodRow> rows)
+        if (value.PeriodRows is not IReadOnlyList<PeriodRow> rows)
             return;
         if (!printsJson && !quiet)
             Console.Out.WriteLine(PeriodTable.Format(rows, TextWidth.GetTerminalWidth()));
@@ -61,7 +61,7 @@ internal sealed class RunOutput(bool printsJson, bool quiet, string? saveDirecto
     {
         try
         {
-            _csv?.Dispose();
+            _csvWriter?.Dispose();
         }
         catch (IOException)
         {
@@ -73,14 +73,14 @@ internal sealed class RunOutput(bool printsJson, bool quiet, string? saveDirecto
 
     private void AppendCsv(string path, IReadOnlyList<PeriodRow> rows)
     {
-        if (_csv is null)
+        if (_csvWriter is null)
         {
-            _csv = new StreamWriter(path);
-            _csv.WriteLine(PeriodCsv.Header);
+            _csvWriter = new StreamWriter(path);
+            _csvWriter.WriteLine(PeriodCsv.Header);
         }
 
         foreach (var row in rows)
-            _csv.WriteLine(PeriodCsv.Format(row));
-        _csv.Flush();
+            _csvWriter.WriteLine(PeriodCsv.Format(row));
+        _csvWriter.Flush();
     }
 }

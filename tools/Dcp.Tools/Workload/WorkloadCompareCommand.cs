@@ -20,7 +20,7 @@ internal static class WorkloadCompareCommand
             HelpName = "name=uri,...",
             Required = true,
         };
-        Option<string[]> consoles = new("--console")
+        Option<string[]> consoleUris = new("--console")
         {
             Description = "Admin consoles of the targets that are poolers, polled for client wait times.",
             HelpName = "name=uri,...",
@@ -35,7 +35,7 @@ internal static class WorkloadCompareCommand
             Description = "Collect database metrics for reports from this URI, once per second.",
             HelpName = "uri",
         };
-        Option<string> output = new("--out")
+        Option<string> outputDirectory = new("--out")
         {
             Description = "Directory for NAME.TARGET.rN.run.json, compare.json and compare.csv.",
             HelpName = "dir",
@@ -44,32 +44,32 @@ internal static class WorkloadCompareCommand
         Command command = new("compare", "Compare several targets by running the same workload against each.")
         {
             targets,
-            consoles,
+            consoleUris,
         };
         roundOptions.AddTo(command);
         loadOptions.AddTo(command);
-        foreach (var option in new Option[] { name, sampleUri, output, json })
+        foreach (var option in new Option[] { name, sampleUri, outputDirectory, json })
             command.Options.Add(option);
 
         return command.WithAction(
             (parsed, interruption) =>
             {
-                var comparedTargets = ComparisonTarget.Combine(
-                    ComparisonTarget.Split(targets.Name, parsed.GetRequiredValue(targets)),
-                    ComparisonTarget.Split(consoles.Name, parsed.GetValue(consoles) ?? [])
+                var comparedTargets = ComparisonTarget.CreateAll(
+                    ComparisonTarget.ParseNamedUris(targets.Name, parsed.GetRequiredValue(targets)),
+                    ComparisonTarget.ParseNamedUris(consoleUris.Name, parsed.GetValue(consoleUris) ?? [])
                 );
                 var options = roundOptions.Read(parsed, loadOptions, comparedTargets) with
                 {
                     Name = parsed.GetValue(name),
                     SampleUri = parsed.GetValue(sampleUri),
                 };
-                CompareOutput runOutput = new(
+                CompareOutput compareOutput = new(
                     parsed.GetValue(json),
-                    WorkloadOptions.PrepareDirectory(parsed.GetValue(output)),
+                    WorkloadOptions.PrepareDirectory(parsed.GetValue(outputDirectory)),
                     options.Rounds
                 );
-                return loadOptions.RunWithMetricsAsync(parsed, metrics =>
-                    RunAsync(options, metrics, runOutput, interruption)
+                return loadOptions.RunWithMetricsAsync(parsed, metricsEndpoint =>
+                    RunAsync(options, metricsEndpoint, compareOutput, interruption)
                 );
             }
         );
@@ -77,12 +77,12 @@ internal static class WorkloadCompareCommand
 
     private static async Task<int> RunAsync(
         ComparisonOptions options,
-        MetricsEndpoint? metrics,
+        MetricsEndpoint? metricsEndpoint,
         CompareOutput output,
         Interruption interruption
     )
     {
-        options = options with { BaseOptions = options.BaseOptions with { MetricsEndpoint = metrics } };
+        options = options with { BaseOptions = options.BaseOptions with { MetricsEndpoint = metricsEndpoint } };
         var result = await new WorkloadComparison(TimeProvider.System).RunAsync(options, output, interruption.Token);
         output.Finish(result);
         if (interruption.IsInterrupted)

@@ -17,7 +17,7 @@ internal static class WorkloadFillCommand
             HelpName = "N,TABLE=N",
             DefaultValueFactory = _ => "10000",
         };
-        Option<string[]> values = new("--set")
+        Option<string[]> columnValues = new("--set")
         {
             Description = "Values for a column: TABLE.COLUMN=a|b or TABLE.COLUMN=1..5.",
             HelpName = "TABLE.COLUMN=VALUES",
@@ -36,7 +36,7 @@ internal static class WorkloadFillCommand
         {
             uri,
             rows,
-            values,
+            columnValues,
             seed,
         };
         return command.WithAction(
@@ -44,7 +44,7 @@ internal static class WorkloadFillCommand
             {
                 var options = FillOptions.Parse(
                     parsed.GetRequiredValue(rows),
-                    parsed.GetValue(values) ?? [],
+                    parsed.GetValue(columnValues) ?? [],
                     parsed.GetValue(seed)
                 );
                 await SchemaFiller.RunAsync(

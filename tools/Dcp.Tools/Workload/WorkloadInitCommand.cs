@@ -22,11 +22,11 @@ internal static class WorkloadInitCommand
 
         // Every argument of every workload becomes an option. If the chosen workload does not support one, the error
         // lists those that it does.
-        List<Func<ParseResult, (string Name, string? Value)>> readers = [];
+        List<Func<ParseResult, (string Name, string? Value)>> argumentReaders = [];
         foreach (
             var group in WorkloadRegistry
                 .All.SelectMany(w => w.InitArguments.Select(a => (Workload: w.Name, Argument: a)))
-                .Append((Workload: "SQL files", Argument: ScriptWorkload.Scale))
+                .Append((Workload: "SQL files", Argument: ScriptWorkload.ScaleArgument))
                 .GroupBy(s => s.Argument.Name)
         )
         {
@@ -34,26 +34,26 @@ internal static class WorkloadInitCommand
             var description = $"{string.Join(", ", group.Select(s => s.Workload))}: {argument.Description}";
             if (argument.IsFlag)
             {
-                Option<bool> flag = new("--" + group.Key) { Description = argument.Description };
-                command.Options.Add(flag);
-                readers.Add(parsed => (group.Key, parsed.GetValue(flag) ? "true" : null));
+                Option<bool> flagOption = new("--" + group.Key) { Description = argument.Description };
+                command.Options.Add(flagOption);
+                argumentReaders.Add(parsed => (group.Key, parsed.GetValue(flagOption) ? "true" : null));
             }
             else
             {
-                Option<string> size = new("--" + group.Key)
+                Option<string> sizeOption = new("--" + group.Key)
                 {
                     Description = $"{description} [default: {argument.Default}]",
                     HelpName = "n",
                 };
-                command.Options.Add(size);
-                readers.Add(parsed => (group.Key, parsed.GetValue(size)));
+                command.Options.Add(sizeOption);
+                argumentReaders.Add(parsed => (group.Key, parsed.GetValue(sizeOption)));
             }
         }
 
         return command.WithAction(
             (parsed, interruption) =>
             {
-                var arguments = readers
+                var arguments = argumentReaders
                     .Select(read => read(parsed))
                     .Where(a => a.Value is not null)
                     .ToDictionary(a => a.Name, a => a.Value!);

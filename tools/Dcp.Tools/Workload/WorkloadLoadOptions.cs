@@ -9,7 +9,7 @@ namespace Dcp.Tools.Workload;
 internal sealed class WorkloadLoadOptions
 {
     private readonly OptionSet<RunOptions> _options = new();
-    private readonly Option _warmUp;
+    private readonly Option _warmUpOption;
     private readonly Argument<string> _workloadName = new("workload")
     {
         Description = "Workload name; see 'dcp workload list'.",
@@ -41,7 +41,12 @@ internal sealed class WorkloadLoadOptions
             "Total cycles per second. Latency is measured from the scheduled start [default: no limit].",
             (o, v) => o with { Rate = v }
         );
-        _warmUp = AddSeconds("--warmup", "Warm-up seconds, excluded from results.", (o, v) => o with { WarmUp = v });
+        _warmUpOption = AddSeconds("--warmup", "Warm-up seconds, excluded from results.", (o, v) =>
+            o with
+            {
+                WarmUp = v,
+            }
+        );
         AddText("--steps", "n,n", "Connection counts to step through instead of -c, such as 64,128,256.", (o, v) =>
             o with
             {
@@ -56,7 +61,7 @@ internal sealed class WorkloadLoadOptions
             (o, v) => o with { Schedule = LoadSchedule.Read(v) }
         );
         AddConnectionOptions();
-        AddWorkOptions();
+        AddWorkloadOptions();
     }
 
     internal void AddTo(Command command)
@@ -80,7 +85,7 @@ internal sealed class WorkloadLoadOptions
         _options.Read(parsed, new RunOptions { Workload = parsed.GetRequiredValue(_workloadName), Uri = uri });
 
     /// <summary>True if the command line sets a warm-up, even one of zero.</summary>
-    internal bool SetsWarmUp(ParseResult parsed) => parsed.GetResult(_warmUp) is { Implicit: false };
+    internal bool SetsWarmUp(ParseResult parsed) => parsed.GetResult(_warmUpOption) is { Implicit: false };
 
     private void AddConnectionOptions()
     {
@@ -104,7 +109,7 @@ internal sealed class WorkloadLoadOptions
         );
     }
 
-    private void AddWorkOptions()
+    private void AddWorkloadOptions()
     {
         AddText("--args", "json", "Workload arguments, as a JSON object or a JSON file.", (o, v) =>
             o with
@@ -143,7 +148,7 @@ internal sealed class WorkloadLoadOptions
     private Option AddNumber<TValue>(
         string name,
         string description,
-        Func<RunOptions, TValue, RunOptions> set,
+        Func<RunOptions, TValue, RunOptions> apply,
         TValue? defaultValue = null,
         string? alias = null,
         string valueName = "n"
@@ -155,20 +160,20 @@ internal sealed class WorkloadLoadOptions
             option.DefaultValueFactory = _ => defaultValue;
         if (alias is not null)
             option.Aliases.Add(alias);
-        return _options.Add(option, (options, parsedValue) => set(options, parsedValue!.Value));
+        return _options.Add(option, (options, parsedValue) => apply(options, parsedValue!.Value));
     }
 
     private Option AddSeconds(
         string name,
         string description,
-        Func<RunOptions, TimeSpan, RunOptions> set,
+        Func<RunOptions, TimeSpan, RunOptions> apply,
         double? defaultValue = null,
         string? alias = null
     ) =>
         AddNumber(
             name,
             description,
-            (options, seconds) => set(options, WorkloadOptions.ParseSeconds(name, seconds)!.Value),
+            (options, seconds) => apply(options, WorkloadOptions.ParseSeconds(name, seconds)!.Value),
             defaultValue,
             alias,
             "s"
@@ -178,7 +183,7 @@ internal sealed class WorkloadLoadOptions
         string name,
         string valueName,
         string description,
-        Func<RunOptions, string, RunOptions> set,
+        Func<RunOptions, string, RunOptions> apply,
         params string[] aliases
-    ) => _options.Add(new Option<string>(name, aliases) { Description = description, HelpName = valueName }, set);
+    ) => _options.Add(new Option<string>(name, aliases) { Description = description, HelpName = valueName }, apply);
 }

@@ -19,12 +19,12 @@ internal static class WorkloadOptions
         };
 
     /// <exception cref="BadInputException">The value is not a valid time.</exception>
-    internal static TimeSpan? ParseSeconds(string option, double? value) =>
+    internal static TimeSpan? ParseSeconds(string optionName, double? value) =>
         value switch
         {
             null => null,
             >= 0 and <= MaxSeconds => TimeSpan.FromSeconds(value.Value),
-            _ => throw new BadInputException($"{option} must be 0 to {MaxSeconds} seconds, not {value}"),
+            _ => throw new BadInputException($"{optionName} must be 0 to {MaxSeconds} seconds, not {value}"),
         };
 
     /// <summary>Reads <c>--steps</c>: comma-separated numbers.</summary>

@@ -38,12 +38,12 @@ internal static class WorkloadRunCommand
                 "Collect database metrics for reports from this URI every second (with --console, pooler metrics too).",
             HelpName = "uri",
         };
-        Option<string> saveDirectory = new("--save", "-s")
+        Option<string> saveDir = new("--save", "-s")
         {
             Description = "Directory for NAME.csv (periodic statistics) and NAME.txt (the summary).",
             HelpName = "dir",
         };
-        Option<string> output = new("--out")
+        Option<string> resultDir = new("--out")
         {
             Description = "Directory for NAME.run.json, the input for 'dcp report'.",
             HelpName = "dir",
@@ -51,7 +51,7 @@ internal static class WorkloadRunCommand
         Option<bool> json = new("--json") { Description = "Print only the result, as JSON." };
         Command command = new("run", "Run a workload and print its throughput and latencies.") { uri };
         loadOptions.AddTo(command);
-        foreach (var option in new Option[] { quiet, runName, target, consoleUri, sample, saveDirectory, output, json })
+        foreach (var option in new Option[] { quiet, runName, target, consoleUri, sample, saveDir, resultDir, json })
             command.Options.Add(option);
 
         return command.WithAction(
@@ -66,12 +66,12 @@ internal static class WorkloadRunCommand
                 RunOutput runOutput = new(
                     parsed.GetValue(json),
                     parsed.GetValue(quiet),
-                    WorkloadOptions.PrepareDirectory(parsed.GetValue(saveDirectory)),
-                    WorkloadOptions.PrepareDirectory(parsed.GetValue(output))
+                    WorkloadOptions.PrepareDirectory(parsed.GetValue(saveDir)),
+                    WorkloadOptions.PrepareDirectory(parsed.GetValue(resultDir))
                 );
-                var samples = parsed.GetValue(sample);
-                return loadOptions.RunWithMetricsAsync(parsed, metrics =>
-                    RunAsync(options with { MetricsEndpoint = metrics }, samples, runOutput, interruption)
+                var sampleUri = parsed.GetValue(sample);
+                return loadOptions.RunWithMetricsAsync(parsed, metricsEndpoint =>
+                    RunAsync(options with { MetricsEndpoint = metricsEndpoint }, sampleUri, runOutput, interruption)
                 );
             }
         );
@@ -91,7 +91,7 @@ internal static class WorkloadRunCommand
             if (interruption.IsInterrupted)
                 return interruption.ExitCode;
             var failure = result.Partial
-                ?? (RunFailures.From(result) is { AreTooMany: true } failures ? failures.ToString() : null);
+                ?? (RunFailures.From(result) is { ExceedsLimit: true } failures ? failures.ToString() : null);
             return failure is null ? ExitCode.Success : throw new ExternalFailureException(failure);
         }
     }

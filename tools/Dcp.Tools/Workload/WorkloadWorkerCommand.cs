@@ -15,7 +15,10 @@ internal static class WorkloadWorkerCommand
 {
     internal static Command Create()
     {
-        Command command = new(ProcessLauncher.Verb, "Run a worker process. Used internally by 'dcp workload run'.")
+        Command command = new(
+            ProcessLauncher.WorkerVerb,
+            "Run a worker process. Used internally by 'dcp workload run'."
+        )
         {
             Hidden = true,
         };
@@ -25,7 +28,7 @@ internal static class WorkloadWorkerCommand
 
     private static async Task<int> RunAsync()
     {
-        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, c => c.Cancel = true);
+        using var sigintRegistration = PosixSignalRegistration.Create(PosixSignal.SIGINT, c => c.Cancel = true);
         using StreamReader input = new(Console.OpenStandardInput());
         await using StreamWriter output = new(Console.OpenStandardOutput());
         try

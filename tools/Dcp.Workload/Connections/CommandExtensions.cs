@@ -37,7 +37,7 @@ internal static class CommandExtensions
         return await command.ExecuteScalarAsync(cancellation) is T value ? value : default;
     }
 
-    public static async Task<List<T>> ReadAsync<T>(
+    public static async Task<List<T>> QueryRowsAsync<T>(
         this NpgsqlConnection connection,
         string sql,
         Func<NpgsqlDataReader, T> readRow,
@@ -47,10 +47,10 @@ internal static class CommandExtensions
     {
         await using NpgsqlCommand command = new(sql, connection);
         command.Parameters.AddRange(parameters);
-        return await command.ReadAsync(readRow, cancellation);
+        return await command.QueryRowsAsync(readRow, cancellation);
     }
 
-    public static async Task<List<T>> ReadAsync<T>(
+    public static async Task<List<T>> QueryRowsAsync<T>(
         this NpgsqlCommand command,
         Func<NpgsqlDataReader, T> readRow,
         CancellationToken cancellation
@@ -65,5 +65,5 @@ internal static class CommandExtensions
 
     /// <summary>Returns the IDs in the result's first column.</summary>
     public static async Task<Guid[]> ReadIdsAsync(this NpgsqlCommand command, CancellationToken cancellation) =>
-        [.. await command.ReadAsync(row => row.GetGuid(0), cancellation)];
+        [.. await command.QueryRowsAsync(row => row.GetGuid(0), cancellation)];
 }

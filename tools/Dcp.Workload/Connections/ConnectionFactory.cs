@@ -13,14 +13,14 @@ internal sealed class ConnectionFactory : IAsyncDisposable
     private int _lastHostIndex = -1;
 
     /// <param name="applicationName">Used unless the URI specifies one; null for none.</param>
-    public ConnectionFactory(PostgresUri uri, string? applicationName, bool prepare)
+    public ConnectionFactory(PostgresUri uri, string? applicationName, bool preparesStatements)
     {
         _sources =
         [
             .. uri.Hosts.Select(host => CreateDataSource(uri.Settings.ConnectionString, host, applicationName)),
         ];
         _isLoadBalanced = uri.IsLoadBalanced;
-        _preparesStatements = prepare;
+        _preparesStatements = preparesStatements;
     }
 
     public async Task<WorkloadConnection> OpenAsync(CancellationToken cancellation)
@@ -28,14 +28,14 @@ internal sealed class ConnectionFactory : IAsyncDisposable
         var firstHostIndex = _isLoadBalanced
             ? (int)((uint)Interlocked.Increment(ref _lastHostIndex) % _sources.Length)
             : 0;
-        for (var attempts = 1; ; attempts++)
+        for (var attempt = 1; ; attempt++)
         {
             try
             {
-                var source = _sources[(firstHostIndex + attempts - 1) % _sources.Length];
+                var source = _sources[(firstHostIndex + attempt - 1) % _sources.Length];
                 return new WorkloadConnection(await source.OpenConnectionAsync(cancellation), _preparesStatements);
             }
-            catch (NpgsqlException e) when (attempts < _sources.Length && e is not PostgresException)
+            catch (NpgsqlException e) when (attempt < _sources.Length && e is not PostgresException)
             {
                 // As in libpq, an unreachable host is skipped, but an error from a server is final.
             }
@@ -45,7 +45,7 @@ internal sealed class ConnectionFactory : IAsyncDisposable
     /// <summary>Opens a first connection to check that the database is reachable.</summary>
     /// <exception cref="ExternalFailureException">Connecting failed. The message has the address and
     /// reason.</exception>
-    public async Task<WorkloadConnection> ProbeAsync(PostgresUri uri, CancellationToken cancellation)
+    public async Task<WorkloadConnection> OpenFirstAsync(PostgresUri uri, CancellationToken cancellation)
     {
         try
         {
@@ -71,9 +71,9 @@ internal sealed class ConnectionFactory : IAsyncDisposable
         CancellationToken cancellation
     )
     {
-        await using ConnectionFactory factory = new(uri, applicationName, prepare: false);
-        await using var opened = await factory.ProbeAsync(uri, cancellation);
-        var connection = opened.Connection;
+        await using ConnectionFactory factory = new(uri, applicationName, preparesStatements: false);
+        await using var workloadConnection = await factory.OpenFirstAsync(uri, cancellation);
+        var connection = workloadConnection.Connection;
         try
         {
             return await action(connection, await ServerIdentity.QueryAsync(connection, cancellation));

@@ -22,7 +22,7 @@ internal sealed record DatabaseError(string SqlState, string Message, bool EndsS
     /// True if the run cannot succeed: a missing table, column or privilege, a syntax error (all class 42), or a
     /// missing prepared statement (26000).
     /// </summary>
-    public bool IsFatal =>
+    public bool IsFatalToRun =>
         SqlState.StartsWith("42", StringComparison.Ordinal) || SqlState == PostgresErrorCodes.InvalidSqlStatementName;
 
     /// <summary>Formats the message, with the SQLSTATE if there is one.</summary>

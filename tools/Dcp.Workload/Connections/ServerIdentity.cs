@@ -17,8 +17,11 @@ internal sealed record ServerIdentity(Dialect Dialect, string Version)
         var words = version.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         if (words.Length > 0 && words[0] == "CockroachDB")
         {
-            var number = words.FirstOrDefault(w => w.Length > 1 && w[0] == 'v' && char.IsAsciiDigit(w[1]));
-            return new ServerIdentity(Dialect.CockroachDb, number is null ? "CockroachDB" : $"CockroachDB {number}");
+            var versionTag = words.FirstOrDefault(w => w.Length > 1 && w[0] == 'v' && char.IsAsciiDigit(w[1]));
+            return new ServerIdentity(
+                Dialect.CockroachDb,
+                versionTag is null ? "CockroachDB" : $"CockroachDB {versionTag}"
+            );
         }
 
         return new ServerIdentity(Dialect.PostgreSql, string.Join(' ', words.Take(2)));

@@ -23,13 +23,13 @@ internal sealed class Statement(string sql, params Func<NpgsqlParameter>[] param
 
     public static NpgsqlParameter Uuid() => new NpgsqlParameter<Guid>();
 
-    /// <summary>UTC.</summary>
+    /// <summary>Creates a parameter for UTC times.</summary>
     public static NpgsqlParameter Timestamp() =>
         new NpgsqlParameter<DateTime> { NpgsqlDbType = NpgsqlDbType.TimestampTz };
 
     public static NpgsqlParameter TextArray() => new NpgsqlParameter<string[]>();
 
-    /// <summary>UTC.</summary>
+    /// <summary>Creates a parameter for UTC times.</summary>
     public static NpgsqlParameter TimestampArray() =>
         new NpgsqlParameter<DateTime[]> { NpgsqlDbType = NpgsqlDbType.Array | NpgsqlDbType.TimestampTz };
 
@@ -39,16 +39,16 @@ internal sealed class Statement(string sql, params Func<NpgsqlParameter>[] param
     public NpgsqlBatchCommand CreateBatchCommand()
     {
         NpgsqlBatchCommand command = new(Sql);
-        foreach (var create in parameterFactories)
-            command.Parameters.Add(create());
+        foreach (var createParameter in parameterFactories)
+            command.Parameters.Add(createParameter());
         return command;
     }
 
     public NpgsqlCommand CreateCommand(NpgsqlConnection connection)
     {
         NpgsqlCommand command = new(Sql, connection) { AllResultTypesAreUnknown = HasTextResults };
-        foreach (var create in parameterFactories)
-            command.Parameters.Add(create());
+        foreach (var createParameter in parameterFactories)
+            command.Parameters.Add(createParameter());
         return command;
     }
 }

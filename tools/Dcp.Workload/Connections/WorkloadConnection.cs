@@ -7,7 +7,7 @@ namespace Dcp.Workload.Connections;
 /// Without them, the server parses it at each execution (as an unnamed statement), which works with every pooler. Used
 /// by one task at a time.
 /// </summary>
-internal sealed class WorkloadConnection(NpgsqlConnection connection, bool prepare) : IAsyncDisposable
+internal sealed class WorkloadConnection(NpgsqlConnection connection, bool preparesStatements) : IAsyncDisposable
 {
     private readonly Dictionary<Statement, NpgsqlCommand> _commands = [];
     private readonly Dictionary<IReadOnlyList<Statement>, NpgsqlBatch> _batches = [];
@@ -21,7 +21,7 @@ internal sealed class WorkloadConnection(NpgsqlConnection connection, bool prepa
             return cached;
 
         var command = statement.CreateCommand(connection);
-        if (prepare)
+        if (preparesStatements)
             await command.PrepareAsync(cancellation);
         _commands.Add(statement, command);
         return command;
@@ -41,7 +41,7 @@ internal sealed class WorkloadConnection(NpgsqlConnection connection, bool prepa
         NpgsqlBatch batch = new(connection);
         foreach (var statement in statements)
             batch.BatchCommands.Add(statement.CreateBatchCommand());
-        if (prepare)
+        if (preparesStatements)
             await batch.PrepareAsync(cancellation);
         _batches.Add(statements, batch);
         return batch;

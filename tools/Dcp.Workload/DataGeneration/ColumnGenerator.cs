@@ -6,7 +6,7 @@ namespace Dcp.Workload.DataGeneration;
 /// <summary>Generates values for a column in text format. A null result means NULL.</summary>
 internal sealed class ColumnGenerator(TableColumn column, ValueBounds bounds, bool isUnique, Random random)
 {
-    private const int NullOneIn = 20;
+    private const int RowsPerNull = 20;
     private const int TwoYearsInSeconds = 2 * 365 * 86_400;
 
     private static readonly DateTime s_latestTime = new(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc);
@@ -17,7 +17,7 @@ internal sealed class ColumnGenerator(TableColumn column, ValueBounds bounds, bo
     /// </exception>
     public string? Generate(long row)
     {
-        if (!column.IsRequired && !isUnique && random.Next(NullOneIn) == 0)
+        if (!column.IsNotNull && !isUnique && random.Next(RowsPerNull) == 0)
             return null;
         if ((bounds.Choices ?? (column.EnumLabels.Count > 0 ? column.EnumLabels : null)) is { } choices)
         {
@@ -43,9 +43,9 @@ internal sealed class ColumnGenerator(TableColumn column, ValueBounds bounds, bo
             "json" or "jsonb" => $"{{\"number\": {row}, \"name\": \"{SampleText.ForColumn("", random)}\"}}",
             "bytea" => "\\x" + Convert.ToHexStringLower(NextBytes(random.Next(8, 64))),
             "inet" or "cidr" => $"10.{random.Next(256)}.{random.Next(256)}.{random.Next(256)}",
-            "bit" or "varbit" => new string('0', Math.Max(column.Modifier, 1)),
+            "bit" or "varbit" => new string('0', Math.Max(column.TypeModifier, 1)),
             ['_', ..] => "{}",
-            _ when !column.IsRequired => null,
+            _ when !column.IsNotNull => null,
             _ => throw new BadInputException(
                 $"cannot generate values of type {column.Type}; supply them with --set TABLE.{column.Name}=ONE|ANOTHER"
             ),
@@ -54,8 +54,8 @@ internal sealed class ColumnGenerator(TableColumn column, ValueBounds bounds, bo
 
     private string NextInteger(long row, long max)
     {
-        var from = (long)(bounds.From ?? 1);
-        var to = (long)Math.Min(bounds.To ?? max, max);
+        var from = (long)(bounds.Min ?? 1);
+        var to = (long)Math.Min(bounds.Max ?? max, max);
         if (isUnique)
         {
             var next = (Int128)from + row;
@@ -63,7 +63,7 @@ internal sealed class ColumnGenerator(TableColumn column, ValueBounds bounds, bo
         }
 
         // Most columns hold small numbers.
-        to = bounds.To is null ? Math.Min(to, from + 999) : to;
+        to = bounds.Max is null ? Math.Min(to, from + 999) : to;
         return random
             .NextInt64(from, Math.Min(Math.Max(to, from), long.MaxValue - 1) + 1)
             .ToString(CultureInfo.InvariantCulture);
@@ -73,13 +73,13 @@ internal sealed class ColumnGenerator(TableColumn column, ValueBounds bounds, bo
     {
         var scale = Math.Min(column.Scale, 6);
         var step = (decimal)Math.Pow(10, -scale);
-        var from = bounds.From ?? step;
-        var limit = column.IntegerDigits is { } digits and < 9
+        var from = bounds.Min ?? step;
+        var typeMax = column.IntegerDigits is { } digits and < 9
             ? (decimal)Math.Pow(10, digits) - step
             : decimal.MaxValue;
-        var to = Math.Min(bounds.To ?? from + 1000, limit);
+        var to = Math.Min(bounds.Max ?? from + 1000, typeMax);
         var value = isUnique ? from + (row * step) : from + ((decimal)random.NextDouble() * Math.Max(to - from, 0));
-        return isUnique && value > limit
+        return isUnique && value > typeMax
             ? throw CreateExhaustedError()
             : decimal.Round(value, scale).ToString(CultureInfo.InvariantCulture);
     }
@@ -91,12 +91,12 @@ internal sealed class ColumnGenerator(TableColumn column, ValueBounds bounds, bo
         if (isUnique)
         {
             var suffix = row.ToString(CultureInfo.InvariantCulture);
-            var atSign = text.IndexOf('@', StringComparison.Ordinal);
+            var atSignIndex = text.IndexOf('@', StringComparison.Ordinal);
             if (column.MaxLength < suffix.Length)
                 throw CreateExhaustedError();
             if (column.MaxLength is { } maxLength && text.Length + suffix.Length + 1 > maxLength)
                 return $"{suffix}{text}"[..maxLength].TrimEnd().PadRight(maxLength, 'x');
-            return atSign < 0 ? $"{text} {suffix}" : text.Insert(atSign, $".{suffix}");
+            return atSignIndex < 0 ? $"{text} {suffix}" : text.Insert(atSignIndex, $".{suffix}");
         }
 
         return column.MaxLength is { } length && text.Length > length ? text[..length] : text;

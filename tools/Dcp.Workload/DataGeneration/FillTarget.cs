@@ -4,7 +4,7 @@ namespace Dcp.Workload.DataGeneration;
 
 /// <summary>A table to generate data for.</summary>
 /// <param name="UniqueIndexes">The column numbers of each unique index.</param>
-/// <param name="Checks">Single-column check constraints, as the database prints them.</param>
+/// <param name="CheckConstraints">Single-column check constraints, as the database prints them.</param>
 internal sealed record FillTarget(
     long Id,
     string Schema,
@@ -12,15 +12,16 @@ internal sealed record FillTarget(
     IReadOnlyList<TableColumn> Columns,
     IReadOnlyList<ForeignKey> ForeignKeys,
     IReadOnlyList<IReadOnlyList<int>> UniqueIndexes,
-    ILookup<int, string> Checks
+    ILookup<int, string> CheckConstraints
 )
 {
     /// <summary>The quoted, schema-qualified name.</summary>
     public string QuotedName => $"{SqlName.Quote(Schema)}.{SqlName.Quote(Name)}";
 
-    public TableColumn GetColumn(int number) => Columns.First(column => column.Number == number);
+    public TableColumn GetColumn(int columnNumber) => Columns.First(column => column.Number == columnNumber);
 
     /// <summary>Looks up the user's option for this table or one of its columns, with or without the schema.</summary>
-    public bool TryGetOption<T>(IReadOnlyDictionary<string, T> options, string suffix, out T? value) =>
-        options.TryGetValue($"{Schema}.{Name}{suffix}", out value) || options.TryGetValue(Name + suffix, out value);
+    public bool TryGetOption<T>(IReadOnlyDictionary<string, T> options, string columnSuffix, out T? value) =>
+        options.TryGetValue($"{Schema}.{Name}{columnSuffix}", out value)
+        || options.TryGetValue(Name + columnSuffix, out value);
 }

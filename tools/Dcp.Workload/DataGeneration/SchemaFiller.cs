@@ -11,7 +11,7 @@ namespace Dcp.Workload.DataGeneration;
 /// </summary>
 internal static class SchemaFiller
 {
-    private const int MaxKeys = 200_000;
+    private const int MaxReferencedKeys = 200_000;
 
     /// <param name="progress">Receives a message after each step.</param>
     /// <exception cref="BadInputException">An option is invalid, or a table cannot be filled.</exception>
@@ -82,8 +82,10 @@ internal static class SchemaFiller
         CancellationToken cancellation
     )
     {
-        var rows = table.TryGetOption(options.RowsByTable, "", out var tableRows) ? tableRows : options.DefaultRows;
-        if (rows == 0)
+        var rowCount = table.TryGetOption(options.RowsByTable, "", out var tableRowCount)
+            ? tableRowCount
+            : options.DefaultRows;
+        if (rowCount == 0)
             return;
         if (await connection.QueryScalarAsync<bool>($"SELECT EXISTS (SELECT 1 FROM {table.QuotedName})", cancellation))
         {
@@ -91,27 +93,27 @@ internal static class SchemaFiller
             return;
         }
 
-        Dictionary<ForeignKey, IReadOnlyList<string[]>> keys = [];
+        Dictionary<ForeignKey, IReadOnlyList<string[]>> keysByForeignKey = [];
         foreach (var foreignKey in table.ForeignKeys)
         {
-            var target = tables.FirstOrDefault(other => other.Id == foreignKey.ReferencedTableId);
+            var referencedTable = tables.FirstOrDefault(other => other.Id == foreignKey.ReferencedTableId);
             var referencedKeys =
-                target is null || !filledTableIds.Contains(target.Id)
+                referencedTable is null || !filledTableIds.Contains(referencedTable.Id)
                     ? []
-                    : await ReadKeysAsync(connection, target, foreignKey.ReferencedColumns, cancellation);
+                    : await ReadKeysAsync(connection, referencedTable, foreignKey.ReferencedColumns, cancellation);
             if (referencedKeys.Count > 0)
-                keys.Add(foreignKey, referencedKeys);
-            else if (foreignKey.Columns.Any(number => table.GetColumn(number).IsRequired))
+                keysByForeignKey.Add(foreignKey, referencedKeys);
+            else if (foreignKey.Columns.Any(columnNumber => table.GetColumn(columnNumber).IsNotNull))
                 throw new BadInputException(
                     $"{table.Schema}.{table.Name}: {table.GetColumn(foreignKey.Columns[0]).Name} must reference "
-                        + $"{target?.Name ?? "a table that you cannot insert into"}, but no row is available"
+                        + $"{referencedTable?.Name ?? "a table that you cannot insert into"}, but no row is available"
                 );
         }
 
-        TableFiller filler = new(table, options, keys, random);
-        rows = Math.Min(rows, filler.MaxRows);
-        await filler.RunAsync(connection, rows, cancellation);
-        progress.Report($"{table.Schema}.{table.Name}: {rows:N0} rows");
+        TableFiller filler = new(table, options, keysByForeignKey, random);
+        rowCount = Math.Min(rowCount, filler.MaxRows);
+        await filler.RunAsync(connection, rowCount, cancellation);
+        progress.Report($"{table.Schema}.{table.Name}: {rowCount:N0} rows");
     }
 
     private static void Validate(FillOptions options, IReadOnlyList<FillTarget> tables)
@@ -146,15 +148,18 @@ internal static class SchemaFiller
         List<FillTarget> remaining = [.. tables];
         while (remaining.Count > 0)
         {
-            bool IsReady(FillTarget table, bool ignoreNullableKeys) =>
+            bool AreReferencesSorted(FillTarget table, bool ignoreNullableKeys) =>
                 table.ForeignKeys.All(foreignKey =>
                     sortedIds.Contains(foreignKey.ReferencedTableId)
                     || foreignKey.ReferencedTableId == table.Id
                     || tables.All(other => other.Id != foreignKey.ReferencedTableId)
-                    || (ignoreNullableKeys && foreignKey.Columns.All(number => !table.GetColumn(number).IsRequired))
+                    || (
+                        ignoreNullableKeys
+                        && foreignKey.Columns.All(columnNumber => !table.GetColumn(columnNumber).IsNotNull)
+                    )
                 );
-            var next = remaining.Find(table => IsReady(table, false))
-                ?? remaining.Find(table => IsReady(table, true))
+            var next = remaining.Find(table => AreReferencesSorted(table, false))
+                ?? remaining.Find(table => AreReferencesSorted(table, true))
                 ?? remaining[0];
             remaining.Remove(next);
             sortedIds.Add(next.Id);
@@ -169,10 +174,10 @@ internal static class SchemaFiller
         CancellationToken cancellation
     )
     {
-        string[] names = [.. columns.Select(number => SqlName.Quote(table.GetColumn(number).Name))];
+        string[] names = [.. columns.Select(columnNumber => SqlName.Quote(table.GetColumn(columnNumber).Name))];
         var sql =
-            $"SELECT {string.Join(", ", names.Select(name => $"{name}::TEXT"))} FROM {table.QuotedName} WHERE {string.Join(" AND ", names.Select(name => $"{name} IS NOT NULL"))} LIMIT {MaxKeys}";
-        return await connection.ReadAsync<string[]>(
+            $"SELECT {string.Join(", ", names.Select(name => $"{name}::TEXT"))} FROM {table.QuotedName} WHERE {string.Join(" AND ", names.Select(name => $"{name} IS NOT NULL"))} LIMIT {MaxReferencedKeys}";
+        return await connection.QueryRowsAsync<string[]>(
             sql,
             row => [.. Enumerable.Range(0, row.FieldCount).Select(row.GetString)],
             cancellation

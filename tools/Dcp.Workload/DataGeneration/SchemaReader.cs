@@ -49,12 +49,22 @@ internal static class SchemaReader
         CancellationToken cancellation
     )
     {
-        var tables = await connection.ReadAsync(TablesQuery, ReadTable, cancellation);
+        var tables = await connection.QueryRowsAsync(TablesQuery, ReadTable, cancellation);
         long[] ids = [.. tables.Select(table => table.Id)];
         NpgsqlParameter<long[]> IdsParameter() => new() { TypedValue = ids };
-        var columns = await connection.ReadAsync(ColumnsQuery, ReadColumn, cancellation, IdsParameter());
-        var constraints = await connection.ReadAsync(ConstraintsQuery, ReadConstraint, cancellation, IdsParameter());
-        var uniqueIndexes = await connection.ReadAsync(UniqueIndexesQuery, ReadIndex, cancellation, IdsParameter());
+        var columns = await connection.QueryRowsAsync(ColumnsQuery, ReadColumn, cancellation, IdsParameter());
+        var constraints = await connection.QueryRowsAsync(
+            ConstraintsQuery,
+            ReadConstraint,
+            cancellation,
+            IdsParameter()
+        );
+        var uniqueIndexes = await connection.QueryRowsAsync(
+            UniqueIndexesQuery,
+            ReadIndex,
+            cancellation,
+            IdsParameter()
+        );
         return
         [
             .. tables.Select(table => new FillTarget(

@@ -16,7 +16,7 @@ internal sealed class TableFiller
     private readonly Random _random;
     private readonly TableColumn[] _columns;
     private readonly Dictionary<int, ColumnGenerator> _generators = [];
-    private readonly List<(ForeignKey Reference, IReadOnlyList<string[]> Keys, bool IsUnique)> _references = [];
+    private readonly List<(ForeignKey ForeignKey, IReadOnlyList<string[]> Keys, bool IsUnique)> _foreignKeys = [];
     private readonly List<(int[] Positions, HashSet<string> SeenKeys)> _uniqueIndexes = [];
 
     /// <param name="keys">Candidate values for each foreign key. Columns without any stay NULL.</param>
@@ -30,66 +30,73 @@ internal sealed class TableFiller
         _table = table;
         _random = random;
         _columns = [.. table.Columns.Where(column => !column.IsGenerated || IsInForeignKey(column))];
-        foreach (var reference in table.ForeignKeys)
+        foreach (var foreignKey in table.ForeignKeys)
         {
-            if (keys.TryGetValue(reference, out var referencedKeys))
-                _references.Add((reference, referencedKeys, IsUnique(reference.Columns)));
+            if (keys.TryGetValue(foreignKey, out var referencedKeys))
+                _foreignKeys.Add((foreignKey, referencedKeys, IsUnique(foreignKey.Columns)));
         }
 
         foreach (var column in _columns.Where(column => !IsInForeignKey(column)))
         {
             var bounds = table.TryGetOption(options.ValuesByColumn, $".{column.Name}", out var userValues)
                 ? ValueBounds.Parse(userValues!)
-                : ValueBounds.FromChecks(table.Checks[column.Number]);
+                : ValueBounds.FromChecks(table.CheckConstraints[column.Number]);
             _generators.Add(column.Number, new ColumnGenerator(column, bounds, IsUnique([column.Number]), random));
         }
 
-        foreach (var index in table.UniqueIndexes.Where(index => index.Count > 1 && index.All(IsFilled)))
+        foreach (var index in table.UniqueIndexes.Where(index => index.Count > 1 && index.All(IsColumnFilled)))
             _uniqueIndexes.Add(
-                ([.. index.Select(number => Array.FindIndex(_columns, column => column.Number == number))], [])
+                (
+                    [
+                        .. index.Select(columnNumber =>
+                            Array.FindIndex(_columns, column => column.Number == columnNumber)
+                        ),
+                    ],
+                    []
+                )
             );
     }
 
     /// <summary>A unique foreign key limits the row count to the number of referenced keys.</summary>
     public long MaxRows =>
-        _references
+        _foreignKeys
             .Where(foreignKey => foreignKey.IsUnique)
             .Select(foreignKey => (long)foreignKey.Keys.Count)
             .DefaultIfEmpty(long.MaxValue)
             .Min();
 
     /// <exception cref="BadInputException">No more valid rows can be generated.</exception>
-    public async Task RunAsync(NpgsqlConnection connection, long rows, CancellationToken cancellation)
+    public async Task RunAsync(NpgsqlConnection connection, long rowCount, CancellationToken cancellation)
     {
         if (_columns.Length == 0)
         {
-            for (long row = 0; row < rows; row++)
+            for (long row = 0; row < rowCount; row++)
                 await connection.RunAsync($"INSERT INTO {_table.QuotedName} DEFAULT VALUES", cancellation);
 
             return;
         }
 
-        var names = string.Join(", ", _columns.Select(column => SqlName.Quote(column.Name)));
+        var columnList = string.Join(", ", _columns.Select(column => SqlName.Quote(column.Name)));
         StringBuilder text = new();
-        for (long row = 0; row < rows; )
+        for (long row = 0; row < rowCount; )
         {
-            await using var copy = await connection.BeginTextImportAsync(
-                $"COPY {_table.QuotedName} ({names}) FROM STDIN",
+            await using var copyWriter = await connection.BeginTextImportAsync(
+                $"COPY {_table.QuotedName} ({columnList}) FROM STDIN",
                 cancellation
             );
-            for (var end = Math.Min(rows, row + RowsPerCopy); row < end; row++)
+            for (var end = Math.Min(rowCount, row + RowsPerCopy); row < end; row++)
             {
                 WriteRow(text, GenerateUniqueRow(row));
-                await copy.WriteAsync(text, cancellation);
+                await copyWriter.WriteAsync(text, cancellation);
                 text.Clear();
             }
         }
     }
 
     private bool IsInForeignKey(TableColumn column) =>
-        _table.ForeignKeys.Any(reference => reference.Columns.Contains(column.Number));
+        _table.ForeignKeys.Any(foreignKey => foreignKey.Columns.Contains(column.Number));
 
-    private bool IsFilled(int number) => _columns.Any(column => column.Number == number);
+    private bool IsColumnFilled(int columnNumber) => _columns.Any(column => column.Number == columnNumber);
 
     private bool IsUnique(IReadOnlyList<int> columns) =>
         _table.UniqueIndexes.Any(index => index.Count == columns.Count && index.All(columns.Contains));
@@ -106,8 +113,8 @@ internal sealed class TableFiller
                 )
             )
             {
-                foreach (var (positions, seen) in _uniqueIndexes)
-                    seen.Add(CreateKey(values, positions));
+                foreach (var (positions, seenKeys) in _uniqueIndexes)
+                    seenKeys.Add(CreateKey(values, positions));
                 return values;
             }
         }
@@ -126,11 +133,11 @@ internal sealed class TableFiller
                 values[i] = generator.Generate(row);
         }
 
-        foreach (var (reference, keys, isUnique) in _references)
+        foreach (var (foreignKey, keys, isUnique) in _foreignKeys)
         {
             var key = keys[isUnique ? (int)row : _random.Next(keys.Count)];
-            foreach (var (part, number) in reference.Columns.Index())
-                values[Array.FindIndex(_columns, column => column.Number == number)] = key[part];
+            foreach (var (keyIndex, columnNumber) in foreignKey.Columns.Index())
+                values[Array.FindIndex(_columns, column => column.Number == columnNumber)] = key[keyIndex];
         }
 
         return values;

@@ -5,7 +5,7 @@ namespace Dcp.Workload.DataGeneration;
 
 /// <summary>The values allowed for a column by its check constraints or by the user.</summary>
 /// <param name="Choices">The list of allowed values; null for any.</param>
-internal sealed partial record ValueBounds(IReadOnlyList<string>? Choices, decimal? From, decimal? To)
+internal sealed partial record ValueBounds(IReadOnlyList<string>? Choices, decimal? Min, decimal? Max)
 {
     /// <summary>
     /// Parses constraints as the database prints them, such as <c>CHECK ((price > (0)::numeric))</c>.
@@ -15,13 +15,13 @@ internal sealed partial record ValueBounds(IReadOnlyList<string>? Choices, decim
         ValueBounds bounds = new(null, null, null);
         foreach (var check in checks)
         {
-            if (SetPattern().IsMatch(check))
+            if (ValueListPattern().IsMatch(check))
             {
                 bounds = bounds with
                 {
                     Choices =
                     [
-                        .. TextPattern()
+                        .. StringLiteralPattern()
                             .Matches(check)
                             .Select(text => text.Groups[1].Value.Replace("''", "'", StringComparison.Ordinal)),
                     ],
@@ -29,15 +29,15 @@ internal sealed partial record ValueBounds(IReadOnlyList<string>? Choices, decim
                 continue;
             }
 
-            foreach (Match limit in LimitPattern().Matches(check))
+            foreach (Match comparison in ComparisonPattern().Matches(check))
             {
-                var number = decimal.Parse(limit.Groups[2].Value, CultureInfo.InvariantCulture);
-                bounds = limit.Groups[1].Value switch
+                var number = decimal.Parse(comparison.Groups[2].Value, CultureInfo.InvariantCulture);
+                bounds = comparison.Groups[1].Value switch
                 {
-                    ">" => bounds with { From = number + 1 },
-                    ">=" => bounds with { From = number },
-                    "<" => bounds with { To = number - 1 },
-                    _ => bounds with { To = number },
+                    ">" => bounds with { Min = number + 1 },
+                    ">=" => bounds with { Min = number },
+                    "<" => bounds with { Max = number - 1 },
+                    _ => bounds with { Max = number },
                 };
             }
         }
@@ -56,13 +56,13 @@ internal sealed partial record ValueBounds(IReadOnlyList<string>? Choices, decim
             : new ValueBounds(text.Split('|'), null, null);
 
     [GeneratedRegex(@"= ANY |\bIN \(|\) = '|^CHECK \(+\w+ = '")]
-    private static partial Regex SetPattern();
+    private static partial Regex ValueListPattern();
 
     [GeneratedRegex("'((?:[^']|'')*)'")]
-    private static partial Regex TextPattern();
+    private static partial Regex StringLiteralPattern();
 
     [GeneratedRegex(@"(>=|<=|>|<) \(*'?(-?\d{1,18}(?:\.\d{1,9})?)")]
-    private static partial Regex LimitPattern();
+    private static partial Regex ComparisonPattern();
 
     [GeneratedRegex(@"^(-?\d{1,18}(?:\.\d{1,9})?)\.\.(-?\d{1,18}(?:\.\d{1,9})?)$")]
     private static partial Regex RangePattern();

@@ -52,13 +52,13 @@ public sealed record CockroachPlan(int SqlPort, int HttpPort)
 
     /// <summary>Arguments for <c>cockroach start</c>, to be run in the node's directory.</summary>
     /// <param name="certificateDirectory">The certificate directory.</param>
-    public IReadOnlyList<string> StartArguments(int node, string certificateDirectory) =>
+    public IReadOnlyList<string> StartArguments(int nodeIndex, string certificateDirectory) =>
         [
             "start",
             $"--certs-dir={certificateDirectory}",
             "--store=data",
-            $"--listen-addr={Addresses[node]}:{SqlPort}",
-            $"--http-addr={Addresses[node]}:{HttpPort}",
+            $"--listen-addr={Addresses[nodeIndex]}:{SqlPort}",
+            $"--http-addr={Addresses[nodeIndex]}:{HttpPort}",
             $"--join={JoinAddresses}",
             $"--listening-url-file={UrlFile}",
         ];
@@ -71,7 +71,7 @@ public sealed record CockroachPlan(int SqlPort, int HttpPort)
     public IReadOnlyList<string> SqlArguments(string file) =>
         ["sql", $"--certs-dir={CertificateDirectory}", $"--host={Addresses[0]}:{SqlPort}", $"--file={file}"];
 
-    public Uri HttpUri(int node) => new($"https://{Addresses[node]}:{HttpPort}");
+    public Uri HttpUri(int nodeIndex) => new($"https://{Addresses[nodeIndex]}:{HttpPort}");
 
     private static bool IsFree(string address, int port)
     {

@@ -16,7 +16,7 @@ internal static class CockroachReplicas
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Gives up after two minutes, or immediately if the nodes do not report the metric.</summary>
-    public static async Task WaitAsync(IReadOnlyList<Uri> nodes, CancellationToken cancellation)
+    public static async Task WaitAsync(IReadOnlyList<Uri> nodeUris, CancellationToken cancellation)
     {
         // The CA was just generated and is not trusted, but the host names must match.
         using SocketsHttpHandler handler = new();
@@ -30,9 +30,9 @@ internal static class CockroachReplicas
             while (true)
             {
                 var metricPages = await Task.WhenAll(
-                    nodes.Select(node => http.GetStringAsync(new Uri(node, "/_status/vars"), timeout.Token))
+                    nodeUris.Select(node => http.GetStringAsync(new Uri(node, "/_status/vars"), timeout.Token))
                 );
-                if (AreBalanced(metricPages) != false)
+                if (AreReplicasBalanced(metricPages) != false)
                     return;
                 await Task.Delay(PollInterval, timeout.Token);
             }
@@ -45,7 +45,7 @@ internal static class CockroachReplicas
     }
 
     /// <summary>Returns null if a node does not report the metric.</summary>
-    internal static bool? AreBalanced(IReadOnlyList<string> metricPages)
+    internal static bool? AreReplicasBalanced(IReadOnlyList<string> metricPages)
     {
         double?[] counts =
         [

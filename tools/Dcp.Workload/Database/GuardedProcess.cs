@@ -15,7 +15,7 @@ public sealed class GuardedProcess : IAsyncDisposable
 {
     // Arguments: $1 directory, $2 owner ("uid:gid" or empty), $3 stop signal, $4 tenths of a second until SIGKILL, then
     // the command.
-    private const string Script = """
+    private const string GuardScript = """
         trap '' INT TERM HUP
         dir=$1 owner=$2 stop=$3 limit=$4
         shift 4
@@ -103,9 +103,19 @@ public sealed class GuardedProcess : IAsyncDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        var tenths = ((int)(stopTimeout.TotalSeconds * 10)).ToString(CultureInfo.InvariantCulture);
+        var stopTimeoutTenths = ((int)(stopTimeout.TotalSeconds * 10)).ToString(CultureInfo.InvariantCulture);
         var ownerIds = owner is null ? "" : $"{owner.Uid}:{owner.Gid}";
-        string[] fixedArguments = ["sh", "-c", Script, "dcp-guard", directory, ownerIds, stopSignal, tenths];
+        string[] fixedArguments =
+        [
+            "sh",
+            "-c",
+            GuardScript,
+            "dcp-guard",
+            directory,
+            ownerIds,
+            stopSignal,
+            stopTimeoutTenths,
+        ];
         foreach (var argument in fixedArguments.Concat(command))
             info.ArgumentList.Add(argument);
         foreach (var (name, value) in environment ?? new Dictionary<string, string>())
@@ -113,8 +123,8 @@ public sealed class GuardedProcess : IAsyncDisposable
 
         var guard = ExternalProgram.Start(info, "util-linux");
         var stderr = guard.StandardError.ReadToEndAsync();
-        var line = await guard.StandardOutput.ReadLineAsync();
-        if (int.TryParse(line, NumberStyles.None, CultureInfo.InvariantCulture, out var pid))
+        var pidLine = await guard.StandardOutput.ReadLineAsync();
+        if (int.TryParse(pidLine, NumberStyles.None, CultureInfo.InvariantCulture, out var pid))
             return new GuardedProcess(guard, stderr, directory, pid, stopTimeout);
 
         var reason = await stderr;

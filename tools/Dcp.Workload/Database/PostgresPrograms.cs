@@ -30,12 +30,12 @@ public static class PostgresPrograms
 
     internal static string? Find(IEnumerable<string> versionRoots, string path)
     {
-        var versions = versionRoots
+        var binDirectories = versionRoots
             .Where(Directory.Exists)
             .SelectMany(Directory.GetDirectories)
             .OrderByDescending(ParseVersion)
             .Select(directory => Path.Combine(directory, "bin"));
-        return versions
+        return binDirectories
             .Concat(path.Split(':', StringSplitOptions.RemoveEmptyEntries))
             .FirstOrDefault(directory =>
                 File.Exists(Path.Combine(directory, "initdb")) && File.Exists(Path.Combine(directory, "postgres"))

@@ -63,19 +63,19 @@ public sealed class ScratchCockroach : IWorkloadDatabase
             await cluster.StartNodesAsync(cancellation);
             await cluster.InitAsync(cancellation);
             foreach (var node in cluster._nodes)
-                await WaitAsync(
+                await WaitUntilAsync(
                     node,
                     () => File.Exists(Path.Combine(node.Directory, CockroachPlan.UrlFile)),
                     cancellation
                 );
             await CockroachReplicas.WaitAsync(cluster.HttpUris, cancellation);
             await cluster.CreateUsersAsync(cancellation);
-            var tag = await cluster._program.RunAsync(
+            var buildTag = await cluster._program.RunAsync(
                 cluster.FirstNodeDirectory,
                 ["version", "--build-tag"],
                 cancellation
             );
-            cluster.Version = $"CockroachDB {tag.Trim()}, {cluster._nodes.Count} nodes";
+            cluster.Version = $"CockroachDB {buildTag.Trim()}, {cluster._nodes.Count} nodes";
             return cluster;
         }
         catch
@@ -96,7 +96,7 @@ public sealed class ScratchCockroach : IWorkloadDatabase
         const string execScript = "exec \"$@\"";
         var firstNodeScript = $"set -e\n{CockroachPlan.CertificateScript}\ntouch {CertificatesReadyFile}\n{execScript}";
         await StartNodeAsync(firstNodeScript, CockroachPlan.CertificateDirectory);
-        await WaitAsync(
+        await WaitUntilAsync(
             _nodes[0],
             () => File.Exists(Path.Combine(FirstNodeDirectory, CertificatesReadyFile)),
             cancellation
@@ -106,7 +106,7 @@ public sealed class ScratchCockroach : IWorkloadDatabase
         for (var node = 0; node < _nodes.Count; node++)
         {
             var address = CockroachPlan.Addresses[node];
-            await WaitAsync(_nodes[node], () => IsListening(address), cancellation);
+            await WaitUntilAsync(_nodes[node], () => IsListening(address), cancellation);
         }
     }
 
@@ -155,9 +155,9 @@ public sealed class ScratchCockroach : IWorkloadDatabase
         }
     }
 
-    private static async Task WaitAsync(GuardedProcess node, Func<bool> condition, CancellationToken cancellation)
+    private static async Task WaitUntilAsync(GuardedProcess node, Func<bool> condition, CancellationToken cancellation)
     {
-        var start = Stopwatch.GetTimestamp();
+        var startedAt = Stopwatch.GetTimestamp();
         while (!condition())
         {
             if (node.HasExited)
@@ -166,7 +166,7 @@ public sealed class ScratchCockroach : IWorkloadDatabase
                 throw new DatabaseUnavailableException($"CockroachDB exited during startup:\n{log}");
             }
 
-            if (Stopwatch.GetElapsedTime(start) > StartTimeout)
+            if (Stopwatch.GetElapsedTime(startedAt) > StartTimeout)
                 throw new DatabaseUnavailableException(
                     $"CockroachDB was not ready after {StartTimeout.TotalSeconds:0} s."
                 );

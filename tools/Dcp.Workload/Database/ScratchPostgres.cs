@@ -33,7 +33,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
 
     private readonly GuardedProcess _process;
     private readonly string _database;
-    private bool _isSaved;
+    private bool _hasSnapshot;
 
     private ScratchPostgres(
         GuardedProcess process,
@@ -104,10 +104,10 @@ public sealed class ScratchPostgres : IWorkloadDatabase
     /// <summary>
     /// The first call saves the database's contents, and later calls restore them. No client may be connected.
     /// </summary>
-    public async Task SaveOrRestoreAsync(CancellationToken cancellation)
+    public async Task SaveOrRestoreSnapshotAsync(CancellationToken cancellation)
     {
         var (database, template) = (SqlName.Quote(_database), SqlName.Quote($"{_database} saved"));
-        string[] commands = _isSaved
+        string[] commands = _hasSnapshot
             ?
             [
                 $"DROP DATABASE {database}",
@@ -115,7 +115,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
             ]
             : [$"CREATE DATABASE {template} TEMPLATE {database} ALLOW_CONNECTIONS false"];
         await ExecuteAsync("postgres", commands, cancellation);
-        _isSaved = true;
+        _hasSnapshot = true;
     }
 
     public ValueTask DisposeAsync() => _process.DisposeAsync();
@@ -151,7 +151,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
         ScratchPostgres postgres = new(process, options, binDirectory, port, adminPassword);
         try
         {
-            await postgres.PrepareAsync(cancellation);
+            await postgres.CreateUserAndDatabaseAsync(cancellation);
             if (hasStatStatements)
                 await postgres.ExecuteAsync(
                     postgres._database,
@@ -207,7 +207,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
         return settings;
     }
 
-    private async Task PrepareAsync(CancellationToken cancellation)
+    private async Task CreateUserAndDatabaseAsync(CancellationToken cancellation)
     {
         await using (var source = CreateDataSource("postgres"))
         await using (var connection = await DatabaseReadiness.WaitAsync(source, _process, "PostgreSQL", cancellation))
@@ -225,7 +225,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
 
     private NpgsqlDataSource CreateDataSource(string database)
     {
-        NpgsqlConnectionStringBuilder login = new()
+        NpgsqlConnectionStringBuilder connectionSettings = new()
         {
             Host = Host,
             Port = Port,
@@ -236,7 +236,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
             SslMode = SslMode.Disable,
             Pooling = false,
         };
-        return new NpgsqlSlimDataSourceBuilder(login.ConnectionString).Build();
+        return new NpgsqlSlimDataSourceBuilder(connectionSettings.ConnectionString).Build();
     }
 
     private async Task ExecuteAsync(string database, IReadOnlyList<string> commands, CancellationToken cancellation)

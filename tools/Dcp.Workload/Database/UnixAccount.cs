@@ -21,9 +21,9 @@ public sealed record UnixAccount(string Name, int Uid, int Gid)
             );
     }
 
-    internal static UnixAccount? Find(IEnumerable<string> passwd, string name)
+    internal static UnixAccount? Find(IEnumerable<string> passwdLines, string name)
     {
-        foreach (var line in passwd)
+        foreach (var line in passwdLines)
         {
             var fields = line.Split(':');
             if (

@@ -10,7 +10,7 @@ namespace Dcp.Workload.Output;
 /// </summary>
 internal static class ComparisonText
 {
-    private static readonly (string Title, Func<OperationStats, MetricSummary> Metric)[] Latencies =
+    private static readonly (string Title, Func<OperationStats, MetricSummary> Metric)[] LatencyStatistics =
     [
         ("mean", o => o.MeanMs),
         ("p95", o => o.P95Ms),
@@ -33,7 +33,9 @@ internal static class ComparisonText
         {
             parts.Add($">>> targets: {roundsText}\n{FormatTargets(result, width)}");
             parts.AddRange(
-                Latencies.Select(l => $">>> {l.Title} (ms): {roundsText}\n{FormatOperations(result, l.Metric, width)}")
+                LatencyStatistics.Select(l =>
+                    $">>> {l.Title} (ms): {roundsText}\n{FormatOperations(result, l.Metric, width)}"
+                )
             );
         }
 
@@ -48,9 +50,9 @@ internal static class ComparisonText
         var failureNote = run.Failure is null ? "" : $" (excluded from the results: {run.Failure})";
         var result = run.Result;
         var cycle = result.Operations.First(o => o.Id == OperationNames.Cycle);
-        var errors = result.Errors.Sum(e => e.Count);
-        return $"{run.Label}: {Numbers.Short(RunMetrics.CyclesPerSecond(result))} cycles/s, mean {Numbers.Latency(cycle.MeanMs)}, "
-            + $"p99 {Numbers.Latency(cycle.P99Ms)}, {(errors == 0 ? "no errors" : Numbers.Count(errors, "error"))}{failureNote}";
+        var errorCount = result.Errors.Sum(e => e.Count);
+        return $"{run.Label}: {Numbers.Compact(RunMetrics.CyclesPerSecond(result))} cycles/s, mean {Numbers.Latency(cycle.MeanMs)}, "
+            + $"p99 {Numbers.Latency(cycle.P99Ms)}, {(errorCount == 0 ? "no errors" : Numbers.CountWithNoun(errorCount, "error"))}{failureNote}";
     }
 
     private static string FormatTargets(ComparisonResult result, int width)
@@ -85,13 +87,13 @@ internal static class ComparisonText
 
     private static IEnumerable<string> FormatLevels(ComparisonResult result, string roundsText, int width)
     {
-        yield return $">>> cycles/s by number of clients: {roundsText}\n{Table(t => t.CyclesPerSecond, c => c.DescribeAmount())}";
+        yield return $">>> cycles/s by number of clients: {roundsText}\n{FormatTable(t => t.CyclesPerSecond, c => c.DescribeAmount())}";
         yield return $">>> p99 cycle latency (ms) by number of clients: {roundsText}\n"
-            + $"{Table(t => t.Operations.FirstOrDefault(o => o.Id == OperationNames.Cycle)?.P99Ms, c => c.DescribeTime())}";
+            + $"{FormatTable(t => t.Operations.FirstOrDefault(o => o.Id == OperationNames.Cycle)?.P99Ms, c => c.DescribeTime())}";
 
-        string Table(Func<TargetStats, MetricSummary?> metric, Func<Change, string> describeChange) =>
+        string FormatTable(Func<TargetStats, MetricSummary?> metric, Func<Change, string> describeChange) =>
             OutlineTable.Format(
-                Columns(result, "Clients"),
+                CreateColumns(result, "Clients"),
                 [
                     .. result.Levels.Select(level =>
                         (IReadOnlyList<string>)
@@ -114,16 +116,16 @@ internal static class ComparisonText
     )
     {
         // The baseline may have no results even though other targets do.
-        string[] ids = [.. result.Targets.SelectMany(t => t.Operations).Select(o => o.Id).Distinct()];
+        string[] operationIds = [.. result.Targets.SelectMany(t => t.Operations).Select(o => o.Id).Distinct()];
         return OutlineTable.Format(
-            Columns(result, "Operation"),
+            CreateColumns(result, "Operation"),
             [
-                .. ids.Select(id =>
+                .. operationIds.Select(id =>
                     (IReadOnlyList<string>)
                         [
                             id,
                             .. result.Targets.SelectMany(
-                                (t, index) => FormatCells(Find(t, id), index, c => c.DescribeTime())
+                                (t, index) => FormatCells(FindMetric(t, id), index, c => c.DescribeTime())
                             ),
                         ]
                 ),
@@ -131,11 +133,11 @@ internal static class ComparisonText
             width
         );
 
-        MetricSummary? Find(TargetStats target, string id) =>
+        MetricSummary? FindMetric(TargetStats target, string id) =>
             target.Operations.FirstOrDefault(o => o.Id == id) is OperationStats stats ? metric(stats) : null;
     }
 
-    private static Column[] Columns(ComparisonResult result, string firstHeading) =>
+    private static Column[] CreateColumns(ComparisonResult result, string firstHeading) =>
         [
             new(firstHeading, IsNumber: false),
             new(result.Targets[0].Name),
@@ -155,7 +157,7 @@ internal static class ComparisonText
         metric switch
         {
             null => "-",
-            _ when metric.Low == metric.High => Numbers.Short(metric.Median),
-            _ => $"{Numbers.Short(metric.Median)} ({Numbers.Short(metric.Low)}–{Numbers.Short(metric.High)})",
+            _ when metric.Low == metric.High => Numbers.Compact(metric.Median),
+            _ => $"{Numbers.Compact(metric.Median)} ({Numbers.Compact(metric.Low)}–{Numbers.Compact(metric.High)})",
         };
 }

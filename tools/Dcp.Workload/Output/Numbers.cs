@@ -15,7 +15,7 @@ internal static class Numbers
     /// <summary>
     /// Rounds to two or three significant digits, or to a whole number: <c>0.42</c>, <c>42.1</c>, <c>4,210</c>.
     /// </summary>
-    public static string Short(double value) =>
+    public static string Compact(double value) =>
         Math.Abs(value) switch
         {
             0 => "0",
@@ -25,22 +25,22 @@ internal static class Numbers
         };
 
     /// <summary>A number with its noun: <c>1 session</c>, <c>512 sessions</c>.</summary>
-    public static string Count(double value, string noun, string? plural = null) =>
+    public static string CountWithNoun(double value, string noun, string? plural = null) =>
         $"{Whole(value)} {(Whole(value) == "1" ? noun : plural ?? noun + "s")}";
 
     /// <summary>Milliseconds below ten seconds, otherwise seconds.</summary>
-    public static string Latency(double ms) => ms < 10_000 ? $"{Short(ms)} ms" : $"{Short(ms / 1000)} s";
+    public static string Latency(double ms) => ms < 10_000 ? $"{Compact(ms)} ms" : $"{Compact(ms / 1000)} s";
 
     /// <summary>A rounded latency for headlines: milliseconds below one second, otherwise seconds.</summary>
-    public static string RoundedLatency(double ms) => ms < 1000 ? $"{Whole(ms)} ms" : $"{Short(ms / 1000)} s";
+    public static string RoundedLatency(double ms) => ms < 1000 ? $"{Whole(ms)} ms" : $"{Compact(ms / 1000)} s";
 
     /// <summary>Capitalizes the first letter.</summary>
     public static string Capitalize(string text) =>
         text.Length == 0 ? text : char.ToUpperInvariant(text[0]) + text[1..];
 
     public static string Duration(TimeSpan time) =>
-        time.TotalSeconds < 120 ? $"{Short(time.TotalSeconds)} s" : $"{(int)time.TotalMinutes} min {time.Seconds} s";
+        time.TotalSeconds < 120 ? $"{Compact(time.TotalSeconds)} s" : $"{(int)time.TotalMinutes} min {time.Seconds} s";
 
-    public static string Time(DateTimeOffset time) =>
+    public static string Timestamp(DateTimeOffset time) =>
         time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", Culture) + " UTC";
 }

@@ -37,9 +37,10 @@ internal sealed class OperationColumn
         new("max(ms)", "max_ms", r => r.MaxMs),
     ];
 
-    public static IReadOnlyList<OperationColumn> Periodic { get; } = [.. All.Where(c => c.Heading is not null)];
+    public static IReadOnlyList<OperationColumn> PeriodColumns { get; } = [.. All.Where(c => c.Heading is not null)];
 
-    public static IReadOnlyList<OperationColumn> Summary { get; } = [.. Periodic.Where(c => !c.IsPerPeriod)];
+    public static IReadOnlyList<OperationColumn> SummaryColumns { get; } =
+    [.. PeriodColumns.Where(c => !c.IsPerPeriod)];
 
     public string? Heading { get; }
 

@@ -21,14 +21,14 @@ internal static class OperationTable
     /// <param name="width">Terminal width; columns are dropped to fit. Null for no limit.</param>
     public static string Format(IReadOnlyList<OperationColumn> columns, IEnumerable<PeriodRow> rows, int? width = null)
     {
-        PeriodRow[] all = [.. rows];
-        var table = Draw(columns, all);
+        PeriodRow[] allRows = [.. rows];
+        var table = Draw(columns, allRows);
         foreach (var name in OptionalColumns)
         {
-            if (width is not int limit || table.IndexOf('\n', StringComparison.Ordinal) <= limit)
+            if (width is not int maxWidth || table.IndexOf('\n', StringComparison.Ordinal) <= maxWidth)
                 break;
             columns = [.. columns.Where(column => column.CsvName != name)];
-            table = Draw(columns, all);
+            table = Draw(columns, allRows);
         }
 
         return table;

@@ -24,13 +24,16 @@ internal static class OutlineTable
         [
             .. columns.Select((c, i) => rows.Select(r => r[i].Length).Append(c.Heading.Length + HeadingPadding).Max()),
         ];
-        if (width is not int limit || GetTotalWidth(widths) <= limit)
+        if (width is not int maxWidth || GetTotalWidth(widths) <= maxWidth)
             return Format(columns, rows, widths);
         List<int> partColumns = [0];
         List<string> tables = [];
         for (var column = 1; column < columns.Count; column++)
         {
-            if (partColumns.Count > 1 && GetTotalWidth([.. partColumns.Append(column).Select(i => widths[i])]) > limit)
+            if (
+                partColumns.Count > 1
+                && GetTotalWidth([.. partColumns.Append(column).Select(i => widths[i])]) > maxWidth
+            )
             {
                 tables.Add(FormatPart());
                 partColumns = [0];
@@ -54,16 +57,16 @@ internal static class OutlineTable
     private static string Format(IReadOnlyList<Column> columns, IReadOnlyList<IReadOnlyList<string>> rows, int[] widths)
     {
         StringBuilder text = new();
-        AppendRule(text, widths, '┌', '┬', '┐');
+        AppendBorder(text, widths, '┌', '┬', '┐');
         AppendRow(text, columns, widths, [.. columns.Select(c => c.Heading)]);
-        AppendRule(text, widths, '├', '┼', '┤');
+        AppendBorder(text, widths, '├', '┼', '┤');
         foreach (var row in rows)
             AppendRow(text, columns, widths, row);
-        AppendRule(text, widths, '└', '┴', '┘');
+        AppendBorder(text, widths, '└', '┴', '┘');
         return text.ToString();
     }
 
-    private static void AppendRule(StringBuilder text, int[] widths, char left, char middle, char right) =>
+    private static void AppendBorder(StringBuilder text, int[] widths, char left, char middle, char right) =>
         text.Append(left).AppendJoin(middle, widths.Select(w => new string('─', w + 2))).Append(right).Append('\n');
 
     private static void AppendRow(

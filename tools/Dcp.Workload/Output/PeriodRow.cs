@@ -32,27 +32,27 @@ internal sealed record PeriodRow(
 
     /// <summary>Describes a period of a run that has not ended.</summary>
     public static PeriodRow FromPeriod(
-        OperationResult period,
+        OperationResult operation,
         long totalOps,
         int threads,
         DateTimeOffset end,
         TimeSpan elapsed,
-        TimeSpan length
+        TimeSpan periodLength
     ) =>
         new(
             end.ToUnixTimeSeconds(),
             elapsed,
-            period.Id,
+            operation.Id,
             threads,
             totalOps,
-            period.Count,
-            length,
-            period.MeanMs,
-            period.P50Ms,
-            period.P90Ms,
-            period.P95Ms,
-            period.P99Ms,
-            period.MaxMs
+            operation.Count,
+            periodLength,
+            operation.MeanMs,
+            operation.P50Ms,
+            operation.P90Ms,
+            operation.P95Ms,
+            operation.P99Ms,
+            operation.MaxMs
         );
 
     /// <summary>A whole run as one period, without a timestamp.</summary>

@@ -5,5 +5,5 @@ internal static class PeriodTable
 {
     /// <param name="width">Terminal width; null for no limit.</param>
     public static string Format(IEnumerable<PeriodRow> rows, int? width = null) =>
-        OperationTable.Format(OperationColumn.Periodic, rows, width);
+        OperationTable.Format(OperationColumn.PeriodColumns, rows, width);
 }

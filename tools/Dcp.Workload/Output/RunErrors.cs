@@ -14,9 +14,9 @@ internal static class RunErrors
     {
         if (result.Errors.Count == 0)
             return "";
-        var heading = RunFailures.From(result) is { AreTooMany: true } failures
+        var heading = RunFailures.From(result) is { ExceedsLimit: true } failures
             ? $"FAILED: {failures}. The results cover only successful operations and are unreliable."
-            : $"Errors: {Numbers.Count(result.Errors.Sum(error => error.Count), "operation")} failed.";
+            : $"Errors: {Numbers.CountWithNoun(result.Errors.Sum(error => error.Count), "operation")} failed.";
         return $"{TextWidth.Wrap(heading, width ?? int.MaxValue)}\n\n{FormatTable(result, width)}\n";
     }
 

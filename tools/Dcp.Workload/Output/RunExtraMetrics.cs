@@ -18,7 +18,7 @@ internal static class RunExtraMetrics
         List<IReadOnlyList<string>> rows =
         [
             ["server", result.ServerVersion],
-            ["workers", Numbers.Count(result.Workers, "process", "processes")],
+            ["workers", Numbers.CountWithNoun(result.Workers, "process", "processes")],
             ["cycles/s, wall clock", Numbers.TwoDecimals(cycles / seconds)],
             ["operations/s, wall clock", Numbers.TwoDecimals(operations / seconds)],
             ["connections opened", Numbers.Whole(result.Connect.Count)],

@@ -9,13 +9,13 @@ internal static class RunText
     public static string Format(RunResult result, int? width = null)
     {
         var levels = result.Levels.Select(level =>
-            $">>> {Numbers.Count(level.Connections, "connection")}\n{FormatLevel(level.AsRun(result), width)}\n"
+            $">>> {Numbers.CountWithNoun(level.Connections, "connection")}\n{FormatLevel(level.AsRun(result), width)}\n"
         );
         var totalsHeading = result.Levels.Count == 0 ? "" : ">>> all levels\n";
         return $"{string.Concat(levels)}{totalsHeading}{FormatLevel(result, width)}";
     }
 
     private static string FormatLevel(RunResult result, int? width) =>
-        $"{RunErrors.Format(result, width)}{(width is int limit ? RunBrief.Format(result, limit) : RunSummary.Format(result))}\n"
+        $"{RunErrors.Format(result, width)}{(width is int limit ? TerminalSummary.Format(result, limit) : DbworkloadSummary.Format(result))}\n"
         + RunExtraMetrics.Format(result, width);
 }

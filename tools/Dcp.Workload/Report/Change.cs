@@ -8,7 +8,7 @@ namespace Dcp.Workload.Report;
 public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt)
 {
     // Smaller differences do not matter in practice, and no run is that precise.
-    private const double MinDifference = 0.03;
+    private const double MinRelativeDifference = 0.03;
 
     /// <summary>Student's t for a 95 % confidence interval, starting at one degree of freedom.</summary>
     private static readonly double[] StudentT =
@@ -58,7 +58,7 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
         var isNoise =
             (target.Low <= baseline.High && baseline.Low <= target.High)
             || (low <= 1 && high >= 1)
-            || Math.Max(ratio, 1 / ratio) <= 1 + Math.Max(noise, MinDifference);
+            || Math.Max(ratio, 1 / ratio) <= 1 + Math.Max(noise, MinRelativeDifference);
         if (doubt == Doubt.None && isNoise)
             doubt = Doubt.Noise;
         return new Change(ratio, Math.Min(low, ratio), Math.Max(high, ratio), doubt);
@@ -68,9 +68,9 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
     public static double GetVariation(IEnumerable<double> identicalRuns) =>
         RoundStats.FromValues([.. identicalRuns]) is { Low: > 0 } stats ? (stats.High / stats.Low) - 1 : 0;
 
-    public Verdict GetVerdict(bool isLessBetter) =>
+    public Verdict GetVerdict(bool isLowerBetter) =>
         Doubt != Doubt.None ? Report.Verdict.Same
-        : Ratio < 1 == isLessBetter ? Report.Verdict.Better
+        : Ratio < 1 == isLowerBetter ? Report.Verdict.Better
         : Report.Verdict.Worse;
 
     /// <summary>Describes a change in duration: <c>58 % less time</c>, <c>3.4 times as long</c>.</summary>
@@ -86,7 +86,7 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
             return null;
         var (from, to, unit) = Ratio switch
         {
-            >= 2 => (Numbers.Short(low), Numbers.Short(high), "times"),
+            >= 2 => (Numbers.Compact(low), Numbers.Compact(high), "times"),
             > 1 => (Numbers.Whole(100 * (low - 1)), Numbers.Whole(100 * (high - 1)), "%"),
             _ => (Numbers.Whole(100 * (1 - high)), Numbers.Whole(100 * (1 - low)), "%"),
         };
@@ -103,14 +103,14 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
             Doubt.Noise => "not significant",
             _ => Ratio switch
             {
-                >= 2 => $"{Numbers.Short(Ratio)} {multipleText}",
+                >= 2 => $"{Numbers.Compact(Ratio)} {multipleText}",
                 >= 1 => $"{Percent(Ratio - 1)} % more {noun}".TrimEnd(),
                 _ => $"{Percent(1 - Ratio)} % less {noun}".TrimEnd(),
             },
         };
 
         static string Percent(double fraction) =>
-            fraction is > 0.99 and < 1 ? Numbers.Short(100 * fraction) : Numbers.Whole(100 * fraction);
+            fraction is > 0.99 and < 1 ? Numbers.Compact(100 * fraction) : Numbers.Whole(100 * fraction);
     }
 
     /// <summary>
@@ -121,24 +121,24 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
         IReadOnlyList<double> targetValues
     )
     {
-        var (baselineMean, baselineError) = Moments(baselineValues);
-        var (targetMean, targetError) = Moments(targetValues);
-        var error = baselineError + targetError;
-        if (error == 0)
+        var (baselineMean, baselineSquaredError) = GetLogMoments(baselineValues);
+        var (targetMean, targetSquaredError) = GetLogMoments(targetValues);
+        var variance = baselineSquaredError + targetSquaredError;
+        if (variance == 0)
             return (Math.Exp(targetMean - baselineMean), Math.Exp(targetMean - baselineMean));
         var degreesOfFreedom =
-            error
-            * error
+            variance
+            * variance
             / (
-                (baselineError * baselineError / (baselineValues.Count - 1))
-                + (targetError * targetError / (targetValues.Count - 1))
+                (baselineSquaredError * baselineSquaredError / (baselineValues.Count - 1))
+                + (targetSquaredError * targetSquaredError / (targetValues.Count - 1))
             );
-        var margin = Quantile((int)(degreesOfFreedom + 1e-9)) * Math.Sqrt(error);
+        var margin = GetStudentT((int)(degreesOfFreedom + 1e-9)) * Math.Sqrt(variance);
         return (Math.Exp(targetMean - baselineMean - margin), Math.Exp(targetMean - baselineMean + margin));
     }
 
     /// <summary>Mean of the logarithms, and its squared standard error.</summary>
-    private static (double Mean, double Error) Moments(IReadOnlyList<double> values)
+    private static (double Mean, double SquaredError) GetLogMoments(IReadOnlyList<double> values)
     {
         double[] logs = [.. values.Select(value => Math.Log(value))];
         var mean = logs.Average();
@@ -146,7 +146,7 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
     }
 
     // Beyond the table, the approximation is accurate to three digits.
-    private static double Quantile(int degreesOfFreedom) =>
+    private static double GetStudentT(int degreesOfFreedom) =>
         degreesOfFreedom <= StudentT.Length
             ? StudentT[Math.Max(degreesOfFreedom, 1) - 1]
             : 1.96 + (2.5 / degreesOfFreedom);

@@ -16,58 +16,61 @@ internal static class ConcurrentRuns
         List<List<RunResult>> groups = [];
         foreach (var run in runs.OrderBy(run => run.StartTime))
         {
-            if (groups.FirstOrDefault(others => others.All(other => AreConcurrent(other, run))) is { } matching)
-                matching.Add(run);
+            if (groups.FirstOrDefault(others => others.All(other => AreConcurrent(other, run))) is { } matchingGroup)
+                matchingGroup.Add(run);
             else
                 groups.Add([run]);
         }
 
-        return [.. groups.Select(parts => parts.Count == 1 ? parts[0] : Merge(parts))];
+        return [.. groups.Select(generatorRuns => generatorRuns.Count == 1 ? generatorRuns[0] : Merge(generatorRuns))];
     }
 
     /// <summary>True if the runs did the same work and overlapped for at least half of the shorter one.</summary>
     private static bool AreConcurrent(RunResult left, RunResult right)
     {
         var overlap = Min(left.EndTime, right.EndTime) - Max(left.StartTime, right.StartTime);
-        var shorter = Math.Min(RunMetrics.Seconds(left), RunMetrics.Seconds(right));
-        return shorter > 0
-            && overlap.TotalSeconds >= shorter / 2
+        var shorterSeconds = Math.Min(RunMetrics.DurationSeconds(left), RunMetrics.DurationSeconds(right));
+        return shorterSeconds > 0
+            && overlap.TotalSeconds >= shorterSeconds / 2
             && (left.Workload, left.Target, left.Round, left.IsControl)
                 == (right.Workload, right.Target, right.Round, right.IsControl)
             && left.Levels.Select(level => level.Connections)
                 .SequenceEqual(right.Levels.Select(level => level.Connections));
     }
 
-    private static RunResult Merge(List<RunResult> parts)
+    private static RunResult Merge(List<RunResult> generatorRuns)
     {
-        var first = parts[0];
+        var first = generatorRuns[0];
 
         // With the mean start and end times, total cycles divided by duration is the sum of the generators'
         // throughputs, even if they did not start at the same moment.
-        var start = Mean(parts.Select(part => part.StartTime));
+        var start = Mean(generatorRuns.Select(part => part.StartTime));
         return first with
         {
-            Connections = parts.Sum(part => part.Connections),
-            Workers = parts.Sum(part => part.Workers),
+            Connections = generatorRuns.Sum(part => part.Connections),
+            Workers = generatorRuns.Sum(part => part.Workers),
             StartTime = start,
-            EndTime = Mean(parts.Select(part => part.EndTime)),
-            Partial = parts.Select(part => part.Partial).FirstOrDefault(partial => partial is not null),
-            Operations = s_merger.MergeByOperation(parts.SelectMany(part => part.Operations)),
-            Connect = s_merger.Merge(parts.Select(part => part.Connect))!,
-            Lag = s_merger.Merge(parts.Select(part => part.Lag)),
-            First = s_merger.Merge(parts.Select(part => part.First)),
-            Late = s_merger.Merge(parts.Select(part => part.Late)),
-            Levels = [.. first.Levels.Select((_, index) => MergeLevel([.. parts.Select(part => part.Levels[index])]))],
-            Errors = ResultMerger.Merge(parts.SelectMany(part => part.Errors)),
-            Retries = parts.Sum(part => part.Retries),
-            Reconnects = parts.Sum(part => part.Reconnects),
+            EndTime = Mean(generatorRuns.Select(part => part.EndTime)),
+            Partial = generatorRuns.Select(part => part.Partial).FirstOrDefault(partial => partial is not null),
+            Operations = s_merger.MergeByOperation(generatorRuns.SelectMany(part => part.Operations)),
+            Connect = s_merger.Merge(generatorRuns.Select(part => part.Connect))!,
+            Lag = s_merger.Merge(generatorRuns.Select(part => part.Lag)),
+            First = s_merger.Merge(generatorRuns.Select(part => part.First)),
+            Late = s_merger.Merge(generatorRuns.Select(part => part.Late)),
+            Levels =
+            [
+                .. first.Levels.Select((_, index) => MergeLevel([.. generatorRuns.Select(part => part.Levels[index])])),
+            ],
+            Errors = ResultMerger.Merge(generatorRuns.SelectMany(part => part.Errors)),
+            Retries = generatorRuns.Sum(part => part.Retries),
+            Reconnects = generatorRuns.Sum(part => part.Reconnects),
 
             // Each generator queries the console itself, and the result covers the clients of all generators.
-            PoolWait = parts.Select(part => part.PoolWait).FirstOrDefault(wait => wait is not null),
-            Timeline = MergeTimelines(parts, start),
-            Samples = parts.MaxBy(part => part.Samples.Count)!.Samples,
-            Statements = parts.MaxBy(part => part.Statements.Count)!.Statements,
-            Options = new Dictionary<string, string>(first.Options) { ["load_machines"] = $"{parts.Count}" },
+            PoolWait = generatorRuns.Select(part => part.PoolWait).FirstOrDefault(wait => wait is not null),
+            Timeline = MergeTimelines(generatorRuns, start),
+            Samples = generatorRuns.MaxBy(part => part.Samples.Count)!.Samples,
+            Statements = generatorRuns.MaxBy(part => part.Statements.Count)!.Statements,
+            Options = new Dictionary<string, string>(first.Options) { ["load_machines"] = $"{generatorRuns.Count}" },
         };
     }
 
@@ -86,13 +89,13 @@ internal static class ConcurrentRuns
     /// <summary>
     /// Counts are summed. Percentiles cannot be, so the worst generator's value is used as an upper bound.
     /// </summary>
-    private static TimelinePoint[] MergeTimelines(List<RunResult> parts, DateTimeOffset start) =>
+    private static TimelinePoint[] MergeTimelines(List<RunResult> generatorRuns, DateTimeOffset start) =>
         [
-            .. from part in parts
-            let shift = (int)Math.Round((part.StartTime - start).TotalSeconds)
+            .. from part in generatorRuns
+            let offsetSeconds = (int)Math.Round((part.StartTime - start).TotalSeconds)
             from point in part.Timeline
-            where point.Second + shift >= 0
-            group point by (Second: point.Second + shift, point.Operation) into points
+            where point.Second + offsetSeconds >= 0
+            group point by (Second: point.Second + offsetSeconds, point.Operation) into points
             orderby points.Key.Second
             select new TimelinePoint(
                 points.Key.Second,

@@ -6,7 +6,7 @@ namespace Dcp.Workload.Report;
 
 /// <summary>
 /// Summarizes the runs in a few sentences, including unfavorable results. Failures come first, and a difference is
-/// reported only if it is significant and other load has not decided it.
+/// reported only if it is significant and was not caused by other load on the machine.
 /// </summary>
 public static class Findings
 {
@@ -29,39 +29,42 @@ public static class Findings
         if (ThroughputCurve.From(group) is { } curve)
             return curve.GetFindings();
         if (group.Kind == RunKind.Rate)
-            return FixedRate.GetFindings(group);
-        var busy = RunValidity.DescribeBusyMachine(group);
-        List<string?> all = [busy, DescribeFailures(group)];
-        foreach (var other in busy is null ? group.ComparedTargets : [])
+            return FixedRateLatency.GetFindings(group);
+        var busyWarning = RunValidity.DescribeBusyMachine(group);
+        List<string?> sentences = [busyWarning, DescribeFailures(group)];
+        foreach (var other in busyWarning is null ? group.ComparedTargets : [])
         {
-            all.Add(DescribeResult(group, other) ?? Headline(group, other));
+            sentences.Add(DescribeResult(group, other) ?? Headline(group, other));
             if (GetChanges(group, other) is { Throughput.Doubt: Doubt.None })
-                all.Add(DescribeResources(group, other));
+                sentences.Add(DescribeResources(group, other));
         }
 
-        all.AddRange(RunValidity.GetFindings(group));
+        sentences.AddRange(RunValidity.GetFindings(group));
         if (group.IsComparison)
-            all.Add(DescribeNoise(group));
+            sentences.Add(DescribeNoise(group));
         foreach (var other in group.ComparedTargets)
-            all.AddRange([FormatNumbers(group, other), .. busy is null ? DescribeDetails(group, other) : []]);
-        return [.. all.OfType<string>().Where(sentence => sentence.Length > 0).Distinct()];
+            sentences.AddRange([
+                DescribeMeasurements(group, other),
+                .. busyWarning is null ? DescribeDetails(group, other) : [],
+            ]);
+        return [.. sentences.OfType<string>().Where(sentence => sentence.Length > 0).Distinct()];
     }
 
     /// <summary>Failures of each target; null if there were none.</summary>
     public static string? DescribeFailures(RunGroup group)
     {
-        string[] failed = [.. group.Targets.Select(Describe).OfType<string>()];
-        return failed.Length == 0 ? null : $"Errors: {string.Join("; ", failed)}.";
+        string[] failureTexts = [.. group.Targets.Select(Describe).OfType<string>()];
+        return failureTexts.Length == 0 ? null : $"Errors: {string.Join("; ", failureTexts)}.";
 
         static string? Describe(TargetRuns target)
         {
-            var errors = target.Rounds.Sum(run => run.Errors.Sum(error => error.Count));
+            var errorCount = target.Rounds.Sum(run => run.Errors.Sum(error => error.Count));
             var lostConnections = target.Rounds.Sum(run => run.Reconnects);
-            if (errors == 0 && lostConnections == 0)
+            if (errorCount == 0 && lostConnections == 0)
                 return null;
-            var worst = target.Failures is { } failures ? $"; {failures}" : "";
-            return $"{Numbers.Count(errors, "failed operation")} and "
-                + $"{Numbers.Count(lostConnections, "lost connection")} {target.Phrase}{worst}";
+            var worstText = target.Failures is { } failures ? $"; {failures}" : "";
+            return $"{Numbers.CountWithNoun(errorCount, "failed operation")} and "
+                + $"{Numbers.CountWithNoun(lostConnections, "lost connection")} {target.Phrase}{worstText}";
         }
     }
 
@@ -70,18 +73,18 @@ public static class Findings
     {
         if (group.Baseline.Rounds.Count + (group.Control?.Rounds.Count ?? 0) < 2)
             return null;
-        var throughput = group.GetNoise(run => RunMetrics.CyclesPerSecond(run));
-        var mean = group.GetNoise(run => RunMetrics.Cycle(run)?.MeanMs);
-        var tail = group.GetNoise(run => RunMetrics.Cycle(run)?.P99Ms);
-        return $"Identical runs varied by up to {Percent(throughput)} in throughput, "
-            + $"{Percent(mean)} in mean latency and {Percent(tail)} in 99th percentile latency. Smaller "
+        var throughputNoise = group.GetNoise(run => RunMetrics.CyclesPerSecond(run));
+        var meanNoise = group.GetNoise(run => RunMetrics.FindCycleResult(run)?.MeanMs);
+        var p99Noise = group.GetNoise(run => RunMetrics.FindCycleResult(run)?.P99Ms);
+        return $"Identical runs varied by up to {Percent(throughputNoise)} in throughput, "
+            + $"{Percent(meanNoise)} in mean latency and {Percent(p99Noise)} in 99th percentile latency. Smaller "
             + "differences are not significant.";
 
-        static string Percent(double part) => $"{Numbers.Whole(Math.Ceiling(100 * part))} %";
+        static string Percent(double fraction) => $"{Numbers.Whole(Math.Ceiling(100 * fraction))} %";
     }
 
     internal static string Headline(RunGroup group, TargetRuns other) =>
-        DescribeResult(group, other) is { } result ? $"{result} {FormatNumbers(group, other)}".TrimEnd()
+        DescribeResult(group, other) is { } result ? $"{result} {DescribeMeasurements(group, other)}".TrimEnd()
         : GetChanges(group, other) is null ? "The runs have no cycles to compare."
         : $"Too few cycles completed to compare the runs {group.Baseline.Phrase} and {other.Phrase}. "
             + "Use longer runs.";
@@ -95,7 +98,7 @@ public static class Findings
         if (GetChanges(group, other) is not { Throughput.Doubt: not Doubt.Few } changes)
             return null;
         var baseline = group.Baseline;
-        var connections = $"With {Numbers.Count(baseline.Rounds[0].Connections, "connection")}";
+        var connectionsText = $"With {Numbers.CountWithNoun(baseline.Rounds[0].Connections, "connection")}";
         if (changes.Throughput.Doubt == Doubt.Failed)
             return DescribeConflicts(baseline, other)
                 ?? DescribeConflicts(other, baseline)
@@ -103,23 +106,25 @@ public static class Findings
                     + "failed.";
         if (changes.Throughput.Doubt == Doubt.OneRound)
             return "One round cannot show a statistically significant difference. 'dcp workload compare' runs several.";
-        var (before, after) = (baseline.Cycle!.P99Ms, other.Cycle!.P99Ms);
-        var tail =
-            $"the 99th percentile latency was {Numbers.RoundedLatency(after)} instead of {Numbers.RoundedLatency(before)}";
+        var (baselineP99, otherP99) = (baseline.Cycle!.P99Ms, other.Cycle!.P99Ms);
+        var tailText =
+            $"the 99th percentile latency was {Numbers.RoundedLatency(otherP99)} instead of {Numbers.RoundedLatency(baselineP99)}";
         var isTailSignificant = changes.Tail.Doubt == Doubt.None;
         if (changes.Throughput.Doubt == Doubt.None)
-            return $"{connections}, the database did {changes.Throughput.DescribeAmount("work")} "
+            return $"{connectionsText}, the database did {changes.Throughput.DescribeAmount("work")} "
                 + $"{DescribeAgainstBaseline(baseline, other, changes.Throughput)}"
                 + (
-                    isTailSignificant ? $", and {tail}." : ". The 99th percentile latency did not differ significantly."
+                    isTailSignificant
+                        ? $", and {tailText}."
+                        : ". The 99th percentile latency did not differ significantly."
                 );
-        if (DescribeCost(group, other) is { } cost)
+        if (DescribeCombinedUsage(group, other) is { } cost)
             return cost
-                + (isTailSignificant ? $" {Numbers.Capitalize(tail)}." : "")
+                + (isTailSignificant ? $" {Numbers.Capitalize(tailText)}." : "")
                 + " Throughput did not differ significantly.";
         return isTailSignificant
-            ? $"{connections}, throughput did not differ significantly, but {other.Phrase} {tail}."
-            : $"{connections}, there was no significant difference between the runs {baseline.Phrase} and {other.Phrase}.";
+            ? $"{connectionsText}, throughput did not differ significantly, but {other.Phrase} {tailText}."
+            : $"{connectionsText}, there was no significant difference between the runs {baseline.Phrase} and {other.Phrase}.";
     }
 
     /// <summary>The findings that the tiles at the top of the page do not already show.</summary>
@@ -137,21 +142,21 @@ public static class Findings
         ];
 
     /// <summary>The numbers behind <see cref="DescribeResult"/>.</summary>
-    private static string FormatNumbers(RunGroup group, TargetRuns other)
+    private static string DescribeMeasurements(RunGroup group, TargetRuns other)
     {
         if (GetChanges(group, other) is not { Throughput.Doubt: not (Doubt.Failed or Doubt.Few) } changes)
             return "";
         var baseline = group.Baseline;
-        var (before, after) = (baseline.Cycle!, other.Cycle!);
-        var range = changes.Throughput.FormatInterval() is { } interval
+        var (baselineCycle, otherCycle) = (baseline.Cycle!, other.Cycle!);
+        var intervalText = changes.Throughput.FormatInterval() is { } interval
             ? $" (95 % confidence interval of the difference: {interval})"
             : "";
-        var mean = changes.Mean.Doubt == Doubt.OneRound ? "" : $" ({changes.Mean.DescribeTime()})";
-        return $"Throughput was {Numbers.Short(Throughput(baseline))} cycles per second {baseline.Phrase} and "
-            + $"{Numbers.Short(Throughput(other))} {other.Phrase}{range}. "
-            + $"A cycle took {Numbers.Latency(before.MeanMs)} on average {baseline.Phrase} and "
-            + $"{Numbers.Latency(after.MeanMs)} {other.Phrase}{mean}. "
-            + $"The 99th percentiles were {Numbers.Latency(before.P99Ms)} and {Numbers.Latency(after.P99Ms)}.";
+        var meanChangeText = changes.Mean.Doubt == Doubt.OneRound ? "" : $" ({changes.Mean.DescribeTime()})";
+        return $"Throughput was {Numbers.Compact(Throughput(baseline))} cycles per second {baseline.Phrase} and "
+            + $"{Numbers.Compact(Throughput(other))} {other.Phrase}{intervalText}. "
+            + $"A cycle took {Numbers.Latency(baselineCycle.MeanMs)} on average {baseline.Phrase} and "
+            + $"{Numbers.Latency(otherCycle.MeanMs)} {other.Phrase}{meanChangeText}. "
+            + $"The 99th percentiles were {Numbers.Latency(baselineCycle.P99Ms)} and {Numbers.Latency(otherCycle.P99Ms)}.";
     }
 
     private static (Change Throughput, Change Mean, Change Tail)? GetChanges(RunGroup group, TargetRuns other) =>
@@ -176,22 +181,22 @@ public static class Findings
     private static string? DescribeConflicts(TargetRuns failing, TargetRuns healthy)
     {
         if (
-            failing.Failures is not { AreTooMany: true, Example.SqlState: "40001" or "40P01" } worst
+            failing.Failures is not { ExceedsLimit: true, TopError.SqlState: "40001" or "40P01" } worst
             || healthy.Failures?.ErrorRate > worst.ErrorRate / 5
         )
             return null;
-        var others = healthy.Failures is { } healthyFailures
-            ? $"{Numbers.Short(100 * healthyFailures.ErrorRate)} % did"
+        var healthyText = healthy.Failures is { } healthyFailures
+            ? $"{Numbers.Compact(100 * healthyFailures.ErrorRate)} % did"
             : "none did";
-        return $"{Numbers.Capitalize(failing.Phrase)}, {Numbers.Short(100 * worst.ErrorRate)} % of "
+        return $"{Numbers.Capitalize(failing.Phrase)}, {Numbers.Compact(100 * worst.ErrorRate)} % of "
             + $"{RunGroup.GetDisplayName(worst.Operation)} operations failed because other clients had "
-            + $"changed the same rows (SQLSTATE {worst.Example.SqlState}). {Numbers.Capitalize(healthy.Phrase)}, {others}, "
+            + $"changed the same rows (SQLSTATE {worst.TopError.SqlState}). {Numbers.Capitalize(healthy.Phrase)}, {healthyText}, "
             + "because fewer transactions run concurrently. "
             + "Latencies are not compared, because failed transactions are not timed.";
     }
 
     /// <summary>Significant differences in the combined CPU and memory of database and pooler; null if none.</summary>
-    private static string? DescribeCost(RunGroup group, TargetRuns other)
+    private static string? DescribeCombinedUsage(RunGroup group, TargetRuns other)
     {
         List<string> parts = [];
         if (group.Compare(other, CpuPerCycle) is { Doubt: Doubt.None } cpu)
@@ -207,37 +212,37 @@ public static class Findings
         if (parts.Count == 0)
             return null;
         var baseline = group.Baseline;
-        var compared = baseline.Name == RunGroup.DirectTarget ? "" : $", compared with {baseline.Label}";
-        return $"With {Numbers.Count(baseline.Rounds[0].Connections, "connection")} {other.Phrase}, the database and the "
-            + $"pooler together used {Join(parts)}{compared}.";
+        var baselineText = baseline.Name == RunGroup.DirectTarget ? "" : $", compared with {baseline.Label}";
+        return $"With {Numbers.CountWithNoun(baseline.Rounds[0].Connections, "connection")} {other.Phrase}, the database and the "
+            + $"pooler together used {JoinWithAnd(parts)}{baselineText}.";
 
         static double? TotalMemory(RunResult run) =>
-            RunMetrics.Peak(run, MetricTable.DatabaseMemory) + (RunMetrics.Peak(run, MetricTable.PoolerMemory) ?? 0);
+            RunMetrics.Peak(run, MetricKeys.DatabaseMemory) + (RunMetrics.Peak(run, MetricKeys.PoolerMemory) ?? 0);
     }
 
     private static string? DescribeResources(RunGroup group, TargetRuns other)
     {
         var baseline = group.Baseline;
         List<string> parts = [];
-        if (Peaks(MetricTable.OpenSessions) is { } sessions && sessions.Before != sessions.After)
+        if (GetPeaks(MetricKeys.OpenSessions) is { } sessions && sessions.Baseline != sessions.Other)
             parts.Add(
-                $"had at most {Numbers.Count(sessions.After, "session")} instead of {Numbers.Whole(sessions.Before)}"
+                $"had at most {Numbers.CountWithNoun(sessions.Other, "session")} instead of {Numbers.Whole(sessions.Baseline)}"
             );
-        if (Peaks(MetricTable.DatabaseMemory) is { } memory)
+        if (GetPeaks(MetricKeys.DatabaseMemory) is { } memory)
         {
-            var pooler = GetPeak(other, MetricTable.PoolerMemory) is { } poolerMemory
+            var poolerText = GetPeak(other, MetricKeys.PoolerMemory) is { } poolerMemory
                 ? $" (plus {Numbers.Whole(poolerMemory)} MB for the pooler)"
                 : "";
             parts.Add(
-                $"used {Numbers.Whole(memory.After)} MB of memory instead of {Numbers.Whole(memory.Before)} MB{pooler}"
+                $"used {Numbers.Whole(memory.Other)} MB of memory instead of {Numbers.Whole(memory.Baseline)} MB{poolerText}"
             );
         }
 
         if (DescribeCpu(group, other) is { } cpu)
             parts.Add(cpu);
-        return parts.Count == 0 ? null : $"The database {Join(parts)}.";
+        return parts.Count == 0 ? null : $"The database {JoinWithAnd(parts)}.";
 
-        (double Before, double After)? Peaks(string metric) =>
+        (double Baseline, double Other)? GetPeaks(string metric) =>
             GetPeak(baseline, metric) is { } before && GetPeak(other, metric) is { } after ? (before, after) : null;
     }
 
@@ -246,13 +251,14 @@ public static class Findings
     {
         if (group.Compare(other, CpuPerCycle) is not { Doubt: Doubt.None } change)
             return null;
-        var pooler = GetPeak(other, MetricTable.PoolerCpu) is null ? "" : ", including the pooler";
-        return $"needed {change.DescribeAmount()} CPU per cycle{pooler}";
+        var poolerText = GetPeak(other, MetricKeys.PoolerCpu) is null ? "" : ", including the pooler";
+        return $"needed {change.DescribeAmount()} CPU per cycle{poolerText}";
     }
 
     private static double? CpuPerCycle(RunResult run) =>
-        RunMetrics.Integral(run, MetricTable.DatabaseCpu) is { } database && RunMetrics.Cycle(run) is { Count: > 0 }
-            ? (database + (RunMetrics.Integral(run, MetricTable.PoolerCpu) ?? 0)) / RunMetrics.CompletedCycles(run)
+        RunMetrics.Integral(run, MetricKeys.DatabaseCpu) is { } database
+        && RunMetrics.FindCycleResult(run) is { Count: > 0 }
+            ? (database + (RunMetrics.Integral(run, MetricKeys.PoolerCpu) ?? 0)) / RunMetrics.CompletedCycles(run)
             : null;
 
     /// <summary>Reports the cold start separately, because steady-state latency hides it.</summary>
@@ -273,30 +279,31 @@ public static class Findings
 
     private static string? DescribeRegressions(RunGroup group, TargetRuns other)
     {
-        var all = (
+        var comparisons = (
             from operation in @group.Baseline.Operations
             from statistic in ComparedLatencies
             let change = @group.Compare(other, operation.Id, statistic.Value)
             where change is { Doubt: Doubt.None or Doubt.Noise }
             select (Operation: operation.Id, statistic.Name, statistic.Value, Change: change)
         ).ToArray();
-        if (all.Length == 0)
+        if (comparisons.Length == 0)
             return null;
-        var wait = other.GetStats(RunMetrics.WaitPerAssignmentMs) is { } poolWait
+        var waitText = other.GetStats(RunMetrics.WaitPerAssignmentMs) is { } poolWait
             ? $" Clients waited {Numbers.Latency(poolWait.Median)} on average for a server connection, "
                 + "which is included in the latencies."
             : "";
-        var worse = all.Where(item => item.Change.GetVerdict(isLessBetter: true) == Verdict.Worse)
+        var regressions = comparisons
+            .Where(item => item.Change.GetVerdict(isLowerBetter: true) == Verdict.Worse)
             .OrderByDescending(item => item.Change.Ratio)
             .ToArray();
-        if (worse.Length == 0)
-            return $"No operation's mean, p95 or p99 latency was significantly worse {other.Phrase}.{wait}";
-        var worst = worse[0];
+        if (regressions.Length == 0)
+            return $"No operation's mean, p95 or p99 latency was significantly worse {other.Phrase}.{waitText}";
+        var worst = regressions[0];
         var (before, after) = (Median(group.Baseline), Median(other));
-        return $"{Numbers.Capitalize(other.Phrase)}, {worse.Length} of {all.Length} latency measurements were worse. "
+        return $"{Numbers.Capitalize(other.Phrase)}, {regressions.Length} of {comparisons.Length} latency measurements were worse. "
             + $"The largest increase was in the {worst.Name} of "
             + $"{RunGroup.GetDisplayName(worst.Operation)}: {Numbers.Latency(after)} instead of "
-            + $"{Numbers.Latency(before)} ({worst.Change.DescribeTime()}).{wait}";
+            + $"{Numbers.Latency(before)} ({worst.Change.DescribeTime()}).{waitText}";
 
         double Median(TargetRuns target) => target.GetStats(worst.Operation, worst.Value)?.Median ?? 0;
     }
@@ -307,6 +314,6 @@ public static class Findings
     private static double? GetPeak(TargetRuns target, string metric) =>
         target.GetStats(run => RunMetrics.Peak(run, metric))?.Median;
 
-    private static string Join(List<string> parts) =>
+    private static string JoinWithAnd(List<string> parts) =>
         parts.Count == 1 ? parts[0] : $"{string.Join(", ", parts[..^1])} and {parts[^1]}";
 }

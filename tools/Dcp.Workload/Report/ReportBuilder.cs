@@ -35,11 +35,11 @@ public static class ReportBuilder
         var title = string.Join(", ", groups.Select(group => group.Workload).Distinct()) + ": dcp report";
         return ReportPage.Render(
             title,
-            $"{fileProblems.Select(RenderSkipped)}{groups.GroupBy(group => group.Workload).Select((parts, index) => Render([.. parts], $"g{index}"))}{VariantComparison.Find(groups).Select(VariantSection.Render)}"
+            $"{fileProblems.Select(RenderSkippedFile)}{groups.GroupBy(group => group.Workload).Select((workloadGroups, index) => Render([.. workloadGroups], $"g{index}"))}{VariantComparison.Find(groups).Select(VariantSection.Render)}"
         );
     }
 
-    private static Html RenderSkipped(string problem) => $"""<p class="warning"><b>Skipped:</b> {problem}</p>""";
+    private static Html RenderSkippedFile(string problem) => $"""<p class="warning"><b>Skipped:</b> {problem}</p>""";
 
     /// <param name="groups">The first group is the main subject. Curves and fixed-rate runs become sections.</param>
     private static Html Render(RunGroup[] groups, string id)
@@ -51,7 +51,7 @@ public static class ReportBuilder
             .. groups.Select((part, index) => RateSection.Create(part, $"{id}r{index}")),
             PhasesSection.Create(group),
             ComparisonSection.Create(group, id + "l"),
-            TimeSection.Create(group, id + "t"),
+            CycleBreakdownSection.Create(group, id + "t"),
             ChartsSection.CreateForClients(group, id + "c"),
             ChartsSection.CreateForDatabase(group, id + "d"),
             StatementsSection.Create(group),

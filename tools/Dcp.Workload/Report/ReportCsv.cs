@@ -17,7 +17,7 @@ internal static class ReportCsv
         );
         foreach (var (group, target, run, round) in EnumerateRuns(groups))
         {
-            var seconds = RunMetrics.Seconds(run);
+            var seconds = RunMetrics.DurationSeconds(run);
             foreach (var operation in (OperationResult[])[.. run.Operations, run.Connect])
             {
                 var rate = seconds > 0 ? Math.Round(operation.Count / seconds, 3) : 0;
@@ -61,7 +61,7 @@ internal static class ReportCsv
                         round,
                         sample.Second,
                         key,
-                        MetricTable.Units.GetValueOrDefault(key, ""),
+                        MetricKeys.Units.GetValueOrDefault(key, ""),
                         Math.Round(value, 4)
                     );
             }

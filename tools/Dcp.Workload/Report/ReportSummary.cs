@@ -11,7 +11,7 @@ internal sealed record ReportSummary(IReadOnlyList<ReportSummary.Group> Groups)
         new(
             group.Workload,
             group.Baseline.Rounds[0].ServerVersion,
-            group.GetDifferences(),
+            group.GetSetupDifferences(),
             Findings.DescribeAll(group),
             [.. group.Targets.Select(target => Describe(group, target))]
         );
@@ -23,7 +23,7 @@ internal sealed record ReportSummary(IReadOnlyList<ReportSummary.Group> Groups)
             [.. target.Rounds.Select(run => run.RunName)],
             target.Rounds.Any(run => run.Partial is not null),
             target.GetStats(run => RunMetrics.CyclesPerSecond(run)) ?? default,
-            TimeParts.From(target.MedianRun),
+            CycleBreakdown.From(target.MedianRun),
             [
                 .. target.Operations.Select(item => new Operation(
                     item.Id,
@@ -34,7 +34,7 @@ internal sealed record ReportSummary(IReadOnlyList<ReportSummary.Group> Groups)
                     item.P95Ms,
                     item.P99Ms,
                     item.MaxMs,
-                    Improvement(group, target, item.Id),
+                    GetImprovementPercent(group, target, item.Id),
                     target == group.Baseline
                         ? null
                         : group.Compare(target, item.Id, operationResult => operationResult.MeanMs)
@@ -43,11 +43,11 @@ internal sealed record ReportSummary(IReadOnlyList<ReportSummary.Group> Groups)
         );
     }
 
-    private static double? Improvement(RunGroup group, TargetRuns target, string operation) =>
+    private static double? GetImprovementPercent(RunGroup group, TargetRuns target, string operation) =>
         target != group.Baseline
-        && group.Baseline.GetStats(operation, item => item.MeanMs) is { Median: > 0 } before
-        && target.GetStats(operation, item => item.MeanMs) is { } after
-            ? Math.Round(100 * (before.Median - after.Median) / before.Median, 2)
+        && group.Baseline.GetStats(operation, item => item.MeanMs) is { Median: > 0 } baselineStats
+        && target.GetStats(operation, item => item.MeanMs) is { } targetStats
+            ? Math.Round(100 * (baselineStats.Median - targetStats.Median) / baselineStats.Median, 2)
             : null;
 
     internal sealed record Group(
@@ -63,7 +63,7 @@ internal sealed record ReportSummary(IReadOnlyList<ReportSummary.Group> Groups)
         IReadOnlyList<string> Runs,
         bool Partial,
         RoundStats CyclesPerSecond,
-        TimeParts? CycleMs,
+        CycleBreakdown? CycleMs,
         IReadOnlyList<Operation> Operations
     );
 

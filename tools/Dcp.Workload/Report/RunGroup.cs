@@ -28,8 +28,12 @@ public sealed class RunGroup
         // If there are only control runs, they are treated as ordinary runs.
         var hasOrdinaryRuns = runs.Any(run => !run.IsControl);
         Targets = CreateTargets([.. runs.Where(run => !(hasOrdinaryRuns && run.IsControl))]);
-        RunResult[] control = [.. runs.Where(run => hasOrdinaryRuns && run.IsControl).OrderBy(run => run.StartTime)];
-        Control = control.Length == 0 ? null : new TargetRuns($"{control[0].Target} again", null, 0, control);
+        RunResult[] controlRuns =
+        [
+            .. runs.Where(run => hasOrdinaryRuns && run.IsControl).OrderBy(run => run.StartTime),
+        ];
+        Control =
+            controlRuns.Length == 0 ? null : new TargetRuns($"{controlRuns[0].Target} again", null, 0, controlRuns);
     }
 
     public string Workload { get; }
@@ -58,7 +62,7 @@ public sealed class RunGroup
     public bool IsCockroach => Baseline.Rounds[0].ServerVersion.StartsWith("CockroachDB", StringComparison.Ordinal);
 
     /// <summary>Duration of the longest charted run, which sets the shared time axis.</summary>
-    public double Seconds => Targets.Max(target => RunMetrics.Seconds(target.MedianRun));
+    public double MaxDurationSeconds => Targets.Max(target => RunMetrics.DurationSeconds(target.MedianRun));
 
     /// <summary>
     /// For runs by number of clients: the comparison that ran the same work with a fixed number of clients. It adds a
@@ -102,13 +106,13 @@ public sealed class RunGroup
     public Change? Compare(TargetRuns other, string operation, Func<OperationResult, double> selector)
     {
         return Change.Compare(
-            Baseline.GetValues(Value),
-            other.GetValues(Value),
-            GetNoise(Value),
+            Baseline.GetValues(GetOperationValue),
+            other.GetValues(GetOperationValue),
+            GetNoise(GetOperationValue),
             GetDoubt(other, operation)
         );
 
-        double? Value(RunResult run) =>
+        double? GetOperationValue(RunResult run) =>
             TargetRuns.FindOperation(run, operation) is { Count: > 0 } found ? selector(found) : null;
     }
 
@@ -122,22 +126,22 @@ public sealed class RunGroup
 
     /// <summary>Reasons not to compare that do not depend on the measured values.</summary>
     private Doubt GetDoubt(TargetRuns other, string operation) =>
-        Baseline.Failures is { AreTooMany: true } || other.Failures is { AreTooMany: true } ? Doubt.Failed
+        Baseline.Failures is { ExceedsLimit: true } || other.Failures is { ExceedsLimit: true } ? Doubt.Failed
         : HasTooFewSamples([.. Baseline.Rounds, .. other.Rounds], operation) ? Doubt.Few
         : Doubt.None;
 
     /// <summary>Describes how the runs differ in their setup; empty if they are comparable.</summary>
-    public IReadOnlyList<string> GetDifferences()
+    public IReadOnlyList<string> GetSetupDifferences()
     {
         List<string> differences = [];
-        Check("connections", run => $"{run.Connections}");
-        Check("workers", run => $"{run.Workers}");
-        Check("server", run => run.ServerVersion);
+        AddIfDifferent("connections", run => $"{run.Connections}");
+        AddIfDifferent("workers", run => $"{run.Workers}");
+        AddIfDifferent("server", run => run.ServerVersion);
         foreach (var option in ComparedOptions)
-            Check(option, run => run.Options.GetValueOrDefault(option, ""));
+            AddIfDifferent(option, run => run.Options.GetValueOrDefault(option, ""));
 
         foreach (var name in Runs.SelectMany(run => run.Arguments.Keys).Distinct().Except(IgnoredArguments))
-            Check(name, run => run.Arguments.GetValueOrDefault(name, ""));
+            AddIfDifferent(name, run => run.Arguments.GetValueOrDefault(name, ""));
         foreach (var target in Targets)
         {
             foreach (var run in target.Rounds.Where(run => run.Partial is not null))
@@ -146,7 +150,7 @@ public sealed class RunGroup
 
         return differences;
 
-        void Check(string label, Func<RunResult, string> value)
+        void AddIfDifferent(string label, Func<RunResult, string> value)
         {
             string[] values = [.. Runs.Select(value).Distinct()];
             if (values.Length > 1)
@@ -182,12 +186,12 @@ public sealed class RunGroup
     /// </summary>
     private static IReadOnlyList<string> IgnoredArguments { get; } = ["txn_pooling", "random_seed", "default_seed"];
 
-    private static RunGroup[] AttachFixedClientGroup(RunGroup[] parts)
+    private static RunGroup[] AttachFixedClientGroup(RunGroup[] groups)
     {
-        var fixedGroup = parts.FirstOrDefault(part => part.Kind == RunKind.Work);
-        foreach (var curve in parts.Where(part => part.Kind == RunKind.Clients))
-            curve._fixedClientGroup = fixedGroup;
-        return parts;
+        var fixedGroup = groups.FirstOrDefault(part => part.Kind == RunKind.Work);
+        foreach (var curveGroup in groups.Where(part => part.Kind == RunKind.Clients))
+            curveGroup._fixedClientGroup = fixedGroup;
+        return groups;
     }
 
     private static string GetArgumentsKey(RunGroup group) => GetArgumentsKey(group.Baseline.Rounds[0]);
@@ -195,8 +199,8 @@ public sealed class RunGroup
     private static string GetArgumentsKey(RunResult run) =>
         string.Join(' ', run.Arguments.Where(pair => !IgnoredArguments.Contains(pair.Key)).Select(pair => $"{pair}"));
 
-    private static IEnumerable<RunGroup> SplitByKind(RunResult[] workload) =>
-        from run in workload
+    private static IEnumerable<RunGroup> SplitByKind(RunResult[] workloadRuns) =>
+        from run in workloadRuns
         let kind = GetKind(run)
         let title = run.Title ?? ""
 

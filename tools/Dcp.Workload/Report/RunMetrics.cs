@@ -9,9 +9,9 @@ public static class RunMetrics
     // A run that lasts at most this multiple of its planned duration is measured as a whole.
     private const double MaxOverrunFactor = 1.05;
 
-    public static double Seconds(RunResult run) => (run.EndTime - run.StartTime).TotalSeconds;
+    public static double DurationSeconds(RunResult run) => (run.EndTime - run.StartTime).TotalSeconds;
 
-    public static OperationResult? Cycle(RunResult run) =>
+    public static OperationResult? FindCycleResult(RunResult run) =>
         run.Operations.FirstOrDefault(operation => operation.Id == RunGroup.WholeCycleName);
 
     /// <summary>
@@ -20,27 +20,29 @@ public static class RunMetrics
     /// </summary>
     public static double CyclesPerSecond(RunResult run)
     {
-        var seconds = Seconds(run);
-        var count = (double)(Cycle(run)?.Count ?? 0);
+        var seconds = DurationSeconds(run);
+        var count = (double)(FindCycleResult(run)?.Count ?? 0);
         if (
             run.Levels.Count > 0
-            || GetOption(run, "duration") is not (>= 1 and { } duration)
-            || seconds <= MaxOverrunFactor * duration
+            || GetNumericOption(run, "duration") is not (>= 1 and { } plannedSeconds)
+            || seconds <= MaxOverrunFactor * plannedSeconds
         )
             return seconds > 0 ? count / seconds : 0;
 
         // After a warm-up, every client is always in a cycle, so throughput is the number of clients divided by the
         // cycle time (Little's law). Counting would need a run that lasts many cycles. It would also favor the slower
         // target, whose last cycles have the machine to themselves.
-        var isSteady = GetOption(run, "warmup") > 0 && GetOption(run, "rate") is null;
-        if (isSteady && Cycle(run) is { Count: > 0, MeanMs: > 0 } cycle)
+        var isSteady = GetNumericOption(run, "warmup") > 0 && GetNumericOption(run, "rate") is null;
+        if (isSteady && FindCycleResult(run) is { Count: > 0, MeanMs: > 0 } cycle)
             return 1000 * run.Connections / cycle.MeanMs;
 
         // Without a warm-up, all clients start at once. Only cycles that completed before the planned end count.
         return run.Timeline.Count == 0
-            ? count / duration
-            : run.Timeline.Where(point => point.Operation == RunGroup.WholeCycleName && point.Second < (int)duration)
-                .Sum(point => point.Count) / Math.Floor(duration);
+            ? count / plannedSeconds
+            : run.Timeline.Where(point =>
+                    point.Operation == RunGroup.WholeCycleName && point.Second < (int)plannedSeconds
+                )
+                .Sum(point => point.Count) / Math.Floor(plannedSeconds);
     }
 
     /// <summary>
@@ -48,13 +50,13 @@ public static class RunMetrics
     /// when it ends, each client is on average halfway through one.
     /// </summary>
     public static double CompletedCycles(RunResult run) =>
-        (Cycle(run)?.Count ?? 0) + (GetOption(run, "warmup") > 0 ? run.Connections / 2.0 : 0);
+        (FindCycleResult(run)?.Count ?? 0) + (GetNumericOption(run, "warmup") > 0 ? run.Connections / 2.0 : 0);
 
     /// <summary>Transactions per second of elapsed time, not counting the cycles that contain them.</summary>
     public static double OperationsPerSecond(RunResult run) =>
-        Seconds(run) > 0
+        DurationSeconds(run) > 0
             ? run.Operations.Where(operation => operation.Id != RunGroup.WholeCycleName)
-                .Sum(operation => operation.Count) / Seconds(run)
+                .Sum(operation => operation.Count) / DurationSeconds(run)
             : 0;
 
     /// <summary>Highest sample of a metric; null when it was not sampled.</summary>
@@ -84,7 +86,7 @@ public static class RunMetrics
 
     /// <summary>The integral of a metric over the run, in its unit times seconds.</summary>
     public static double? Integral(RunResult run, string metric) =>
-        Mean(run, metric) is { } mean ? mean * Seconds(run) : null;
+        Mean(run, metric) is { } mean ? mean * DurationSeconds(run) : null;
 
     /// <summary>Delay of the clients' timers, 95th percentile; null if it was not measured.</summary>
     public static double? TimerDelayMs(RunResult run) => run.Late?.P95Ms;
@@ -92,7 +94,7 @@ public static class RunMetrics
     public static double? WaitPerAssignmentMs(RunResult run) =>
         run.PoolWait is { Assignments: > 0 } wait ? wait.TotalMs / wait.Assignments : null;
 
-    private static double? GetOption(RunResult run, string name) =>
+    private static double? GetNumericOption(RunResult run, string name) =>
         double.TryParse(
             run.Options.GetValueOrDefault(name, ""),
             NumberStyles.Float,

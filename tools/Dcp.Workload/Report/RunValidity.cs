@@ -14,10 +14,10 @@ internal static class RunValidity
     private const double SaturatedPercent = 85;
 
     // The operating system alone uses less than this.
-    private const double OtherLoadPercent = 10;
+    private const double NotableOtherLoadPercent = 10;
 
     // On a saturated machine, this much other load outweighs the differences that a comparison looks for.
-    private const double DecisiveLoadPercent = 20;
+    private const double InconclusiveLoadPercent = 20;
 
     // Timers have millisecond resolution and always fire about a millisecond late.
     private const double MaxTimerDelayMs = 5;
@@ -32,25 +32,27 @@ internal static class RunValidity
             }.OfType<string>(),
         ];
 
-    /// <summary>The warning that opens the findings if other load has decided the result; otherwise null.</summary>
+    /// <summary>
+    /// Returns the warning that precedes the findings if other programs used too much CPU; otherwise null.
+    /// </summary>
     public static string? DescribeBusyMachine(RunGroup group)
     {
         // The CPU of a pooler that was not sampled would look like other load.
-        double[][] shares =
+        double[][] otherLoads =
         [
             .. from target in @group.Targets
             select target
                 .Rounds.Where(run =>
-                    target.Name == RunGroup.DirectTarget || RunMetrics.Mean(run, MetricTable.PoolerCpu) is not null
+                    target.Name == RunGroup.DirectTarget || RunMetrics.Mean(run, MetricKeys.PoolerCpu) is not null
                 )
                 .Select(run =>
-                    RunMetrics.Mean(run, MetricTable.HostCpu) >= SaturatedPercent ? GetOtherCpu(run) ?? 0 : 0
+                    RunMetrics.Mean(run, MetricKeys.HostCpu) >= SaturatedPercent ? GetOtherCpuPercent(run) ?? 0 : 0
                 )
                 .ToArray(),
         ];
-        return shares.Any(runs => runs.Length > 0 && runs.Average() > DecisiveLoadPercent)
+        return otherLoads.Any(runs => runs.Length > 0 && runs.Average() > InconclusiveLoadPercent)
             ? "Inconclusive: the machine was busy. Other programs used up to "
-                + $"{Numbers.Whole(shares.SelectMany(runs => runs).Max())} % of the CPU, so repeat this when it is idle."
+                + $"{Numbers.Whole(otherLoads.SelectMany(runs => runs).Max())} % of the CPU, so repeat this when it is idle."
             : null;
     }
 
@@ -67,20 +69,20 @@ internal static class RunValidity
 
     private static string DescribeBottleneck(RunResult run)
     {
-        if (RunMetrics.Mean(run, MetricTable.HostCpu) is >= SaturatedPercent)
+        if (RunMetrics.Mean(run, MetricKeys.HostCpu) is >= SaturatedPercent)
             return "the CPU";
         if (run.Options.GetValueOrDefault("rate", "").Length > 0)
             return "the requested rate";
-        var active = RunMetrics.Mean(run, MetricTable.ActiveSessions) ?? 0;
-        if (active >= 1 && Share(MetricTable.WaitsLock) > 0.5)
+        var activeSessions = RunMetrics.Mean(run, MetricKeys.ActiveSessions) ?? 0;
+        if (activeSessions >= 1 && GetSessionFraction(MetricKeys.WaitsLock) > 0.5)
             return "lock contention";
-        if (active >= 1 && Share(MetricTable.WaitsIo) > 0.5)
+        if (activeSessions >= 1 && GetSessionFraction(MetricKeys.WaitsIo) > 0.5)
             return "disk I/O";
-        if (RunMetrics.Mean(run, MetricTable.PoolerClientsWaiting) >= 1)
+        if (RunMetrics.Mean(run, MetricKeys.PoolerClientsWaiting) >= 1)
             return "the pool size";
         return "think time or network latency, since no resource was saturated";
 
-        double Share(string metric) => (RunMetrics.Mean(run, metric) ?? 0) / active;
+        double GetSessionFraction(string metric) => (RunMetrics.Mean(run, metric) ?? 0) / activeSessions;
     }
 
     private static string? DescribeGeneratorLag(RunGroup group)
@@ -91,55 +93,62 @@ internal static class RunValidity
             .ToArray();
         if (timerDelays.Length == 0)
             return null;
-        var times = string.Join(", ", timerDelays.Select(entry => $"{Numbers.Latency(entry.Ms)} {entry.Phrase}"));
+        var delaysText = string.Join(", ", timerDelays.Select(entry => $"{Numbers.Latency(entry.Ms)} {entry.Phrase}"));
         return timerDelays.Any(entry => entry.Ms > MaxTimerDelayMs)
-            ? $"The load generator was short of CPU: its timers fired late ({times} at the 95th percentile), "
+            ? $"The load generator was short of CPU: its timers fired late ({delaysText} at the 95th percentile), "
                 + "and the latencies include these delays."
-            : $"The load generator had enough CPU (95th percentile timer delay: {times}).";
+            : $"The load generator had enough CPU (95th percentile timer delay: {delaysText}).";
     }
 
     private static string? DescribeOtherLoad(RunGroup group)
     {
-        var shares = group
-            .Targets.Select(target => (target.Phrase, Percent: GetOtherCpu(target.MedianRun)))
+        var otherLoads = group
+            .Targets.Select(target => (target.Phrase, Percent: GetOtherCpuPercent(target.MedianRun)))
             .Where(entry => entry.Percent is not null)
             .ToArray();
-        if (shares.Length == 0)
+        if (otherLoads.Length == 0)
             return null;
-        return shares.Any(entry => entry.Percent > OtherLoadPercent)
+        return otherLoads.Any(entry => entry.Percent > NotableOtherLoadPercent)
                 ? "Other programs also used the machine: "
                     + string.Join(
                         ", ",
-                        shares.Select(entry => $"{Numbers.Whole(entry.Percent!.Value)} % CPU in the run {entry.Phrase}")
+                        otherLoads.Select(entry =>
+                            $"{Numbers.Whole(entry.Percent!.Value)} % CPU in the run {entry.Phrase}"
+                        )
                     )
                     + "."
-            : shares.Length == group.Targets.Count ? "There was no notable other load on the machine."
+            : otherLoads.Length == group.Targets.Count ? "There was no notable other load on the machine."
             : "There was no notable other load on the machine in the runs "
-                + $"{string.Join(" and ", shares.Select(entry => entry.Phrase))}.";
+                + $"{string.Join(" and ", otherLoads.Select(entry => entry.Phrase))}.";
     }
 
     /// <summary>Host CPU used by other programs. Null if the database's processes were not sampled.</summary>
-    private static double? GetOtherCpu(RunResult run)
+    private static double? GetOtherCpuPercent(RunResult run)
     {
         if (run.ServerVersion.StartsWith("CockroachDB", StringComparison.Ordinal))
             return null;
 
-        // On a busy machine the sampler misses seconds, and the database's next sample covers them. Only before its
-        // first sample and after its last would its time be attributed to other programs.
-        MetricSample[] covered = [.. run.Samples.SkipWhile(LacksDatabase).Reverse().SkipWhile(LacksDatabase)];
-        var own =
-            Median(MetricTable.DatabaseCpu) + Median(MetricTable.GeneratorCpu) + (Median(MetricTable.PoolerCpu) ?? 0);
-        return Median(MetricTable.HostCpu) - own is { } other ? Math.Max(0, other) : null;
+        // On a busy machine the sampler misses seconds, and the database's next sample covers them. Samples before the
+        // database's first and after its last are dropped, because its CPU time would count as other load.
+        MetricSample[] coveredSamples =
+        [
+            .. run.Samples.SkipWhile(LacksDatabaseCpu).Reverse().SkipWhile(LacksDatabaseCpu),
+        ];
+        var testCpu =
+            Median(MetricKeys.DatabaseCpu) + Median(MetricKeys.GeneratorCpu) + (Median(MetricKeys.PoolerCpu) ?? 0);
+        return Median(MetricKeys.HostCpu) - testCpu is { } otherCpu ? Math.Max(0, otherCpu) : null;
 
-        // Reading a thousand backends takes seconds. A reading during which they exit is far too low, and would ruin
-        // a mean.
+        // Reading a thousand backends takes seconds. Use the median, because a reading taken while they exit is far too
+        // low.
         double? Median(string metric) =>
             RoundStats
                 .From(
-                    covered.Select(sample => sample.Values.TryGetValue(metric, out var value) ? value : (double?)null)
+                    coveredSamples.Select(sample =>
+                        sample.Values.TryGetValue(metric, out var value) ? value : (double?)null
+                    )
                 )
                 ?.Median;
 
-        static bool LacksDatabase(MetricSample sample) => !sample.Values.ContainsKey(MetricTable.DatabaseCpu);
+        static bool LacksDatabaseCpu(MetricSample sample) => !sample.Values.ContainsKey(MetricKeys.DatabaseCpu);
     }
 }

@@ -28,10 +28,10 @@ public sealed class TargetRuns
         [
             .. rounds[0]
                 .Operations.Select(operation =>
-                    Median(operation.Id, run => FindOperation(run, operation.Id)!, GetRoundsWith(operation.Id))
+                    GetMedianResult(operation.Id, run => FindOperation(run, operation.Id)!, GetRoundsWith(operation.Id))
                 ),
         ];
-        Connect = Median(rounds[0].Connect.Id, run => run.Connect, rounds);
+        Connect = GetMedianResult(rounds[0].Connect.Id, run => run.Connect, rounds);
     }
 
     /// <summary>The name for machine-readable output, as in the result files.</summary>
@@ -84,18 +84,18 @@ public sealed class TargetRuns
             _ => name,
         };
 
-    private static OperationResult Median(
+    private static OperationResult GetMedianResult(
         string id,
-        Func<RunResult, OperationResult> find,
+        Func<RunResult, OperationResult> selectOperation,
         IReadOnlyList<RunResult> rounds
     )
     {
-        OperationResult[] all = [.. rounds.Select(find)];
-        return all.Length == 1
-            ? all[0]
+        OperationResult[] roundResults = [.. rounds.Select(selectOperation)];
+        return roundResults.Length == 1
+            ? roundResults[0]
             : new OperationResult(
                 id,
-                all[0].Threads,
+                roundResults[0].Threads,
                 (long)MedianOf(item => item.Count),
                 MedianOf(item => item.MeanMs),
                 MedianOf(item => item.P50Ms),
@@ -104,11 +104,11 @@ public sealed class TargetRuns
                 MedianOf(item => item.P99Ms),
                 MedianOf(item => item.MaxMs),
                 "",
-                all.Any(item => item.Skipped is null) ? null : (long)MedianOf(item => item.Skipped!.Value)
+                roundResults.Any(item => item.Skipped is null) ? null : (long)MedianOf(item => item.Skipped!.Value)
             );
 
         double MedianOf(Func<OperationResult, double> selector) =>
-            RoundStats.From(all.Select(item => (double?)selector(item)))!.Value.Median;
+            RoundStats.From(roundResults.Select(item => (double?)selector(item)))!.Value.Median;
     }
 
     private RunResult[] GetRoundsWith(string operation) =>

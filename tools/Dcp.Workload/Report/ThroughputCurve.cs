@@ -27,19 +27,19 @@ internal sealed class ThroughputCurve
         if (group.Kind != RunKind.Clients)
             return null;
         RunResult[] runs = [.. group.Runs, .. group.Control?.Rounds ?? []];
-        int[] connections =
+        int[] clientCounts =
         [
             .. runs.SelectMany(run => run.Levels).Select(level => level.Connections).Distinct().Order(),
         ];
-        if (connections.Length == 0)
+        if (clientCounts.Length == 0)
             return null;
         List<RunGroup> levels =
         [
-            .. connections.Select(count => RunGroup.From(runs.SelectMany(run => FindLevels(run, count)))),
+            .. clientCounts.Select(count => RunGroup.From(runs.SelectMany(run => FindLevels(run, count)))),
         ];
         if (
             group.FixedClientGroup is { } fixedGroup
-            && !connections.Contains(fixedGroup.Baseline.Rounds[0].Connections)
+            && !clientCounts.Contains(fixedGroup.Baseline.Rounds[0].Connections)
         )
             levels.Add(fixedGroup);
         return new ThroughputCurve(group, [.. levels.OrderBy(level => level.Baseline.Rounds[0].Connections)]);
@@ -78,17 +78,17 @@ internal sealed class ThroughputCurve
                 where item.Change.Doubt == Doubt.None
                 select $"{item.Change.DescribeAmount("work")} with {Numbers.Whole(item.Clients)}",
             ];
-            if (Levels.Count == 1 && changes is [var only])
+            if (Levels.Count == 1 && changes is [var onlyLevel])
                 sentences.Add(
-                    $"With {Numbers.Count(only.Clients, "client")}, throughput was "
-                        + $"{Numbers.Short(Throughput(Levels[0], _group.Baseline) ?? 0)} cycles per second "
+                    $"With {Numbers.CountWithNoun(onlyLevel.Clients, "client")}, throughput was "
+                        + $"{Numbers.Compact(Throughput(Levels[0], _group.Baseline) ?? 0)} cycles per second "
                         + $"{_group.Baseline.Phrase} "
-                        + $"and {Numbers.Short(Throughput(Levels[0], other) ?? 0)} {other.Phrase} "
-                        + $"({only.Change.DescribeAmount()})."
+                        + $"and {Numbers.Compact(Throughput(Levels[0], other) ?? 0)} {other.Phrase} "
+                        + $"({onlyLevel.Change.DescribeAmount()})."
                 );
             else if (significantChanges.Length > 0)
                 sentences.Add(
-                    $"{Numbers.Capitalize(other.Phrase)}, the database did {Join(significantChanges)} clients."
+                    $"{Numbers.Capitalize(other.Phrase)}, the database did {JoinWithAnd(significantChanges)} clients."
                 );
             else if (changes.Length > 0 && changes.All(item => item.Change.Doubt is Doubt.OneRound or Doubt.Few))
                 sentences.Add(
@@ -106,8 +106,8 @@ internal sealed class ThroughputCurve
         var throughputs = _group
             .Targets.Select(target => (target.Phrase, Throughput: Throughput(last, target)))
             .Where(item => item.Throughput is not null)
-            .Select(item => $"{Numbers.Short(item.Throughput!.Value)} {item.Phrase}");
-        return $"with {Numbers.Count(last.Baseline.Rounds[0].Connections, "client")}, cycles per second: "
+            .Select(item => $"{Numbers.Compact(item.Throughput!.Value)} {item.Phrase}");
+        return $"with {Numbers.CountWithNoun(last.Baseline.Rounds[0].Connections, "client")}, cycles per second: "
             + $"{string.Join(", ", throughputs)}";
     }
 
@@ -134,14 +134,14 @@ internal sealed class ThroughputCurve
         var prefix = $"{Numbers.Capitalize(target.Phrase)}, throughput ";
         return last.Throughput >= KneeFraction * best.Throughput
             ? $"{prefix}is sustained up to {Numbers.Whole(last.Clients)} clients "
-                + $"({Numbers.Short(last.Throughput)} cycles per second)."
-            : $"{prefix}peaks at {Numbers.Whole(best.Clients)} clients ({Numbers.Short(best.Throughput)} cycles per "
-                + $"second) and falls to {Numbers.Short(last.Throughput)} with {Numbers.Whole(last.Clients)}.";
+                + $"({Numbers.Compact(last.Throughput)} cycles per second)."
+            : $"{prefix}peaks at {Numbers.Whole(best.Clients)} clients ({Numbers.Compact(best.Throughput)} cycles per "
+                + $"second) and falls to {Numbers.Compact(last.Throughput)} with {Numbers.Whole(last.Clients)}.";
     }
 
-    private static string Join(string[] parts) =>
+    private static string JoinWithAnd(string[] parts) =>
         parts.Length == 1 ? parts[0] : $"{string.Join(", ", parts[..^1])} and {parts[^1]}";
 
-    private static IEnumerable<RunResult> FindLevels(RunResult run, int connections) =>
-        run.Levels.Where(level => level.Connections == connections).Select(level => level.AsRun(run));
+    private static IEnumerable<RunResult> FindLevels(RunResult run, int clientCount) =>
+        run.Levels.Where(level => level.Connections == clientCount).Select(level => level.AsRun(run));
 }

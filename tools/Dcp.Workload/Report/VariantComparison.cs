@@ -35,8 +35,12 @@ internal sealed record VariantComparison(IReadOnlyList<VariantComparison.Variant
 
     /// <summary>Compares a variant with the first one on the same target.</summary>
     public static Change? Compare(Variant first, Variant other, string target, Func<RunResult, double?> selector) =>
-        first.FindTarget(target) is { } before && other.FindTarget(target) is { } after
-            ? Change.Compare(before.GetValues(selector), after.GetValues(selector), first.Group.GetNoise(selector))
+        first.FindTarget(target) is { } firstRuns && other.FindTarget(target) is { } otherRuns
+            ? Change.Compare(
+                firstRuns.GetValues(selector),
+                otherRuns.GetValues(selector),
+                first.Group.GetNoise(selector)
+            )
             : null;
 
     /// <param name="Name">The display name.</param>

@@ -133,7 +133,7 @@ public sealed record TimelinePoint(
 
 /// <summary>
 /// The values of all sampled metrics at one moment. Keys are stable (<c>db.sessions.open</c>, <c>db.cpu.percent</c>
-/// ...), and <c>MetricTable</c> gives their units.
+/// ...), and <c>MetricKeys</c> gives their units.
 /// </summary>
 /// <param name="Second">Seconds since the run's start, with fractions.</param>
 public sealed record MetricSample(double Second, IReadOnlyDictionary<string, double> Values);

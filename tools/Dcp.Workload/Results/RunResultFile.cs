@@ -62,20 +62,20 @@ public static class RunResultFile
     /// </exception>
     public static void Write(string path, RunResult result)
     {
-        var temporary = $"{path}.{Environment.ProcessId}.tmp";
+        var temporaryPath = $"{path}.{Environment.ProcessId}.tmp";
         try
         {
-            using (FileStream stream = new(temporary, FileMode.Create, FileAccess.Write))
+            using (FileStream stream = new(temporaryPath, FileMode.Create, FileAccess.Write))
             {
                 JsonSerializer.Serialize(stream, result, RunResultJson.Default.RunResult);
                 stream.Flush(flushToDisk: true);
             }
 
-            File.Move(temporary, path, overwrite: true);
+            File.Move(temporaryPath, path, overwrite: true);
         }
         catch
         {
-            File.Delete(temporary);
+            File.Delete(temporaryPath);
             throw;
         }
     }
@@ -86,13 +86,13 @@ public static class RunResultFile
         var levels = result.Levels;
         var samples = result.Samples;
         var statements = result.Statements;
-        var opening = result.Opening;
+        var openingSamples = result.Opening;
         return result with
         {
             Levels = levels ?? [],
             Samples = samples ?? [],
             Statements = statements ?? [],
-            Opening = opening ?? [],
+            Opening = openingSamples ?? [],
         };
     }
 
@@ -100,7 +100,11 @@ public static class RunResultFile
     {
         if (root.ValueKind != JsonValueKind.Object || !root.TryGetProperty("schema", out var schema))
             throw new InvalidDataException($"{path}: not a valid result file: it has no \"schema\".");
-        if (schema.ValueKind != JsonValueKind.Number || !schema.TryGetInt32(out var number) || number != SchemaVersion)
+        if (
+            schema.ValueKind != JsonValueKind.Number
+            || !schema.TryGetInt32(out var version)
+            || version != SchemaVersion
+        )
             throw new InvalidDataException(
                 $"{path}: unsupported result file version {schema.GetRawText()} (expected {SchemaVersion})."
             );

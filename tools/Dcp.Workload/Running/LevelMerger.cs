@@ -30,8 +30,11 @@ internal static class LevelMerger
             Errors = ResultMerger.Merge(levels.SelectMany(l => l.Errors)),
             Retries = levels.Sum(l => l.Retries),
             Reconnects = levels.Sum(l => l.Reconnects),
-            PoolWait = SumWaits([.. levels.Select(l => l.PoolWait).OfType<PoolWait>()]),
-            Timeline = [.. levels.SelectMany(l => Shift(l.Timeline, (int)Math.Round(GetOffsetSeconds(l, first))))],
+            PoolWait = SumPoolWaits([.. levels.Select(l => l.PoolWait).OfType<PoolWait>()]),
+            Timeline =
+            [
+                .. levels.SelectMany(l => ShiftTimeline(l.Timeline, (int)Math.Round(GetOffsetSeconds(l, first)))),
+            ],
             Samples =
             [
                 .. levels.SelectMany(l =>
@@ -41,7 +44,7 @@ internal static class LevelMerger
         };
     }
 
-    private static PoolWait? SumWaits(IReadOnlyList<PoolWait> waits) =>
+    private static PoolWait? SumPoolWaits(IReadOnlyList<PoolWait> waits) =>
         waits.Count == 0
             ? null
             : new PoolWait(waits.Sum(w => w.TotalMs), waits.Sum(w => w.Assignments), waits.Max(w => w.LongestMs));
@@ -49,7 +52,7 @@ internal static class LevelMerger
     private static double GetOffsetSeconds(RunResult level, RunResult first) =>
         (level.StartTime - first.StartTime).TotalSeconds;
 
-    private static IEnumerable<TimelinePoint> Shift(IEnumerable<TimelinePoint> points, int seconds) =>
+    private static IEnumerable<TimelinePoint> ShiftTimeline(IEnumerable<TimelinePoint> points, int seconds) =>
         points.Select(p => p with { Second = p.Second + seconds });
 
     private static LevelResult ToLevel(RunResult run) =>

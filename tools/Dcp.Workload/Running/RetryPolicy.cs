@@ -22,7 +22,9 @@ internal sealed record RetryPolicy
     {
         if (retry >= MaxRetries)
             return null;
-        var doubled = InitialDelay.TotalSeconds * Math.Pow(2, retry);
-        return TimeSpan.FromSeconds(Math.Min(doubled, MaxDelay.TotalSeconds) * (0.5 + (random.NextDouble() / 2)));
+        var backoffSeconds = InitialDelay.TotalSeconds * Math.Pow(2, retry);
+        return TimeSpan.FromSeconds(
+            Math.Min(backoffSeconds, MaxDelay.TotalSeconds) * (0.5 + (random.NextDouble() / 2))
+        );
     }
 }

@@ -19,55 +19,55 @@ internal sealed class RunAggregate
     private readonly IReadOnlyList<string> _operations;
     private readonly HistogramSet _totalLatencies = new();
     private readonly HistogramSet _periodLatencies = new();
-    private readonly Dictionary<string, long> _skipped = [];
+    private readonly Dictionary<string, long> _skipCounts = [];
     private readonly TimelineBuilder _timeline;
     private readonly ErrorTally _errors = new();
-    private readonly int[] _openConnections;
-    private readonly List<PhaseTotals> _phases = [];
+    private readonly int[] _openConnectionsByWorker;
+    private readonly List<PhaseTotals> _schedulePhases = [];
     private long _retries;
     private long _reconnects;
-    private RunPhase _phase = RunPhase.Opening;
-    private IReadOnlyList<PeriodRow> _lastPeriod = [];
-    private DateTimeOffset _start;
+    private RunPhase _runPhase = RunPhase.Connecting;
+    private IReadOnlyList<PeriodRow> _lastPeriodRows = [];
+    private DateTimeOffset _measuredFrom;
     private DateTimeOffset _periodStart;
 
     /// <param name="now">Used as the start time until the run begins.</param>
     public RunAggregate(RunPlan plan, DateTimeOffset now)
     {
         _plan = plan;
-        _start = now;
+        _measuredFrom = now;
         _operations = [OperationNames.Cycle, .. plan.Workload.GetEnabledOperations(plan.Arguments)];
         _timeline = new TimelineBuilder(_operations, plan.Workers);
-        _openConnections = new int[plan.Workers];
+        _openConnectionsByWorker = new int[plan.Workers];
         var start = TimeSpan.Zero;
         foreach (var phase in plan.Options.Schedule)
         {
-            _phases.Add(new PhaseTotals(phase, start));
+            _schedulePhases.Add(new PhaseTotals(phase, start));
             start += phase.Duration;
         }
     }
 
     /// <summary>The target number of connections.</summary>
-    public int Connections => _plan.Connections;
+    public int TargetConnections => _plan.Connections;
 
     public int OpenConnections
     {
         get
         {
             lock (_gate)
-                return _openConnections.Sum();
+                return _openConnectionsByWorker.Sum();
         }
     }
 
     /// <summary>Describes the last kind of connection error seen; null if there was none.</summary>
-    public string? ConnectError
+    public string? LastConnectError
     {
         get
         {
             lock (_gate)
             {
-                var last = _errors.ToList().LastOrDefault(e => e.Operation == OperationNames.Connect);
-                return last is null ? null : new DatabaseError(last.SqlState, last.Example).Describe();
+                var lastError = _errors.ToList().LastOrDefault(e => e.Operation == OperationNames.Connect);
+                return lastError is null ? null : new DatabaseError(lastError.SqlState, lastError.Example).Describe();
             }
         }
     }
@@ -88,14 +88,14 @@ internal sealed class RunAggregate
     {
         lock (_gate)
         {
-            _start = measuredFrom;
+            _measuredFrom = measuredFrom;
             _periodStart = measuredFrom;
-            _phase = RunPhase.WarmingUp;
+            _runPhase = RunPhase.WarmingUp;
         }
     }
 
     /// <exception cref="ExternalFailureException">The report contains an invalid histogram.</exception>
-    public void Add(int worker, WorkerReport report)
+    public void Add(int workerIndex, WorkerReport report)
     {
         lock (_gate)
         {
@@ -108,10 +108,10 @@ internal sealed class RunAggregate
                     _timeline.Add(report.Second, operation, latencies);
             }
 
-            if (_phases.Count > 0 && report.Second > WorkerReport.BeforeStart)
-                FindPhase(report.Second).Add(report);
+            if (_schedulePhases.Count > 0 && report.Second > WorkerReport.BeforeStart)
+                FindSchedulePhase(report.Second).Add(report);
             foreach (var (operation, count) in report.Skipped)
-                _skipped[operation] = _skipped.GetValueOrDefault(operation) + count;
+                _skipCounts[operation] = _skipCounts.GetValueOrDefault(operation) + count;
             foreach (var error in report.Errors)
                 _errors.Add(error);
             _retries += report.Retries;
@@ -119,18 +119,19 @@ internal sealed class RunAggregate
 
             // A worker that could not open all of its connections has already closed them, but the user needs to see
             // how many it reached.
-            _openConnections[worker] = report.Final && _phase != RunPhase.Opening ? 0 : report.OpenConnections;
-            _timeline.Complete(worker, report.Final ? int.MaxValue : report.Second);
+            _openConnectionsByWorker[workerIndex] =
+                report.Final && _runPhase != RunPhase.Connecting ? 0 : report.OpenConnections;
+            _timeline.MarkReported(workerIndex, report.Final ? int.MaxValue : report.Second);
         }
     }
 
     /// <summary>Records that a worker exited without a final report.</summary>
-    public void OnWorkerLost(int worker)
+    public void OnWorkerLost(int workerIndex)
     {
         lock (_gate)
         {
-            _openConnections[worker] = 0;
-            _timeline.Complete(worker, int.MaxValue);
+            _openConnectionsByWorker[workerIndex] = 0;
+            _timeline.MarkReported(workerIndex, int.MaxValue);
         }
     }
 
@@ -138,18 +139,19 @@ internal sealed class RunAggregate
     {
         lock (_gate)
         {
-            if (_phase == RunPhase.WarmingUp && now >= _start)
-                _phase = RunPhase.Running;
-            var elapsed = _phase == RunPhase.Running ? now - _start : TimeSpan.Zero;
+            if (_runPhase == RunPhase.WarmingUp && now >= _measuredFrom)
+                _runPhase = RunPhase.Running;
+            var elapsed = _runPhase == RunPhase.Running ? now - _measuredFrom : TimeSpan.Zero;
             var cycles = _totalLatencies.Count(OperationNames.Cycle);
-            var hasPeriodEnded = _phase == RunPhase.Running && (now - _periodStart).TotalSeconds >= PeriodSeconds - 0.5;
+            var hasPeriodEnded =
+                _runPhase == RunPhase.Running && (now - _periodStart).TotalSeconds >= PeriodSeconds - 0.5;
             IReadOnlyList<PeriodRow>? period = hasPeriodEnded ? EndPeriod(now) : null;
             return new RunProgress(
-                _phase,
-                _plan.GetRunName(_start),
-                _start,
+                _runPhase,
+                _plan.GetRunName(_measuredFrom),
+                _measuredFrom,
                 elapsed,
-                _openConnections.Sum(),
+                _openConnectionsByWorker.Sum(),
                 _plan.Connections,
                 cycles,
                 _plan.Options.Iterations,
@@ -161,7 +163,7 @@ internal sealed class RunAggregate
         }
     }
 
-    public RunSnapshot Snapshot()
+    public RunSnapshot CreateSnapshot()
     {
         lock (_gate)
         {
@@ -169,10 +171,10 @@ internal sealed class RunAggregate
                 _plan.Workload.Name,
                 _plan.Options.Target,
                 _plan.Connections,
-                _openConnections.Sum(),
+                _openConnectionsByWorker.Sum(),
                 [.. _operations.Select(o => (o, _totalLatencies.Copy(o)))],
                 _totalLatencies.Copy(OperationNames.Connect),
-                _lastPeriod,
+                _lastPeriodRows,
                 _errors.ToList(),
                 _retries,
                 _reconnects
@@ -186,7 +188,7 @@ internal sealed class RunAggregate
         {
             return new RunResult
             {
-                RunName = _plan.GetRunName(_start),
+                RunName = _plan.GetRunName(_measuredFrom),
                 Round = _plan.Options.Round,
                 Target = _plan.Options.Target,
                 Title = _plan.Options.Title,
@@ -197,7 +199,7 @@ internal sealed class RunAggregate
                 Options = _plan.DescribeOptions(),
                 Workers = _plan.Workers,
                 Connections = _plan.Connections,
-                StartTime = _start,
+                StartTime = _measuredFrom,
                 EndTime = end,
                 Partial = partialReason,
                 Operations =
@@ -205,18 +207,18 @@ internal sealed class RunAggregate
                     .. _operations.Select(o =>
                         _totalLatencies.ToResult(o, _plan.Connections) with
                         {
-                            Skipped = _skipped.GetValueOrDefault(o),
+                            Skipped = _skipCounts.GetValueOrDefault(o),
                         }
                     ),
                 ],
                 Connect = _totalLatencies.ToResult(OperationNames.Connect, _plan.Connections),
                 Lag = _plan.Options.Rate is null
                     ? null
-                    : _totalLatencies.ToResult(OperationNames.Lag, _plan.Connections),
+                    : _totalLatencies.ToResult(OperationNames.ScheduleLag, _plan.Connections),
                 First = FindResult(OperationNames.FirstCycle),
                 Late = FindResult(OperationNames.TimerDelay),
                 IsControl = _plan.Options.IsControl,
-                Levels = [.. _phases.Select(phase => phase.ToResult(_operations, _start, end))],
+                Levels = [.. _schedulePhases.Select(phase => phase.ToResult(_operations, _measuredFrom, end))],
                 Errors = _errors.ToList(),
                 Retries = _retries,
                 Reconnects = _reconnects,
@@ -225,31 +227,31 @@ internal sealed class RunAggregate
         }
     }
 
-    private PhaseTotals FindPhase(int second) =>
-        _phases.Find(phase => TimeSpan.FromSeconds(second) < phase.End) ?? _phases[^1];
+    private PhaseTotals FindSchedulePhase(int second) =>
+        _schedulePhases.Find(phase => TimeSpan.FromSeconds(second) < phase.EndOffset) ?? _schedulePhases[^1];
 
     private OperationResult? FindResult(string operation) =>
         _totalLatencies.Count(operation) > 0 ? _totalLatencies.ToResult(operation, _plan.Connections) : null;
 
     private PeriodRow[] EndPeriod(DateTimeOffset now)
     {
-        var threads = _openConnections.Sum();
+        var openConnections = _openConnectionsByWorker.Sum();
         PeriodRow[] rows =
         [
             .. from operation in _operations.Order(StringComparer.Ordinal)
-            let period = _periodLatencies.ToResult(operation, threads)
+            let period = _periodLatencies.ToResult(operation, openConnections)
             select PeriodRow.FromPeriod(
                 period,
                 _totalLatencies.Count(operation),
-                threads,
+                openConnections,
                 now,
-                now - _start,
+                now - _measuredFrom,
                 now - _periodStart
             ),
         ];
         _periodLatencies.Reset();
         _periodStart = now;
-        _lastPeriod = rows;
+        _lastPeriodRows = rows;
         return rows;
     }
 

@@ -175,9 +175,9 @@ internal sealed class RunPlan
     private static string FormatSeconds(TimeSpan? duration) =>
         duration?.TotalSeconds.ToString(CultureInfo.InvariantCulture) ?? "";
 
-    private static void Require(bool isAllowed, string message)
+    private static void Require(bool isValid, string message)
     {
-        if (!isAllowed)
+        if (!isValid)
             throw new BadInputException(message);
     }
 }

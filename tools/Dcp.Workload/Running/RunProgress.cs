@@ -6,20 +6,21 @@ namespace Dcp.Workload.Running;
 /// <param name="Elapsed">Time since measurement began; zero before that.</param>
 /// <param name="Cycles">Completed cycles across all workers.</param>
 /// <param name="Errors">Errors so far, excluding those that were retried.</param>
-/// <param name="Period">Totals for the last ten seconds by operation, in every tenth report; otherwise null.</param>
+/// <param name="PeriodRows">Totals for the last ten seconds by operation, in every tenth report; otherwise
+/// null.</param>
 internal sealed record RunProgress(
     RunPhase Phase,
     string RunName,
     DateTimeOffset StartTime,
     TimeSpan Elapsed,
     int OpenConnections,
-    int Connections,
+    int TargetConnections,
     long Cycles,
     long? Iterations,
     TimeSpan? Duration,
     double CyclesPerSecond,
     long Errors,
-    IReadOnlyList<PeriodRow>? Period
+    IReadOnlyList<PeriodRow>? PeriodRows
 )
 {
     /// <summary>The completed fraction of the run, from 0 to 1; null if the run is unbounded.</summary>
@@ -29,8 +30,8 @@ internal sealed record RunProgress(
         {
             double? byCycles = Iterations is long total ? (double)Cycles / total : null;
             double? byTime = Duration is TimeSpan limit ? Elapsed / limit : null;
-            var done = byCycles is null || byTime > byCycles ? byTime : byCycles;
-            return done is double fraction ? Math.Min(fraction, 1) : null;
+            var furthest = byCycles is null || byTime > byCycles ? byTime : byCycles;
+            return furthest is double fraction ? Math.Min(fraction, 1) : null;
         }
     }
 }
@@ -38,7 +39,7 @@ internal sealed record RunProgress(
 internal enum RunPhase
 {
     /// <summary>Connections are being opened, and no cycle has started.</summary>
-    Opening,
+    Connecting,
 
     /// <summary>Cycles run but are not counted.</summary>
     WarmingUp,

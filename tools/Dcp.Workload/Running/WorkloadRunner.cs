@@ -50,8 +50,8 @@ internal sealed class WorkloadRunner(TimeProvider time)
         {
             try
             {
-                var level = options with { Steps = [], Connections = connections, RunName = name };
-                levels.Add(await RunOneAsync(level, progress, cancellation));
+                var levelOptions = options with { Steps = [], Connections = connections, RunName = name };
+                levels.Add(await RunOneAsync(levelOptions, progress, cancellation));
             }
             catch (ExternalFailureException e) when (levels.Count > 0)
             {
@@ -76,51 +76,51 @@ internal sealed class WorkloadRunner(TimeProvider time)
     )
     {
         var plan = RunPlan.Create(options);
-        var (version, data) = await ProbeAsync(plan, cancellation);
+        var (serverVersion, loadedData) = await CheckDatabaseAsync(plan, cancellation);
         await using WorkerGroup workers = new();
         workers.Start(options.Launcher ?? new ProcessLauncher(), plan);
-        await using var console = plan.ConsoleUri is null
+        await using var consoleSource = plan.ConsoleUri is null
             ? null
-            : new ConsoleSource(plan.ConsoleUri, plan.Uri.Settings.Database, time);
-        if (console is not null)
-            await console.VerifyAsync(cancellation);
-        Sampler? waitSampler = null;
+            : new AdminConsoleSource(plan.ConsoleUri, plan.Uri.Settings.Database, time);
+        if (consoleSource is not null)
+            await consoleSource.VerifyAsync(cancellation);
+        Sampler? poolWaitSampler = null;
         try
         {
             RunAggregate aggregate = new(plan, time.GetUtcNow());
-            options.MetricsEndpoint?.SetRun(aggregate.Snapshot);
-            await OpenAsync(workers, aggregate, options, progress, cancellation);
+            options.MetricsEndpoint?.SetSnapshotSource(aggregate.CreateSnapshot);
+            await WaitForConnectionsAsync(workers, aggregate, options, progress, cancellation);
             var start = time.GetUtcNow();
             aggregate.Begin(start + options.WarmUp);
-            waitSampler = console is null ? null : Sampler.Start([console], time, options.WarmUp);
-            var task = workers.RunAsync(start, aggregate, cancellation);
-            await ReportAsync(task, aggregate, progress);
-            var partialReason = await task;
+            poolWaitSampler = consoleSource is null ? null : Sampler.Start([consoleSource], time, options.WarmUp);
+            var runTask = workers.RunAsync(start, aggregate, cancellation);
+            await ReportProgressUntilAsync(runTask, aggregate, progress);
+            var partialReason = await runTask;
             var end = time.GetUtcNow();
             if (partialReason is not null && aggregate.IsEmpty && !cancellation.IsCancellationRequested)
                 throw new ExternalFailureException(partialReason);
-            if (waitSampler is not null)
-                await waitSampler.StopAsync(start);
-            var result = aggregate.ToResult(end, version, partialReason) with
+            if (poolWaitSampler is not null)
+                await poolWaitSampler.StopAsync(start);
+            var result = aggregate.ToResult(end, serverVersion, partialReason) with
             {
-                PoolWait = console?.GetWaitSince(start),
+                PoolWait = consoleSource?.GetPoolWaitSince(start),
             };
-            return data is null
+            return loadedData is null
                 ? result
                 : result with
                 {
-                    Options = new Dictionary<string, string>(result.Options) { ["data"] = $"{data}" },
+                    Options = new Dictionary<string, string>(result.Options) { ["data"] = $"{loadedData}" },
                 };
         }
         finally
         {
-            if (waitSampler is not null)
-                await waitSampler.DisposeAsync();
+            if (poolWaitSampler is not null)
+                await poolWaitSampler.DisposeAsync();
         }
     }
 
     /// <summary>Waits until every connection is open, so that all clients take part from the first cycle.</summary>
-    private async Task OpenAsync(
+    private async Task WaitForConnectionsAsync(
         WorkerGroup workers,
         RunAggregate aggregate,
         RunOptions options,
@@ -131,7 +131,7 @@ internal sealed class WorkloadRunner(TimeProvider time)
         using CancellationTokenSource timeout = new(options.OpenTimeout, time);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         var openTask = workers.WaitUntilOpenAsync(aggregate, stop.Token);
-        await ReportAsync(openTask, aggregate, progress);
+        await ReportProgressUntilAsync(openTask, aggregate, progress);
         string reason;
         try
         {
@@ -146,18 +146,21 @@ internal sealed class WorkloadRunner(TimeProvider time)
         {
             reason =
                 $"timed out after {options.OpenTimeout.TotalSeconds:0.#} s"
-                + (aggregate.ConnectError is string error ? $"; {error}" : "");
+                + (aggregate.LastConnectError is string error ? $"; {error}" : "");
         }
 
         throw new ExternalFailureException(
-            $"{aggregate.OpenConnections} of {aggregate.Connections} connections opened, run not started: {reason}"
+            $"{aggregate.OpenConnections} of {aggregate.TargetConnections} connections opened, run not started: {reason}"
         );
     }
 
     /// <summary>
     /// Checks the database and its data before the workers start, so that a problem produces one clear error.
     /// </summary>
-    private static Task<(string Version, LoadedData? Data)> ProbeAsync(RunPlan plan, CancellationToken cancellation) =>
+    private static Task<(string Version, LoadedDataSize? Data)> CheckDatabaseAsync(
+        RunPlan plan,
+        CancellationToken cancellation
+    ) =>
         ConnectionFactory.WithConnectionAsync(
             plan.Uri,
             plan.ApplicationName,
@@ -165,16 +168,22 @@ internal sealed class WorkloadRunner(TimeProvider time)
             async (connection, server) =>
             {
                 var autocommit = plan.Options.Autocommit;
-                await plan.Workload.OpenAsync(connection, server.Dialect, plan.Arguments, autocommit, cancellation);
-                var data = plan.Workload.MainTable is string table
-                    ? await LoadedData.ReadAsync(connection, table, cancellation)
+                await plan.Workload.PrepareRunAsync(
+                    connection,
+                    server.Dialect,
+                    plan.Arguments,
+                    autocommit,
+                    cancellation
+                );
+                var loadedData = plan.Workload.MainTable is string table
+                    ? await LoadedDataSize.ReadAsync(connection, table, cancellation)
                     : null;
-                return (server.Version, data);
+                return (server.Version, loadedData);
             },
             cancellation
         );
 
-    private async Task ReportAsync(Task task, RunAggregate aggregate, IProgress<RunProgress>? progress)
+    private async Task ReportProgressUntilAsync(Task task, RunAggregate aggregate, IProgress<RunProgress>? progress)
     {
         using PeriodicTimer timer = new(TimeSpan.FromSeconds(1), time);
         while (true)

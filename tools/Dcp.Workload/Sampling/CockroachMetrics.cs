@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Dcp.Workload.Sampling;
 
 /// <summary>
-/// Maps CockroachDB's metrics to those of <see cref="MetricTable"/>. Names are as in <c>_status/vars</c> (docs:
+/// Maps CockroachDB's metrics to those of <see cref="MetricKeys"/>. Names are as in <c>_status/vars</c> (docs:
 /// Metrics), with latencies in nanoseconds and memory in bytes. Not tested against a real node.
 /// </summary>
 /// <param name="nodeCount">Number of nodes that are scraped together. Their counters are summed.</param>
@@ -13,8 +13,8 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodeCount = 1, int
     private const double MsPerNanosecond = 1e-6;
     private const double MegabytesPerByte = 1.0 / (1024 * 1024);
     private const string CpuMetric = "sys_cpu_combined_percent_normalized";
-    private const string SlotsMetric = "admission_granter_slots_exhausted_duration_kv";
-    private const string TokensMetric = "admission_granter_io_tokens_exhausted_duration_kv";
+    private const string SlotsExhaustedMetric = "admission_granter_slots_exhausted_duration_kv";
+    private const string TokensExhaustedMetric = "admission_granter_io_tokens_exhausted_duration_kv";
 
     private static readonly string[] StatementCounters =
     [
@@ -26,37 +26,37 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodeCount = 1, int
 
     private static readonly (string Name, double Factor, string Key)[] Gauges =
     [
-        ("sql_conns", 1, MetricTable.OpenSessions),
-        ("sql_statements_active", 1, MetricTable.ActiveSessions),
-        ("sql_txns_open", 1, MetricTable.OpenTransactions),
-        ("sys_rss", MegabytesPerByte, MetricTable.DatabaseMemory),
-        ("sys_go_allocbytes", MegabytesPerByte, MetricTable.GoAllocated),
-        ("sys_cgo_allocbytes", MegabytesPerByte, MetricTable.CgoAllocated),
-        ("sql_mem_root_current", MegabytesPerByte, MetricTable.SqlMemory),
+        ("sql_conns", 1, MetricKeys.OpenSessions),
+        ("sql_statements_active", 1, MetricKeys.ActiveSessions),
+        ("sql_txns_open", 1, MetricKeys.OpenTransactions),
+        ("sys_rss", MegabytesPerByte, MetricKeys.DatabaseMemory),
+        ("sys_go_allocbytes", MegabytesPerByte, MetricKeys.GoAllocated),
+        ("sys_cgo_allocbytes", MegabytesPerByte, MetricKeys.CgoAllocated),
+        ("sql_mem_root_current", MegabytesPerByte, MetricKeys.SqlMemory),
     ];
 
-    private static readonly (string Name, string Key)[] Rates =
+    private static readonly (string Name, string Key)[] RateCounters =
     [
-        ("sql_new_conns", MetricTable.NewSessions),
-        ("sql_conn_failures", MetricTable.FailedSessions),
-        ("sql_distsql_contended_queries_count", MetricTable.Contention),
+        ("sql_new_conns", MetricKeys.NewSessions),
+        ("sql_conn_failures", MetricKeys.FailedSessions),
+        ("sql_distsql_contended_queries_count", MetricKeys.Contention),
     ];
 
-    private static readonly (string Name, string Key)[] HostRates =
+    private static readonly (string Name, string Key)[] HostRateCounters =
     [
-        ("sys_host_disk_read_count", MetricTable.DiskReads),
-        ("sys_host_disk_write_count", MetricTable.DiskWrites),
+        ("sys_host_disk_read_count", MetricKeys.DiskReads),
+        ("sys_host_disk_write_count", MetricKeys.DiskWrites),
     ];
 
-    private static readonly (string Name, string? P50, string P99)[] Latencies =
+    private static readonly (string Name, string? P50Key, string P99Key)[] LatencyHistograms =
     [
-        ("sql_service_latency_bucket", MetricTable.ServiceP50, MetricTable.ServiceP99),
-        ("exec_latency_bucket", MetricTable.KvP50, MetricTable.KvP99),
-        ("storage_wal_fsync_latency_bucket", null, MetricTable.WalSyncP99),
+        ("sql_service_latency_bucket", MetricKeys.ServiceP50, MetricKeys.ServiceP99),
+        ("exec_latency_bucket", MetricKeys.KvP50, MetricKeys.KvP99),
+        ("storage_wal_fsync_latency_bucket", null, MetricKeys.WalSyncP99),
         // Not commandcommit, which despite its name measures the time to apply commands.
-        ("raft_process_logcommit_latency_bucket", MetricTable.CommitP50, MetricTable.CommitP99),
-        ("admission_wait_durations_kv_bucket", null, MetricTable.AdmissionWaitP99),
-        ("go_scheduler_latency_bucket", MetricTable.SchedulingP50, MetricTable.SchedulingP99),
+        ("raft_process_logcommit_latency_bucket", MetricKeys.CommitP50, MetricKeys.CommitP99),
+        ("admission_wait_durations_kv_bucket", null, MetricKeys.AdmissionWaitP99),
+        ("go_scheduler_latency_bucket", MetricKeys.SchedulingP50, MetricKeys.SchedulingP99),
     ];
 
     private readonly CounterSet _counters = new(time);
@@ -71,32 +71,32 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodeCount = 1, int
 
         // Each node reports its own share of the host's CPU, but the disk I/O of the whole host.
         values.SetIfKnown(
-            MetricTable.DatabaseCpu,
+            MetricKeys.DatabaseCpu,
             page.Values.TryGetValue(CpuMetric, out var cpu) ? cpu : null,
             100.0 / hostCount
         );
         var deltas = _counters.Update(page.Values);
-        values.SetIfKnown(MetricTable.Queries, deltas.Rate(StatementCounters));
-        foreach (var (name, key) in Rates)
+        values.SetIfKnown(MetricKeys.Queries, deltas.Rate(StatementCounters));
+        foreach (var (name, key) in RateCounters)
             values.SetIfKnown(key, deltas.Rate(name));
-        foreach (var (name, key) in HostRates)
+        foreach (var (name, key) in HostRateCounters)
             values.SetIfKnown(key, deltas.Rate(name), (double)hostCount / nodeCount);
-        string[] restarts =
+        string[] restartCounters =
         [
             .. page.Values.Keys.Where(name =>
                 name.StartsWith("txn_restarts_", StringComparison.Ordinal) && IsCounter(name)
             ),
         ];
-        values.SetIfKnown(MetricTable.Restarts, restarts.Length > 0 ? deltas.Rate(restarts) : null);
+        values.SetIfKnown(MetricKeys.Restarts, restartCounters.Length > 0 ? deltas.Rate(restartCounters) : null);
 
-        if (DurationToMs(page.BuildTag ?? version) is { } toMs)
+        if (GetExhaustedMsFactor(page.BuildTag ?? version) is { } msFactor)
         {
-            values.SetIfKnown(MetricTable.SlotsExhausted, deltas.Rate(SlotsMetric), toMs);
-            values.SetIfKnown(MetricTable.TokensExhausted, deltas.Rate(TokensMetric), toMs);
+            values.SetIfKnown(MetricKeys.SlotsExhausted, deltas.Rate(SlotsExhaustedMetric), msFactor);
+            values.SetIfKnown(MetricKeys.TokensExhausted, deltas.Rate(TokensExhaustedMetric), msFactor);
         }
 
-        foreach (var (name, p50, p99) in Latencies)
-            AddPercentiles(page, name, p50, p99, values);
+        foreach (var (name, p50Key, p99Key) in LatencyHistograms)
+            AddPercentiles(page, name, p50Key, p99Key, values);
     }
 
     /// <summary>
@@ -104,7 +104,7 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodeCount = 1, int
     /// 25 and in nanoseconds from 26.1. Null for an unknown version, because no value is better than one that may be
     /// off by a factor of 1,000.
     /// </summary>
-    internal static double? DurationToMs(string version)
+    internal static double? GetExhaustedMsFactor(string version)
     {
         var start = version.IndexOf('v', StringComparison.Ordinal) + 1;
         var end = version.IndexOf('.', start);
@@ -124,8 +124,8 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodeCount = 1, int
     private void AddPercentiles(
         PrometheusText page,
         string name,
-        string? p50,
-        string p99,
+        string? p50Key,
+        string p99Key,
         IDictionary<string, double> values
     )
     {
@@ -135,8 +135,8 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodeCount = 1, int
             _histograms[name] = histogram = new HistogramDelta();
         if (histogram.Update(buckets, 0.5, 0.99) is not { } quantiles)
             return;
-        if (p50 is not null)
-            values.SetIfKnown(p50, quantiles[0], MsPerNanosecond);
-        values.SetIfKnown(p99, quantiles[1], MsPerNanosecond);
+        if (p50Key is not null)
+            values.SetIfKnown(p50Key, quantiles[0], MsPerNanosecond);
+        values.SetIfKnown(p99Key, quantiles[1], MsPerNanosecond);
     }
 }

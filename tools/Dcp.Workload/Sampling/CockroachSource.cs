@@ -16,10 +16,10 @@ internal sealed class CockroachSource : ISampleSource
     private readonly string _version;
     private readonly CockroachMetrics _metrics;
 
-    /// <param name="nodes">The nodes' HTTP addresses (port 8080 by default).</param>
+    /// <param name="nodeUris">The nodes' HTTP addresses (port 8080 by default).</param>
     /// <param name="version">The server's version string; some metrics have different units in different
     /// versions.</param>
-    public CockroachSource(IReadOnlyList<Uri> nodes, string version, TimeProvider time)
+    public CockroachSource(IReadOnlyList<Uri> nodeUris, string version, TimeProvider time)
     {
         // A node's certificate is signed by the cluster's own CA, so only the host name can be verified.
         SocketsHttpHandler handler = new();
@@ -27,16 +27,20 @@ internal sealed class CockroachSource : ISampleSource
             errors is SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateChainErrors;
         _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
         _time = time;
-        _metricUris = [.. nodes.Select(node => new Uri(node, "/_status/vars"))];
+        _metricUris = [.. nodeUris.Select(node => new Uri(node, "/_status/vars"))];
         _version = version;
-        _metrics = new CockroachMetrics(time, nodes.Count, nodes.All(node => node.IsLoopback) ? 1 : nodes.Count);
+        _metrics = new CockroachMetrics(
+            time,
+            nodeUris.Count,
+            nodeUris.All(node => node.IsLoopback) ? 1 : nodeUris.Count
+        );
     }
 
     public async Task ReadAsync(IDictionary<string, double> values, CancellationToken cancellation)
     {
         using CancellationTokenSource timeout = new(ResponseTimeout, _time);
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
-        var texts = await Task.WhenAll(_metricUris.Select(page => _http.GetStringAsync(page, linkedSource.Token)));
+        var texts = await Task.WhenAll(_metricUris.Select(uri => _http.GetStringAsync(uri, linkedSource.Token)));
         _metrics.Translate(PrometheusText.Parse(string.Join('\n', texts)), _version, values);
     }
 

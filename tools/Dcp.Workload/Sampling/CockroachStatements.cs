@@ -32,16 +32,16 @@ internal sealed class CockroachStatements(NpgsqlDataSource dataSource) : SqlSour
 
     /// <summary>Statements executed between the first reading and the last.</summary>
     public IReadOnlyList<StatementActivity> Statements =>
-        _firstTotals is null ? [] : Difference(_firstTotals, _lastTotals);
+        _firstTotals is null ? [] : GetActivityBetween(_firstTotals, _lastTotals);
 
-    internal static IReadOnlyList<StatementActivity> Difference(
+    internal static IReadOnlyList<StatementActivity> GetActivityBetween(
         IReadOnlyDictionary<string, double[]> first,
         IReadOnlyDictionary<string, double[]> last
     )
     {
         return
         [
-            .. last.Select(entry => Describe(entry.Key, Delta(entry.Key, entry.Value)))
+            .. last.Select(entry => ToActivity(entry.Key, Delta(entry.Key, entry.Value)))
                 .Where(statement =>
                     statement.Calls > 0 && !statement.Text.Contains("crdb_internal", StringComparison.Ordinal)
                 )
@@ -64,7 +64,7 @@ internal sealed class CockroachStatements(NpgsqlDataSource dataSource) : SqlSour
     protected override async Task FinishAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         _lastTotals = await QueryAsync(connection, cancellation);
 
-    private static StatementActivity Describe(string text, double[] totals) =>
+    private static StatementActivity ToActivity(string text, double[] totals) =>
         new(
             text.Length <= MaxTextLength ? text : text[..MaxTextLength] + " …",
             (long)totals[0],
@@ -78,7 +78,7 @@ internal sealed class CockroachStatements(NpgsqlDataSource dataSource) : SqlSour
         CancellationToken cancellation
     ) =>
         new(
-            await connection.ReadAsync(
+            await connection.QueryRowsAsync(
                 Query,
                 row => KeyValuePair.Create(row.GetString(0), Enumerable.Range(1, 4).Select(row.GetDouble).ToArray()),
                 cancellation

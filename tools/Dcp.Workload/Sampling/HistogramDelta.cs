@@ -3,7 +3,7 @@ namespace Dcp.Workload.Sampling;
 /// <summary>Percentiles of the values that a cumulative histogram counted since the last reading.</summary>
 internal sealed class HistogramDelta
 {
-    private IReadOnlyDictionary<double, double>? _last;
+    private IReadOnlyDictionary<double, double>? _lastCumulative;
 
     /// <summary>
     /// Percentiles by linear interpolation within a bucket, like Prometheus' <c>histogram_quantile</c>, in the bounds'
@@ -11,8 +11,8 @@ internal sealed class HistogramDelta
     /// </summary>
     public double[]? Update(SortedDictionary<double, double> cumulative, params ReadOnlySpan<double> quantiles)
     {
-        var before = _last;
-        _last = cumulative;
+        var before = _lastCumulative;
+        _lastCumulative = cumulative;
         if (before is null || cumulative.Count == 0)
             return null;
 

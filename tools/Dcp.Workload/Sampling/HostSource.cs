@@ -21,22 +21,22 @@ internal sealed class HostSource : ISampleSource
 
     public Task ReadAsync(IDictionary<string, double> values, CancellationToken cancellation)
     {
-        var ticks = _proc.HostTicks();
+        var ticks = _proc.ReadHostTicks();
         if (ticks is { } current && _lastTicks is { } before && current.Total > before.Total)
-            values[MetricTable.HostCpu] = 100.0 * (current.Busy - before.Busy) / (current.Total - before.Total);
+            values[MetricKeys.HostCpu] = 100.0 * (current.Busy - before.Busy) / (current.Total - before.Total);
         _lastTicks = ticks;
 
         Dictionary<string, double> totals = [];
-        if (_proc.DiskRequests() is { } disks)
+        if (_proc.ReadDiskRequests() is { } disks)
             (totals["reads"], totals["writes"]) = (disks.Reads, disks.Writes);
         if (_proc.CpuPressureMicroseconds() is { } pressure)
             totals["pressure"] = pressure;
         var deltas = _counters.Update(totals);
-        values.SetIfKnown(MetricTable.DiskReads, deltas.Rate("reads"));
-        values.SetIfKnown(MetricTable.DiskWrites, deltas.Rate("writes"));
+        values.SetIfKnown(MetricKeys.DiskReads, deltas.Rate("reads"));
+        values.SetIfKnown(MetricKeys.DiskWrites, deltas.Rate("writes"));
 
         // Converts microseconds per second to percent.
-        values.SetIfKnown(MetricTable.HostCpuPressure, deltas.Rate("pressure"), 1e-4);
+        values.SetIfKnown(MetricKeys.HostCpuPressure, deltas.Rate("pressure"), 1e-4);
         return Task.CompletedTask;
     }
 

@@ -22,7 +22,7 @@ internal static class ListeningProcess
         ];
         if (sockets.Count == 0)
             return null;
-        int[] holders =
+        int[] ownerPids =
         [
             .. Directory
                 .EnumerateDirectories(root)
@@ -31,7 +31,7 @@ internal static class ListeningProcess
                 .Where(name => HasSocket(Path.Combine(root, name!, "fd"), sockets))
                 .Select(name => int.Parse(name!, CultureInfo.InvariantCulture)),
         ];
-        return holders.Length == 0 ? null : holders.Min();
+        return ownerPids.Length == 0 ? null : ownerPids.Min();
     }
 
     private static IEnumerable<string> FindSockets(string file, int port)

@@ -9,7 +9,7 @@ namespace Dcp.Workload.Sampling;
 internal sealed class PostgresActivity(int? cores)
 {
     // An active session that waits in ClientRead has sent its response but not yet updated its state.
-    private const string Query = """
+    private const string SessionCountsQuery = """
         select count(*),
             count(*) filter (where state = 'active'),
             count(*) filter (where state like 'idle in transaction%'),
@@ -40,9 +40,13 @@ internal sealed class PostgresActivity(int? cores)
     )
     {
         await ReadSessionsAsync(connection, values, cancellation);
-        if (!statements.IsAvailable || values[MetricTable.WaitingForLock] == 0)
+        if (!statements.IsAvailable || values[MetricKeys.WaitingForLock] == 0)
             return;
-        var waits = await connection.ReadAsync(LockWaitsQuery, row => (row.GetInt64(0), row.GetInt64(1)), cancellation);
+        var waits = await connection.QueryRowsAsync(
+            LockWaitsQuery,
+            row => (row.GetInt64(0), row.GetInt64(1)),
+            cancellation
+        );
         foreach (var (queryId, sessions) in waits)
             statements.AddLockWaits(queryId, sessions);
     }
@@ -55,27 +59,27 @@ internal sealed class PostgresActivity(int? cores)
     {
         string[] keys =
         [
-            MetricTable.OpenSessions,
-            MetricTable.ActiveSessions,
-            MetricTable.IdleInTransaction,
-            MetricTable.WaitingForLock,
-            MetricTable.OpenTransactions,
-            MetricTable.WaitsLwLock,
-            MetricTable.WaitsIo,
-            MetricTable.WaitsOther,
-            MetricTable.WaitsNone,
-            MetricTable.WaitingForCommit,
-            MetricTable.LocksWaiting,
+            MetricKeys.OpenSessions,
+            MetricKeys.ActiveSessions,
+            MetricKeys.IdleInTransaction,
+            MetricKeys.WaitingForLock,
+            MetricKeys.OpenTransactions,
+            MetricKeys.WaitsLwLock,
+            MetricKeys.WaitsIo,
+            MetricKeys.WaitsOther,
+            MetricKeys.WaitsNone,
+            MetricKeys.WaitingForCommit,
+            MetricKeys.LocksWaiting,
         ];
-        var counts = await connection.ReadAsync(
-            Query,
+        var counts = await connection.QueryRowsAsync(
+            SessionCountsQuery,
             row => keys.Select((_, i) => row.GetInt64(i)).ToArray(),
             cancellation
         );
         foreach (var (key, count) in keys.Zip(counts[0]))
             values[key] = count;
-        values[MetricTable.WaitsLock] = values[MetricTable.WaitingForLock];
+        values[MetricKeys.WaitsLock] = values[MetricKeys.WaitingForLock];
         if (cores is { } coreCount)
-            values[MetricTable.SessionsBeyondCores] = Math.Max(0, values[MetricTable.ActiveSessions] - coreCount);
+            values[MetricKeys.SessionsBeyondCores] = Math.Max(0, values[MetricKeys.ActiveSessions] - coreCount);
     }
 }

@@ -55,7 +55,7 @@ internal sealed class PostgresCounters(TimeProvider time)
         CancellationToken cancellation
     )
     {
-        var rows = await connection.ReadAsync(
+        var rows = await connection.QueryRowsAsync(
             GetQuery(connection.PostgreSqlVersion.Major),
             row => Enumerable.Range(0, row.FieldCount).ToDictionary(row.GetName, row.GetValue),
             cancellation
@@ -80,18 +80,18 @@ internal sealed class PostgresCounters(TimeProvider time)
     )
     {
         var deltas = _counters.Update(totals);
-        values.SetIfKnown(MetricTable.Transactions, deltas.Rate("transactions"));
-        values.SetIfKnown(MetricTable.NewSessions, deltas.Rate("sessions"));
-        values.SetIfKnown(MetricTable.Deadlocks, deltas.Rate("deadlocks"));
-        values.SetIfKnown(MetricTable.TemporaryFiles, deltas.Rate("temp_bytes"), 1e-6);
-        values.SetIfKnown(MetricTable.BlockReads, deltas.Rate("reads"));
-        values.SetIfKnown(MetricTable.BlockWrites, deltas.Rate("writes"));
-        values.SetIfKnown(MetricTable.SessionWrites, deltas.Rate("session_writes"));
-        values.SetIfKnown(MetricTable.WalSyncs, deltas.Rate("syncs"));
+        values.SetIfKnown(MetricKeys.Transactions, deltas.Rate("transactions"));
+        values.SetIfKnown(MetricKeys.NewSessions, deltas.Rate("sessions"));
+        values.SetIfKnown(MetricKeys.Deadlocks, deltas.Rate("deadlocks"));
+        values.SetIfKnown(MetricKeys.TemporaryFiles, deltas.Rate("temp_bytes"), 1e-6);
+        values.SetIfKnown(MetricKeys.BlockReads, deltas.Rate("reads"));
+        values.SetIfKnown(MetricKeys.BlockWrites, deltas.Rate("writes"));
+        values.SetIfKnown(MetricKeys.SessionWrites, deltas.Rate("session_writes"));
+        values.SetIfKnown(MetricKeys.WalSyncs, deltas.Rate("syncs"));
         if (isIoTimed)
-            values.SetIfKnown(MetricTable.BlockReadTime, deltas.Ratio("blk_read_time", "blks_read"));
+            values.SetIfKnown(MetricKeys.BlockReadTime, deltas.Ratio("blk_read_time", "blks_read"));
         if (isWalTimed)
-            values.SetIfKnown(MetricTable.WalSyncTime, deltas.Ratio("sync_time", "syncs"));
+            values.SetIfKnown(MetricKeys.WalSyncTime, deltas.Ratio("sync_time", "syncs"));
     }
 
     private static string GetQuery(int version) =>

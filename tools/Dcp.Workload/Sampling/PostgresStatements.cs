@@ -14,7 +14,7 @@ internal sealed class PostgresStatements(TimeProvider time)
     private const int MaxStatements = 40;
 
     // Omits the query texts, which the extension would read from a file every time.
-    private const string Query = """
+    private const string TotalsQuery = """
         select queryid, sum(calls)::bigint, sum(total_exec_time), sum(rows)::bigint from pg_stat_statements(false)
         where dbid = (select oid from pg_database where datname = current_database()) and queryid is not null
         group by queryid
@@ -57,24 +57,28 @@ internal sealed class PostgresStatements(TimeProvider time)
     {
         if (!IsAvailable)
             return;
-        var rows = await connection.ReadAsync(
-            Query,
+        var rows = await connection.QueryRowsAsync(
+            TotalsQuery,
             row => KeyValuePair.Create(row.GetInt64(0), new Totals(row.GetInt64(1), row.GetDouble(2), row.GetInt64(3))),
             cancellation
         );
         Dictionary<long, Totals> currentTotals = new(rows);
-        await ReadTextsAsync(connection, [.. currentTotals.Keys.Where(id => !_texts.ContainsKey(id))], cancellation);
+        await ReadTextsAsync(
+            connection,
+            [.. currentTotals.Keys.Where(queryId => !_texts.ContainsKey(queryId))],
+            cancellation
+        );
         AddReading(currentTotals, values);
     }
 
     /// <summary>Records that a sample found this many sessions waiting for a lock in this statement.</summary>
-    public void AddLockWaits(long id, long sessions)
+    public void AddLockWaits(long queryId, long sessions)
     {
         if (!_isFirstReading)
             _deltas.Add(
                 new StatementDelta(
                     time.GetUtcNow(),
-                    id,
+                    queryId,
                     default,
                     sessions * (time.GetUtcNow() - _lastTime).TotalMilliseconds
                 )
@@ -88,7 +92,7 @@ internal sealed class PostgresStatements(TimeProvider time)
         [
             .. _deltas
                 .Where(delta => delta.Time >= start)
-                .GroupBy(delta => delta.Id)
+                .GroupBy(delta => delta.QueryId)
                 .Select(deltas => new StatementActivity(
                     _texts.GetValueOrDefault(deltas.Key, $"statement {deltas.Key}"),
                     deltas.Sum(delta => delta.Totals.Calls),
@@ -107,52 +111,55 @@ internal sealed class PostgresStatements(TimeProvider time)
     {
         var readAt = time.GetUtcNow();
         var seconds = (readAt - _lastTime).TotalSeconds;
-        Totals all = default;
+        Totals allStatements = default;
         Totals commits = default;
-        foreach (var (id, totals) in currentTotals)
+        foreach (var (queryId, totals) in currentTotals)
         {
             // A new statement counts from zero, and so does one whose counters were reset.
-            var before = _lastTotals.GetValueOrDefault(id);
+            var before = _lastTotals.GetValueOrDefault(queryId);
             var increase = totals.Calls >= before.Calls ? totals - before : totals;
-            _lastTotals[id] = totals;
+            _lastTotals[queryId] = totals;
             if (_isFirstReading || increase.Calls == 0)
                 continue;
-            _deltas.Add(new StatementDelta(readAt, id, increase, 0));
-            all += increase;
-            if (_commitQueryIds.Contains(id))
+            _deltas.Add(new StatementDelta(readAt, queryId, increase, 0));
+            allStatements += increase;
+            if (_commitQueryIds.Contains(queryId))
                 commits += increase;
         }
 
         if (!_isFirstReading && seconds > 0)
         {
-            values[MetricTable.Queries] = all.Calls / seconds;
-            values.SetIfKnown(MetricTable.StatementMean, all.Calls > 0 ? all.Milliseconds / all.Calls : null);
-            values.SetIfKnown(MetricTable.CommitMean, commits.Calls > 0 ? commits.Milliseconds / commits.Calls : null);
+            values[MetricKeys.Queries] = allStatements.Calls / seconds;
+            values.SetIfKnown(
+                MetricKeys.StatementMean,
+                allStatements.Calls > 0 ? allStatements.Milliseconds / allStatements.Calls : null
+            );
+            values.SetIfKnown(MetricKeys.CommitMean, commits.Calls > 0 ? commits.Milliseconds / commits.Calls : null);
         }
 
         (_lastTime, _isFirstReading) = (readAt, false);
     }
 
-    internal void AddText(long id, string text)
+    internal void AddText(long queryId, string text)
     {
         if (text.Trim().Equals("commit", StringComparison.OrdinalIgnoreCase))
-            _commitQueryIds.Add(id);
+            _commitQueryIds.Add(queryId);
         var oneLine = string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
-        _texts[id] = oneLine.Length <= MaxTextLength ? oneLine : oneLine[..MaxTextLength] + " …";
+        _texts[queryId] = oneLine.Length <= MaxTextLength ? oneLine : oneLine[..MaxTextLength] + " …";
     }
 
-    private async Task ReadTextsAsync(NpgsqlConnection connection, long[] ids, CancellationToken cancellation)
+    private async Task ReadTextsAsync(NpgsqlConnection connection, long[] queryIds, CancellationToken cancellation)
     {
-        if (ids.Length == 0)
+        if (queryIds.Length == 0)
             return;
-        var texts = await connection.ReadAsync(
+        var texts = await connection.QueryRowsAsync(
             TextsQuery,
             row => (row.GetInt64(0), row.IsDBNull(1) ? "(not available)" : row.GetString(1)),
             cancellation,
-            new NpgsqlParameter<long[]> { TypedValue = ids }
+            new NpgsqlParameter<long[]> { TypedValue = queryIds }
         );
-        foreach (var (id, text) in texts)
-            AddText(id, text);
+        foreach (var (queryId, text) in texts)
+            AddText(queryId, text);
     }
 
     internal readonly record struct Totals(long Calls, double Milliseconds, long Rows)
@@ -164,5 +171,5 @@ internal sealed class PostgresStatements(TimeProvider time)
             new(a.Calls - b.Calls, a.Milliseconds - b.Milliseconds, a.Rows - b.Rows);
     }
 
-    private readonly record struct StatementDelta(DateTimeOffset Time, long Id, Totals Totals, double LockWaitMs);
+    private readonly record struct StatementDelta(DateTimeOffset Time, long QueryId, Totals Totals, double LockWaitMs);
 }

@@ -18,7 +18,7 @@ internal sealed class ProcFiles(string root = "/proc")
     /// <c>stat</c> rounds down to whole ticks, which hides most of the work of a thousand short-lived backends.
     /// <c>schedstat</c> is exact, but covers only the main thread. Both are lower bounds, so the larger one counts.
     /// </remarks>
-    public (double Self, long ReapedChildren)? CpuTicks(int pid)
+    public (double Self, long ReapedChildren)? ReadCpuTicks(int pid)
     {
         if (ReadText($"{pid}/stat") is not { } text)
             return null;
@@ -27,9 +27,9 @@ internal sealed class ProcFiles(string root = "/proc")
         var fields = text[(text.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
         if (fields.Length < 15)
             return null;
-        var mainThread = ReadSchedstat(pid) is [var nanoseconds, ..] ? nanoseconds * TicksPerSecond / 1e9 : 0;
+        var mainThreadTicks = ReadSchedstat(pid) is [var nanoseconds, ..] ? nanoseconds * TicksPerSecond / 1e9 : 0;
         return (
-            Math.Max(mainThread, ParseNumber(fields[11]) + ParseNumber(fields[12])),
+            Math.Max(mainThreadTicks, ParseNumber(fields[11]) + ParseNumber(fields[12])),
             ParseNumber(fields[13]) + ParseNumber(fields[14])
         );
     }
@@ -38,7 +38,7 @@ internal sealed class ProcFiles(string root = "/proc")
     /// A process's proportional set size (PSS) in bytes; null if it has exited or belongs to another user. The kernel
     /// walks all its pages for this, which takes half a millisecond for a PostgreSQL backend.
     /// </summary>
-    public long? ProportionalMemory(int pid)
+    public long? ReadPssBytes(int pid)
     {
         string? line = ReadText($"{pid}/smaps_rollup")
             ?.Split('\n')
@@ -47,12 +47,12 @@ internal sealed class ProcFiles(string root = "/proc")
     }
 
     /// <summary>Direct children of a process, from all of its threads.</summary>
-    public IReadOnlyList<int> Children(int pid)
+    public IReadOnlyList<int> ReadChildPids(int pid)
     {
         List<int> children = [];
-        foreach (var task in Threads(pid))
+        foreach (var threadDirectory in ListThreadDirectories(pid))
         {
-            var text = ReadText(Path.Combine(task, "children"));
+            var text = ReadText(Path.Combine(threadDirectory, "children"));
             foreach (
                 var word in text?.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
                     ?? []
@@ -64,10 +64,10 @@ internal sealed class ProcFiles(string root = "/proc")
     }
 
     /// <summary>The host's busy and total CPU time since boot, in ticks summed across cores.</summary>
-    public (long Busy, long Total)? HostTicks()
+    public (long Busy, long Total)? ReadHostTicks()
     {
-        var first = ReadText("stat")?.Split('\n')[0];
-        var fields = first?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
+        var firstLine = ReadText("stat")?.Split('\n')[0];
+        var fields = firstLine?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
         if (fields.Length < 9 || fields[0] != "cpu")
             return null;
 
@@ -78,7 +78,7 @@ internal sealed class ProcFiles(string root = "/proc")
     }
 
     /// <summary>The host's cores, regardless of this process's CPU affinity or quota.</summary>
-    public int Cores() =>
+    public int CountCores() =>
         Math.Max(
             1,
             (ReadText("stat") ?? "").Split('\n').Count(line => line.StartsWith("cpu", StringComparison.Ordinal)) - 1
@@ -87,7 +87,7 @@ internal sealed class ProcFiles(string root = "/proc")
     /// <summary>
     /// Completed disk reads and writes; null if no disk is visible. Partitions are not counted separately.
     /// </summary>
-    public (long Reads, long Writes)? DiskRequests()
+    public (long Reads, long Writes)? ReadDiskRequests()
     {
         List<(string Name, long Reads, long Writes)> disks = [];
         foreach (var line in (ReadText("diskstats") ?? "").Split('\n'))
@@ -119,7 +119,7 @@ internal sealed class ProcFiles(string root = "/proc")
     /// <summary>
     /// The main thread's run queue wait in nanoseconds, and its number of time slices; null if the process has exited.
     /// </summary>
-    public (long WaitNanoseconds, long TimeSlices)? RunQueue(int pid) =>
+    public (long WaitNanoseconds, long TimeSlices)? ReadRunQueueWait(int pid) =>
         ReadSchedstat(pid) is [_, var wait, var slices, ..] ? (wait, slices) : null;
 
     private long[] ReadSchedstat(int pid) =>
@@ -127,7 +127,7 @@ internal sealed class ProcFiles(string root = "/proc")
 
     private static long ParseNumber(string text) => long.Parse(text, NumberStyles.None, CultureInfo.InvariantCulture);
 
-    private string[] Threads(int pid)
+    private string[] ListThreadDirectories(int pid)
     {
         try
         {

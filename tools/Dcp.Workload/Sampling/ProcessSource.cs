@@ -34,24 +34,24 @@ internal sealed class ProcessSource : ISampleSource
         _memoryKey = memoryKey;
         _time = time;
         _cpuRate = new CounterRate(time);
-        _cores = proc.Cores();
+        _cores = proc.CountCores();
     }
 
     public Task ReadAsync(IDictionary<string, double> values, CancellationToken cancellation)
     {
         var startedAt = _time.GetTimestamp();
-        if (_proc.CpuTicks(_pid) is not { } parentTicks)
+        if (_proc.ReadCpuTicks(_pid) is not { } parentTicks)
             return Task.CompletedTask;
-        var children = _proc.Children(_pid);
+        var children = _proc.ReadChildPids(_pid);
 
         // A child's time moves to the parent's reaped children when it ends, so the sum only grows.
         var ticks =
-            parentTicks.Self + parentTicks.ReapedChildren + children.Sum(child => _proc.CpuTicks(child)?.Self ?? 0);
+            parentTicks.Self + parentTicks.ReapedChildren + children.Sum(child => _proc.ReadCpuTicks(child)?.Self ?? 0);
 
         // On a saturated host, reading hundreds of processes takes seconds, so the values are timestamped at the
         // midpoint. Otherwise a fast reading after a slow one could show more CPU than the host has.
-        var middle = startedAt + ((_time.GetTimestamp() - startedAt) / 2);
-        if (_cpuRate.Update(ticks, middle) is { } rate)
+        var midpointAt = startedAt + ((_time.GetTimestamp() - startedAt) / 2);
+        if (_cpuRate.Update(ticks, midpointAt) is { } rate)
             values[_cpuKey] = Math.Min(100, 100 * rate / ProcFiles.TicksPerSecond / _cores);
         if (_memoryKey is not null && ReadMemory([_pid, .. children]) is var bytes and > 0)
             values[_memoryKey] = bytes / (1024.0 * 1024);
@@ -62,8 +62,8 @@ internal sealed class ProcessSource : ISampleSource
 
     private long ReadMemory(HashSet<int> pids)
     {
-        foreach (var exited in _memoryByPid.Keys.Where(pid => !pids.Contains(pid)).ToArray())
-            _memoryByPid.Remove(exited);
+        foreach (var exitedPid in _memoryByPid.Keys.Where(pid => !pids.Contains(pid)).ToArray())
+            _memoryByPid.Remove(exitedPid);
         foreach (var pid in pids.Where(pid => !_memoryByPid.ContainsKey(pid)))
         {
             _memoryByPid[pid] = 0;
@@ -75,7 +75,7 @@ internal sealed class ProcessSource : ISampleSource
             var pid = _memoryReadQueue.Dequeue();
             if (!_memoryByPid.ContainsKey(pid))
                 continue;
-            _memoryByPid[pid] = _proc.ProportionalMemory(pid) ?? 0;
+            _memoryByPid[pid] = _proc.ReadPssBytes(pid) ?? 0;
             _memoryReadQueue.Enqueue(pid);
         }
 

@@ -41,34 +41,34 @@ internal sealed class PrometheusText
 
     private void Add(ReadOnlySpan<char> line)
     {
-        var open = line.IndexOf('{');
-        var close = line.LastIndexOf('}');
-        var labels = open >= 0 && close > open ? line[(open + 1)..close] : default;
-        var head = open >= 0 ? line[..open] : line;
-        var rest = open >= 0 ? line[(close + 1)..] : line;
-        var space = open >= 0 ? -1 : head.IndexOf(' ');
-        if (open < 0 && space < 0)
+        var openBrace = line.IndexOf('{');
+        var closeBrace = line.LastIndexOf('}');
+        var labels = openBrace >= 0 && closeBrace > openBrace ? line[(openBrace + 1)..closeBrace] : default;
+        var head = openBrace >= 0 ? line[..openBrace] : line;
+        var rest = openBrace >= 0 ? line[(closeBrace + 1)..] : line;
+        var spaceIndex = openBrace >= 0 ? -1 : head.IndexOf(' ');
+        if (openBrace < 0 && spaceIndex < 0)
             return;
-        var name = (open >= 0 ? head : head[..space]).ToString();
-        rest = (open >= 0 ? rest : rest[space..]).Trim();
+        var name = (openBrace >= 0 ? head : head[..spaceIndex]).ToString();
+        rest = (openBrace >= 0 ? rest : rest[spaceIndex..]).Trim();
 
         // A timestamp may follow the value.
         var end = rest.IndexOf(' ');
         if (!TryParseNumber(end < 0 ? rest : rest[..end], out var value))
             return;
-        if (IsBreakdown(labels))
+        if (IsPerAppOrDatabase(labels))
             return;
         if (name == "build_timestamp")
             BuildTag ??= FindLabel(labels, "tag");
         if (
             name.EndsWith(BucketSuffix, StringComparison.Ordinal)
-            && FindLabel(labels, "le") is { } bound
-            && TryParseNumber(bound, out var le)
+            && FindLabel(labels, "le") is { } boundText
+            && TryParseNumber(boundText, out var upperBound)
         )
         {
             if (!_buckets.TryGetValue(name, out var counts))
                 _buckets[name] = counts = [];
-            counts[le] = counts.GetValueOrDefault(le) + value;
+            counts[upperBound] = counts.GetValueOrDefault(upperBound) + value;
         }
         else
         {
@@ -76,19 +76,19 @@ internal sealed class PrometheusText
         }
     }
 
-    private static bool IsBreakdown(ReadOnlySpan<char> labels) =>
+    private static bool IsPerAppOrDatabase(ReadOnlySpan<char> labels) =>
         FindLabel(labels, "application_name") is not null || FindLabel(labels, "database") is not null;
 
     private static string? FindLabel(ReadOnlySpan<char> labels, string name)
     {
-        var start = name + "=\"";
+        var labelPrefix = name + "=\"";
         for (var from = 0; from < labels.Length; )
         {
-            var index = labels[from..].IndexOf(start, StringComparison.Ordinal);
+            var index = labels[from..].IndexOf(labelPrefix, StringComparison.Ordinal);
             if (index < 0)
                 return null;
             index += from;
-            from = index + start.Length;
+            from = index + labelPrefix.Length;
             if (index > 0 && labels[index - 1] != ',' && labels[index - 1] != ' ')
                 continue;
             var length = labels[from..].IndexOf('"');

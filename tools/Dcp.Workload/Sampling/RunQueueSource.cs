@@ -24,17 +24,17 @@ internal sealed class RunQueueSource : ISampleSource
 
     public Task ReadAsync(IDictionary<string, double> values, CancellationToken cancellation)
     {
-        var time = _time.GetTimestamp();
+        var now = _time.GetTimestamp();
         Dictionary<int, (long Wait, long TimeSlices)> readings = [];
-        foreach (var pid in (int[])[_pid, .. _proc.Children(_pid)])
+        foreach (var pid in (int[])[_pid, .. _proc.ReadChildPids(_pid)])
         {
-            if (_proc.RunQueue(pid) is { } reading)
+            if (_proc.ReadRunQueueWait(pid) is { } reading)
                 readings[pid] = reading;
         }
 
         if (_lastReadings is not null && readings.Count > 0)
-            AddMetrics(readings, _lastReadings, _time.GetElapsedTime(_lastTime, time), values);
-        (_lastReadings, _lastTime) = (readings, time);
+            AddMetrics(readings, _lastReadings, _time.GetElapsedTime(_lastTime, now), values);
+        (_lastReadings, _lastTime) = (readings, now);
         return Task.CompletedTask;
     }
 
@@ -46,25 +46,25 @@ internal sealed class RunQueueSource : ISampleSource
     /// </remarks>
     private static void AddMetrics(
         Dictionary<int, (long Wait, long TimeSlices)> readings,
-        Dictionary<int, (long Wait, long TimeSlices)> before,
-        TimeSpan time,
+        Dictionary<int, (long Wait, long TimeSlices)> previousReadings,
+        TimeSpan elapsed,
         IDictionary<string, double> values
     )
     {
-        double nanoseconds = 0;
+        double waitNanoseconds = 0;
         long slices = 0;
         foreach (var (pid, (wait, count)) in readings)
         {
             // All of a new process's wait time falls after the previous reading.
-            (long wait, long slices) previous = before.GetValueOrDefault(pid);
+            (long wait, long slices) previous = previousReadings.GetValueOrDefault(pid);
             if (wait < previous.wait)
                 continue;
-            nanoseconds += wait - previous.wait;
+            waitNanoseconds += wait - previous.wait;
             slices += count - previous.slices;
         }
 
         // Wait time divided by elapsed time is the mean number of waiting processes.
-        values[MetricTable.RunQueue] = nanoseconds / time.TotalNanoseconds;
-        values.SetIfKnown(MetricTable.SchedulingMean, slices > 0 ? nanoseconds / slices / 1e6 : null);
+        values[MetricKeys.RunQueue] = waitNanoseconds / elapsed.TotalNanoseconds;
+        values.SetIfKnown(MetricKeys.SchedulingMean, slices > 0 ? waitNanoseconds / slices / 1e6 : null);
     }
 }

@@ -12,23 +12,23 @@ namespace Dcp.Workload.Sampling;
 internal sealed class RunSampling : IAsyncDisposable
 {
     private readonly Sampler _sampler;
-    private readonly ConsoleSource? _console;
+    private readonly AdminConsoleSource? _console;
     private readonly PostgresSource? _postgres;
-    private readonly CockroachStatements? _cockroach;
+    private readonly CockroachStatements? _cockroachStatements;
     private readonly string _serverSettings;
 
     private RunSampling(
         List<ISampleSource> sources,
-        ConsoleSource? console,
+        AdminConsoleSource? console,
         PostgresSource? postgres,
-        CockroachStatements? cockroach,
+        CockroachStatements? cockroachStatements,
         string settings,
         TimeProvider time
     )
     {
         _console = console;
         _postgres = postgres;
-        _cockroach = cockroach;
+        _cockroachStatements = cockroachStatements;
         _serverSettings = settings;
         _sampler = Sampler.Start(sources, time);
     }
@@ -48,49 +48,49 @@ internal sealed class RunSampling : IAsyncDisposable
         List<ISampleSource> sources =
         [
             new HostSource(time),
-            new ProcessSource(Environment.ProcessId, MetricTable.GeneratorCpu, null, time),
+            new ProcessSource(Environment.ProcessId, MetricKeys.GeneratorCpu, null, time),
         ];
         var databasePid = isCockroach ? null : options.DatabasePid ?? FindLocalPid(uri);
         if (databasePid is { } pid)
             sources.AddRange([
-                new ProcessSource(pid, MetricTable.DatabaseCpu, MetricTable.DatabaseMemory, time),
+                new ProcessSource(pid, MetricKeys.DatabaseCpu, MetricKeys.DatabaseMemory, time),
                 new RunQueueSource(pid, time),
             ]);
 
-        ConsoleSource? console = null;
+        AdminConsoleSource? console = null;
         if (options.ConsoleUri is not null)
         {
             var consoleUri = PostgresUri.ParseConsole(options.ConsoleUri);
             if ((options.PoolerPid ?? FindLocalPid(consoleUri)) is { } poolerPid)
-                sources.Add(new ProcessSource(poolerPid, MetricTable.PoolerCpu, MetricTable.PoolerMemory, time));
-            console = new ConsoleSource(consoleUri, null, time);
+                sources.Add(new ProcessSource(poolerPid, MetricKeys.PoolerCpu, MetricKeys.PoolerMemory, time));
+            console = new AdminConsoleSource(consoleUri, null, time);
             sources.Add(console);
         }
 
         PostgresSource? postgres = null;
-        CockroachStatements? cockroach = null;
+        CockroachStatements? cockroachStatements = null;
         if (isCockroach)
         {
             var nodes = options.CockroachNodes
                 ?? [.. uri.Hosts.Select(host => new UriBuilder("http", host.Host, 8080).Uri)];
-            cockroach = new CockroachStatements(CreateDataSource(uri));
-            sources.AddRange([new CockroachSource(nodes, server.Version, time), cockroach]);
+            cockroachStatements = new CockroachStatements(CreateDataSource(uri));
+            sources.AddRange([new CockroachSource(nodes, server.Version, time), cockroachStatements]);
         }
         else
         {
             postgres = new PostgresSource(
                 CreateDataSource(uri),
-                databasePid is null ? null : new ProcFiles().Cores(),
+                databasePid is null ? null : new ProcFiles().CountCores(),
                 time
             );
             sources.Add(postgres);
         }
 
-        return new RunSampling(sources, console, postgres, cockroach, settings, time);
+        return new RunSampling(sources, console, postgres, cockroachStatements, settings, time);
     }
 
     /// <summary>Ends sampling and adds the samples since the run's start to its result.</summary>
-    public async Task<RunResult> AddToAsync(RunResult result)
+    public async Task<RunResult> StopAndAddToAsync(RunResult result)
     {
         var samples = await _sampler.StopAsync(result.StartTime);
         var earlySamples = _sampler.GetSamplesBefore(result.StartTime);
@@ -107,14 +107,14 @@ internal sealed class RunSampling : IAsyncDisposable
             Opening =
             [
                 .. from sample in earlySamples
-                where sample.Values.ContainsKey(MetricTable.NewSessions)
+                where sample.Values.ContainsKey(MetricKeys.NewSessions)
                 select sample with
                 {
-                    Values = sample.Values.Where(pair => pair.Key == MetricTable.NewSessions).ToDictionary(),
+                    Values = sample.Values.Where(pair => pair.Key == MetricKeys.NewSessions).ToDictionary(),
                 },
             ],
-            Statements = _postgres?.GetStatements(result.StartTime) ?? _cockroach?.Statements ?? [],
-            PoolWait = result.PoolWait ?? _console?.GetWaitSince(result.StartTime),
+            Statements = _postgres?.GetStatements(result.StartTime) ?? _cockroachStatements?.Statements ?? [],
+            PoolWait = result.PoolWait ?? _console?.GetPoolWaitSince(result.StartTime),
             Options = options,
         };
     }
@@ -129,9 +129,12 @@ internal sealed class RunSampling : IAsyncDisposable
 
     private static NpgsqlDataSource CreateDataSource(PostgresUri uri)
     {
-        var login = uri.Settings;
-        login.ApplicationName = "dcp sampler";
-        return new NpgsqlSlimDataSourceBuilder(login.ConnectionString).EnableTransportSecurity().EnableArrays().Build();
+        var connectionSettings = uri.Settings;
+        connectionSettings.ApplicationName = "dcp sampler";
+        return new NpgsqlSlimDataSourceBuilder(connectionSettings.ConnectionString)
+            .EnableTransportSecurity()
+            .EnableArrays()
+            .Build();
     }
 
     /// <summary>Reads the server's version and the settings that affect the results.</summary>

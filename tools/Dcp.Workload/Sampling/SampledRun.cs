@@ -25,6 +25,6 @@ internal static class SampledRun
         SamplingOptions samplingOptions = new() { DatabaseUri = databaseUri, ConsoleUri = options.ConsoleUri };
         await using var sampling = await RunSampling.StartAsync(samplingOptions, time, cancellation);
         var result = await runner.RunAsync(options, progress, cancellation);
-        return await sampling.AddToAsync(result);
+        return await sampling.StopAndAddToAsync(result);
     }
 }

@@ -17,18 +17,21 @@ internal sealed class Sampler : IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentQueue<Reading> _readings = new();
-    private readonly Task _loops;
+    private readonly Task _pollLoops;
 
-    private Sampler(IReadOnlyList<ISampleSource> sources, TimeProvider time, TimeSpan delay)
+    private Sampler(IReadOnlyList<ISampleSource> sources, TimeProvider time, TimeSpan startDelay)
     {
         _sources = sources;
         _time = time;
-        _loops = Task.WhenAll(sources.Select(source => RunAsync(source, delay)));
+        _pollLoops = Task.WhenAll(sources.Select(source => RunAsync(source, startDelay)));
     }
 
     /// <summary>Starts sampling; the sampler disposes the sources at its end.</summary>
-    public static Sampler Start(IReadOnlyList<ISampleSource> sources, TimeProvider time, TimeSpan delay = default) =>
-        new(sources, time, delay);
+    public static Sampler Start(
+        IReadOnlyList<ISampleSource> sources,
+        TimeProvider time,
+        TimeSpan startDelay = default
+    ) => new(sources, time, startDelay);
 
     /// <summary>
     /// Ends sampling and returns the samples from <paramref name="start"/> on, with their times in seconds since then.
@@ -36,7 +39,7 @@ internal sealed class Sampler : IAsyncDisposable
     public async Task<IReadOnlyList<MetricSample>> StopAsync(DateTimeOffset start)
     {
         await _stop.CancelAsync();
-        await _loops;
+        await _pollLoops;
         foreach (var source in _sources)
             await FinishAsync(source);
         await DisposeAsync();
@@ -78,17 +81,17 @@ internal sealed class Sampler : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await _loops;
+        await _pollLoops;
         foreach (var source in _sources)
             await source.DisposeAsync();
     }
 
-    private async Task RunAsync(ISampleSource source, TimeSpan delay)
+    private async Task RunAsync(ISampleSource source, TimeSpan startDelay)
     {
         using PeriodicTimer timer = new(SampleInterval, _time);
         try
         {
-            await Task.Delay(delay, _time, _stop.Token);
+            await Task.Delay(startDelay, _time, _stop.Token);
             do
             {
                 Dictionary<string, double> values = new(StringComparer.Ordinal);

@@ -21,20 +21,20 @@ internal static class HistogramCodec
     private const int MaxPayloadSize = 1 << 20;
 
     // With three digits, a bucket has 2048 sub-buckets. All buckets except the first use only the upper half.
-    private const int HalfCountLog2 = 10;
-    private const int HalfCount = 1 << HalfCountLog2;
-    private const long SubBucketMask = (2 * HalfCount) - 1;
+    private const int SubBucketHalfLog2 = 10;
+    private const int SubBucketHalfCount = 1 << SubBucketHalfLog2;
+    private const long SubBucketMask = (2 * SubBucketHalfCount) - 1;
 
     public static byte[] Encode(HistogramBase histogram)
     {
         using MemoryStream payload = new();
         var nextIndex = 0;
-        foreach (var recorded in histogram.RecordedValues())
+        foreach (var recordedValue in histogram.RecordedValues())
         {
-            var index = IndexOf(recorded.ValueIteratedTo);
+            var index = IndexOf(recordedValue.ValueIteratedTo);
             if (index > nextIndex)
-                WriteNumber(payload, nextIndex - index);
-            WriteNumber(payload, recorded.CountAtValueIteratedTo);
+                WriteVarint(payload, nextIndex - index);
+            WriteVarint(payload, recordedValue.CountAtValueIteratedTo);
             nextIndex = index + 1;
         }
 
@@ -109,7 +109,7 @@ internal static class HistogramCodec
         long index = 0;
         while (!payload.IsEmpty)
         {
-            var number = ReadNumber(ref payload);
+            var number = ReadVarint(ref payload);
             if (number < 0)
             {
                 index = checked(index - number);
@@ -127,21 +127,21 @@ internal static class HistogramCodec
 
     private static int IndexOf(long value)
     {
-        var bucket = 63 - HalfCountLog2 - BitOperations.LeadingZeroCount((ulong)(value | SubBucketMask));
-        return ((bucket + 1) << HalfCountLog2) + (int)(value >> bucket) - HalfCount;
+        var bucket = 63 - SubBucketHalfLog2 - BitOperations.LeadingZeroCount((ulong)(value | SubBucketMask));
+        return ((bucket + 1) << SubBucketHalfLog2) + (int)(value >> bucket) - SubBucketHalfCount;
     }
 
     private static long ValueAt(int index)
     {
-        var bucket = (index >> HalfCountLog2) - 1;
-        long subBucket = (index & (HalfCount - 1)) + HalfCount;
-        return bucket < 0 ? subBucket - HalfCount
-            : bucket < 63 - HalfCountLog2 - 1 ? subBucket << bucket
+        var bucket = (index >> SubBucketHalfLog2) - 1;
+        long subBucket = (index & (SubBucketHalfCount - 1)) + SubBucketHalfCount;
+        return bucket < 0 ? subBucket - SubBucketHalfCount
+            : bucket < 63 - SubBucketHalfLog2 - 1 ? subBucket << bucket
             : long.MaxValue;
     }
 
     /// <summary>ZigZag encoding, then seven bits per byte, low bits first. A ninth byte holds eight bits.</summary>
-    private static void WriteNumber(MemoryStream stream, long number)
+    private static void WriteVarint(MemoryStream stream, long number)
     {
         var remaining = (ulong)((number << 1) ^ (number >> 63));
         for (var i = 0; i < 8 && remaining >= 0x80; i++)
@@ -153,7 +153,7 @@ internal static class HistogramCodec
         stream.WriteByte((byte)remaining);
     }
 
-    private static long ReadNumber(ref ReadOnlySpan<byte> bytes)
+    private static long ReadVarint(ref ReadOnlySpan<byte> bytes)
     {
         ulong value = 0;
         for (var i = 0; i < bytes.Length; i++)

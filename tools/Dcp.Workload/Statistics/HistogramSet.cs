@@ -33,12 +33,12 @@ internal sealed class HistogramSet
         return copy;
     }
 
-    public OperationResult ToResult(string operation, int threads)
+    public OperationResult ToResult(string operation, int clientCount)
     {
         var histogram = Find(operation) ?? new LatencyHistogram();
         return new OperationResult(
             operation,
-            threads,
+            clientCount,
             histogram.Count,
             histogram.MeanMs,
             histogram.PercentileMs(50),

@@ -10,7 +10,7 @@ internal static class OperationNames
     public const string Connect = "__connect__";
 
     /// <summary>Schedule lag: the delay of a cycle's start at a fixed rate.</summary>
-    public const string Lag = "__lag__";
+    public const string ScheduleLag = "__lag__";
 
     /// <summary>The cold start: each client's first cycle, run at the same time on new sessions.</summary>
     public const string FirstCycle = "__first__";

@@ -7,7 +7,7 @@ internal sealed class OperationRecorder(string name)
 {
     private readonly Lock _gate = new();
     private readonly LatencyHistogram _latencies = new();
-    private long _skipped;
+    private long _skipCount;
 
     public string Name => name;
 
@@ -18,13 +18,13 @@ internal sealed class OperationRecorder(string name)
     }
 
     /// <summary>Records that a cycle skipped the operation.</summary>
-    public void RecordSkip() => Interlocked.Increment(ref _skipped);
+    public void RecordSkip() => Interlocked.Increment(ref _skipCount);
 
     /// <summary>Returns the number of cycles without this operation since the last call, and resets it.</summary>
-    public long DrainSkipped() => Interlocked.Exchange(ref _skipped, 0);
+    public long DrainSkipCount() => Interlocked.Exchange(ref _skipCount, 0);
 
     /// <summary>Returns the encoded values since the last call, and resets them; null if there were none.</summary>
-    public string? Drain()
+    public string? DrainLatencies()
     {
         lock (_gate)
         {

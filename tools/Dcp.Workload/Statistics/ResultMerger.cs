@@ -3,8 +3,8 @@ using Dcp.Workload.Results;
 namespace Dcp.Workload.Statistics;
 
 /// <summary>Merges results of the same work, from several load generators or from consecutive runs.</summary>
-/// <param name="combineThreads">Combines the parts' client counts.</param>
-internal sealed class ResultMerger(Func<IEnumerable<int>, int> combineThreads)
+/// <param name="combineClientCounts">Combines the parts' client counts.</param>
+internal sealed class ResultMerger(Func<IEnumerable<int>, int> combineClientCounts)
 {
     /// <summary>Merges the results of one operation; null if there are none.</summary>
     public OperationResult? Merge(IEnumerable<OperationResult?> parts)
@@ -12,10 +12,10 @@ internal sealed class ResultMerger(Func<IEnumerable<int>, int> combineThreads)
         OperationResult[] results = [.. parts.OfType<OperationResult>()];
         if (results.Length == 0)
             return null;
-        HistogramSet sum = new();
+        HistogramSet merged = new();
         foreach (var part in results)
-            sum.Add(part.Id, LatencyHistogram.FromBase64(part.Histogram));
-        return sum.ToResult(results[0].Id, combineThreads(results.Select(part => part.Threads))) with
+            merged.Add(part.Id, LatencyHistogram.FromBase64(part.Histogram));
+        return merged.ToResult(results[0].Id, combineClientCounts(results.Select(part => part.Threads))) with
         {
             Skipped = results.All(part => part.Skipped is null) ? null : results.Sum(part => part.Skipped),
         };

@@ -14,10 +14,10 @@ internal sealed class TimelineBuilder
     private readonly List<TimelinePoint> _points = [];
     private int _nextSecond;
 
-    public TimelineBuilder(IReadOnlyList<string> operations, int workers)
+    public TimelineBuilder(IReadOnlyList<string> operations, int workerCount)
     {
         _operations = operations;
-        _reportedUpTo = new int[workers];
+        _reportedUpTo = new int[workerCount];
         Array.Fill(_reportedUpTo, -1);
     }
 
@@ -28,25 +28,25 @@ internal sealed class TimelineBuilder
 
     public void Add(int second, string operation, LatencyHistogram latencies)
     {
-        if (!_pendingSeconds.TryGetValue(second, out var set))
-            _pendingSeconds.Add(second, set = new HistogramSet());
-        set.Add(operation, latencies);
+        if (!_pendingSeconds.TryGetValue(second, out var histograms))
+            _pendingSeconds.Add(second, histograms = new HistogramSet());
+        histograms.Add(operation, latencies);
     }
 
     /// <summary>
     /// Records that a worker has reported everything up to <paramref name="second"/>. Pass <see cref="int.MaxValue"/>
     /// when it has finished.
     /// </summary>
-    public void Complete(int worker, int second)
+    public void MarkReported(int workerIndex, int second)
     {
-        _reportedUpTo[worker] = second;
+        _reportedUpTo[workerIndex] = second;
         var completeUpTo = _reportedUpTo.Min();
         var lastSecond = _pendingSeconds.Count == 0 ? _nextSecond - 1 : _pendingSeconds.Keys.Max();
         for (var limit = completeUpTo == int.MaxValue ? lastSecond : completeUpTo; _nextSecond <= limit; _nextSecond++)
         {
-            var set = _pendingSeconds.GetValueOrDefault(_nextSecond);
+            var histograms = _pendingSeconds.GetValueOrDefault(_nextSecond);
             foreach (var operation in _operations)
-                _points.Add(CreatePoint(_nextSecond, operation, set?.Find(operation)));
+                _points.Add(CreatePoint(_nextSecond, operation, histograms?.Find(operation)));
             _pendingSeconds.Remove(_nextSecond);
         }
     }

@@ -45,7 +45,7 @@ internal interface IWorkload
 
     /// <summary>Inspects the data before a run. Called once in each worker process.</summary>
     /// <exception cref="PostgresException">A table is missing (42P01).</exception>
-    Task<IWorkloadRun> OpenAsync(
+    Task<IWorkloadRun> PrepareRunAsync(
         NpgsqlConnection connection,
         Dialect dialect,
         WorkloadArguments arguments,

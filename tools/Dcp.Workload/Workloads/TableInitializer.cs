@@ -18,7 +18,7 @@ internal abstract class TableInitializer(
     Dialect dialect,
     IProgress<string> progress,
     string commentPrefix,
-    long rows,
+    long rowCount,
     string rowNoun,
     int schemaVersion = 1
 )
@@ -43,15 +43,15 @@ internal abstract class TableInitializer(
 
     /// <summary>The comment on <see cref="MainTable"/> after a complete load.</summary>
     private string LoadedComment =>
-        $"{commentPrefix}: {rows} {rowNoun}{(schemaVersion == 1 ? "" : $", form {schemaVersion}")}";
+        $"{commentPrefix}: {rowCount} {rowNoun}{(schemaVersion == 1 ? "" : $", form {schemaVersion}")}";
 
     /// <exception cref="BadInputException">Unrelated tables have the same names.</exception>
-    public async Task RunAsync(bool fresh, CancellationToken cancellation)
+    public async Task RunAsync(bool forcesRecreate, CancellationToken cancellation)
     {
         var existingTables = await FindTablesAsync(cancellation);
-        if (!fresh && existingTables.Count == Tables.Count && existingTables[MainTable] == LoadedComment)
+        if (!forcesRecreate && existingTables.Count == Tables.Count && existingTables[MainTable] == LoadedComment)
         {
-            progress.Report($"{rows:N0} {rowNoun} are already loaded: nothing to do");
+            progress.Report($"{rowCount:N0} {rowNoun} are already loaded: nothing to do");
             return;
         }
 
@@ -96,7 +96,11 @@ internal abstract class TableInitializer(
 
         await CreateAsync(cancellation);
         foreach (var table in Tables)
-            await CommentAsync(table, table == MainTable ? $"{commentPrefix}: loading" : commentPrefix, cancellation);
+            await SetCommentAsync(
+                table,
+                table == MainTable ? $"{commentPrefix}: loading" : commentPrefix,
+                cancellation
+            );
         await LoadAsync(cancellation);
         foreach (var (step, sql) in GetPostLoadSteps())
         {
@@ -104,7 +108,7 @@ internal abstract class TableInitializer(
             await ExecuteAsync(sql, cancellation);
         }
 
-        await CommentAsync(MainTable, LoadedComment, cancellation);
+        await SetCommentAsync(MainTable, LoadedComment, cancellation);
     }
 
     /// <summary>
@@ -115,14 +119,14 @@ internal abstract class TableInitializer(
             ? Tables.Select(t => $"CREATE STATISTICS dcp_init FROM {t}")
             : [$"VACUUM (ANALYZE) {string.Join(", ", Tables)}"];
 
-    private Task CommentAsync(string table, string text, CancellationToken cancellation) =>
+    private Task SetCommentAsync(string table, string text, CancellationToken cancellation) =>
         ExecuteAsync($"COMMENT ON TABLE {table} IS '{text}'", cancellation);
 
     /// <summary>Finds tables with this workload's names in the current schema, and returns their comments.</summary>
     private async Task<Dictionary<string, string>> FindTablesAsync(CancellationToken cancellation)
     {
         var names = string.Join(", ", Tables.Select(t => $"'{t}'"));
-        var found = await connection.ReadAsync(
+        var tables = await connection.QueryRowsAsync(
             $"""
             SELECT c.relname::TEXT, coalesce(obj_description(c.oid, 'pg_class'), '')
             FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace
@@ -131,22 +135,22 @@ internal abstract class TableInitializer(
             row => (Name: row.GetString(0), Comment: row.GetString(1)),
             cancellation
         );
-        return found.ToDictionary(table => table.Name, table => table.Comment);
+        return tables.ToDictionary(table => table.Name, table => table.Comment);
     }
 
     private void CheckOwnership(Dictionary<string, string> existingTables)
     {
-        string[] foreignTables =
+        string[] unrelatedTables =
         [
             .. existingTables
                 .Where(p => !p.Value.StartsWith(commentPrefix, StringComparison.Ordinal))
                 .Select(p => p.Key)
                 .Order(),
         ];
-        if (foreignTables.Length > 0)
+        if (unrelatedTables.Length > 0)
         {
             throw new BadInputException(
-                $"table {string.Join(", ", foreignTables)} already exists and was not created by "
+                $"table {string.Join(", ", unrelatedTables)} already exists and was not created by "
                     + "this workload: drop it, or use another database"
             );
         }

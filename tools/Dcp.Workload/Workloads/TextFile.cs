@@ -39,10 +39,10 @@ internal static class TextFile
     {
         var (mark, encoding) = ByteOrderMarks.FirstOrDefault(entry => bytes.AsSpan().StartsWith(entry.Mark));
         encoding ??= ByteOrderMarks[0].Encoding;
-        var text = bytes.AsSpan(mark?.Length ?? 0);
+        var content = bytes.AsSpan(mark?.Length ?? 0);
         try
         {
-            var decoded = encoding.GetString(text);
+            var decoded = encoding.GetString(content);
             var nulIndex = decoded.IndexOf('\0', StringComparison.Ordinal);
             return nulIndex < 0
                 ? decoded
@@ -50,10 +50,14 @@ internal static class TextFile
         }
         catch (DecoderFallbackException e)
         {
-            var invalidPart = e.BytesUnknown is { Length: > 0 } unknown
-                ? $"the byte 0x{unknown[0]:X2}"
+            var invalidPart = e.BytesUnknown is { Length: > 0 } invalidBytes
+                ? $"the byte 0x{invalidBytes[0]:X2}"
                 : "half a character";
-            throw CreateEncodingError(path, text[..Math.Clamp(e.Index, 0, text.Length)].Count((byte)'\n'), invalidPart);
+            throw CreateEncodingError(
+                path,
+                content[..Math.Clamp(e.Index, 0, content.Length)].Count((byte)'\n'),
+                invalidPart
+            );
         }
     }
 

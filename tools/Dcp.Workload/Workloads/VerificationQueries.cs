@@ -49,7 +49,7 @@ internal sealed class VerificationQueries(NpgsqlConnection connection)
         CancellationToken cancellation
     )
     {
-        var found = await connection.ReadAsync(
+        var violations = await connection.QueryRowsAsync(
             $"SELECT v.what, count(*) OVER () FROM ({violationsSql}) AS v (what) LIMIT {MaxExamples}",
             row => (Description: row.GetString(0), TotalCount: row.GetInt64(1)),
             cancellation
@@ -58,8 +58,8 @@ internal sealed class VerificationQueries(NpgsqlConnection connection)
             new WorkloadCheck(
                 invariant,
                 checkedRows,
-                found.FirstOrDefault().TotalCount,
-                [.. found.Select(item => item.Description)]
+                violations.FirstOrDefault().TotalCount,
+                [.. violations.Select(item => item.Description)]
             )
         );
     }

@@ -20,11 +20,11 @@ internal sealed class WorkloadArguments
     /// <exception cref="BadInputException">An argument is unknown or missing, or a value is invalid.</exception>
     public static WorkloadArguments Validate(
         IReadOnlyList<WorkloadArgument> definitions,
-        IReadOnlyDictionary<string, string> given
+        IReadOnlyDictionary<string, string> userValues
     )
     {
         Dictionary<string, string> values = [];
-        foreach (var (name, text) in given)
+        foreach (var (name, text) in userValues)
         {
             var argument = definitions.FirstOrDefault(a => a.Name == name)
                 ?? throw new BadInputException(
@@ -54,7 +54,7 @@ internal sealed class WorkloadArguments
             using var document = JsonDocument.Parse(json);
             if (document.RootElement.ValueKind != JsonValueKind.Object)
                 throw new BadInputException("arguments must be a JSON object, such as {\"delay\": 100}");
-            Dictionary<string, string> given = [];
+            Dictionary<string, string> userValues = [];
             foreach (var property in document.RootElement.EnumerateObject())
             {
                 var isScalar =
@@ -67,11 +67,11 @@ internal sealed class WorkloadArguments
                     throw new BadInputException(
                         $"argument {property.Name}: {property.Value.GetRawText()} is not a number, string or boolean"
                     );
-                if (!given.TryAdd(property.Name, property.Value.ToString()))
+                if (!userValues.TryAdd(property.Name, property.Value.ToString()))
                     throw new BadInputException($"argument {property.Name} is given twice");
             }
 
-            return given;
+            return userValues;
         }
         catch (JsonException e)
         {

@@ -33,15 +33,17 @@ internal static class ClusterCommand
 
     private static Command CreateJoin()
     {
-        var bundle = CreateBundleArgument();
+        var bundleArgument = CreateBundleArgument();
         var force = CreateForceOption("Replace files that are newer than the bundle or were edited here.");
-        Command command = new("join", "Add this host to the cluster.") { bundle, force };
+        Command command = new("join", "Add this host to the cluster.") { bundleArgument, force };
         return command.WithAction(
             async (parsed, cancellation) =>
             {
                 RequireRoot();
-                var loaded = ReadBundle(parsed.GetRequiredValue(bundle));
-                foreach (var line in await new ClusterMember().JoinAsync(loaded, parsed.GetValue(force), cancellation))
+                var loadedBundle = ReadBundle(parsed.GetRequiredValue(bundleArgument));
+                foreach (
+                    var line in await new ClusterMember().JoinAsync(loadedBundle, parsed.GetValue(force), cancellation)
+                )
                     await Console.Out.WriteLineAsync(line);
                 return ExitCode.Success;
             }
@@ -50,20 +52,20 @@ internal static class ClusterCommand
 
     private static Command CreateApply()
     {
-        var bundle = CreateBundleArgument();
+        var bundleArgument = CreateBundleArgument();
         var force = CreateForceOption("Apply a bundle that is older than the last change.");
         Command command = new(
             "apply",
             "Update the running cluster with the bundle's virtual IP addresses, fence devices and options."
         )
         {
-            bundle,
+            bundleArgument,
             force,
         };
         return command.WithAction(
             async (parsed, _) =>
             {
-                var loadedBundle = ReadBundle(parsed.GetRequiredValue(bundle));
+                var loadedBundle = ReadBundle(parsed.GetRequiredValue(bundleArgument));
                 new ClusterMember().RequireSameCluster(loadedBundle);
                 var changes = await CibUpdater.ApplyAsync(loadedBundle, parsed.GetValue(force));
                 await Console.Out.WriteLineAsync(changes.Count == 0 ? "nothing changed" : string.Join('\n', changes));
@@ -83,16 +85,16 @@ internal static class ClusterCommand
     private static Command CreateMove()
     {
         Argument<string> vip = new("vip") { Description = "The VIP's name in the status: vip1, vip2, ..." };
-        Argument<string?> to = new("to")
+        Argument<string?> destination = new("to")
         {
             Description = "Destination host [default: the other host with the fewest VIPs].",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        Command command = new("move", "Drain a virtual IP address and move it to another host.") { vip, to };
+        Command command = new("move", "Drain a virtual IP address and move it to another host.") { vip, destination };
         return command.WithAction(
             async (parsed, _) =>
             {
-                await ClusterControl.MoveAsync(parsed.GetRequiredValue(vip), parsed.GetValue(to));
+                await ClusterControl.MoveAsync(parsed.GetRequiredValue(vip), parsed.GetValue(destination));
                 return ExitCode.Success;
             }
         );

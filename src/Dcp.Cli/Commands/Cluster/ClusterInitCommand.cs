@@ -13,12 +13,12 @@ namespace Dcp.Cli.Commands.Cluster;
 /// </summary>
 internal static class ClusterInitCommand
 {
-    private static readonly Argument<FileInfo> s_file = new("file")
+    private static readonly Argument<FileInfo> s_fileArgument = new("file")
     {
         Description = "Configuration file with a [cluster] section.",
-        DefaultValueFactory = _ => new FileInfo(ClusterBundle.PoolerFile),
+        DefaultValueFactory = _ => new FileInfo(ClusterBundle.PoolerConfigPath),
     };
-    private static readonly Option<string> s_output = new("--output", "-o")
+    private static readonly Option<string> s_outputOption = new("--output", "-o")
     {
         Description = "Output file.",
         HelpName = "BUNDLE",
@@ -32,11 +32,12 @@ internal static class ClusterInitCommand
             "Create the bundle that hosts use to join. It contains the cluster's configuration and secret key."
         )
         {
-            s_file,
-            s_output,
+            s_fileArgument,
+            s_outputOption,
         };
         return command.WithAction(
-            (parsed, _) => RunAsync(parsed.GetRequiredValue(s_file).FullName, parsed.GetRequiredValue(s_output))
+            (parsed, _) =>
+                RunAsync(parsed.GetRequiredValue(s_fileArgument).FullName, parsed.GetRequiredValue(s_outputOption))
         );
     }
 
@@ -81,8 +82,8 @@ internal static class ClusterInitCommand
                 $"dcp: no user can log in: add the users to {config.Pooler.AuthFile ?? "an auth_file"}, then run "
                     + "this command again, or 'dcp cluster push' in the running cluster"
             );
-        foreach (var unreachable in await HostCheck.FindUnreachableAsync(bundle))
-            await Console.Error.WriteLineAsync($"dcp: {unreachable} does not respond to ping from this host");
+        foreach (var unreachableHost in await HostCheck.FindUnreachableAsync(bundle))
+            await Console.Error.WriteLineAsync($"dcp: {unreachableHost} does not respond to ping from this host");
         if (cluster.FenceDevices.Count == 0 && cluster.WatchdogSeconds is null)
             await Console.Error.WriteLineAsync(
                 "dcp: fence = none: an isolated host keeps its VIPs, so two hosts may hold the same address"
@@ -90,23 +91,28 @@ internal static class ClusterInitCommand
         return ExitCode.Success;
     }
 
-    /// <summary>The key is that of this host if it is a member, or else that of the bundle that is replaced.</summary>
+    /// <summary>
+    /// Creates the bundle. Reuses this host's Corosync key if it is a member, or else the old bundle's key.
+    /// </summary>
     private static ClusterBundle CreateBundle(
         DcpConfig config,
         ClusterConfig cluster,
-        string text,
-        ClusterBundle? before
+        string configText,
+        ClusterBundle? oldBundle
     )
     {
         ClusterMember member = new();
         var installedKey = member.ReadKey(cluster.Name);
-        var extras = ConfigDirectory.Default.Read(config).Files.Where(file => file.Key != ConfigSet.MainFile);
-        var bundle = ClusterBundle.Create(cluster, text, installedKey ?? before?.AuthKey) with
+        var extraFiles = ConfigDirectory
+            .Default.ReadSharedFiles(config)
+            .Files.Where(file => file.Key != ConfigSet.MainFile);
+        var bundle = ClusterBundle.Create(cluster, configText, installedKey ?? oldBundle?.AuthKey) with
         {
-            Extras = new ConfigSet(extras.ToDictionary()),
+            Extras = new ConfigSet(extraFiles.ToDictionary()),
         };
-        var conf = installedKey is null ? before?.CorosyncConf : member.ReadConf();
-        return conf is not null && NodeIds.ValidateChange(conf, bundle.CorosyncConf) is { } conflict
+        var oldCorosyncConf = installedKey is null ? oldBundle?.CorosyncConf : member.ReadCorosyncConf();
+        return
+            oldCorosyncConf is not null && NodeIds.ValidateChange(oldCorosyncConf, bundle.CorosyncConf) is { } conflict
             ? throw new ClusterInputException(conflict)
             : bundle;
     }

@@ -23,7 +23,7 @@ internal static class ClusterPushCommand
         );
 
     internal static Command CreateHelper() =>
-        new Command(HelperProcess.Command, "Install pushed files on this node.") { Hidden = true }.WithAction(
+        new Command(HelperProcess.CommandName, "Install pushed files on this node.") { Hidden = true }.WithAction(
             async (_, cancellation) =>
             {
                 await NodeHelper.RunAsync(TimeProvider.System, cancellation);
@@ -33,14 +33,18 @@ internal static class ClusterPushCommand
 
     internal static Command CreateTrial()
     {
-        Option<bool> staged = new(ConfigTrial.StagedOption) { Description = "Install the staged files first." };
+        Option<bool> stagedOption = new(ConfigTrial.StagedOption) { Description = "Install the staged files first." };
         Argument<string?> account = new("account") { Description = "dcp's account.", Arity = ArgumentArity.ZeroOrOne };
-        Command command = new(ConfigTrial.Command, "Load this node's configuration as dcp would.") { staged, account };
+        Command command = new(ConfigTrial.CommandName, "Load this node's configuration as dcp would.")
+        {
+            stagedOption,
+            account,
+        };
         command.Hidden = true;
         return command.WithAction(
             (ParseResult parsed, CancellationToken _) =>
             {
-                ConfigTrial.Run(parsed.GetValue(staged), parsed.GetValue(account));
+                ConfigTrial.Run(parsed.GetValue(stagedOption), parsed.GetValue(account));
                 return Task.FromResult(ExitCode.Success);
             }
         );

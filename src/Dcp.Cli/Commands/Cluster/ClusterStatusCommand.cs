@@ -11,7 +11,7 @@ namespace Dcp.Cli.Commands.Cluster;
 /// </summary>
 internal static class ClusterStatusCommand
 {
-    private static readonly Option<bool> s_json = new("--json") { Description = "Print the status as JSON." };
+    private static readonly Option<bool> s_jsonOption = new("--json") { Description = "Print the status as JSON." };
 
     internal static Command Create()
     {
@@ -20,9 +20,9 @@ internal static class ClusterStatusCommand
             "Show problems and their fixes, members, quorum, fencing and VIPs. Exits with 0 only if healthy."
         )
         {
-            s_json,
+            s_jsonOption,
         };
-        return command.WithAction((parsed, _) => RunAsync(parsed.GetValue(s_json)));
+        return command.WithAction((parsed, _) => RunAsync(parsed.GetValue(s_jsonOption)));
     }
 
     private static async Task<int> RunAsync(bool isJson)
@@ -39,7 +39,7 @@ internal static class ClusterStatusCommand
     }
 }
 
-/// <summary>The output of <c>--json</c>.</summary>
+/// <summary>The output of <c>--json</c>. <c>Well</c> is true if there are no findings.</summary>
 internal sealed record ClusterReport(
     bool Well,
     IReadOnlyList<ClusterFinding> Findings,

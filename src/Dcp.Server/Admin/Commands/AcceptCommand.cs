@@ -9,7 +9,7 @@ internal sealed class AcceptCommand() : Command("ACCEPT")
     {
         if (IPAddress.TryParse(context.Argument, out var address))
         {
-            context.Log(Name);
+            context.LogCommand(Name);
             context.Host.DrainingAddresses.Cancel(address);
             context.Host.AcceptHeldConnections();
             context.Complete(Name);

@@ -18,17 +18,18 @@ internal static class ClusterBroadcast
             return;
         }
 
-        context.Log($"{command.Name} CLUSTER");
-        var text =
-            context.DurationText is { } time ? command.Name + Quote(context.Argument) + Quote(time)
-            : context.Argument.Length > 0 ? command.Name + Quote(context.Argument)
+        context.LogCommand($"{command.Name} CLUSTER");
+        var commandText =
+            context.DurationText is { } durationText
+                ? command.Name + QuoteWithSpace(context.Argument) + QuoteWithSpace(durationText)
+            : context.Argument.Length > 0 ? command.Name + QuoteWithSpace(context.Argument)
             : command.Name;
-        var resultsTask = cluster.RunAsync(text);
+        var resultsTask = cluster.RunAsync(commandText);
         if (!await context.WaitUntilAsync(() => resultsTask.IsCompleted))
             return;
         var results = await resultsTask;
-        var failed = results.Where(result => !result.Ok).ToList();
-        if (failed.Count == 0)
+        var failedResults = results.Where(result => !result.Ok).ToList();
+        if (failedResults.Count == 0)
         {
             context.Complete(
                 s_columns,
@@ -39,14 +40,14 @@ internal static class ClusterBroadcast
         }
 
         context.Error(
-            $"{command.Name} failed on {failed.Count} of {results.Count} nodes: "
-                + string.Join("; ", failed.Select(FormatResult)),
+            $"{command.Name} failed on {failedResults.Count} of {results.Count} nodes: "
+                + string.Join("; ", failedResults.Select(FormatResult)),
             SqlState.SystemError,
             string.Join("; ", results.Select(FormatResult))
         );
     }
 
-    private static string Quote(string word) => $" \"{word.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+    private static string QuoteWithSpace(string word) => $" \"{word.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
     private static string FormatResult(NodeResult result) => $"{result.Node}: {result.Text}";
 }

@@ -12,8 +12,8 @@ internal static class CommandTable
         new PauseCommand(),
         new ResumeCommand(),
         new SuspendCommand(),
-        new DisableCommand("DISABLE", isDisabled: true),
-        new DisableCommand("ENABLE", isDisabled: false),
+        new DisableCommand("DISABLE", disables: true),
+        new DisableCommand("ENABLE", disables: false),
         new ReconnectCommand(),
         new ReconnectClientsCommand(),
         new WaitCloseCommand(),
@@ -54,7 +54,7 @@ internal static class CommandTable
     }
 
     /// <summary>The command, if nodes may send it to each other; otherwise null.</summary>
-    internal static NodeCommand? FindForNodes(ParsedCommand parsed) => Find(parsed) as NodeCommand;
+    internal static NodeCommand? FindNodeCommand(ParsedCommand parsed) => Find(parsed) as NodeCommand;
 
     private static Command? Find(ParsedCommand parsed)
     {

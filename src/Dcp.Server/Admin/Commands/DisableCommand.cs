@@ -1,7 +1,7 @@
 namespace Dcp.Server.Admin.Commands;
 
 /// <summary><c>DISABLE db</c>: refuses new clients. Connected ones stay. <c>ENABLE db</c> ends it.</summary>
-internal sealed class DisableCommand(string name, bool isDisabled) : NodeCommand(name)
+internal sealed class DisableCommand(string name, bool disables) : NodeCommand(name)
 {
     internal override Task RunLocalAsync(CommandContext context)
     {
@@ -9,10 +9,10 @@ internal sealed class DisableCommand(string name, bool isDisabled) : NodeCommand
         {
             context.Error("a database is required");
         }
-        else if (context.FindDatabase(Name.ToLowerInvariant(), mustExist: !isDisabled) is { } database)
+        else if (context.FindDatabase(Name.ToLowerInvariant(), mustExist: !disables) is { } database)
         {
-            context.Log(Name);
-            database.IsDisabled = isDisabled;
+            context.LogCommand(Name);
+            database.IsDisabled = disables;
             context.Complete(Name);
         }
 

@@ -30,7 +30,7 @@ internal sealed class DrainCommand() : Command("DRAIN")
         }
 
         context.Host.DrainingAddresses.Begin(address);
-        context.Log(Name);
+        context.LogCommand(Name);
         var startedAt = context.Session.Reactor.Clock.GetTimestamp();
         var hasForcedClose = false;
         while (true)
@@ -56,7 +56,7 @@ internal sealed class DrainCommand() : Command("DRAIN")
         }
 
         // dcp does not know whether a frontend's client is in a transaction, so these all stay to the end.
-        context.Control.Frontends.TerminateAt(local => DrainingAddresses.Matches(local, address));
+        context.Control.Frontends.TerminateAt(localEndPoint => DrainingAddresses.Matches(localEndPoint, address));
         context.Host.DrainingAddresses.Finish(address);
         context.Host.AcceptHeldConnections();
         context.Complete(Name);
@@ -64,7 +64,7 @@ internal sealed class DrainCommand() : Command("DRAIN")
 
     private static TimeSpan? ParseTimeout(string[] words) =>
         words.Length < 2 ? s_defaultTimeout
-        : int.TryParse(words[1], NumberStyles.None, CultureInfo.InvariantCulture, out var limit)
-            ? TimeSpan.FromMilliseconds(limit)
+        : int.TryParse(words[1], NumberStyles.None, CultureInfo.InvariantCulture, out var timeoutMs)
+            ? TimeSpan.FromMilliseconds(timeoutMs)
         : null;
 }

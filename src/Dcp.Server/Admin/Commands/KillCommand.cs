@@ -31,7 +31,7 @@ internal sealed class KillCommand() : NodeCommand("KILL")
             databases = [database];
         }
 
-        context.Log(Name);
+        context.LogCommand(Name);
         await KillAsync(host, databases);
         context.Complete(Name);
     }
@@ -40,7 +40,7 @@ internal sealed class KillCommand() : NodeCommand("KILL")
     internal static async Task KillAsync(SessionHost host, HashSet<Database> databases)
     {
         PoolSet.Pause(databases);
-        host.Stop(StopRequest.Killed, session => session.Pool is { } pool && databases.Contains(pool.Database));
+        host.StopSessions(StopRequest.Killed, session => session.Pool is { } pool && databases.Contains(pool.Database));
         // A barrier: each reactor ends the sessions before it handles this call.
         await host.CollectAsync(_ => true);
         foreach (var pool in databases.SelectMany(database => database.AllPools))

@@ -6,9 +6,9 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Admin.Commands;
 
 /// <summary>
-/// <c>PAUSE [db [time]]</c>: closes servers as soon as their clients give them back, while clients wait. The answer
-/// comes when only the parked servers of pinned clients are left. The pause continues until RESUME, even if the client
-/// that sent the command disconnects.
+/// <c>PAUSE [db [time]]</c>: closes servers as soon as their clients give them back, while clients wait. The command
+/// returns when only the parked servers of pinned clients are left. The pause continues until RESUME, even if the
+/// client that sent the command disconnects.
 /// </summary>
 internal sealed class PauseCommand() : NodeCommand("PAUSE")
 {
@@ -21,14 +21,14 @@ internal sealed class PauseCommand() : NodeCommand("PAUSE")
             return;
         }
 
-        if (ServerWait.Begin(context, Name) is not { } wait)
+        if (ServerWait.Begin(context, Name) is not { } serverWait)
             return;
         Func<bool> isPaused;
         IEnumerable<Pool> affectedPools;
         Action resume;
         if (context.Argument.Length == 0)
         {
-            context.Log(Name);
+            context.LogCommand(Name);
             pools.PauseAll();
             affectedPools = pools.All;
             isPaused = () => pools.IsAllPaused;
@@ -38,15 +38,20 @@ internal sealed class PauseCommand() : NodeCommand("PAUSE")
         {
             if (context.FindDatabase("pause") is not { } database)
                 return;
-            context.Log(Name);
+            context.LogCommand(Name);
             PoolSet.Pause([database]);
             affectedPools = database.AllPools;
             isPaused = () => database.IsPaused;
             resume = () => PoolSet.Resume([database]);
         }
 
-        context.Host.ForEach(PinnedPause.Update);
-        if (!await wait.RunAsync(() => isPaused() ? ServerWaitReporter.GetUnparked(affectedPools) : [], resume))
+        context.Host.ForEachSession(PinnedPause.Update);
+        if (
+            !await serverWait.RunAsync(
+                () => isPaused() ? ServerWaitReporter.GetUnparkedServers(affectedPools) : [],
+                resume
+            )
+        )
             return;
         if (!isPaused())
         {
@@ -54,8 +59,10 @@ internal sealed class PauseCommand() : NodeCommand("PAUSE")
             return;
         }
 
-        if (affectedPools.Sum(pool => pool.Snapshot().Servers.Count) is > 0 and var parked)
-            context.Notice($"pinned clients keep {Plural.Format(parked, "server connection")} open; see SHOW HOLDERS");
+        if (affectedPools.Sum(pool => pool.Snapshot().Servers.Count) is > 0 and var parkedCount)
+            context.Notice(
+                $"pinned clients keep {Plural.Format(parkedCount, "server connection")} open; see SHOW HOLDERS"
+            );
         context.Complete(Name);
     }
 }

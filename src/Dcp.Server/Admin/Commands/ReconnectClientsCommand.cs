@@ -12,7 +12,7 @@ internal sealed class ReconnectClientsCommand() : NodeCommand("RECONNECT_CLIENTS
 
     internal override async Task RunLocalAsync(CommandContext context)
     {
-        if (context.ParseTime(Name, s_defaultDuration) is not { } duration)
+        if (context.ParseDuration(Name, s_defaultDuration) is not { } duration)
             return;
         HashSet<Database> databases;
         if (context.Argument.Length == 0)
@@ -26,7 +26,7 @@ internal sealed class ReconnectClientsCommand() : NodeCommand("RECONNECT_CLIENTS
             databases = [database];
         }
 
-        context.Log(Name);
+        context.LogCommand(Name);
         ReconnectWindow window = new(context.Reactor.Now, context.Reactor.ToTicks(duration));
         foreach (var database in databases)
             database.PendingReconnect = window;

@@ -9,7 +9,7 @@ internal sealed class ReconnectCommand() : NodeCommand("RECONNECT")
     {
         if (context.FindPools("reconnect") is not { } pools)
             return Task.CompletedTask;
-        context.Log(Name);
+        context.LogCommand(Name);
         foreach (var pool in pools)
             pool.Reconnect();
         context.Complete(Name);

@@ -10,7 +10,7 @@ internal sealed class ReloadCommand() : NodeCommand("RELOAD", takesArgument: fal
 {
     internal override async Task RunLocalAsync(CommandContext context)
     {
-        context.Log(Name);
+        context.LogCommand(Name);
         var problems = await context.Reactor.OffloadAsync(() =>
         {
             context.Host.Log.Reopen();

@@ -11,7 +11,7 @@ internal sealed class ResumeCommand() : NodeCommand("RESUME")
         var pools = context.Host.Pools;
         if (context.Argument.Length == 0)
         {
-            context.Log(Name);
+            context.LogCommand(Name);
             if (context.Control.IsShuttingDown)
             {
                 context.Error("pooler is shutting down");
@@ -37,7 +37,7 @@ internal sealed class ResumeCommand() : NodeCommand("RESUME")
         {
             if (context.FindDatabase("resume", mustExist: true) is not { } database)
                 return Task.CompletedTask;
-            context.Log(Name);
+            context.LogCommand(Name);
             if (!database.IsPaused)
             {
                 context.Error($"database {database.Name} is not paused");
@@ -47,7 +47,7 @@ internal sealed class ResumeCommand() : NodeCommand("RESUME")
             PoolSet.Resume([database]);
         }
 
-        context.Host.ForEach(PinnedPause.Update);
+        context.Host.ForEachSession(PinnedPause.Update);
         context.Complete(Name);
         return Task.CompletedTask;
     }

@@ -10,49 +10,53 @@ internal sealed class ServerWait
 {
     private static readonly TimeSpan s_noticeDelay = TimeSpan.FromSeconds(2);
 
-    private readonly CommandContext _call;
-    private readonly string _command;
-    private readonly TimeSpan _limit;
+    private readonly CommandContext _context;
+    private readonly string _commandName;
+    private readonly TimeSpan _timeout;
     private readonly long _startedAt;
 
-    private ServerWait(CommandContext call, string command, TimeSpan limit) =>
-        (_call, _command, _limit, _startedAt) = (call, command, limit, call.Reactor.Now);
+    private ServerWait(CommandContext context, string commandName, TimeSpan timeout) =>
+        (_context, _commandName, _timeout, _startedAt) = (context, commandName, timeout, context.Reactor.Now);
 
     /// <summary>The wait has lasted longer than ordinary transactions do.</summary>
-    internal bool IsLong => Elapsed >= s_noticeDelay;
+    internal bool IsOverdue => Elapsed >= s_noticeDelay;
 
-    private TimeSpan Elapsed => _call.Reactor.Elapsed(_startedAt, _call.Reactor.Now);
+    private TimeSpan Elapsed => _context.Reactor.Elapsed(_startedAt, _context.Reactor.Now);
 
-    private bool IsTimedOut => _limit > TimeSpan.Zero && Elapsed >= _limit;
+    private bool IsTimedOut => _timeout > TimeSpan.Zero && Elapsed >= _timeout;
 
     /// <summary>Null after an error was sent.</summary>
-    internal static ServerWait? Begin(CommandContext call, string command) =>
-        call.ParseTime(command, TimeSpan.Zero) is { } limit ? new ServerWait(call, command, limit) : null;
+    internal static ServerWait? Begin(CommandContext context, string commandName) =>
+        context.ParseDuration(commandName, TimeSpan.Zero) is { } timeout
+            ? new ServerWait(context, commandName, timeout)
+            : null;
 
-    /// <summary>Waits until no server is left. False if the wait has ended otherwise, and the client knows.</summary>
+    /// <summary>
+    /// Waits until no server is left. False if the wait was canceled or timed out; the caller then sends no response.
+    /// </summary>
     /// <param name="undo">Undoes the beginning of the command, if it is canceled or times out.</param>
     internal async Task<bool> RunAsync(Func<IEnumerable<ServerConnection>> getServers, Action? undo = null)
     {
-        if (!await _call.WaitUntilAsync(() => !getServers().Any() || IsTimedOut || IsLong, undo))
+        if (!await _context.WaitUntilAsync(() => !getServers().Any() || IsTimedOut || IsOverdue, undo))
             return false;
         if (!IsTimedOut && getServers().Any())
         {
-            _call.Notice($"{_command} is waiting for {await DescribeAsync()}");
-            if (!await _call.WaitUntilAsync(() => !getServers().Any() || IsTimedOut, undo))
+            _context.Notice($"{_commandName} is waiting for {await DescribeHoldersAsync()}");
+            if (!await _context.WaitUntilAsync(() => !getServers().Any() || IsTimedOut, undo))
                 return false;
         }
 
         if (!IsTimedOut || !getServers().Any())
             return true;
-        var holders = await DescribeAsync();
+        var holdersText = await DescribeHoldersAsync();
         undo?.Invoke();
-        _call.Error(
-            $"{_command} timed out after {ValueKinds.Seconds.Format(_limit)} s{(undo is null ? "" : " and was undone")}"
-                + $": still waiting for {holders}",
+        _context.Error(
+            $"{_commandName} timed out after {ValueKinds.Seconds.Format(_timeout)} s{(undo is null ? "" : " and was undone")}"
+                + $": still waiting for {holdersText}",
             SqlState.QueryCanceled
         );
         return false;
 
-        Task<string> DescribeAsync() => ServerWaitReporter.DescribeAsync(_call.Host, getServers());
+        Task<string> DescribeHoldersAsync() => ServerWaitReporter.DescribeAsync(_context.Host, getServers());
     }
 }

@@ -50,23 +50,23 @@ internal static class SetTargetCommand
         }
         else
         {
-            var isState = command.Property == "STATE";
+            var setsState = command.Property == "STATE";
             if (
                 !TargetSets.TryUpdateTarget(
                     context.Control,
                     command.Owner,
-                    command.Name,
-                    isState ? state : null,
-                    isState ? null : getWeight
+                    command.TargetName,
+                    setsState ? state : null,
+                    setsState ? null : getWeight
                 )
             )
             {
-                context.Error($"no such target in {command.Owner}: {command.Name}");
+                context.Error($"no such target in {command.Owner}: {command.TargetName}");
                 return;
             }
 
             context.Host.Log.Note(
-                $"target {command.Owner}/{command.Name}: {command.Property.ToLowerInvariant()} set to {command.Value} on the console"
+                $"target {command.Owner}/{command.TargetName}: {command.Property.ToLowerInvariant()} set to {command.Value} on the console"
             );
             context.Complete("SET");
         }

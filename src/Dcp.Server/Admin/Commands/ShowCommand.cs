@@ -30,9 +30,9 @@ internal sealed class ShowCommand() : Command("SHOW", needsAdmin: false)
             else
                 context.Error("admin access needed");
         }
-        else if (ShowTable.Find(context.Argument, context.Control.UsesPgBouncerColumns) is { } show)
+        else if (ShowRegistry.Find(context.Argument, context.Control.UsesPgBouncerColumns) is { } show)
         {
-            context.Complete(show.Columns, await show.RowsAsync(context));
+            context.Complete(show.Columns, await show.GetRowsAsync(context));
         }
         else
         {

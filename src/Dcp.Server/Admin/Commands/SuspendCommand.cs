@@ -28,12 +28,12 @@ internal sealed class SuspendCommand() : Command("SUSPEND", takesArgument: false
             return;
         }
 
-        context.Log(Name);
+        context.LogCommand(Name);
         host.Suspend(session);
         session.SetCancelCallback(host.Resume);
         try
         {
-            await WaitAsync(context, host, session);
+            await WaitUntilFlushedAsync(context, host, session);
         }
         finally
         {
@@ -41,7 +41,7 @@ internal sealed class SuspendCommand() : Command("SUSPEND", takesArgument: false
         }
     }
 
-    private async Task WaitAsync(ConsoleContext context, SessionHost host, ClientSession session)
+    private async Task WaitUntilFlushedAsync(ConsoleContext context, SessionHost host, ClientSession session)
     {
         var startedAt = session.Reactor.Now;
         while (host.IsSuspended)
@@ -54,7 +54,7 @@ internal sealed class SuspendCommand() : Command("SUSPEND", takesArgument: false
 
             var timeout = host.Settings.SuspendTimeout;
             if (timeout > TimeSpan.Zero && session.Reactor.Elapsed(startedAt, session.Reactor.Now) >= timeout)
-                host.Stop(StopRequest.SuspendTimeout, other => !IsFlushed(other));
+                host.StopSessions(StopRequest.SuspendTimeout, other => !IsFlushed(other));
             var timer = session.Reactor.Schedule(s_pollInterval, session.Signal.Set);
             var isAlive = await session.WaitForEventAsync();
             timer.Cancel();

@@ -36,13 +36,13 @@ internal sealed class TakeoverCommand() : Command("TAKEOVER", takesArgument: fal
             return;
         }
 
-        context.Log(Name);
+        context.LogCommand(Name);
         var channelDescriptor = -1;
         try
         {
-            TaskCompletionSource<int> detached = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            session.Connection.HandOff(detached.SetResult);
-            channelDescriptor = await detached.Task;
+            TaskCompletionSource<int> handoffCompletion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            session.Connection.HandOff(handoffCompletion.SetResult);
+            channelDescriptor = await handoffCompletion.Task;
         }
         finally
         {

@@ -5,39 +5,39 @@ namespace Dcp.Server.Admin.Commands;
 
 /// <summary>
 /// <c>WAIT_CLOSE [db [time]]</c>: answers when all servers that have to be closed are gone (after RECONNECT, or after a
-/// RELOAD that changed the database). A pinned client may never release its server, so it is disconnected between two
-/// transactions once the wait is long.
+/// RELOAD that changed the database). A pinned client may never release its server, so after a short delay it is
+/// disconnected between two transactions.
 /// </summary>
 internal sealed class WaitCloseCommand() : NodeCommand("WAIT_CLOSE")
 {
     internal override async Task RunLocalAsync(CommandContext context)
     {
-        if (ServerWait.Begin(context, Name) is not { } wait || context.FindPools("wait in") is not { } pools)
+        if (ServerWait.Begin(context, Name) is not { } serverWait || context.FindPools("wait in") is not { } pools)
             return;
-        context.Log(Name);
-        if (await wait.RunAsync(Poll))
+        context.LogCommand(Name);
+        if (await serverWait.RunAsync(PollClosingServers))
             context.Complete(Name);
 
-        IEnumerable<ServerConnection> Poll()
+        IEnumerable<ServerConnection> PollClosingServers()
         {
-            HashSet<ServerConnection> closing = [.. pools.SelectMany(GetClosing)];
-            if (wait.IsLong && closing.Count > 0)
-                context.Host.ForEach(session => DisconnectIfPinned(session, closing));
-            return closing;
+            HashSet<ServerConnection> closingServers = [.. pools.SelectMany(GetClosingServers)];
+            if (serverWait.IsOverdue && closingServers.Count > 0)
+                context.Host.ForEachSession(session => DisconnectIfPinned(session, closingServers));
+            return closingServers;
         }
     }
 
-    private static IEnumerable<ServerConnection> GetClosing(Pool pool)
+    private static IEnumerable<ServerConnection> GetClosingServers(Pool pool)
     {
         var snapshot = pool.Snapshot();
-        return snapshot.Servers.Concat(snapshot.Listening).Where(server => server.CloseReason is not null);
+        return snapshot.Servers.Concat(snapshot.ListeningServers).Where(server => server.CloseReason is not null);
     }
 
-    private static void DisconnectIfPinned(ClientSession session, HashSet<ServerConnection> closing)
+    private static void DisconnectIfPinned(ClientSession session, HashSet<ServerConnection> closingServers)
     {
         if (
             session.Lease.Server is { CloseReason: { } reason } server
-            && closing.Contains(server)
+            && closingServers.Contains(server)
             && PinnedPause.IsIdlePinned(session)
         )
             session.Stop(PinnedPause.CreateStopRequest(reason));

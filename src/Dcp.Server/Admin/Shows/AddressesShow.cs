@@ -10,10 +10,10 @@ internal sealed class AddressesShow()
         "listening:i = 0 if dcp cannot listen there; see SHOW PROBLEMS"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
-        from address in context.Host.Registry.Config.Addresses.Values
-        let isOpen = context.Control.ListensOn(address.Address)
-        from name in address.Names
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
+        from address in context.Host.Registry.Config.EntryAddresses.Values
+        let isListening = context.Control.ListensOn(address.Address)
+        from name in address.EntryByName
         orderby address.Address.ToString(), name.Key
-        select (string?[])[address.Address.ToString(), name.Key, name.Value, Cell.Format(isOpen)];
+        select (string?[])[address.Address.ToString(), name.Key, name.Value, Cell.Format(isListening)];
 }

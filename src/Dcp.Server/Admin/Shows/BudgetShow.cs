@@ -15,7 +15,7 @@ internal sealed class BudgetShow()
         "state = local node: shared, or why it is not sharing; others: member, off, in doubt or may hold all"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
         from status in context.Control.Cluster?.Budgets ?? []
         select new string?[]
         {

@@ -4,8 +4,8 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class ClientsShow(string name)
     : Show(name, [.. SocketColumns.Standard, "pinned = why the client is pinned to its server connection, if it is"])
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext context) =>
+    internal override async ValueTask<IEnumerable<string?[]>> GetRowsAsync(ConsoleContext context) =>
         from row in await SocketRows.ReadClientsAsync(context.Host)
-        where !row.InLogin
-        select (string?[])[.. row.Cells(withBuffers: false), row.PinReason];
+        where !row.IsLoggingIn
+        select (string?[])[.. row.GetCells(withBuffers: false), row.PinReason];
 }

@@ -11,7 +11,7 @@ internal sealed class ClosesShow()
         "count:q = connections closed"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
         context.Host.Log.CloseCounts.All.Select(entry =>
             new[] { entry.Side.ToLabel(), entry.Reason, Cell.Format(entry.Count) }
         );

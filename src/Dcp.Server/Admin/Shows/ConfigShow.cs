@@ -12,11 +12,11 @@ internal sealed class ConfigShow()
         "changeable = whether SET and RELOAD can change it"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context)
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context)
     {
         var settings = context.Host.Settings;
         return SettingsTable.All.Select(setting =>
-            new[] { setting.Name, setting.Format(settings), setting.Default, Cell.YesNo(setting.IsChangeable) }
+            new[] { setting.Name, setting.Format(settings), setting.DefaultText, Cell.YesNo(setting.IsChangeable) }
         );
     }
 }

@@ -30,7 +30,7 @@ internal sealed class DatabasesShow()
     /// <summary>PgBouncer's value for its own database.</summary>
     internal const int ConsolePoolSize = 2;
 
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context)
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context)
     {
         List<string?[]> rows = [.. context.Host.Registry.Databases.Select(database => Row(context, database))];
         rows.Add(ConsoleRow(context.Host.Settings, context.Host.Registry.ConsoleClientLimit.Count));
@@ -53,7 +53,7 @@ internal sealed class DatabasesShow()
             Cell.Format(settings.ReservePoolSize),
             Cell.Seconds(settings.ServerLifetime),
             entry.Overrides.Has("pool_mode") ? ValueKinds.PoolMode.Format(settings.PoolMode) : null,
-            GetBalance(entry),
+            GetLoadBalanceHosts(entry),
             Cell.Format(settings.MaxDbConnections),
             Cell.Format(database.ServerLimit.Count),
             Cell.Format(settings.MaxDbClientConnections),
@@ -64,16 +64,16 @@ internal sealed class DatabasesShow()
     }
 
     /// <summary>The value of load_balance_hosts if there are several hosts; otherwise null.</summary>
-    internal static string? GetBalance(DatabaseConfig database) =>
-        database.Host?.Contains(',') == true ? ValueKinds.LoadBalanceHosts.Format(database.LoadBalanceHosts) : null;
+    internal static string? GetLoadBalanceHosts(DatabaseConfig entry) =>
+        entry.Host?.Contains(',') == true ? ValueKinds.LoadBalanceHosts.Format(entry.LoadBalanceHosts) : null;
 
     /// <summary>The pool size. With automatic sizing, the largest current one.</summary>
     private static int GetPoolSize(Database database, PoolerSettings settings) =>
-        settings.AutoSize is { } bounds
+        settings.AutoSizeBounds is { } bounds
             ? database.Pools.All.Select(pool => pool.Size).DefaultIfEmpty(bounds.InitialSize).Max()
             : settings.PoolSize;
 
-    private static string?[] ConsoleRow(PoolerSettings settings, int clients) =>
+    private static string?[] ConsoleRow(PoolerSettings settings, int clientCount) =>
         [
             DcpConfig.ConsoleDatabase,
             null,
@@ -89,7 +89,7 @@ internal sealed class DatabasesShow()
             Cell.Format(settings.MaxDbConnections),
             "0",
             Cell.Format(settings.MaxDbClientConnections),
-            Cell.Format(clients),
+            Cell.Format(clientCount),
             "0",
             "0",
         ];

@@ -11,7 +11,7 @@ internal sealed class DcpConfigShow()
         "source = file and line, environment variable, `command line`, `SET` or a default"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context)
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context)
     {
         var config = context.Host.Registry.Config;
         return SettingsTable.All.Select(setting =>

@@ -3,8 +3,8 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Admin.Shows;
 
 /// <summary>
-/// PgBouncer's totals and averages for each database, followed by dcp's own, whatever columns the other shows have.
-/// PgBouncer's newest stat is listed among dcp's own, so that the column order stays stable.
+/// PgBouncer's totals and averages for each database, followed by dcp's own, even if the other SHOW commands use
+/// PgBouncer's columns. PgBouncer's newest stat is listed among dcp's own, so that the column order stays stable.
 /// </summary>
 internal sealed class DcpStatsShow()
     : Show(
@@ -16,8 +16,8 @@ internal sealed class DcpStatsShow()
         ]
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
-        from database in context.Stats.ByDatabase()
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
+        from database in context.Stats.GetStatsByDatabase()
         let total = database.Value
         let average = context.Stats.History.Average(database.Key, total)
         select (string?[])

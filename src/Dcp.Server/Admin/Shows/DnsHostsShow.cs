@@ -6,7 +6,7 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class DnsHostsShow()
     : Show("DNS_HOSTS", "hostname = host name", "ttl:q = seconds until the next lookup", "addrs = resolved addresses")
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
         from host in context.Host.Pools.Resolver.CachedNames
         orderby host.Name
         select new string?[]

@@ -3,5 +3,5 @@ namespace Dcp.Server.Admin.Shows;
 /// <summary>The zones whose serial number is checked. dcp checks none.</summary>
 internal sealed class DnsZonesShow() : Show("DNS_ZONES", "zonename", "serial:q", "count:i")
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) => [];
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) => [];
 }

@@ -65,7 +65,7 @@ internal static class FdsShow
         }
 
         if (context.Host.IsSuspended && ConsoleAccess.IsProcessOwner(context.Session))
-            await SendAsync(context, rows);
+            await SendWithDescriptorsAsync(context, rows);
         else
             context.Complete(s_columns, rows);
     }
@@ -73,13 +73,13 @@ internal static class FdsShow
     /// <summary>
     /// Sends the rows with their sockets through a blocking channel. The console continues on it afterwards.
     /// </summary>
-    private static async Task SendAsync(ConsoleContext context, List<string?[]> rows)
+    private static async Task SendWithDescriptorsAsync(ConsoleContext context, List<string?[]> rows)
     {
         var session = context.Session;
         var reactor = session.Reactor;
-        TaskCompletionSource<int> detached = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        session.Connection.HandOff(detached.SetResult);
-        if (await detached.Task is not (>= 0 and var descriptor))
+        TaskCompletionSource<int> handoffCompletion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        session.Connection.HandOff(handoffCompletion.SetResult);
+        if (await handoffCompletion.Task is not (>= 0 and var descriptor))
             return;
         using DescriptorChannel channel = new(descriptor);
         await reactor.OffloadAsync(() =>
@@ -97,13 +97,13 @@ internal static class FdsShow
 
             return rows.Count;
         });
-        reactor.Adopt(channel.Release(), [], session.ReplaceConnection);
+        reactor.Adopt(channel.DetachDescriptor(), [], session.ReplaceConnection);
         context.Complete("SHOW");
     }
 
     private static string?[] ListenerRow((EndPoint EndPoint, int Descriptor) listener, int unixPort)
     {
-        var (address, port) = Address(listener.EndPoint, unixPort);
+        var (address, port) = FormatAddress(listener.EndPoint, unixPort);
         return [Cell.Format(listener.Descriptor), "pooler", null, null, address, port, "0", "0", .. new string?[7]];
     }
 
@@ -115,7 +115,7 @@ internal static class FdsShow
         var server = session.Lease.Server;
         if (server?.Connection is { IsPlainSocket: false })
             return [];
-        var (address, port) = Address(session.Connection.RemoteEndPoint, session.Host.Settings.ListenPort);
+        var (address, port) = FormatAddress(session.Connection.RemoteEndPoint, session.Host.Settings.ListenPort);
         var serverDescriptor = server?.Connection?.Descriptor ?? 0;
         List<string?[]> rows =
         [
@@ -141,8 +141,8 @@ internal static class FdsShow
     {
         if (server.State == ServerState.Closed || server.Connection is not { IsPlainSocket: true } connection)
             yield break;
-        var (address, port) = Address(server.EndPoint, server.Target?.Port ?? 0);
-        var secret =
+        var (address, port) = FormatAddress(server.EndPoint, server.Target?.Port ?? 0);
+        var cancelSecret =
             server.CancelKey.Length == sizeof(int)
                 ? System.Buffers.Binary.BinaryPrimitives.ReadUInt32BigEndian(server.CancelKey.Span)
                 : 0;
@@ -153,7 +153,7 @@ internal static class FdsShow
             server.Pool,
             address,
             port,
-            ((long)server.ProcessId << 32) | secret,
+            ((long)server.ProcessId << 32) | cancelSecret,
             clientDescriptor,
             server.Parameters,
             server.Pool.Credentials.Keys
@@ -162,7 +162,7 @@ internal static class FdsShow
 
     private static string?[] Row(
         int descriptor,
-        string task,
+        string socketKind,
         string user,
         Pool pool,
         string? address,
@@ -170,11 +170,11 @@ internal static class FdsShow
         long cancelKey,
         int linkedDescriptor,
         ParameterValues parameters,
-        ScramKeys? keys
+        ScramKeys? scramKeys
     ) =>
         [
             Cell.Format(descriptor),
-            task,
+            socketKind,
             user,
             pool.Database.Name,
             address,
@@ -185,12 +185,12 @@ internal static class FdsShow
             parameters["standard_conforming_strings"],
             parameters["DateStyle"],
             parameters["TimeZone"],
-            pool.Set.Registry.Config.Secrets.Find(user) is null ? pool.Database.FindCachedSecret(user)?.Text : null,
-            keys is null ? null : $"\\x{Convert.ToHexStringLower(keys.ClientKey)}",
-            keys is null ? null : $"\\x{Convert.ToHexStringLower(keys.ServerKey)}",
+            pool.PoolSet.Registry.Config.Secrets.Find(user) is null ? pool.Database.FindCachedSecret(user)?.Text : null,
+            scramKeys is null ? null : $"\\x{Convert.ToHexStringLower(scramKeys.ClientKey)}",
+            scramKeys is null ? null : $"\\x{Convert.ToHexStringLower(scramKeys.ServerKey)}",
         ];
 
-    private static (string? Address, string Port) Address(EndPoint? endPoint, int unixPort) =>
+    private static (string? Address, string Port) FormatAddress(EndPoint? endPoint, int unixPort) =>
         endPoint switch
         {
             IPEndPoint ip => (ip.Address.ToString(), Cell.Format(ip.Port)),

@@ -14,14 +14,14 @@ internal sealed class FingerprintShow()
         "digest = of the loaded content; for users, none if no user can log in"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context)
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context)
     {
         if (!context.IsAdmin || context.Control.Cluster is null)
             yield break;
         var config = context.Host.Registry.Config;
         foreach (var (path, digest) in context.Control.LoadedFiles.Digests)
             yield return [ConfigFingerprint.FileKind, path, digest];
-        foreach (var (name, digest) in ConfigFingerprint.GetSettings(config))
+        foreach (var (name, digest) in ConfigFingerprint.DigestSettings(config))
             yield return [ConfigFingerprint.SettingKind, name, digest];
         if (config is { HasNoUsers: true, Frontends.Count: 0 })
             yield return [ConfigFingerprint.UsersKind, "", ConfigFingerprint.NoUsers];

@@ -27,7 +27,7 @@ internal sealed class FrontendsShow()
         "targets:i = total servers"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
         context.Control.Frontends.All.Select(frontend => Row(frontend.Snapshot()));
 
     private static string?[] Row(FrontendSnapshot frontend) =>
@@ -35,16 +35,16 @@ internal sealed class FrontendsShow()
             frontend.Config.Name,
             string.Join(", ", frontend.Config.Binds),
             ValueKinds.Balance.Format(frontend.Config.Balance),
-            Cell.Format(frontend.Sessions),
+            Cell.Format(frontend.ClientCount),
             Cell.Format(frontend.PeakSessions),
             Cell.Format(frontend.Config.MaxConn),
-            Cell.Format(frontend.Waiting),
-            Cell.Format(frontend.WaitingPeak),
+            Cell.Format(frontend.WaitingCount),
+            Cell.Format(frontend.PeakWaitingCount),
             Cell.Format(frontend.TotalConnections),
             Cell.Format(frontend.BytesReceived),
             Cell.Format(frontend.BytesSent),
-            Cell.Format(frontend.Denied),
-            Cell.Format(frontend.Failed),
+            Cell.Format(frontend.DeniedCount),
+            Cell.Format(frontend.FailedCount),
             Cell.Format(frontend.Retries),
             Cell.Format(frontend.Targets.Count(member => member.IsUp)),
             Cell.Format(frontend.Targets.Count),

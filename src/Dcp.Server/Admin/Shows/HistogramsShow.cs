@@ -19,11 +19,11 @@ internal sealed class HistogramsShow()
         "count:q = samples in this bucket (not cumulative)"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
         from pool in context.Host.Pools.All
         orderby pool.Database.Name, pool.User.Name
         from kind in Latencies.Kinds
-        let counts = pool.GetLatencies(kind).Counts
+        let counts = pool.GetLatencies(kind).BucketCounts
         from bucket in Enumerable.Range(0, counts.Count)
         where counts[bucket] > 0
         select new[]

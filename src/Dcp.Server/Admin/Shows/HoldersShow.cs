@@ -20,7 +20,7 @@ internal sealed class HoldersShow()
         "statement = current or last statement, normalized, if dcp has queried it"
     )
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext context)
+    internal override async ValueTask<IEnumerable<string?[]>> GetRowsAsync(ConsoleContext context)
     {
         await context.Control.Diagnostics.WatchAsync();
         return (await ServerHolder.ReadAllAsync(context.Host))
@@ -38,7 +38,7 @@ internal sealed class HoldersShow()
             Cell.Format(holder.ClientId),
             holder.Application,
             holder.Address,
-            holder.State,
+            holder.UseText,
             Cell.Format((long)holder.Duration.TotalMilliseconds),
             holder.PinReason,
             Cell.Format(holder.ProcessId),

@@ -12,7 +12,7 @@ internal sealed class HostsShow()
         "guaranteed:i = connections guaranteed to this database"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
         from host in context.Host.Registry.HostLimits.All
         from usage in host.UsageByDatabase.DefaultIfEmpty((Database: "", Connections: 0, Guaranteed: 0))
         orderby host.Name, usage.Connections descending, usage.Database

@@ -21,7 +21,7 @@ internal sealed class LatenciesShow()
         "max_us:q = maximum"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
         from pool in context.Host.Pools.All
         orderby pool.Database.Name, pool.User.Name
         from kind in Latencies.Kinds
@@ -33,13 +33,13 @@ internal sealed class LatenciesShow()
             pool.User.Name,
             kind.ToLabel(),
             Cell.Format(stats.Count),
-            Microseconds(stats.Count == 0 ? 0 : stats.SumSeconds / stats.Count),
-            Microseconds(stats.Quantile(0.5)),
-            Microseconds(stats.Quantile(0.9)),
-            Microseconds(stats.Quantile(0.99)),
-            Microseconds(stats.Quantile(0.999)),
-            Microseconds(stats.Quantile(1)),
+            FormatMicroseconds(stats.Count == 0 ? 0 : stats.SumSeconds / stats.Count),
+            FormatMicroseconds(stats.Quantile(0.5)),
+            FormatMicroseconds(stats.Quantile(0.9)),
+            FormatMicroseconds(stats.Quantile(0.99)),
+            FormatMicroseconds(stats.Quantile(0.999)),
+            FormatMicroseconds(stats.Quantile(1)),
         ];
 
-    private static string Microseconds(double seconds) => Cell.Format((long)Math.Round(seconds * 1e6));
+    private static string FormatMicroseconds(double seconds) => Cell.Format((long)Math.Round(seconds * 1e6));
 }

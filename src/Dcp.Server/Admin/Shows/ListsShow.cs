@@ -8,24 +8,26 @@ namespace Dcp.Server.Admin.Shows;
 /// </summary>
 internal sealed class ListsShow() : Show("LISTS", "list = item type", "items:i = number of items")
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext context)
+    internal override async ValueTask<IEnumerable<string?[]>> GetRowsAsync(ConsoleContext context)
     {
         var host = context.Host;
         var states = await host.CollectAsync(session => session.State);
-        var inLogin = states.Count(state => state == ClientState.Login);
+        var loginCount = states.Count(state => state == ClientState.Login);
         (string Name, int Items)[] lists =
         [
             ("databases", host.Registry.Databases.Count() + 1),
             (
                 "users",
-                UsersShow.Names(host.Registry.Config, host.Registry.Accounts.Select(account => account.Name)).Count
+                UsersShow
+                    .GetUserNames(host.Registry.Config, host.Registry.Accounts.Select(account => account.Name))
+                    .Count
             ),
             ("peers", host.Registry.Config.Peers.Count),
             ("pools", host.Pools.All.Count + 1),
             ("peer_pools", host.Registry.Config.Peers.Count),
             ("free_clients", 0),
-            ("used_clients", states.Count - inLogin),
-            ("login_clients", inLogin),
+            ("used_clients", states.Count - loginCount),
+            ("login_clients", loginCount),
             ("free_servers", 0),
             ("used_servers", host.Pools.All.Sum(pool => pool.Snapshot().Servers.Count)),
             ("dns_names", host.Pools.Resolver.CachedNames.Count()),

@@ -14,12 +14,12 @@ internal sealed class MemShow()
         "memtotal:i = total bytes"
     )
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext context)
+    internal override async ValueTask<IEnumerable<string?[]>> GetRowsAsync(ConsoleContext context)
     {
         var host = context.Host;
-        long blocks = 0;
+        long rentedBlockCount = 0;
         foreach (var reactor in host.Reactors)
-            blocks += await ReactorCall.RunAsync(reactor, () => reactor.BlockPool.RentedCount);
+            rentedBlockCount += await ReactorCall.RunAsync(reactor, () => reactor.BlockPool.RentedCount);
         var heapBytes = GC.GetTotalMemory(forceFullCollection: false);
         var committedBytes = GC.GetGCMemoryInfo().TotalCommittedBytes;
         var workingSet = Environment.WorkingSet;
@@ -27,7 +27,7 @@ internal sealed class MemShow()
         [
             ["client_cache", null, Cell.Format(host.ClientCount), "0", null],
             ["server_cache", null, Cell.Format(host.Pools.All.Sum(pool => pool.Snapshot().Servers.Count)), "0", null],
-            ["iobuf_cache", null, Cell.Format(blocks), null, null],
+            ["iobuf_cache", null, Cell.Format(rentedBlockCount), null, null],
             [
                 "managed_heap",
                 "1",

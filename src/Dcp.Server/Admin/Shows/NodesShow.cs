@@ -12,7 +12,7 @@ internal sealed class NodesShow()
         "detail = problem description, if any"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
         from node in context.Control.Cluster?.Nodes ?? []
         select new string?[]
         {

@@ -11,9 +11,9 @@ internal sealed class PeerPoolsShow()
         "sv_login:i = always 0"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
         from peer in context.Host.Registry.Config.Peers.Values
         orderby peer.Id
-        let inFlight = Cell.Format(context.Host.PeerCancels.GetInFlightCount(peer.Id))
-        select new string?[] { Cell.Format(peer.Id), inFlight, "0", inFlight, "0" };
+        let inFlightCount = Cell.Format(context.Host.PeerCancels.GetInFlightCount(peer.Id))
+        select new string?[] { Cell.Format(peer.Id), inFlightCount, "0", inFlightCount, "0" };
 }

@@ -10,7 +10,7 @@ internal sealed class PeersShow()
         "pool_size:i = maximum concurrent cancel requests"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context)
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context)
     {
         var config = context.Host.Registry.Config;
         var configuredRows =

@@ -22,7 +22,7 @@ internal sealed class PoolSizesShow()
         "changes:q = changes of the best size"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
         from pool in context.Host.Pools.All
         where pool.AutoSizer is not null
         orderby pool.Database.Name, pool.User.Name
@@ -36,7 +36,7 @@ internal sealed class PoolSizesShow()
             pool.Database.Name,
             pool.User.Name,
             Cell.Format(autoSizer.Size),
-            Cell.Format(controller.Center),
+            Cell.Format(controller.CenterSize),
             Cell.Format(controller.Bounds.Min),
             Cell.Format(controller.Bounds.Max),
             controller.Phase.ToLabel(),

@@ -28,7 +28,7 @@ internal sealed class PoolsShow(string name)
         "pool_size:i = current limit on server connections"
     )
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext context)
+    internal override async ValueTask<IEnumerable<string?[]>> GetRowsAsync(ConsoleContext context)
     {
         var consoleFlags = await context.Host.CollectAsync(session => session.IsConsole);
         List<string?[]> rows = [.. context.Host.Pools.All.Select(pool => Row(context, pool.Snapshot()))];
@@ -41,37 +41,37 @@ internal sealed class PoolsShow(string name)
         var pool = snapshot.Pool;
         var config = pool.Database.Config;
         var clock = context.Session.Reactor.Clock;
-        var wait = snapshot.OldestWaitSince is { } since ? clock.GetElapsedTime(since) : TimeSpan.Zero;
+        var maxWait = snapshot.OldestWaitSince is { } since ? clock.GetElapsedTime(since) : TimeSpan.Zero;
         // Each cancel request has its own connection to the database.
-        var cancels = snapshot.Servers.Sum(server => server.PendingCancelCount);
+        var cancelCount = snapshot.Servers.Sum(server => server.PendingCancelCount);
         return
         [
             pool.Database.Name,
             pool.User.Name,
-            Cell.Format(Math.Max(0, pool.ClientCount - snapshot.Waiting)),
-            Cell.Format(snapshot.Waiting),
-            Cell.Format(cancels),
+            Cell.Format(Math.Max(0, pool.ClientCount - snapshot.WaitingCount)),
+            Cell.Format(snapshot.WaitingCount),
+            Cell.Format(cancelCount),
             "0",
-            Cell.Format(snapshot.Active),
-            Cell.Format(cancels),
-            Cell.Format(snapshot.BeingCanceled),
-            Cell.Format(snapshot.Idle),
-            Cell.Format(snapshot.Used),
-            Cell.Format(snapshot.Tested),
-            Cell.Format(snapshot.Login),
-            Cell.Seconds(wait),
-            Cell.MicrosecondsPart(wait),
+            Cell.Format(snapshot.ActiveCount),
+            Cell.Format(cancelCount),
+            Cell.Format(snapshot.BeingCanceledCount),
+            Cell.Format(snapshot.IdleCount),
+            Cell.Format(snapshot.NeedsCheckCount),
+            Cell.Format(snapshot.TestedCount),
+            Cell.Format(snapshot.LoginCount),
+            Cell.Seconds(maxWait),
+            Cell.MicrosecondsPart(maxWait),
             ValueKinds.PoolMode.Format(pool.Settings.PoolMode),
-            DatabasesShow.GetBalance(config),
+            DatabasesShow.GetLoadBalanceHosts(config),
             Cell.Format(pool.Size),
         ];
     }
 
-    private static string?[] Row(string database, string user, int clients) =>
+    private static string?[] Row(string database, string user, int clientCount) =>
         [
             database,
             user,
-            Cell.Format(clients),
+            Cell.Format(clientCount),
             .. Enumerable.Repeat("0", 12),
             ValueKinds.PoolMode.Format(PoolMode.Statement),
             null,

@@ -16,20 +16,20 @@ internal sealed class ProblemsShow()
         "text = description and suggested fix"
     )
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext context)
+    internal override async ValueTask<IEnumerable<string?[]>> GetRowsAsync(ConsoleContext context)
     {
         await context.Control.Diagnostics.WatchAsync();
-        return Rows(context);
+        return GetRows(context);
     }
 
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
         context.Host.Log.Problems.All.Select(problem =>
             new[]
             {
                 problem.Kind.ToLabel(),
                 problem.Subject,
-                Cell.Format(problem.Since),
-                problem.Until is { } until ? Cell.Format(until) : null,
+                Cell.Format(problem.StartedAt),
+                problem.EndedAt is { } until ? Cell.Format(until) : null,
                 Cell.Format(problem.Count),
                 problem.Text,
             }

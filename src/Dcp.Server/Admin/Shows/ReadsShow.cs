@@ -23,10 +23,14 @@ internal sealed class ReadsShow()
 {
     private static readonly RouteReason[] s_reasons = Enum.GetValues<RouteReason>();
 
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
         from database in context.Host.Registry.Databases
-        from reads in database.ReadStandbys?.Routings ?? []
-        orderby database.Name, reads.Pool.User.Name
+        from routing in database.ReadStandbys?.PoolRoutings ?? []
+        orderby database.Name, routing.Pool.User.Name
         select (string?[])
-            [database.Name, reads.Pool.User.Name, .. s_reasons.Select(reason => Cell.Format(reads.GetCount(reason)))];
+            [
+                database.Name,
+                routing.Pool.User.Name,
+                .. s_reasons.Select(reason => Cell.Format(routing.GetCount(reason))),
+            ];
 }

@@ -25,7 +25,7 @@ internal sealed class RetriesShow()
         "sessions_kept:q = sessions that could not be moved"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
         from pool in context.Host.Pools.All
         orderby pool.Database.Name, pool.User.Name
         select Row(pool);
@@ -37,12 +37,12 @@ internal sealed class RetriesShow()
         [
             pool.Database.Name,
             pool.User.Name,
-            Cell.Format(pool.Settings.RetrySerialization),
+            Cell.Format(pool.Settings.MaxSerializationRetries),
             Cell.Format(sum.StatementRetries),
             Cell.Format(sum.RetriesSucceeded),
             Cell.Format(sum.RetriesExhausted),
             Cell.Format(sum.RequestRetries),
-            Cell.Format(pool.Settings.RetryTransactions),
+            Cell.Format(pool.Settings.MaxTransactionRetries),
             Cell.Format(sum.TransactionRetries),
             Cell.Format(sum.TransactionsRecovered),
             Cell.Format(sum.TransactionRetriesExhausted),

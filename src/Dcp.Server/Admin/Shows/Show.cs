@@ -2,11 +2,11 @@ using Dcp.Wire;
 
 namespace Dcp.Server.Admin.Shows;
 
-/// <summary>A table of <c>SHOW</c>, with PgBouncer's columns. Stateless: one object serves all clients.</summary>
+/// <summary>One <c>SHOW</c> command, with its columns and rows. Stateless: one object serves all clients.</summary>
 internal abstract class Show(string name, IReadOnlyList<FieldDescription> columns)
 {
     private protected Show(string name, params string[] columns)
-        : this(name, ColumnList.Parse(columns)) => Descriptions = [.. columns.Select(ColumnList.GetDescription)];
+        : this(name, ColumnList.Parse(columns)) => ColumnDescriptions = [.. columns.Select(ColumnList.GetDescription)];
 
     /// <summary>The word after SHOW, in capitals.</summary>
     internal string Name => name;
@@ -14,13 +14,13 @@ internal abstract class Show(string name, IReadOnlyList<FieldDescription> column
     internal IReadOnlyList<FieldDescription> Columns => columns;
 
     /// <summary>The description of each column, for the manual.</summary>
-    internal IReadOnlyList<string> Descriptions { get; } = [];
+    internal IReadOnlyList<string> ColumnDescriptions { get; } = [];
 
     /// <summary>
     /// The rows in their order. A cell is a text in the format of its column's type, or null. On the session's reactor.
     /// </summary>
-    internal virtual ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext context) => new(Rows(context));
+    internal virtual ValueTask<IEnumerable<string?[]>> GetRowsAsync(ConsoleContext context) => new(GetRows(context));
 
-    /// <summary>Returns the rows of a show that needs no async work.</summary>
-    private protected virtual IEnumerable<string?[]> Rows(ConsoleContext context) => [];
+    /// <summary>Returns the rows, if they need no async work.</summary>
+    private protected virtual IEnumerable<string?[]> GetRows(ConsoleContext context) => [];
 }

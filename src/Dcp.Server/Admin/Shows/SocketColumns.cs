@@ -1,6 +1,6 @@
 namespace Dcp.Server.Admin.Shows;
 
-/// <summary>The columns of all shows with connections.</summary>
+/// <summary>The columns of the SHOW commands that list connections.</summary>
 internal static class SocketColumns
 {
     internal static readonly string[] Standard =

@@ -18,12 +18,12 @@ internal sealed record SocketRow
     private string _remotePort = "0";
     private string? _localAddress;
     private string _localPort = "0";
-    private string _connectedAt = "";
-    private string _requestedAt = "";
-    private TimeSpan _wait;
+    private string _connectTimeText = "";
+    private string _requestTimeText = "";
+    private TimeSpan _waitTime;
     private long _linkedId;
     private int _processId;
-    private string _tls = "";
+    private string _tlsDescription = "";
     private string _applicationName = "";
     private int _statementCount;
     private int _unreadBytes;
@@ -38,7 +38,7 @@ internal sealed record SocketRow
 
     internal string SocketState { get; private init; } = "";
 
-    internal bool InLogin { get; private init; }
+    internal bool IsLoggingIn { get; private init; }
 
     /// <summary>The state that keeps a client on its server; empty if there is none.</summary>
     internal string PinReason { get; private init; } = "";
@@ -46,7 +46,7 @@ internal sealed record SocketRow
     internal bool CloseNeeded { get; private init; }
 
     /// <summary>The connection has data in its buffers.</summary>
-    internal bool IsBuffering => _unreadBytes > 0 || _unsentBytes > 0;
+    internal bool HasBufferedData => _unreadBytes > 0 || _unsentBytes > 0;
 
     /// <summary>The order of rows: by pool name, and within a pool clients before servers.</summary>
     internal (string Database, string User, bool IsServer, long Id) SortKey => (_database, _user, IsServer, Id);
@@ -64,7 +64,7 @@ internal sealed record SocketRow
         SocketRow row = new()
         {
             Id = session.Id,
-            InLogin = session.State == ClientState.Login,
+            IsLoggingIn = session.State == ClientState.Login,
             State =
                 session.State == ClientState.Idle || (session.Lease.Server is null && state == "active")
                     ? "idle"
@@ -73,13 +73,13 @@ internal sealed record SocketRow
             _replication = session.Identity.Replication.DisplayName,
             _user = session.UserName,
             _database = session.DatabaseName,
-            _wait =
+            _waitTime =
                 session.State == ClientState.Waiting
                     ? session.Reactor.Elapsed(session.Waiter.WaitingSince, session.Reactor.Now)
                     : TimeSpan.Zero,
             _linkedId = session.Lease.Server?.Id ?? 0,
             _processId = connection.PeerProcessId ?? 0,
-            _tls = session.Identity.TlsDescription,
+            _tlsDescription = session.Identity.TlsDescription,
             _applicationName = session.Parameters["application_name"]
                 ?? GetStartupParameter(session, "application_name"),
             _statementCount = session.Statements?.ClientStatements.Count ?? 0,
@@ -122,7 +122,7 @@ internal sealed record SocketRow
             _database = server.Pool.Database.Name,
             _linkedId = server.LinkedClientId,
             _processId = server.Connection?.PeerProcessId ?? server.ProcessId,
-            _tls = server.TlsDescription,
+            _tlsDescription = server.TlsDescription,
             _applicationName = server.Parameters["application_name"] ?? "",
             _statementCount = server.Statements.Count,
         };
@@ -139,7 +139,7 @@ internal sealed record SocketRow
     /// <summary>
     /// The cells of <see cref="SocketColumns.WithBuffers"/>, or of <see cref="SocketColumns.Standard"/>.
     /// </summary>
-    internal string?[] Cells(bool withBuffers)
+    internal string?[] GetCells(bool withBuffers)
     {
         string?[] standard =
         [
@@ -152,23 +152,23 @@ internal sealed record SocketRow
             _remotePort,
             _localAddress,
             _localPort,
-            _connectedAt,
-            _requestedAt,
-            Cell.Seconds(_wait),
-            Cell.MicrosecondsPart(_wait),
+            _connectTimeText,
+            _requestTimeText,
+            Cell.Seconds(_waitTime),
+            Cell.MicrosecondsPart(_waitTime),
             Cell.Format(CloseNeeded),
             FormatPointer(Id),
             FormatPointer(_linkedId),
             Cell.Format(_processId),
-            _tls,
+            _tlsDescription,
             _applicationName,
             Cell.Format(_statementCount),
             Cell.Int4(Id),
         ];
         if (!withBuffers)
             return standard;
-        var received = Cell.Format(_unreadBytes);
-        return [.. standard, received, "0", "0", "0", "0", received, Cell.Int4(_unsentBytes)];
+        var unreadBytesText = Cell.Format(_unreadBytes);
+        return [.. standard, unreadBytesText, "0", "0", "0", "0", unreadBytesText, Cell.Int4(_unsentBytes)];
     }
 
     /// <summary>PgBouncer shows memory addresses here. dcp shows the id that is also in the log.</summary>
@@ -193,15 +193,15 @@ internal sealed record SocketRow
         int unixPort
     )
     {
-        (_remoteAddress, _remotePort) = Address(connection?.RemoteEndPoint, unixPort);
-        (_localAddress, _localPort) = Address(connection?.LocalEndPoint, unixPort);
-        _connectedAt = FormatTimestamp(reactor, connectedAt);
-        _requestedAt = requestedAt == 0 ? _connectedAt : FormatTimestamp(reactor, requestedAt);
+        (_remoteAddress, _remotePort) = FormatAddress(connection?.RemoteEndPoint, unixPort);
+        (_localAddress, _localPort) = FormatAddress(connection?.LocalEndPoint, unixPort);
+        _connectTimeText = FormatTimestamp(reactor, connectedAt);
+        _requestTimeText = requestedAt == 0 ? _connectTimeText : FormatTimestamp(reactor, requestedAt);
         _unreadBytes = connection?.Input.Length ?? 0;
         _unsentBytes = connection?.UnsentBytes ?? 0;
     }
 
-    private static (string? Address, string Port) Address(EndPoint? endPoint, int unixPort) =>
+    private static (string? Address, string Port) FormatAddress(EndPoint? endPoint, int unixPort) =>
         endPoint switch
         {
             null => (null, "0"),

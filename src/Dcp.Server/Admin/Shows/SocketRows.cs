@@ -9,12 +9,12 @@ internal static class SocketRows
     internal static async Task<IEnumerable<SocketRow>> ReadClientsAsync(SessionHost host) =>
         (await host.CollectAsync(SocketRow.From)).OrderBy(row => row.SortKey);
 
-    /// <summary>Reads all servers. One that moves between reactors at each attempt may be missing.</summary>
+    /// <summary>Reads all servers. A server that keeps moving between reactors may be missing.</summary>
     internal static async Task<IEnumerable<SocketRow>> ReadServersAsync(SessionHost host)
     {
         var unreadServers = host
             .Pools.All.Select(pool => pool.Snapshot())
-            .SelectMany(pool => pool.Servers.Concat(pool.Listening))
+            .SelectMany(pool => pool.Servers.Concat(pool.ListeningServers))
             .ToList();
         List<SocketRow> rows = [];
         for (var pass = 0; pass < 2 && unreadServers.Count > 0; pass++)
@@ -22,8 +22,8 @@ internal static class SocketRows
             foreach (var reactor in host.Reactors)
             {
                 var servers = unreadServers;
-                (var read, unreadServers) = await ReactorCall.RunAsync(reactor, () => Read(servers));
-                rows.AddRange(read);
+                (var readRows, unreadServers) = await ReactorCall.RunAsync(reactor, () => Read(servers));
+                rows.AddRange(readRows);
             }
         }
 
@@ -32,16 +32,16 @@ internal static class SocketRows
 
     private static (List<SocketRow> Read, List<ServerConnection> Others) Read(List<ServerConnection> servers)
     {
-        List<SocketRow> read = [];
+        List<SocketRow> readRows = [];
         List<ServerConnection> onOtherReactors = [];
         foreach (var server in servers)
         {
             if (!(server.Connection?.IsOnCurrentReactor ?? server.Reactor.IsCurrent))
                 onOtherReactors.Add(server);
             else if (server.State != ServerState.Closed)
-                read.Add(SocketRow.From(server));
+                readRows.Add(SocketRow.From(server));
         }
 
-        return (read, onOtherReactors);
+        return (readRows, onOtherReactors);
     }
 }

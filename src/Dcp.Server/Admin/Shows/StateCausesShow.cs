@@ -12,7 +12,7 @@ internal sealed class StateCausesShow()
         "reason = why it may change the session, such as `calls add_job, which runs LISTEN`"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
         from row in StateCauseRow.ReadAll(context.Host.Registry)
         select (string?[])
             [row.Database, row.User, Cell.Format(row.Probes), Cell.Format(row.Resets), row.Statement, row.Reason];

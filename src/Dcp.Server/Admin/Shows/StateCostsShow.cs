@@ -15,7 +15,7 @@ internal sealed class StateCostsShow()
         "own_answers:q = requests that dcp answered itself: resets, and SET with a known value"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
         from pool in context.Host.Pools.All
         orderby pool.Database.Name, pool.User.Name
         let sum = Counters.Sum(pool.CountersByReactor)
@@ -25,8 +25,8 @@ internal sealed class StateCostsShow()
                 pool.User.Name,
                 Cell.Format(sum.Transactions),
                 Cell.Format(sum.StateProbes),
-                Cell.Format(sum.Resets),
-                Cell.Format(sum.Restores),
+                Cell.Format(sum.ServerResets),
+                Cell.Format(sum.SettingsRestores),
                 Cell.Format(sum.LocalResponses),
             ];
 }

@@ -4,7 +4,7 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class StateShow()
     : Show("STATE", "key = active, paused, suspended, transport", "value = yes or no; io_uring or sockets")
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context)
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context)
     {
         var paused = context.Host.Pools.IsAllPaused;
         var suspended = context.Host.IsSuspended;

@@ -20,7 +20,7 @@ internal sealed class StatementsShow()
         "statement = normalized text; `; ...` marks further statements in the same request"
     )
 {
-    internal override async ValueTask<IEnumerable<string?[]>> RowsAsync(ConsoleContext context)
+    internal override async ValueTask<IEnumerable<string?[]>> GetRowsAsync(ConsoleContext context)
     {
         if (!context.Host.Settings.TrackStatements)
             context.Notice(
@@ -35,17 +35,17 @@ internal sealed class StatementsShow()
             statement.Database,
             statement.User,
             Cell.Format(statement.Stats.Calls),
-            Milliseconds(statement.TotalTime),
-            Milliseconds(statement.MeanTime),
-            Milliseconds(statement.MaxTime),
-            Milliseconds(statement.WaitTime),
-            Milliseconds(statement.DatabaseTime),
-            Milliseconds(statement.SendTime),
+            FormatMilliseconds(statement.TotalTime),
+            FormatMilliseconds(statement.MeanTime),
+            FormatMilliseconds(statement.MaxTime),
+            FormatMilliseconds(statement.WaitTime),
+            FormatMilliseconds(statement.DatabaseTime),
+            FormatMilliseconds(statement.SendTime),
             Cell.Format(statement.Stats.Rows),
             Cell.Format(statement.Stats.Errors),
             statement.Text,
         ];
 
-    private static string Milliseconds(TimeSpan time) =>
+    private static string FormatMilliseconds(TimeSpan time) =>
         time.TotalMilliseconds.ToString("0.###", CultureInfo.InvariantCulture);
 }

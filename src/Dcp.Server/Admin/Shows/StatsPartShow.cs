@@ -5,8 +5,8 @@ namespace Dcp.Server.Admin.Shows;
 /// <summary>The totals of each database, or the averages.</summary>
 internal sealed class StatsPartShow(string name, bool isAverage) : Show(name, [.. ColumnNames(isAverage)])
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
-        from database in context.Stats.ByDatabase()
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
+        from database in context.Stats.GetStatsByDatabase()
         let stats = isAverage ? context.Stats.History.Average(database.Key, database.Value) : database.Value
         select (string?[])
             [

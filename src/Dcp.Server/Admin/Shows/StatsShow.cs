@@ -5,15 +5,15 @@ namespace Dcp.Server.Admin.Shows;
 /// <summary>The totals and averages of each database.</summary>
 internal sealed class StatsShow() : Show("STATS", [.. ColumnNames(StatsValues.Names)])
 {
-    internal static IEnumerable<string> ColumnNames(IEnumerable<string> stats) =>
+    internal static IEnumerable<string> ColumnNames(IEnumerable<string> statNames) =>
         [
             "database",
-            .. stats.Select(name => $"total_{name}:n"),
-            .. stats.Select(name => name == "received" ? "avg_recv:n" : $"avg_{name}:n"),
+            .. statNames.Select(name => $"total_{name}:n"),
+            .. statNames.Select(name => name == "received" ? "avg_recv:n" : $"avg_{name}:n"),
         ];
 
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
-        from database in context.Stats.ByDatabase()
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
+        from database in context.Stats.GetStatsByDatabase()
         let average = context.Stats.History.Average(database.Key, database.Value)
         select (string?[])
             [

@@ -36,48 +36,48 @@ internal sealed class TargetsShow()
         "late"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context)
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context)
     {
         var clock = context.Session.Reactor.Clock;
         return TargetSets
-            .All(context.Control)
+            .GetAll(context.Control)
             .SelectMany(item => item.Set.Members.Select(target => Row(item.Kind, item.Set, target, clock)));
     }
 
     private static string?[] Row(string kind, TargetSet set, TargetState target, TimeProvider clock)
     {
         var report = target.Health?.Report;
-        var (received, sent) = target.Traffic;
+        var (bytesReceived, bytesSent) = target.Traffic;
         return
         [
             set.Name,
             kind,
             target.Name,
             target.EndPoint?.ToString() ?? $"{target.Entry.Target} (not resolved)",
-            Status(target),
-            target.EffectiveAdmin.ToLabel(),
+            FormatStatus(target),
+            target.EffectiveAdminState.ToLabel(),
             target.GetEffectiveWeight(clock, clock.GetTimestamp()).ToString("0.##", CultureInfo.InvariantCulture),
             Cell.Format(target.Entry.IsBackup),
-            Cell.Format(target.ActiveCount),
+            Cell.Format(target.ConnectionCount),
             Cell.Format(target.PeakConnections),
             Cell.Format(target.MaxConn),
             Cell.Format(target.ChosenCount),
-            Cell.Format(received),
-            Cell.Format(sent),
+            Cell.Format(bytesReceived),
+            Cell.Format(bytesSent),
             Cell.Format(target.ConnectErrors),
             target.Role?.Label,
             target.Locality?.Text,
             target.Entry.Check.IsEnabled ? target.Entry.Check.Method.ToString() : null,
-            report?.LastResult is { } last
-                ? $"{last.Code}{(last.Info.Length > 0 ? $" {last.Info}" : "")} in {(long)last.Duration.TotalMilliseconds}ms"
+            report?.LastResult is { } lastResult
+                ? $"{lastResult.Code}{(lastResult.Info.Length > 0 ? $" {lastResult.Info}" : "")} in {(long)lastResult.Duration.TotalMilliseconds}ms"
                 : null,
             report is null ? null : string.Concat(report.History.Select(result => result.Passed ? '+' : '-')),
-            report is null ? null : Cell.Format(report.Failures),
+            report is null ? null : Cell.Format(report.FailureCount),
             report is null ? null : Cell.Format(report.DownCount),
             Cell.Format((long)target.Uptime.TimeSinceChange.TotalSeconds),
             GetTimeline(target) is > 0 and var timeline ? Cell.Format((long)timeline) : null,
             target.Lag.Status.Lag is { } lag ? Cell.Format((long)lag.TotalMilliseconds) : null,
-            target.Lag.Status.Position?.Text,
+            target.Lag.Status.Position?.LsnText,
             target.Lag.Status.Reason,
         ];
     }
@@ -89,9 +89,9 @@ internal sealed class TargetsShow()
     /// The state as on HAProxy's page: UP, UP 1/3, DOWN, DOWN 1/2, DRAIN, MAINT, no check. A primary that was replaced
     /// by another one is DOWN.
     /// </summary>
-    internal static string Status(TargetState target)
+    internal static string FormatStatus(TargetState target)
     {
-        if (target.EffectiveAdmin == AdminState.Maint)
+        if (target.EffectiveAdminState == AdminState.Maint)
             return "MAINT";
         if (target.Successor is { } successor)
             return $"DOWN ({successor.Name} is the primary)";
@@ -107,6 +107,6 @@ internal sealed class TargetsShow()
             { IsUp: true } report => $"UP {report.Streak}/{report.RequiredStreak}",
             { } report => $"DOWN {report.Streak}/{report.RequiredStreak}",
         };
-        return target.EffectiveAdmin == AdminState.Drain ? $"DRAIN ({health})" : health;
+        return target.EffectiveAdminState == AdminState.Drain ? $"DRAIN ({health})" : health;
     }
 }

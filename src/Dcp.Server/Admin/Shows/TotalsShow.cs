@@ -21,9 +21,9 @@ internal sealed class TotalsShow() : Show("TOTALS", "name", "value:n")
         "client_login_count",
     ];
 
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context)
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context)
     {
-        var databases = context.Stats.ByDatabase();
+        var databases = context.Stats.GetStatsByDatabase();
         var total = StatsValues.Empty;
         foreach (var stats in databases.Values)
             StatsValues.Add(total, stats);
@@ -31,8 +31,8 @@ internal sealed class TotalsShow() : Show("TOTALS", "name", "value:n")
         return [.. CreateRows("total", total, context), .. CreateRows("avg", average, context)];
     }
 
-    private static IEnumerable<string?[]> CreateRows(string kind, long[] stats, ConsoleContext context) =>
+    private static IEnumerable<string?[]> CreateRows(string prefix, long[] stats, ConsoleContext context) =>
         StatsValues
             .SelectStandard(stats, context.Control.UsesPgBouncerColumns)
-            .Zip(s_names, (stat, name) => new[] { $"{kind}_{name}", Cell.Format(stat) });
+            .Zip(s_names, (stat, name) => new[] { $"{prefix}_{name}", Cell.Format(stat) });
 }

@@ -17,7 +17,7 @@ internal sealed class UsersShow()
         "current_client_connections:i = current client connections"
     )
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context)
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context)
     {
         var registry = context.Host.Registry;
         var serverCounts = registry.Accounts.ToDictionary(
@@ -25,35 +25,35 @@ internal sealed class UsersShow()
             account => account.ServerLimit.Count,
             StringComparer.Ordinal
         );
-        return Names(registry.Config, serverCounts.Keys)
+        return GetUserNames(registry.Config, serverCounts.Keys)
             .Select(name =>
                 Row(registry.Config, name, serverCounts.GetValueOrDefault(name), registry.CountClients(name))
             );
     }
 
-    internal static SortedSet<string> Names(DcpConfig config, IEnumerable<string> accounts) =>
+    internal static SortedSet<string> GetUserNames(DcpConfig config, IEnumerable<string> accountNames) =>
         new(
-            config.Secrets.Names.Concat(config.Users.Keys).Concat(accounts).Append(DcpConfig.ConsoleDatabase),
+            config.Secrets.Names.Concat(config.Users.Keys).Concat(accountNames).Append(DcpConfig.ConsoleDatabase),
             StringComparer.Ordinal
         );
 
-    private static string?[] Row(DcpConfig config, string name, int servers, int clients)
+    private static string?[] Row(DcpConfig config, string name, int serverCount, int clientCount)
     {
         var overrides = config.FindUser(name)?.Overrides ?? EntryOverrides.None;
         var settings = overrides.ApplyTo(config.Pooler);
         return
         [
             name,
-            overrides.Has("pool_size") ? Size(settings.DefaultPoolSize) : "",
-            overrides.Has("reserve_pool_size") ? Size(settings.ReservePoolSize) : "",
+            overrides.Has("pool_size") ? FormatPoolSize(settings.DefaultPoolSize) : "",
+            overrides.Has("reserve_pool_size") ? FormatPoolSize(settings.ReservePoolSize) : "",
             overrides.Has("pool_mode") ? ValueKinds.PoolMode.Format(settings.PoolMode) : null,
             Cell.Format(settings.MaxUserConnections),
-            Cell.Format(servers),
+            Cell.Format(serverCount),
             Cell.Format(settings.MaxUserClientConnections),
-            Cell.Format(clients),
+            Cell.Format(clientCount),
         ];
     }
 
     /// <summary>Right-aligned text, as in PgBouncer.</summary>
-    private static string Size(int size) => ValueKinds.PoolSize.Format(size).PadLeft(9);
+    private static string FormatPoolSize(int size) => ValueKinds.PoolSize.Format(size).PadLeft(9);
 }

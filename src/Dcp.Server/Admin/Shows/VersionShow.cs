@@ -5,7 +5,7 @@ namespace Dcp.Server.Admin.Shows;
 /// <summary>PgBouncer's version, followed by dcp's name and version.</summary>
 internal sealed class VersionShow() : Show("VERSION", "version")
 {
-    private protected override IEnumerable<string?[]> Rows(ConsoleContext context) =>
+    private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
         [
             [PgBouncerVersion.Format(context.Control.Version)],
         ];

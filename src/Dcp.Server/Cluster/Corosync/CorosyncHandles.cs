@@ -14,7 +14,7 @@ internal sealed unsafe class CorosyncHandles : IDisposable
 
     /// <summary>Callbacks run on the thread that dispatches.</summary>
     [ThreadStatic]
-    private static CorosyncHandles? t_dispatching;
+    private static CorosyncHandles? t_dispatchingHandles;
 
     private readonly ulong _groupHandle;
     private readonly ulong _quorumHandle;
@@ -28,29 +28,29 @@ internal sealed unsafe class CorosyncHandles : IDisposable
             CpgLibrary.Model model = new()
             {
                 Kind = CpgLibrary.ModelV1,
-                Deliver = &OnDeliver,
-                Change = &OnMembershipChange,
+                DeliverCallback = &OnDeliver,
+                MembershipCallback = &OnMembershipChange,
             };
-            Require(CpgLibrary.Initialize(&handle, CpgLibrary.ModelV1, &model, null));
+            RequireOk(CpgLibrary.Initialize(&handle, CpgLibrary.ModelV1, &model, null));
             _groupHandle = handle;
             QuorumLibrary.Callbacks callbacks = new() { Notify = &OnQuorumChange };
             uint quorumType;
-            Require(QuorumLibrary.Initialize(&handle, &callbacks, &quorumType));
+            RequireOk(QuorumLibrary.Initialize(&handle, &callbacks, &quorumType));
             _quorumHandle = handle;
             if (quorumType == 0)
                 Events.Add(new GroupEvent.Quorum(true));
             else
-                Require(QuorumLibrary.Track(_quorumHandle, QuorumLibrary.TrackCurrentAndChanges));
+                RequireOk(QuorumLibrary.StartTracking(_quorumHandle, QuorumLibrary.TrackCurrentAndChanges));
             int descriptor;
-            Require(CpgLibrary.GetDescriptor(_groupHandle, &descriptor));
+            RequireOk(CpgLibrary.GetDescriptor(_groupHandle, &descriptor));
             GroupDescriptor = descriptor;
-            Require(QuorumLibrary.GetDescriptor(_quorumHandle, &descriptor));
+            RequireOk(QuorumLibrary.GetDescriptor(_quorumHandle, &descriptor));
             QuorumDescriptor = descriptor;
             uint nodeId;
-            Require(CpgLibrary.GetLocalNodeId(_groupHandle, &nodeId));
+            RequireOk(CpgLibrary.GetLocalNodeId(_groupHandle, &nodeId));
             NodeId = (int)nodeId;
             var name = CreateGroupName(group);
-            Require(CpgLibrary.Join(_groupHandle, &name));
+            RequireOk(CpgLibrary.Join(_groupHandle, &name));
         }
         catch (DllNotFoundException)
         {
@@ -79,16 +79,16 @@ internal sealed unsafe class CorosyncHandles : IDisposable
     /// <exception cref="CorosyncException">The connection is broken.</exception>
     internal void Dispatch()
     {
-        t_dispatching = this;
+        t_dispatchingHandles = this;
         try
         {
             // Quorum comes first, so that a node that has lost it knows this before it handles other messages.
-            RequireOrBusy(QuorumLibrary.Dispatch(_quorumHandle, DispatchAll));
-            RequireOrBusy(CpgLibrary.Dispatch(_groupHandle, DispatchAll));
+            RequireOkOrBusy(QuorumLibrary.Dispatch(_quorumHandle, DispatchAll));
+            RequireOkOrBusy(CpgLibrary.Dispatch(_groupHandle, DispatchAll));
         }
         finally
         {
-            t_dispatching = null;
+            t_dispatchingHandles = null;
         }
     }
 
@@ -100,7 +100,7 @@ internal sealed unsafe class CorosyncHandles : IDisposable
         {
             CpgLibrary.IoVector vector = new() { Start = start, Length = (nuint)message.Length };
             var code = CpgLibrary.Send(_groupHandle, CpgLibrary.AgreedOrder, &vector, 1);
-            RequireOrBusy(code);
+            RequireOkOrBusy(code);
             return code == CorosyncCode.Ok;
         }
     }
@@ -108,21 +108,21 @@ internal sealed unsafe class CorosyncHandles : IDisposable
     public void Dispose()
     {
         if (_quorumHandle != 0)
-            _ = QuorumLibrary.End(_quorumHandle);
+            _ = QuorumLibrary.FinalizeHandle(_quorumHandle);
         if (_groupHandle != 0)
-            _ = CpgLibrary.End(_groupHandle);
+            _ = CpgLibrary.FinalizeHandle(_groupHandle);
     }
 
-    private static void Require(int code)
+    private static void RequireOk(int code)
     {
         if (code != CorosyncCode.Ok)
             throw new CorosyncException(CorosyncCode.Describe(code));
     }
 
-    private static void RequireOrBusy(int code)
+    private static void RequireOkOrBusy(int code)
     {
         if (code != CorosyncCode.TryAgain)
-            Require(code);
+            RequireOk(code);
     }
 
     private static CpgLibrary.GroupName CreateGroupName(string group)
@@ -141,7 +141,7 @@ internal sealed unsafe class CorosyncHandles : IDisposable
         byte* message,
         nuint length
     ) =>
-        t_dispatching?.Events.Add(
+        t_dispatchingHandles?.Events.Add(
             new GroupEvent.Message(
                 new GroupMember((int)nodeId, (int)processId),
                 new ReadOnlySpan<byte>(message, (int)length).ToArray()
@@ -160,13 +160,13 @@ internal sealed unsafe class CorosyncHandles : IDisposable
         nuint joinedCount
     )
     {
-        var current = new GroupMember[(int)memberCount];
-        for (var i = 0; i < current.Length; i++)
-            current[i] = new GroupMember((int)members[i].NodeId, (int)members[i].ProcessId);
-        t_dispatching?.Events.Add(new GroupEvent.MembershipChange(current));
+        var groupMembers = new GroupMember[(int)memberCount];
+        for (var i = 0; i < groupMembers.Length; i++)
+            groupMembers[i] = new GroupMember((int)members[i].NodeId, (int)members[i].ProcessId);
+        t_dispatchingHandles?.Events.Add(new GroupEvent.MembershipChange(groupMembers));
     }
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
     private static void OnQuorumChange(ulong handle, uint quorate, ulong ring, uint count, uint* nodes) =>
-        t_dispatching?.Events.Add(new GroupEvent.Quorum(quorate != 0));
+        t_dispatchingHandles?.Events.Add(new GroupEvent.Quorum(quorate != 0));
 }

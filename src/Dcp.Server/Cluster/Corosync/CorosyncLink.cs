@@ -15,12 +15,12 @@ internal sealed class CorosyncLink(string groupName, IGroupHandler handler, Time
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_busyRetryInterval = TimeSpan.FromMilliseconds(5);
 
-    private readonly ConcurrentQueue<Action> _posted = new();
+    private readonly ConcurrentQueue<Action> _postedActions = new();
     private readonly Queue<byte[]> _outbox = new();
     private readonly TaskCompletionSource _threadExited = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // Stays open until the process ends, because other threads may post at any time.
-    private readonly int _wakeEvent = EventDescriptors.CreateEvent();
+    private readonly int _wakeEventFd = EventDescriptors.CreateEvent();
     private volatile bool _isStopping;
     private CorosyncHandles? _handles;
     private long _nextTickAt;
@@ -32,12 +32,13 @@ internal sealed class CorosyncLink(string groupName, IGroupHandler handler, Time
     /// <summary>Any thread: runs <paramref name="action"/> on the link's thread.</summary>
     public void Post(Action action)
     {
-        _posted.Enqueue(action);
-        EventDescriptors.Signal(_wakeEvent);
+        _postedActions.Enqueue(action);
+        EventDescriptors.Signal(_wakeEventFd);
     }
 
     /// <summary>
-    /// On the link's thread. Without contact, the message is dropped. The sender notices that by a new membership.
+    /// On the link's thread. Without a connection to Corosync, the message is dropped, and a membership change follows
+    /// the reconnect.
     /// </summary>
     public void Send(byte[] message)
     {
@@ -90,7 +91,7 @@ internal sealed class CorosyncLink(string groupName, IGroupHandler handler, Time
             Leave();
             _nextTickAt = _retryAt;
             // Other requests may be waiting already.
-            EventDescriptors.Signal(_wakeEvent);
+            EventDescriptors.Signal(_wakeEventFd);
         }
     }
 
@@ -98,8 +99,8 @@ internal sealed class CorosyncLink(string groupName, IGroupHandler handler, Time
     {
         if (_handles is null && HasPassed(_retryAt))
             Connect();
-        Wait();
-        while (_posted.TryDequeue(out var action))
+        WaitForEvents();
+        while (_postedActions.TryDequeue(out var action))
             action();
         DispatchAndSend();
         if (!HasPassed(_nextTickAt))
@@ -116,7 +117,7 @@ internal sealed class CorosyncLink(string groupName, IGroupHandler handler, Time
         {
             DispatchAndSend();
             if (_outbox.Count > 0)
-                Wait();
+                WaitForEvents();
         }
     }
 
@@ -166,16 +167,16 @@ internal sealed class CorosyncLink(string groupName, IGroupHandler handler, Time
         }
     }
 
-    private unsafe void Wait()
+    private unsafe void WaitForEvents()
     {
-        var limit = _outbox.Count > 0 ? s_busyRetryInterval : TimeUntil(_nextTickAt);
+        var timeout = _outbox.Count > 0 ? s_busyRetryInterval : TimeUntil(_nextTickAt);
         var pollEntries = stackalloc EventDescriptors.EventPollFd[3];
-        pollEntries[0] = new() { Descriptor = _wakeEvent, Events = EventDescriptors.Readable };
+        pollEntries[0] = new() { Descriptor = _wakeEventFd, Events = EventDescriptors.Readable };
         pollEntries[1] = new() { Descriptor = _handles?.GroupDescriptor ?? -1, Events = EventDescriptors.Readable };
         pollEntries[2] = new() { Descriptor = _handles?.QuorumDescriptor ?? -1, Events = EventDescriptors.Readable };
-        _ = EventDescriptors.Wait(pollEntries, 3, Math.Max(0, (int)Math.Ceiling(limit.TotalMilliseconds)));
+        _ = EventDescriptors.Poll(pollEntries, 3, Math.Max(0, (int)Math.Ceiling(timeout.TotalMilliseconds)));
         if (pollEntries[0].ReturnedEvents != 0)
-            EventDescriptors.Reset(_wakeEvent);
+            EventDescriptors.Reset(_wakeEventFd);
     }
 
     private bool HasPassed(long timestamp) => clock.GetTimestamp() >= timestamp;

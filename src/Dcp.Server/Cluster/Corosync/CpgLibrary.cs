@@ -39,7 +39,7 @@ internal static unsafe partial class CpgLibrary
     internal struct Model
     {
         internal int Kind;
-        internal delegate* unmanaged[Cdecl]<ulong, GroupName*, uint, uint, byte*, nuint, void> Deliver;
+        internal delegate* unmanaged[Cdecl]<ulong, GroupName*, uint, uint, byte*, nuint, void> DeliverCallback;
         internal delegate* unmanaged[Cdecl]<
             ulong,
             GroupName*,
@@ -49,8 +49,8 @@ internal static unsafe partial class CpgLibrary
             nuint,
             Address*,
             nuint,
-            void> Change;
-        internal nint TotemChange;
+            void> MembershipCallback;
+        internal nint TotemCallback;
         internal uint Flags;
     }
 
@@ -65,7 +65,7 @@ internal static unsafe partial class CpgLibrary
     internal static partial int Initialize(ulong* handle, int model, Model* data, void* context);
 
     [LibraryImport(Library, EntryPoint = "cpg_finalize")]
-    internal static partial int End(ulong handle);
+    internal static partial int FinalizeHandle(ulong handle);
 
     [LibraryImport(Library, EntryPoint = "cpg_fd_get")]
     internal static partial int GetDescriptor(ulong handle, int* descriptor);

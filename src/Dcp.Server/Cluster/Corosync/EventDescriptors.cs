@@ -32,7 +32,7 @@ internal static unsafe partial class EventDescriptors
     }
 
     [LibraryImport("libc", EntryPoint = "poll")]
-    internal static partial int Wait(EventPollFd* entries, nuint count, int milliseconds);
+    internal static partial int Poll(EventPollFd* entries, nuint count, int timeoutMs);
 
     [LibraryImport("libc", EntryPoint = "eventfd")]
     private static partial int EventFd(uint initial, int flags);

@@ -18,12 +18,12 @@ internal static unsafe partial class QuorumLibrary
         internal delegate* unmanaged[Cdecl]<ulong, uint, ulong, uint, uint*, void> Notify;
     }
 
-    /// <param name="kind">0 if corosync.conf names no quorum provider. Then no node ever loses quorum.</param>
+    /// <param name="quorumType">0 if corosync.conf names no quorum provider. Then no node ever loses quorum.</param>
     [LibraryImport(Library, EntryPoint = "quorum_initialize")]
-    internal static partial int Initialize(ulong* handle, Callbacks* callbacks, uint* kind);
+    internal static partial int Initialize(ulong* handle, Callbacks* callbacks, uint* quorumType);
 
     [LibraryImport(Library, EntryPoint = "quorum_finalize")]
-    internal static partial int End(ulong handle);
+    internal static partial int FinalizeHandle(ulong handle);
 
     [LibraryImport(Library, EntryPoint = "quorum_fd_get")]
     internal static partial int GetDescriptor(ulong handle, int* descriptor);
@@ -32,5 +32,5 @@ internal static unsafe partial class QuorumLibrary
     internal static partial int Dispatch(ulong handle, int flags);
 
     [LibraryImport(Library, EntryPoint = "quorum_trackstart")]
-    internal static partial int Track(ulong handle, uint flags);
+    internal static partial int StartTracking(ulong handle, uint flags);
 }

@@ -120,9 +120,9 @@ internal static class GroupCodec
                 output.WriteBool(commandResponse.Ok);
                 output.WriteString(commandResponse.Text);
                 break;
-            case NodeOff off:
-                output.WriteInt64(off.ViewId);
-                output.WriteInt32(off.NodeId);
+            case NodeOff nodeOff:
+                output.WriteInt64(nodeOff.ViewId);
+                output.WriteInt32(nodeOff.NodeId);
                 break;
             case BudgetSync sync:
                 Write(output, sync);
@@ -161,7 +161,7 @@ internal static class GroupCodec
         output.WriteBool(sync.IsFresh);
         output.WriteInt32(sync.Nodes.Count);
         foreach (var node in sync.Nodes)
-            output.WriteByte((node.IsUnknown ? 1 : 0) | (node.IsOff ? 2 : 0));
+            output.WriteByte((node.IsShareUnknown ? 1 : 0) | (node.IsOff ? 2 : 0));
         output.WriteInt32(sync.Lines.Count);
         foreach (var line in sync.Lines)
         {
@@ -222,7 +222,7 @@ internal static class GroupCodec
 
     private static BudgetSync ReadSync(ref GroupMessageReader input)
     {
-        var (sync, view, part, isLast, fresh) = (
+        var (syncNumber, viewId, partIndex, isLast, isFresh) = (
             input.ReadInt32(),
             input.ReadInt64(),
             input.ReadCount(),
@@ -240,12 +240,12 @@ internal static class GroupCodec
         for (var i = 0; i < lines.Length; i++)
         {
             var (name, limits, demand) = (input.ReadString(MaxNameLength), input.ReadLimits(), input.ReadCount());
-            var held = new int[nodes.Length];
-            for (var node = 0; node < held.Length; node++)
-                held[node] = input.ReadCount();
-            lines[i] = new BudgetLine(name, limits, demand, held);
+            var heldByNode = new int[nodes.Length];
+            for (var node = 0; node < heldByNode.Length; node++)
+                heldByNode[node] = input.ReadCount();
+            lines[i] = new BudgetLine(name, limits, demand, heldByNode);
         }
 
-        return new BudgetSync(sync, view, part, isLast, fresh, nodes, lines);
+        return new BudgetSync(syncNumber, viewId, partIndex, isLast, isFresh, nodes, lines);
     }
 }

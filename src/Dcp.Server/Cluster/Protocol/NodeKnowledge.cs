@@ -1,6 +1,6 @@
 namespace Dcp.Server.Cluster.Protocol;
 
 /// <summary>A member's knowledge of another node's connections.</summary>
-/// <param name="IsUnknown">The node may hold any number.</param>
+/// <param name="IsShareUnknown">The node may hold any number of connections.</param>
 /// <param name="IsOff">The node holds nothing, because it has said goodbye or was powered off.</param>
-internal readonly record struct NodeKnowledge(bool IsUnknown, bool IsOff);
+internal readonly record struct NodeKnowledge(bool IsShareUnknown, bool IsOff);

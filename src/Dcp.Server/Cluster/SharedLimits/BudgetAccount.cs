@@ -23,7 +23,7 @@ internal sealed class BudgetAccount(string name, int maxNodeId)
     internal bool IsEmpty => Local is null && HeldByNode.All(held => held == 0);
 
     /// <summary>Forgets the nodes' values after a change of the list of nodes.</summary>
-    internal void Renumber(int maxNodeId)
+    internal void ResetNodeValues(int maxNodeId)
     {
         HeldByNode = new int[maxNodeId + 1];
         DemandByNode = new int[maxNodeId + 1];

@@ -5,18 +5,18 @@ namespace Dcp.Server.Cluster.SharedLimits;
 /// <summary>
 /// Applies this node's share of a cluster-wide limit to the local limit that pools check.
 /// </summary>
-/// <param name="pools">The pools whose servers count.</param>
-internal sealed class BudgetGate(ConnectionLimit budget, Func<IEnumerable<Pool>> pools) : IBudgetGate
+/// <param name="getPools">The pools whose servers count.</param>
+internal sealed class BudgetGate(ConnectionLimit connectionLimit, Func<IEnumerable<Pool>> getPools) : IBudgetGate
 {
-    internal ConnectionLimit Budget => budget;
+    internal ConnectionLimit ConnectionLimit => connectionLimit;
 
     public int SetLimit(int limit)
     {
-        var oldLimit = budget.Max;
-        var inUse = budget.SetMax(limit);
+        var oldLimit = connectionLimit.Max;
+        var inUse = connectionLimit.SetMax(limit);
         if (limit > oldLimit)
         {
-            foreach (var pool in pools())
+            foreach (var pool in getPools())
                 pool.GrowForWaiters();
         }
         else if (inUse > limit)
@@ -30,8 +30,8 @@ internal sealed class BudgetGate(ConnectionLimit budget, Func<IEnumerable<Pool>>
     /// <summary>Closes idle servers. They still count until they are gone a moment later.</summary>
     private void Trim(int surplus)
     {
-        surplus -= pools().Sum(pool => pool.CountBeingTrimmed());
-        foreach (var pool in pools())
+        surplus -= getPools().Sum(pool => pool.CountBeingTrimmed());
+        foreach (var pool in getPools())
         {
             while (surplus > 0 && pool.TryTrim())
                 surplus--;

@@ -11,7 +11,7 @@ internal sealed partial class BudgetLedger
     /// </summary>
     internal bool CanDistribute =>
         IsSynced
-        && !IsMismatched
+        && !HasNodeListMismatch
         && !_hasDuplicateMember
         && (
             2 * PresentNodes.Count() > _nodeIds.Count
@@ -46,7 +46,7 @@ internal sealed partial class BudgetLedger
     {
         foreach (var account in _accounts.Values)
             Rebalance(account);
-        if (_localNode == 0 || !IsSynced)
+        if (_localNodeId == 0 || !IsSynced)
             return;
         foreach (
             var name in _accounts
@@ -61,14 +61,14 @@ internal sealed partial class BudgetLedger
     {
         if (account.Local is not { } local)
             return;
-        var desired = GetDesiredShare(account, local);
-        var target = Math.Min(desired, local.UsableExtra);
-        local.Limit = local.Limits.Guaranteed + target;
+        var desiredShare = GetDesiredShare(account, local);
+        var targetShare = Math.Min(desiredShare, local.UsableExtra);
+        local.Limit = local.Limits.Guaranteed + targetShare;
         local.InUse = local.Gate.SetLimit(local.Limit);
 
         // Connections in use above the limit still count for this node until they are given back.
-        var retainedShare = Math.Max(target, local.InUse - local.Limits.Guaranteed);
-        if (_localNode == 0)
+        var retainedShare = Math.Max(targetShare, local.InUse - local.Limits.Guaranteed);
+        if (_localNodeId == 0)
         {
             local.UsableExtra = Math.Max(0, retainedShare);
             return;
@@ -89,7 +89,7 @@ internal sealed partial class BudgetLedger
         }
 
         if (
-            desired > local.UsableExtra
+            desiredShare > local.UsableExtra
             && local.PendingRequestNumber == 0
             && CanDistribute
             && IsQuorate
@@ -103,7 +103,7 @@ internal sealed partial class BudgetLedger
                     _syncNumber,
                     local.PendingRequestNumber,
                     account.Name,
-                    (int)Math.Min(desired - local.UsableExtra, free)
+                    (int)Math.Min(desiredShare - local.UsableExtra, free)
                 )
             );
         }
@@ -112,7 +112,7 @@ internal sealed partial class BudgetLedger
     /// <summary>The number of connections that this node should have above its guaranteed part.</summary>
     private int GetDesiredShare(BudgetAccount account, LocalBudget local)
     {
-        if (_localNode == 0 || !IsQuorate || _isShuttingDown)
+        if (_localNodeId == 0 || !IsQuorate || _isShuttingDown)
             return 0;
         if (!CanDistribute || GetAgreedLimits(account) is not { } limits)
             return local.UsableExtra;
@@ -124,11 +124,15 @@ internal sealed partial class BudgetLedger
             && free - CountDistributable(account, limits) >= ((long)_nodeIds.Count * limits.Guaranteed) - limits.Total
         )
             return local.UsableExtra;
-        List<int> present = [.. PresentNodes];
-        List<int> demands = [.. present.Select(node => Math.Max(0, account.DemandByNode[node] - limits.Guaranteed))];
+        List<int> presentNodes = [.. PresentNodes];
+        List<int> demands =
+        [
+            .. presentNodes.Select(node => Math.Max(0, account.DemandByNode[node] - limits.Guaranteed)),
+        ];
         var shares = FairShare.Divide(CountDistributable(account, limits), demands);
-        var shortfall = present.Select((node, i) => Math.Max(0L, shares[i] - account.HeldByNode[node])).Sum() - free;
-        var localShare = shares[present.IndexOf(_localNode)];
+        var shortfall =
+            presentNodes.Select((node, i) => Math.Max(0L, shares[i] - account.HeldByNode[node])).Sum() - free;
+        var localShare = shares[presentNodes.IndexOf(_localNodeId)];
 
         // The node keeps connections that no other node needs, because asking for them again would take time.
         return shortfall > 0 ? localShare : Math.Max(localShare, local.UsableExtra);
@@ -142,11 +146,11 @@ internal sealed partial class BudgetLedger
     {
         var remaining = limits.Total - ((long)_nodeIds.Count * limits.Guaranteed);
         foreach (var node in AbsentNodes)
-            remaining -= _records[node].Knowledge.IsUnknown ? remaining : account.HeldByNode[node];
+            remaining -= _records[node].Knowledge.IsShareUnknown ? remaining : account.HeldByNode[node];
         return remaining;
     }
 
-    private void Record(int senderId, BudgetDemand demand)
+    private void RecordDemand(int senderId, BudgetDemand demand)
     {
         if (!IsSynced)
             return;
@@ -168,7 +172,7 @@ internal sealed partial class BudgetLedger
         if (CanDistribute && GetAgreedLimits(account) is { } limits)
             count = (int)Math.Clamp(CountFree(account, limits), 0, request.Count);
         account.HeldByNode[senderId] += count;
-        if (senderId != _localNode)
+        if (senderId != _localNodeId)
         {
             send(new BudgetReserved(senderId, request.SyncNumber, request.RequestNumber, count));
             return;
@@ -177,28 +181,28 @@ internal sealed partial class BudgetLedger
         if (account.Local is not { } local || local.PendingRequestNumber != request.RequestNumber)
             return;
         local.ReservedCount = count;
-        local.UnconfirmedNodes = [.. PresentNodes.Where(node => node != _localNode)];
-        Grant(local);
+        local.UnconfirmedNodes = [.. PresentNodes.Where(node => node != _localNodeId)];
+        GrantIfConfirmed(local);
     }
 
-    private void Confirm(int senderId, BudgetReserved reserved)
+    private void ConfirmReservation(int senderId, BudgetReserved reserved)
     {
         foreach (var account in _accounts.Values)
         {
             if (
-                account.Local is not { UnconfirmedNodes: { } unconfirmed } local
+                account.Local is not { UnconfirmedNodes: { } unconfirmedNodes } local
                 || local.PendingRequestNumber != reserved.RequestNumber
             )
                 continue;
-            if (!unconfirmed.Remove(senderId))
+            if (!unconfirmedNodes.Remove(senderId))
                 return;
             local.ReservedCount = Math.Min(local.ReservedCount, reserved.Count);
-            Grant(local);
+            GrantIfConfirmed(local);
             return;
         }
     }
 
-    private static void Grant(LocalBudget local)
+    private static void GrantIfConfirmed(LocalBudget local)
     {
         if (local.UnconfirmedNodes is not { Count: 0 })
             return;

@@ -6,9 +6,9 @@ namespace Dcp.Server.Cluster.SharedLimits;
 internal sealed partial class BudgetLedger
 {
     /// <summary>Sends this node's connections and knowledge.</summary>
-    private void Announce()
+    private void SendReport()
     {
-        if (_localNode == 0 || _isShuttingDown)
+        if (_localNodeId == 0 || _isShuttingDown)
             return;
         _syncNumber++;
         List<BudgetLine> lines = [.. _accounts.Values.Where(account => !account.IsEmpty).Select(CreateLine)];
@@ -23,21 +23,21 @@ internal sealed partial class BudgetLedger
 
     private BudgetLine CreateLine(BudgetAccount account)
     {
-        int[] held = [.. account.HeldByNode.Skip(1)];
+        int[] heldByNode = [.. account.HeldByNode.Skip(1)];
         if (account.Local is not { } local)
         {
-            held[_localNode - 1] = 0;
-            return new BudgetLine(account.Name, default, 0, held);
+            heldByNode[_localNodeId - 1] = 0;
+            return new BudgetLine(account.Name, default, 0, heldByNode);
         }
 
         // A pending request is cancelled here, and pending releases are done.
-        ClearRequest(local);
-        held[_localNode - 1] = local.UsableExtra;
+        ClearPendingRequest(local);
+        heldByNode[_localNodeId - 1] = local.UsableExtra;
         local.ReportedDemand = local.Demand;
-        return new BudgetLine(account.Name, local.Limits, local.Demand, held);
+        return new BudgetLine(account.Name, local.Limits, local.Demand, heldByNode);
     }
 
-    private void Record(int senderId, BudgetSync sync)
+    private void RecordReportPart(int senderId, BudgetSync sync)
     {
         if (sync.ViewId != _viewId || sync.Nodes.Count != MaxNodeId)
             return;
@@ -90,26 +90,29 @@ internal sealed partial class BudgetLedger
     /// <summary>
     /// Applies the members' knowledge of absent nodes. An absent node's share can only have grown with a majority's
     /// consent. So if half of all nodes are present and have kept their state, one of them knows of it. Otherwise the
-    /// absent node may hold any number.
+    /// absent node may hold any number of connections.
     /// </summary>
     private void ApplyAbsentNodeReports()
     {
         List<int> witnesses = [.. PresentNodes.Where(node => !_records[node].ReportParts[0].IsFresh)];
         var hasEnoughWitnesses = 2 * witnesses.Count >= _nodeIds.Count;
-        foreach (var absent in AbsentNodes)
+        foreach (var absentNode in AbsentNodes)
         {
-            var reports = witnesses.Select(node => _records[node].ReportParts[0].Nodes[absent - 1]).ToList();
-            _records[absent].Knowledge = hasEnoughWitnesses
-                ? new NodeKnowledge(reports.Any(report => report.IsUnknown), reports.All(report => report.IsOff))
-                : new NodeKnowledge(IsUnknown: true, IsOff: false);
+            var reports = witnesses.Select(node => _records[node].ReportParts[0].Nodes[absentNode - 1]).ToList();
+            _records[absentNode].Knowledge = hasEnoughWitnesses
+                ? new NodeKnowledge(reports.Any(report => report.IsShareUnknown), reports.All(report => report.IsOff))
+                : new NodeKnowledge(IsShareUnknown: true, IsOff: false);
             foreach (var account in _accounts.Values)
-                account.HeldByNode[absent] = 0;
+                account.HeldByNode[absentNode] = 0;
             foreach (
                 var line in witnesses.SelectMany(node => _records[node].ReportParts).SelectMany(part => part.Lines)
             )
             {
                 var account = GetOrAddAccount(line.BudgetName);
-                account.HeldByNode[absent] = Math.Max(account.HeldByNode[absent], line.HeldByNode[absent - 1]);
+                account.HeldByNode[absentNode] = Math.Max(
+                    account.HeldByNode[absentNode],
+                    line.HeldByNode[absentNode - 1]
+                );
             }
         }
     }

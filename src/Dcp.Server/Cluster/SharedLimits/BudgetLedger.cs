@@ -14,7 +14,7 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
     private IReadOnlyList<int> _nodeIds = [.. Enumerable.Range(1, nodeCount)];
     private NodeRecord[] _records = CreateRecords(nodeCount);
     private readonly Dictionary<string, BudgetAccount> _accounts = new(StringComparer.Ordinal);
-    private int _localNode;
+    private int _localNodeId;
     private int _syncNumber;
     private int _requestNumber;
     private long _viewId;
@@ -25,7 +25,7 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
     internal IEnumerable<BudgetAccount> Accounts => _accounts.Values;
 
     /// <summary>The number of this node; 0 while it has no contact to the others.</summary>
-    internal int LocalNode => _localNode;
+    internal int LocalNodeId => _localNodeId;
 
     internal bool IsQuorate { get; private set; }
 
@@ -36,7 +36,7 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
     internal long ViewId => _viewId;
 
     /// <summary>Members have different lists of nodes. Nothing is distributed then.</summary>
-    internal bool IsMismatched { get; set; }
+    internal bool HasNodeListMismatch { get; set; }
 
     /// <summary>The nodes that are not members and may still hold connections.</summary>
     internal IEnumerable<int> NodesInDoubt =>
@@ -51,7 +51,7 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
     /// <summary>The highest node number.</summary>
     private int MaxNodeId => _records.Length - 1;
 
-    private IEnumerable<int> OtherNodes => AllNodes.Where(node => node != _localNode);
+    private IEnumerable<int> OtherNodes => AllNodes.Where(node => node != _localNodeId);
 
     private IEnumerable<int> PresentNodes => AllNodes.Where(node => _records[node].IsPresent);
 
@@ -68,34 +68,34 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
         IsSynced = false;
         foreach (var account in _accounts.Values)
         {
-            account.Renumber(MaxNodeId);
-            ClearRequest(account.Local);
+            account.ResetNodeValues(MaxNodeId);
+            ClearPendingRequest(account.Local);
         }
     }
 
-    /// <summary>Notes the contact to Corosync. Nothing is known about other nodes yet.</summary>
-    internal void OnConnected(int localNode)
+    /// <summary>Handles a new connection to Corosync. Nothing is known about other nodes yet.</summary>
+    internal void OnConnected(int localNodeId)
     {
-        _localNode = localNode;
+        _localNodeId = localNodeId;
         _isFresh = true;
         foreach (var record in _records)
         {
             record.IsPresent = false;
-            record.Knowledge = new NodeKnowledge(IsUnknown: true, IsOff: false);
+            record.Knowledge = new NodeKnowledge(IsShareUnknown: true, IsOff: false);
         }
 
         foreach (var account in _accounts.Values)
             Array.Clear(account.HeldByNode);
     }
 
-    /// <summary>Notes the loss of contact. Only the guaranteed part remains.</summary>
+    /// <summary>Handles the loss of the connection to Corosync. Only the guaranteed part remains.</summary>
     internal void OnDisconnected()
     {
-        _localNode = 0;
+        _localNodeId = 0;
         IsSynced = false;
         IsQuorate = false;
         foreach (var account in _accounts.Values)
-            ClearRequest(account.Local);
+            ClearPendingRequest(account.Local);
         Rebalance();
     }
 
@@ -128,46 +128,49 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
         }
 
         foreach (var account in _accounts.Values)
-            ClearRequest(account.Local);
-        Announce();
+            ClearPendingRequest(account.Local);
+        SendReport();
     }
 
     /// <summary>Handles a message, in the order of all messages. Messages about other subjects are ignored.</summary>
-    internal void Receive(int from, GroupMessage message)
+    internal void Receive(int senderId, GroupMessage message)
     {
-        if (from < 1 || from > MaxNodeId || !_records[from].IsPresent)
+        if (senderId < 1 || senderId > MaxNodeId || !_records[senderId].IsPresent)
             return;
         switch (message)
         {
             case BudgetSync sync:
-                Record(from, sync);
+                RecordReportPart(senderId, sync);
                 break;
             case BudgetDemand demand:
-                Record(from, demand);
+                RecordDemand(senderId, demand);
                 break;
-            case BudgetRelease release when IsCurrent(from, release.SyncNumber):
+            case BudgetRelease release when IsCurrentSync(senderId, release.SyncNumber):
                 if (_accounts.TryGetValue(release.BudgetName, out var releasedAccount))
-                    releasedAccount.HeldByNode[from] -= Math.Min(release.Count, releasedAccount.HeldByNode[from]);
+                    releasedAccount.HeldByNode[senderId] -= Math.Min(
+                        release.Count,
+                        releasedAccount.HeldByNode[senderId]
+                    );
                 break;
-            case BudgetRequest request when IsCurrent(from, request.SyncNumber):
-                Reserve(from, request);
+            case BudgetRequest request when IsCurrentSync(senderId, request.SyncNumber):
+                Reserve(senderId, request);
                 break;
             case BudgetReserved reserved
-                when reserved.NodeId == _localNode && reserved.SyncNumber == _syncNumber && IsSynced:
-                Confirm(from, reserved);
+                when reserved.NodeId == _localNodeId && reserved.SyncNumber == _syncNumber && IsSynced:
+                ConfirmReservation(senderId, reserved);
                 break;
-            case NodeOff off
-                when off.ViewId == _viewId
+            case NodeOff nodeOff
+                when nodeOff.ViewId == _viewId
                     && IsSynced
-                    && off.NodeId >= 1
-                    && off.NodeId <= MaxNodeId
-                    && !_records[off.NodeId].IsPresent:
-                MarkOff(off.NodeId);
+                    && nodeOff.NodeId >= 1
+                    && nodeOff.NodeId <= MaxNodeId
+                    && !_records[nodeOff.NodeId].IsPresent:
+                MarkOff(nodeOff.NodeId);
                 break;
             case Goodbye:
                 foreach (var account in _accounts.Values)
-                    account.HeldByNode[from] = 0;
-                _records[from].Knowledge = new NodeKnowledge(IsUnknown: false, IsOff: true);
+                    account.HeldByNode[senderId] = 0;
+                _records[senderId].Knowledge = new NodeKnowledge(IsShareUnknown: false, IsOff: true);
                 break;
             default:
                 return;
@@ -177,7 +180,7 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
     }
 
     /// <summary>Reports this node's limits and demand for a budget. Called repeatedly for each.</summary>
-    internal void Report(string name, BudgetLimits limits, int demand, IBudgetGate gate)
+    internal void ReportLocalBudget(string name, BudgetLimits limits, int demand, IBudgetGate gate)
     {
         if (!_accounts.TryGetValue(name, out var account))
             _accounts[name] = account = new BudgetAccount(name, MaxNodeId);
@@ -191,7 +194,7 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
                 Demand = demand,
             };
             if (isReplaced)
-                Announce();
+                SendReport();
             Rebalance(account);
         }
 
@@ -206,7 +209,7 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
         local.Limit = limits.Guaranteed + local.UsableExtra;
         local.InUse = gate.SetLimit(local.Limit);
         local.UsableExtra = Math.Max(local.UsableExtra, local.InUse - limits.Guaranteed);
-        Announce();
+        SendReport();
     }
 
     /// <summary>Removes a budget that this node no longer has, and whose gate holds nothing.</summary>
@@ -217,14 +220,14 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
         local.Demand = 0;
         local.UsableExtra = 0;
         account.Local = null;
-        Announce();
+        SendReport();
     }
 
     /// <summary>Releases all connections at once, because all servers are closed and none will be opened.</summary>
     internal void ReleaseAll()
     {
         _isShuttingDown = true;
-        if (_localNode != 0)
+        if (_localNodeId != 0)
             send(new Goodbye());
     }
 
@@ -232,7 +235,7 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
     internal void OnNodeOff(int node, long viewId)
     {
         if (
-            _localNode != 0
+            _localNodeId != 0
             && viewId == _viewId
             && IsSynced
             && !_records[node].IsPresent
@@ -244,7 +247,7 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
     private static NodeRecord[] CreateRecords(int maxNodeId) =>
         [.. Enumerable.Range(0, maxNodeId + 1).Select(_ => new NodeRecord())];
 
-    private static void ClearRequest(LocalBudget? local)
+    private static void ClearPendingRequest(LocalBudget? local)
     {
         if (local is null)
             return;
@@ -257,10 +260,10 @@ internal sealed partial class BudgetLedger(int nodeCount, Action<GroupMessage> s
     {
         foreach (var account in _accounts.Values)
             account.HeldByNode[node] = 0;
-        _records[node].Knowledge = new NodeKnowledge(IsUnknown: false, IsOff: true);
+        _records[node].Knowledge = new NodeKnowledge(IsShareUnknown: false, IsOff: true);
     }
 
-    private bool IsCurrent(int from, int sync) => IsSynced && _records[from].SyncNumber == sync;
+    private bool IsCurrentSync(int senderId, int syncNumber) => IsSynced && _records[senderId].SyncNumber == syncNumber;
 
     /// <summary>The id of a membership, which is equal at all its members (FNV-1a).</summary>
     private static long ComputeViewId(IReadOnlyList<GroupMember> members)

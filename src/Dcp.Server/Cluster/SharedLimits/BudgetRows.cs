@@ -10,7 +10,7 @@ internal static class BudgetRows
             .. from account in ledger.Accounts
             where account.Local is not null
             orderby account.Name
-            from node in ledger.LocalNode != 0 ? nodes.NodeIds : [0]
+            from node in ledger.LocalNodeId != 0 ? nodes.NodeIds : [0]
             select Row(ledger, account, account.Local!, node, nodes),
         ];
 
@@ -18,16 +18,16 @@ internal static class BudgetRows
         BudgetLedger ledger,
         BudgetAccount account,
         LocalBudget local,
-        int node,
+        int nodeId,
         NodeTable nodes
     )
     {
         var (total, guaranteed) = (local.Limits.Total, local.Limits.Guaranteed);
-        var isAlone = ledger.LocalNode == 0;
-        if (isAlone || node == ledger.LocalNode)
+        var isAlone = ledger.LocalNodeId == 0;
+        if (isAlone || nodeId == ledger.LocalNodeId)
             return new BudgetStatus(
                 account.Name,
-                isAlone ? "(this node)" : nodes.GetName(node),
+                isAlone ? "(this node)" : nodes.GetName(nodeId),
                 total,
                 guaranteed,
                 local.Limit - guaranteed,
@@ -35,21 +35,21 @@ internal static class BudgetRows
                 local.Demand,
                 isAlone ? "alone" : GetState(ledger, account)
             );
-        var isUnknown = ledger.GetKnowledge(node).IsUnknown;
-        var held = isUnknown ? total - (nodes.NodeIds.Count * guaranteed) : account.HeldByNode[node];
+        var isShareUnknown = ledger.GetKnowledge(nodeId).IsShareUnknown;
+        var held = isShareUnknown ? total - (nodes.NodeIds.Count * guaranteed) : account.HeldByNode[nodeId];
         var state =
-            ledger.IsPresent(node) ? "member"
-            : ledger.GetKnowledge(node).IsOff ? "off"
-            : isUnknown ? "may hold all"
+            ledger.IsPresent(nodeId) ? "member"
+            : ledger.GetKnowledge(nodeId).IsOff ? "off"
+            : isShareUnknown ? "may hold all"
             : "in doubt";
         return new BudgetStatus(
             account.Name,
-            nodes.GetName(node),
+            nodes.GetName(nodeId),
             total,
             guaranteed,
             held,
             null,
-            ledger.IsPresent(node) ? account.DemandByNode[node] : null,
+            ledger.IsPresent(nodeId) ? account.DemandByNode[nodeId] : null,
             state
         );
     }
@@ -57,7 +57,7 @@ internal static class BudgetRows
     private static string GetState(BudgetLedger ledger, BudgetAccount account) =>
         !ledger.IsQuorate ? "no quorum"
         : !ledger.IsSynced ? "members meet"
-        : ledger.IsMismatched ? "nodes differ"
+        : ledger.HasNodeListMismatch ? "nodes differ"
         : ledger.GetAgreedLimits(account) is null ? "configurations differ"
         : !ledger.CanDistribute ? "frozen: too many nodes are out of contact"
         : "shared";

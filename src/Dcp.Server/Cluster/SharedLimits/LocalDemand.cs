@@ -37,7 +37,7 @@ internal sealed class LocalDemand(DatabaseRegistry registry, PoolSet pools, Time
                     share,
                     pool.ClusterShare,
                     () => [pool],
-                    pool.Demand
+                    pool.ServerDemand
                 );
         }
 
@@ -57,7 +57,7 @@ internal sealed class LocalDemand(DatabaseRegistry registry, PoolSet pools, Time
         foreach (var name in _entries.Keys.Except(_reportedNames).ToList())
         {
             // A removed pool may still be closing its last servers.
-            if (_entries[name].Gate.Budget.Count > 0)
+            if (_entries[name].Gate.ConnectionLimit.Count > 0)
                 continue;
             _entries.Remove(name);
             ledger.Withdraw(name);
@@ -68,29 +68,34 @@ internal sealed class LocalDemand(DatabaseRegistry registry, PoolSet pools, Time
         BudgetLedger ledger,
         string name,
         SharedLimit share,
-        ConnectionLimit budget,
+        ConnectionLimit connectionLimit,
         Func<IEnumerable<Pool>> getPools,
         int demand
     )
     {
         _reportedNames.Add(name);
-        if (!_entries.TryGetValue(name, out var entry) || entry.Gate.Budget != budget)
+        if (!_entries.TryGetValue(name, out var entry) || entry.Gate.ConnectionLimit != connectionLimit)
         {
             // The old pool with this name still has servers. Until they are gone, the new one only has its guaranteed
             // part.
-            if (entry is not null && entry.Gate.Budget.Count > 0)
+            if (entry is not null && entry.Gate.ConnectionLimit.Count > 0)
                 return;
-            _entries[name] = entry = new Entry(new BudgetGate(budget, getPools), new DemandMeter(clock));
+            _entries[name] = entry = new Entry(new BudgetGate(connectionLimit, getPools), new DemandMeter(clock));
         }
 
-        ledger.Report(name, new BudgetLimits(share.Total, share.Guaranteed), entry.Meter.Add(demand), entry.Gate);
+        ledger.ReportLocalBudget(
+            name,
+            new BudgetLimits(share.Total, share.Guaranteed),
+            entry.Meter.Add(demand),
+            entry.Gate
+        );
     }
 
     private static int SumDemand(IEnumerable<Pool> pools)
     {
         var sum = 0;
         foreach (var pool in pools)
-            sum += pool.Demand;
+            sum += pool.ServerDemand;
         return sum;
     }
 }

@@ -3,15 +3,15 @@ using System.Text;
 namespace Dcp.Server.Config.HaproxyImport;
 
 /// <summary>The check of a backend's servers, from the backend itself or from a section of its own.</summary>
-/// <param name="Options">The check's other words in dcp's syntax, each with a space before it.</param>
-/// <param name="Port">The port that the check itself names.</param>
+/// <param name="Options">The other check options in dcp's syntax, each with a space before it.</param>
+/// <param name="Port">The port specified in the check; null if none.</param>
 internal sealed record HaproxyCheck(string Method, string Options, string? Port, bool IsTls)
 {
     private static readonly HaproxyCheck s_tcpCheck = new("tcp", "", null, false);
 
     internal static HaproxyCheck From(HaproxySection section, ImportNotes notes)
     {
-        StringBuilder words = new();
+        StringBuilder checkOptions = new();
         var option = section.FindLast(line =>
             line.Keyword == "option"
             && (line[1].EndsWith("-check", StringComparison.Ordinal) || line[1] is "httpchk" or "smtpchk")
@@ -21,11 +21,11 @@ internal sealed record HaproxyCheck(string Method, string Options, string? Port,
             case "pgsql-check":
                 return new("pgsql", option[2] == "user" ? $" check_user={option[3]}" : "", null, false);
             case "httpchk":
-                var (path, httpPort, isTls) = HaproxyHttpCheck.Read(section, option, words, notes);
-                return new($"http://{path}", words.ToString(), httpPort, isTls);
+                var (path, httpPort, isTls) = HaproxyHttpCheck.Read(section, option, checkOptions, notes);
+                return new($"http://{path}", checkOptions.ToString(), httpPort, isTls);
             case "tcp-check":
-                var (method, port) = HaproxyTcpCheck.Read(section, words, notes);
-                return new(method, words.ToString(), port, false);
+                var (method, port) = HaproxyTcpCheck.Read(section, checkOptions, notes);
+                return new(method, checkOptions.ToString(), port, false);
             default:
                 return s_tcpCheck;
         }
@@ -41,7 +41,7 @@ internal sealed record HaproxyCheck(string Method, string Options, string? Port,
         ImportNotes notes
     )
     {
-        if (sections.First("healthcheck", name) is not { } healthcheck)
+        if (sections.Find("healthcheck", name) is not { } healthcheck)
         {
             notes.ReportIgnored(
                 referenceLine,
@@ -60,12 +60,12 @@ internal sealed record HaproxyCheck(string Method, string Options, string? Port,
             if (translated != line && translated[1] is not ("httpchk" or "tcp-check" or "pgsql-check"))
                 notes.ReportIgnored(line, "only PostgreSQL and HTTP checks are supported; this check only connects");
             else if (translated.Keyword != "option")
-                HaproxyProxy.ReportLine(translated, isDefault: false, notes);
+                HaproxyProxy.ReportIfUntranslated(translated, isInDefaults: false, notes);
         }
         return From(asBackend, notes);
     }
 
-    /// <summary>The value of <c>check</c> for a server with these words.</summary>
+    /// <summary>Formats the value of <c>check</c> for a server with these options.</summary>
     internal string Format(HaproxyServerOptions server)
     {
         var port = (server.CheckPort ?? Port) is { } number ? $":{number}" : "";

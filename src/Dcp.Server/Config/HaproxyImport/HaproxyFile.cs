@@ -67,8 +67,8 @@ internal static class HaproxyFile
     }
 
     /// <summary>
-    /// Begins a section. Its defaults are the ones that it names (<c>from</c>), or else the last ones before it. A
-    /// section of defaults only has those that it names.
+    /// Begins a section. It inherits from the defaults section named by <c>from</c>, or else from the preceding one. A
+    /// defaults section inherits only through <c>from</c>.
     /// </summary>
     private static HaproxySection BeginSection(List<string> words, int lineNumber, HaproxySections earlierSections)
     {

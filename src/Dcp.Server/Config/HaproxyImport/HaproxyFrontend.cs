@@ -28,20 +28,20 @@ internal static class HaproxyFrontend
             return false;
         }
 
-        var name = section.Find("default_backend")?[1];
-        var backend = section.Kind == "listen" ? section : sections.First("backend", name);
+        var backendName = section.Find("default_backend")?[1];
+        var backend = section.Kind == "listen" ? section : sections.Find("backend", backendName);
         if (backend is null)
         {
             notes.ReportIgnored(
                 section.LineNumber,
                 title,
-                name is null ? "it has no default_backend" : $"there is no backend {name}"
+                backendName is null ? "it has no default_backend" : $"there is no backend {backendName}"
             );
             return false;
         }
 
         foreach (var line in backend == section ? section.Lines : section.Lines.Concat(backend.Lines))
-            HaproxyProxy.ReportLine(line, isDefault: false, notes);
+            HaproxyProxy.ReportIfUntranslated(line, isInDefaults: false, notes);
         output.Append("\n[frontend ").Append(section.Name).Append("]\n");
         WriteBinds(section, output, notes);
         WriteSetting(output, "balance", TranslateBalance(backend, notes));
@@ -68,8 +68,8 @@ internal static class HaproxyFrontend
     {
         if (string.IsNullOrEmpty(text))
             return null;
-        var end = text.AsSpan().LastIndexOfAnyInRange('0', '9') + 1;
-        var (number, unit) = (text[..end], text[end..]);
+        var numberEnd = text.AsSpan().LastIndexOfAnyInRange('0', '9') + 1;
+        var (number, unit) = (text[..numberEnd], text[numberEnd..]);
         return unit switch
         {
             "" => $"{number}ms",
@@ -99,28 +99,28 @@ internal static class HaproxyFrontend
                 )
                     WriteSetting(output, "bind", bind.ToString());
                 else
-                    notes.ReportIgnored(line.Number, $"bind {address}", $"dcp listens on {BindAddress.Allowed}");
+                    notes.ReportIgnored(line.Number, $"bind {address}", $"dcp listens on {BindAddress.AllowedForms}");
             }
 
             for (var i = 2; i < line.Words.Count; i++)
             {
-                var word = line[i];
-                var subject = HaproxyKeywords.BindOptionHasValue(word)
-                    ? $"{word} {line[++i]} of bind"
-                    : $"{word} of bind";
-                if (word == "accept-proxy")
+                var option = line[i];
+                var subject = HaproxyKeywords.BindOptionHasValue(option)
+                    ? $"{option} {line[++i]} of bind"
+                    : $"{option} of bind";
+                if (option == "accept-proxy")
                     WriteSetting(output, "accept_proxy", "1");
-                else if (word is "name" or "v4v6" or "tfo" or "process" or "thread" or "shards")
+                else if (option is "name" or "v4v6" or "tfo" or "process" or "thread" or "shards")
                     notes.ReportUnneeded(
                         line.Number,
                         subject,
-                        word == "v4v6" ? "* listens on IPv4 and IPv6" : "it does not affect clients"
+                        option == "v4v6" ? "* listens on IPv4 and IPv6" : "it does not affect clients"
                     );
                 else
                     notes.ReportIgnored(
                         line.Number,
                         subject,
-                        word == "ssl" ? "TLS is passed through" : "dcp has no equivalent"
+                        option == "ssl" ? "TLS is passed through" : "dcp has no equivalent"
                     );
             }
         }
@@ -130,14 +130,14 @@ internal static class HaproxyFrontend
     {
         if (backend.Find("balance") is not { } line)
             return null;
-        var word = line[1];
-        if (word == "static-rr")
+        var algorithm = line[1];
+        if (algorithm == "static-rr")
             return "roundrobin";
         if (
-            word is "roundrobin" or "leastconn" or "first" or "source"
-            || word.StartsWith("random", StringComparison.Ordinal)
+            algorithm is "roundrobin" or "leastconn" or "first" or "source"
+            || algorithm.StartsWith("random", StringComparison.Ordinal)
         )
-            return word;
+            return algorithm;
         notes.ReportIgnored(line, "dcp supports roundrobin, leastconn, first, source and random; using roundrobin");
         return null;
     }

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Dcp.Server.Config.HaproxyImport;
 
-/// <summary>Reports on the global section, and once on everything that applies to all defaults.</summary>
+/// <summary>Translates the global section, and reports the untranslated lines of the defaults sections.</summary>
 internal static class HaproxyGlobal
 {
     internal static void Write(IEnumerable<HaproxySection> sections, StringBuilder output, ImportNotes notes)
@@ -13,7 +13,7 @@ internal static class HaproxyGlobal
         foreach (var line in sections.Where(section => section.Kind == "global").SelectMany(section => section.Lines))
             Translate(line, output, notes);
         foreach (var line in sections.Where(section => section.Kind == "defaults").SelectMany(section => section.Lines))
-            HaproxyProxy.ReportLine(line, isDefault: true, notes);
+            HaproxyProxy.ReportIfUntranslated(line, isInDefaults: true, notes);
     }
 
     private static void Translate(HaproxyLine line, StringBuilder output, ImportNotes notes)

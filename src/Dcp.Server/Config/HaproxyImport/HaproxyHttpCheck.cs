@@ -13,29 +13,29 @@ internal static class HaproxyHttpCheck
         line[1] is "send" or "connect" || GetExpectedStatus(line) is not null;
 
     /// <summary>The path of the request, the port if it is named here, and whether the request uses TLS.</summary>
-    /// <param name="options">Receives words in dcp's syntax, each with a space before it.</param>
+    /// <param name="checkOptions">Receives check options in dcp's syntax, each with a space before it.</param>
     internal static (string Path, string? Port, bool IsTls) Read(
         HaproxySection backend,
-        HaproxyLine option,
-        StringBuilder options,
+        HaproxyLine httpchkLine,
+        StringBuilder checkOptions,
         ImportNotes notes
     )
     {
-        var hasMethod = option.Words.Count > 3 || option[2] is "GET" or "HEAD" or "OPTIONS" or "POST";
-        var (method, path) = hasMethod ? (option[2], option[3]) : ("OPTIONS", option[2]);
-        var methodLineNumber = option.Number;
+        var hasMethod = httpchkLine.Words.Count > 3 || httpchkLine[2] is "GET" or "HEAD" or "OPTIONS" or "POST";
+        var (method, path) = hasMethod ? (httpchkLine[2], httpchkLine[3]) : ("OPTIONS", httpchkLine[2]);
+        var methodLineNumber = httpchkLine.Number;
         string? port = null;
         var isTls = false;
-        if (option.Words.Count > 4)
+        if (httpchkLine.Words.Count > 4)
             notes.ReportIgnored(
-                option.Number,
-                string.Join(' ', option.Words.Skip(4)),
+                httpchkLine.Number,
+                string.Join(' ', httpchkLine.Words.Skip(4)),
                 "checks use HTTP/1.0 with the server's host name in the Host header"
             );
         foreach (var line in backend.FindAll("http-check"))
         {
             if (GetExpectedStatus(line) is { } status)
-                options.Append(CultureInfo.InvariantCulture, $" check_status={status}");
+                checkOptions.Append(CultureInfo.InvariantCulture, $" check_status={status}");
             for (var i = 2; line[1] == "connect" && i < line.Words.Count; i++)
             {
                 if (line[i] == "port")
@@ -43,7 +43,7 @@ internal static class HaproxyHttpCheck
                 else if (line[i] == "ssl")
                     isTls = true;
                 else if (line[i] == "send-proxy")
-                    options.Append(" check-send-proxy");
+                    checkOptions.Append(" check-send-proxy");
                 else if (line[i] is not ("default" or "linger"))
                     notes.ReportIgnored(
                         line.Number,
@@ -78,7 +78,7 @@ internal static class HaproxyHttpCheck
         : $"/{uri}";
 
     private static string? GetExpectedStatus(HaproxyLine line) =>
-        line.Is("http-check", "expect", "status")
+        line.StartsWith("http-check", "expect", "status")
         && line.Words.Count == 4
         && int.TryParse(line[3], NumberStyles.None, CultureInfo.InvariantCulture, out _)
             ? line[3]

@@ -1,12 +1,12 @@
 namespace Dcp.Server.Config.HaproxyImport;
 
 /// <summary>
-/// The words of server and bind lines that have a value, in HAProxy 2.6 to 3.5. If one were missing here, its value
-/// would be read as a word. If there were one too many, it would swallow the next word, for example <c>check</c>.
+/// The server and bind options that take a value, in HAProxy 2.6 to 3.5. If an option is missing here, its value is
+/// read as an option. If one is listed wrongly, it swallows the next option, for example <c>check</c>.
 /// </summary>
 internal static class HaproxyKeywords
 {
-    private static readonly HashSet<string> s_serverOptions =
+    private static readonly HashSet<string> s_serverOptionsWithValue =
     [
         "addr",
         "agent-addr",
@@ -85,7 +85,7 @@ internal static class HaproxyKeywords
         "ws",
     ];
 
-    private static readonly HashSet<string> s_bindOptions =
+    private static readonly HashSet<string> s_bindOptionsWithValue =
     [
         "accept-netscaler-cip",
         "alpn",
@@ -145,7 +145,7 @@ internal static class HaproxyKeywords
     ];
 
     internal static bool ServerOptionHasValue(string word) =>
-        s_serverOptions.Contains(word) || word.StartsWith("set-proxy-v2-tlv-fmt", StringComparison.Ordinal);
+        s_serverOptionsWithValue.Contains(word) || word.StartsWith("set-proxy-v2-tlv-fmt", StringComparison.Ordinal);
 
-    internal static bool BindOptionHasValue(string word) => s_bindOptions.Contains(word);
+    internal static bool BindOptionHasValue(string word) => s_bindOptionsWithValue.Contains(word);
 }

@@ -9,7 +9,7 @@ internal sealed record HaproxyLine(int Number, IReadOnlyList<string> Words)
     internal string this[int index] => index < Words.Count ? Words[index] : "";
 
     /// <summary>The line begins with these words.</summary>
-    internal bool Is(params ReadOnlySpan<string> words)
+    internal bool StartsWith(params ReadOnlySpan<string> words)
     {
         for (var i = 0; i < words.Length; i++)
         {

@@ -1,33 +1,37 @@
 namespace Dcp.Server.Config.HaproxyImport;
 
-/// <summary>The known lines of defaults, frontends and backends, and the reports about others.</summary>
+/// <summary>Reports the lines of defaults, frontend and backend sections that are not translated.</summary>
 internal static class HaproxyProxy
 {
-    private static readonly string[] s_timeouts = ["connect", "client", "server", "queue", "tunnel", "check"];
+    private static readonly string[] s_translatedTimeouts = ["connect", "client", "server", "queue", "tunnel", "check"];
 
     /// <summary>Reports a line as ignored or unnecessary, unless it is translated elsewhere.</summary>
-    /// <param name="isDefault">The line is in defaults, where it may only be meant for HTTP.</param>
-    internal static void ReportLine(HaproxyLine line, bool isDefault, ImportNotes notes)
+    /// <param name="isInDefaults">The line is in defaults, where it may only be meant for HTTP.</param>
+    internal static void ReportIfUntranslated(HaproxyLine line, bool isInDefaults, ImportNotes notes)
     {
         if (IsTranslated(line))
             return;
-        if (line.Keyword == "log" || line.Is("option", "tcplog") || line.Is("option", "log-health-checks"))
+        if (
+            line.Keyword == "log"
+            || line.StartsWith("option", "tcplog")
+            || line.StartsWith("option", "log-health-checks")
+        )
             notes.ReportUnneeded(
                 line,
                 "dcp logs each connection in tcplog format, and every health check state change"
             );
-        else if (line.Is("option", "redispatch"))
+        else if (line.StartsWith("option", "redispatch"))
             notes.ReportUnneeded(line, "dcp always tries the next server when one is unreachable");
-        else if (line.Is("option", "dontlognull"))
+        else if (line.StartsWith("option", "dontlognull"))
             notes.ReportIgnored(line, "dcp also logs connections that transfer no data");
-        else if (line.Is("mode", "tcp") || line.Keyword.StartsWith('.'))
+        else if (line.StartsWith("mode", "tcp") || line.Keyword.StartsWith('.'))
             return;
         else if (line.Keyword == "hash-type")
             notes.ReportUnneeded(line, "balance source always uses consistent hashing");
         else if (
-            line.Is("option", "splice-auto")
-            || line.Is("option", "tcp-smart-accept")
-            || line.Is("option", "tcp-smart-connect")
+            line.StartsWith("option", "splice-auto")
+            || line.StartsWith("option", "tcp-smart-accept")
+            || line.StartsWith("option", "tcp-smart-connect")
         )
             notes.ReportUnneeded(line, "it tunes HAProxy internals");
         else if (line.Keyword == "http-check")
@@ -35,7 +39,7 @@ internal static class HaproxyProxy
                 line,
                 "checks send a GET and test only the status: check_status, or 200 to 399 by default"
             );
-        else if (line.Is("option", "external-check") || line.Keyword == "external-check")
+        else if (line.StartsWith("option", "external-check") || line.Keyword == "external-check")
             notes.ReportIgnored(
                 line,
                 "dcp does not run external checks, so check only connects; use check=query or agent_port"
@@ -43,14 +47,14 @@ internal static class HaproxyProxy
         else if (line.Keyword == "option" && line[1].EndsWith("-check", StringComparison.Ordinal))
             notes.ReportIgnored(line, "only PostgreSQL and HTTP checks are supported, so check only connects");
         else if (
-            line.Is("mode", "http")
+            line.StartsWith("mode", "http")
             || line.Keyword.StartsWith("http", StringComparison.Ordinal)
-            || line.Is("option", "httplog")
+            || line.StartsWith("option", "httplog")
             || line.Keyword == "errorfile"
         )
             notes.ReportIgnored(
                 line,
-                isDefault ? "dcp forwards TCP only" : "dcp forwards TCP and does not inspect HTTP"
+                isInDefaults ? "dcp forwards TCP only" : "dcp forwards TCP and does not inspect HTTP"
             );
         else if (line.Keyword == "stats")
             notes.ReportIgnored(line, "use SHOW FRONTENDS and SHOW TARGETS in the admin console");
@@ -87,7 +91,7 @@ internal static class HaproxyProxy
             or "maxconn"
             or "backlog"
             or "tcp-check" => true,
-            "timeout" => s_timeouts.Contains(line[1]),
+            "timeout" => s_translatedTimeouts.Contains(line[1]),
             "option" => line[1]
                 is "tcpka"
                     or "clitcpka"

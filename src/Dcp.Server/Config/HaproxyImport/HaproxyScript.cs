@@ -9,7 +9,7 @@ internal static class HaproxyScript
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
     );
 
-    internal static void Report(string text, ImportNotes notes)
+    internal static void ReportUnevaluated(string text, ImportNotes notes)
     {
         var lineNumber = 0;
         foreach (var line in text.AsSpan().EnumerateLines())

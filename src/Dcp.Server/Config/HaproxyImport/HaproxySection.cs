@@ -1,12 +1,12 @@
 namespace Dcp.Server.Config.HaproxyImport;
 
 /// <summary>A section of an haproxy.cfg.</summary>
-/// <param name="Defaults">The section with this one's defaults, or null.</param>
+/// <param name="Defaults">The defaults section that this section inherits from, or null.</param>
 internal sealed record HaproxySection(string Kind, string Name, int LineNumber, HaproxySection? Defaults)
 {
     internal List<HaproxyLine> Lines { get; } = [];
 
-    /// <summary>The defaults that it names; empty if it uses the last ones before it.</summary>
+    /// <summary>The defaults section named by <c>from</c>; empty if there is no <c>from</c>.</summary>
     internal string DefaultsName { get; init; } = "";
 
     /// <summary>
@@ -17,7 +17,7 @@ internal sealed record HaproxySection(string Kind, string Name, int LineNumber, 
     {
         for (var i = Lines.Count - 1; i >= 0; i--)
         {
-            if (Lines[i].Is(words))
+            if (Lines[i].StartsWith(words))
                 return Lines[i];
             if (Lines[i].Keyword == "no" && Lines[i].Words.Skip(1).SequenceEqual(words.ToArray()))
                 return null;

@@ -5,7 +5,7 @@ namespace Dcp.Server.Config.HaproxyImport;
 /// <summary>The sections of an haproxy.cfg, in order and by name. There may be thousands.</summary>
 internal sealed class HaproxySections : IEnumerable<HaproxySection>
 {
-    private const string Defaults = "defaults";
+    private const string DefaultsKind = "defaults";
 
     private readonly List<HaproxySection> _all = [];
     private readonly Dictionary<(string Kind, string Name), HaproxySection> _firstByName = [];
@@ -21,11 +21,11 @@ internal sealed class HaproxySections : IEnumerable<HaproxySection>
     {
         _all.Add(section);
         _firstByName.TryAdd((section.Kind, section.Name), section);
-        if (section.Kind == Defaults)
+        if (section.Kind == DefaultsKind)
             _defaultsByName[section.Name] = _lastDefaults = section;
     }
 
-    internal HaproxySection? First(string kind, string? name) =>
+    internal HaproxySection? Find(string kind, string? name) =>
         name is null ? null : _firstByName.GetValueOrDefault((kind, name));
 
     /// <summary>The last section of defaults read so far.</summary>

@@ -5,8 +5,8 @@ namespace Dcp.Server.Config.HaproxyImport;
 /// <summary>Translates the servers of a backend, with their checks.</summary>
 internal static class HaproxyServers
 {
-    /// <summary>Words without a value that dcp has under the same name.</summary>
-    private static readonly string[] s_flags =
+    /// <summary>Options without a value that have the same name in dcp.</summary>
+    private static readonly string[] s_flagOptions =
     [
         "check",
         "backup",
@@ -16,7 +16,7 @@ internal static class HaproxyServers
         "check-send-proxy",
     ];
 
-    /// <summary>Words with a value that dcp has under the same name.</summary>
+    /// <summary>Options with a value that have the same name in dcp.</summary>
     private static readonly string[] s_valueOptions = ["weight", "maxconn", "rise", "fall"];
 
     private static readonly string[] s_timeOptions = ["inter", "fastinter", "downinter", "slowstart", "agent-inter"];
@@ -32,19 +32,19 @@ internal static class HaproxyServers
         var timeoutOption = HaproxyFrontend.TranslateTime(backend.Find("timeout", "check")?[2]) is { } time
             ? $" check_timeout={time}"
             : "";
-        List<HaproxyLine> defaults =
+        List<HaproxyLine> defaultServerLines =
         [
             .. (backend.Defaults?.Lines ?? []).Concat(backend.Lines).Where(line => line.Keyword == "default-server"),
         ];
         HaproxyServerOptions defaultOptions = new();
-        foreach (var line in defaults)
-            Translate(line, 1, defaultOptions, notes);
-        // A server with its own check must not get the words of the backend's.
+        foreach (var line in defaultServerLines)
+            TranslateOptions(line, 1, defaultOptions, notes);
+        // A server with its own check must not inherit the backend's check options.
         var allUseBackendCheck =
-            defaultOptions.Healthcheck is null && !backend.Lines.Exists(line => line.Words.Contains("healthcheck"));
+            defaultOptions.HealthcheckName is null && !backend.Lines.Exists(line => line.Words.Contains("healthcheck"));
         defaultOptions.Text.Append(allUseBackendCheck ? defaultCheck.Options : "").Append(timeoutOption);
-        if (defaultOptions.Text.ToString().Trim() is { Length: > 0 } words)
-            output.Append("default_server = ").Append(words).Append('\n');
+        if (defaultOptions.Text.ToString().Trim() is { Length: > 0 } defaultText)
+            output.Append("default_server = ").Append(defaultText).Append('\n');
         foreach (var line in backend.Lines.Where(line => line.Keyword is "server" or "server-template"))
         {
             var addressIndex = line.Keyword == "server-template" ? 3 : 2;
@@ -53,23 +53,23 @@ internal static class HaproxyServers
 
             HaproxyServerOptions serverOptions = new()
             {
-                IsChecked = defaultOptions.IsChecked,
+                HasCheck = defaultOptions.HasCheck,
                 CheckUsesTls = defaultOptions.CheckUsesTls,
                 CheckPort = defaultOptions.CheckPort,
-                Healthcheck = defaultOptions.Healthcheck,
+                HealthcheckName = defaultOptions.HealthcheckName,
             };
-            Translate(line, addressIndex + 1, serverOptions, notes);
+            TranslateOptions(line, addressIndex + 1, serverOptions, notes);
             if (GetRejectionReason(line[addressIndex]) is { } reason)
             {
                 notes.ReportIgnored(line.Number, $"{line.Keyword} {line[1]} {line[addressIndex]}", reason);
                 continue;
             }
 
-            var serverCheck = serverOptions.Healthcheck is { } name
+            var serverCheck = serverOptions.HealthcheckName is { } name
                 ? HaproxyCheck.FromHealthcheck(name, line.Number, sections, notes)
                 : defaultCheck;
             if (
-                serverOptions.IsChecked
+                serverOptions.HasCheck
                 && (serverOptions.CheckUsesTls ?? serverCheck.IsTls)
                 && serverCheck.Method is "tcp" or "pgsql"
             )
@@ -78,7 +78,7 @@ internal static class HaproxyServers
                     $"check-ssl of {line[1]}",
                     $"check={serverCheck.Method} does not use TLS; https:// and query checks do"
                 );
-            var check = serverOptions.IsChecked
+            var checkText = serverOptions.HasCheck
                 ? $" check={serverCheck.Format(serverOptions)}{(allUseBackendCheck ? "" : serverCheck.Options)}"
                 : "";
             output
@@ -86,7 +86,7 @@ internal static class HaproxyServers
                 .Append(line[1])
                 .Append(" = ")
                 .Append(HaproxyAddress.StripPrefix(line[addressIndex]))
-                .Append(check)
+                .Append(checkText)
                 .Append(serverOptions.Text)
                 .Append('\n');
         }
@@ -111,16 +111,16 @@ internal static class HaproxyServers
             : "a server address must be host:port or a path";
     }
 
-    private static void Translate(HaproxyLine line, int startIndex, HaproxyServerOptions options, ImportNotes notes)
+    private static void TranslateOptions(HaproxyLine line, int start, HaproxyServerOptions options, ImportNotes notes)
     {
-        for (var i = startIndex; i < line.Words.Count; i++)
+        for (var i = start; i < line.Words.Count; i++)
         {
             var word = line[i];
             if (word == "check")
-                options.IsChecked = true;
+                options.HasCheck = true;
             else if (word == "no-check")
-                options.IsChecked = false;
-            else if (s_flags.Contains(word))
+                options.HasCheck = false;
+            else if (s_flagOptions.Contains(word))
                 options.Text.Append(' ').Append(word);
             else if (word is "check-ssl" or "no-check-ssl")
                 options.CheckUsesTls = word == "check-ssl";
@@ -135,7 +135,7 @@ internal static class HaproxyServers
             else if (word == "port")
                 options.CheckPort = line[++i];
             else if (word == "healthcheck")
-                options.Healthcheck = line[++i];
+                options.HealthcheckName = line[++i];
             else if (word is "send-proxy-v2-ssl" or "send-proxy-v2-ssl-cn")
             {
                 options.Text.Append(" send-proxy-v2");
@@ -178,12 +178,12 @@ internal static class HaproxyServers
         }
     }
 
-    private static void ReportNoVerification(int line, string subject, ImportNotes notes)
+    private static void ReportNoVerification(int lineNumber, string subject, ImportNotes notes)
     {
         const string reason = "https:// checks do not verify certificates";
         if (subject == "verify none")
-            notes.ReportUnneeded(line, subject, reason);
+            notes.ReportUnneeded(lineNumber, subject, reason);
         else
-            notes.ReportIgnored(line, subject, reason);
+            notes.ReportIgnored(lineNumber, subject, reason);
     }
 }

@@ -5,14 +5,14 @@ namespace Dcp.Server.Config.HaproxyImport;
 /// <summary>An entry of [databases] while an import changes it.</summary>
 internal sealed class ImportedEntry
 {
-    private readonly string _text;
+    private readonly string _originalText;
     private readonly List<KeyValuePair<string, string>> _pairs;
 
-    /// <param name="config">The entry as it was.</param>
+    /// <param name="config">The entry before the import.</param>
     /// <param name="text">Its value in the file.</param>
     internal ImportedEntry(string name, DatabaseConfig config, string text)
     {
-        (Name, Config, _text) = (name, config, text);
+        (Name, Config, _originalText) = (name, config, text);
         _pairs = PairReader.Read(text, out _);
     }
 
@@ -23,18 +23,18 @@ internal sealed class ImportedEntry
     /// <summary>A second entry for the same database, without the changes of this one.</summary>
     internal ImportedEntry CopyAs(string name)
     {
-        ImportedEntry other = new(name, Config, _text);
+        ImportedEntry copy = new(name, Config, _originalText);
         if (!WildcardEntry.IsWildcard(name))
-            other.Set("dbname", Config.DbName);
-        return other;
+            copy.Set("dbname", Config.DbName);
+        return copy;
     }
 
     /// <summary>Replaces the value of a key, or adds the key: dbname and host in front, others at the end.</summary>
     internal void Set(string key, string value)
     {
-        var at = _pairs.FindIndex(pair => pair.Key == key);
-        if (at >= 0)
-            _pairs[at] = new(key, value);
+        var index = _pairs.FindIndex(pair => pair.Key == key);
+        if (index >= 0)
+            _pairs[index] = new(key, value);
         else
             _pairs.Insert(key is "dbname" or "host" ? 0 : _pairs.Count, new(key, value));
     }

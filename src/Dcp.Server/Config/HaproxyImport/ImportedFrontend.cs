@@ -16,12 +16,12 @@ internal sealed class ImportedFrontend
 
     private readonly List<BindAddress> _binds = [];
     private readonly List<Target> _servers = [];
-    private readonly List<(string Option, string Reason)> _ignored = [];
+    private readonly List<(string Option, string Reason)> _ignoredOptions = [];
 
     /// <param name="line">The first line of its section in the haproxy.cfg.</param>
     internal ImportedFrontend(string section, int line, IReadOnlyList<IniEntry> entries)
     {
-        (Section, Line, Entries) = (section, line, entries);
+        (SectionName, LineNumber, Entries) = (section, line, entries);
         foreach (var entry in entries)
         {
             if (entry.Name == FrontendKeys.Bind && BindAddress.Parse(entry.Value) is { } bind)
@@ -29,7 +29,7 @@ internal sealed class ImportedFrontend
             else if (entry.Name == "balance")
                 ApplyBalance(entry.Value);
             else if (entry.Name == "accept_proxy")
-                _ignored.Add(("accept-proxy", "list the load balancers in accept_proxy_from"));
+                _ignoredOptions.Add(("accept-proxy", "list the load balancers in accept_proxy_from"));
             else if (entry.Name.StartsWith("server ", StringComparison.Ordinal))
                 AddServer(entry);
         }
@@ -38,17 +38,17 @@ internal sealed class ImportedFrontend
         foreach (var entry in entries.Where(entry => entry.Name == "default_server"))
         {
             foreach (var (key, value) in FilterSupported(entry.Value))
-                _ = Keys.TryAdd(key, value);
+                _ = DatabaseOptions.TryAdd(key, value);
         }
 
-        Role = GetRole(Keys);
+        Role = GetRole(DatabaseOptions);
     }
 
-    internal string Section { get; }
+    internal string SectionName { get; }
 
-    internal string Name => Sections.FrontendName(Section);
+    internal string Name => Sections.FrontendName(SectionName);
 
-    internal int Line { get; }
+    internal int LineNumber { get; }
 
     /// <summary>The frontend's lines, translated to dcp's format.</summary>
     internal IReadOnlyList<IniEntry> Entries { get; }
@@ -57,25 +57,25 @@ internal sealed class ImportedFrontend
 
     internal IReadOnlyList<Target> Servers => _servers;
 
-    /// <summary>The keys of an entry that do the same for the database's hosts.</summary>
-    internal OrderedDictionary<string, string> Keys { get; } = new(StringComparer.Ordinal);
+    /// <summary>The frontend's options as equivalent keys of a [databases] entry.</summary>
+    internal OrderedDictionary<string, string> DatabaseOptions { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The role that its check asks for; null for any.</summary>
     internal SessionAttrs? Role { get; }
 
-    /// <summary>Words that entries do not have, each with the reason.</summary>
-    internal IEnumerable<(string Option, string Reason)> Ignored => _ignored.Distinct();
+    /// <summary>Options that database entries do not support, each with the reason.</summary>
+    internal IEnumerable<(string Option, string Reason)> IgnoredOptions => _ignoredOptions.Distinct();
 
     /// <summary>Returns true if both frontends have the same servers and options.</summary>
     internal bool IsEquivalentTo(ImportedFrontend other) =>
-        _servers.SequenceEqual(other._servers) && Keys.ToHashSet().SetEquals(other.Keys);
+        _servers.SequenceEqual(other._servers) && DatabaseOptions.ToHashSet().SetEquals(other.DatabaseOptions);
 
     private void ApplyBalance(string policy)
     {
         if (policy == "source")
-            _ignored.Add(("balance source", "pooled server connections are shared by all clients"));
+            _ignoredOptions.Add(("balance source", "pooled server connections are shared by all clients"));
         else if (policy != "roundrobin")
-            Keys["load_balance_hosts"] = policy;
+            DatabaseOptions["load_balance_hosts"] = policy;
     }
 
     private void AddServer(IniEntry entry)
@@ -86,23 +86,23 @@ internal sealed class ImportedFrontend
         _servers.Add(address.Target);
         foreach (var (key, value) in FilterSupported(words.Length > 1 ? words[1] : ""))
         {
-            if (!Keys.TryAdd(key, value) && Keys[key] != value)
-                _ignored.Add(
+            if (!DatabaseOptions.TryAdd(key, value) && DatabaseOptions[key] != value)
+                _ignoredOptions.Add(
                     ($"{key}={value} of {entry.Name}", "all hosts of a database entry share the same options")
                 );
         }
     }
 
     /// <summary>Returns the options that database entries support too, and records the rest as ignored.</summary>
-    private IEnumerable<(string Key, string Value)> FilterSupported(string words)
+    private IEnumerable<(string Key, string Value)> FilterSupported(string optionsText)
     {
-        foreach (var (word, value) in WordReader.Read(words, out _) ?? [])
+        foreach (var (word, value) in WordReader.Read(optionsText, out _) ?? [])
         {
             var key = word.Replace('-', '_');
             if (s_supportedKeys.Contains(key))
                 yield return (key, value);
             else
-                _ignored.Add((word, GetIgnoreReason(key)));
+                _ignoredOptions.Add((word, GetIgnoreReason(key)));
         }
     }
 

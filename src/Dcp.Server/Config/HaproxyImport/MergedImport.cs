@@ -20,7 +20,9 @@ public sealed class MergedImport
     /// <summary>The frontends whose servers are PgBouncer instances.</summary>
     private readonly List<ImportedFrontend> _poolerFrontends;
 
-    /// <summary>The frontends that stay, because an entry in their place could let more clients in.</summary>
+    /// <summary>
+    /// The frontends that are kept, because replacing them with a database entry could weaken authentication.
+    /// </summary>
     private readonly HashSet<ImportedFrontend> _keptFrontends = [];
 
     private readonly HashSet<ImportedFrontend> _replacedFrontends = [];
@@ -41,7 +43,7 @@ public sealed class MergedImport
                 continue;
             _keptFrontends.Add(frontend);
             _problems.Warning(
-                new Position(haproxyPath, frontend.Line),
+                new Position(haproxyPath, frontend.LineNumber),
                 $"{frontend.Name} remains a frontend, without pooling: {reason}"
             );
         }
@@ -93,8 +95,8 @@ public sealed class MergedImport
         return from section in reader.Entries.GroupBy(entry => entry.Section)
             where Sections.IsFrontend(section.Key)
             let name = Sections.FrontendName(section.Key)
-            let line = sections.First("frontend", name) ?? sections.First("listen", name)
-            select new ImportedFrontend(section.Key, line?.LineNumber ?? 0, [.. section]);
+            let haproxySection = sections.Find("frontend", name) ?? sections.Find("listen", name)
+            select new ImportedFrontend(section.Key, haproxySection?.LineNumber ?? 0, [.. section]);
     }
 
     /// <summary>
@@ -103,23 +105,25 @@ public sealed class MergedImport
     /// </summary>
     private string? GetKeepReason(ImportedFrontend frontend)
     {
-        var type = _config.Pooler.AuthType;
-        var hasOpenRule =
-            type == AuthType.Hba && frontend.Binds.Any(bind => _config.Hba.AllowsPasswordless(bind.IsUnix));
-        // PgBouncer has seen HAProxy's address. With the clients' own addresses, other rules may match.
+        var authType = _config.Pooler.AuthType;
+        var hasPasswordlessRule =
+            authType == AuthType.Hba && frontend.Binds.Any(bind => _config.Hba.AllowsPasswordless(bind.IsUnix));
+        // PgBouncer saw only HAProxy's address. With the clients' own addresses, other rules may match.
         if (_poolerFrontends.Contains(frontend))
-            return hasOpenRule ? "a rule in auth_hba_file could let its clients in without a password" : null;
-        var routes = _frontends.FindAll(other => other.Servers.SequenceEqual(frontend.Servers));
-        var entries = _config.Entries.Where(entry => routes.Exists(route => TargetsFrontend(entry, route))).ToList();
+            return hasPasswordlessRule ? "a rule in auth_hba_file could let its clients in without a password" : null;
+        var siblingFrontends = _frontends.FindAll(other => other.Servers.SequenceEqual(frontend.Servers));
+        var entries = _config
+            .Entries.Where(entry => siblingFrontends.Exists(route => TargetsFrontend(entry, route)))
+            .ToList();
         if (entries.Count == 0)
             return null;
         const string prefix = "the database currently authenticates its clients, and";
-        if (type is AuthType.Trust or AuthType.Any)
+        if (authType is AuthType.Trust or AuthType.Any)
             return $"{prefix} this auth_type would let them in without a password";
-        if (hasOpenRule)
+        if (hasPasswordlessRule)
             return $"{prefix} a rule in auth_hba_file could let them in without a password";
-        return entries.Find(entry => entry.User is not null) is { } forced
-            ? $"{prefix} the entry {forced.Name} would give them the privileges of user {forced.User}"
+        return entries.Find(entry => entry.User is not null) is { } forcedUserEntry
+            ? $"{prefix} the entry {forcedUserEntry.Name} would give them the privileges of user {forcedUserEntry.User}"
             : null;
     }
 
@@ -130,18 +134,21 @@ public sealed class MergedImport
         reader.ReadFile(file);
         var entriesByPosition = reader.Entries.DistinctBy(entry => entry.At).ToDictionary(entry => entry.At);
         var lines = text.Split('\n');
-        StringBuilder extra = new();
+        StringBuilder appendedText = new();
         foreach (var entry in _config.Entries)
         {
             if (
-                Replace(new ImportedEntry(entry.Name, entry, entriesByPosition[entry.At].Value))
+                RewriteEntry(new ImportedEntry(entry.Name, entry, entriesByPosition[entry.At].Value))
                 is not { Count: > 0 } entries
             )
                 continue;
             if (entry.At.File == file)
                 lines[entry.At.Line - 1] = string.Join('\n', entries);
             else
-                extra.Append(extra.Length == 0 ? "\n[databases]\n" : "").AppendJoin('\n', entries).Append('\n');
+                appendedText
+                    .Append(appendedText.Length == 0 ? "\n[databases]\n" : "")
+                    .AppendJoin('\n', entries)
+                    .Append('\n');
         }
 
         if (_replacedFrontends.Count + _keptFrontends.Count == 0)
@@ -152,22 +159,22 @@ public sealed class MergedImport
             );
         foreach (var frontend in _frontends.Where(frontend => !_replacedFrontends.Contains(frontend)))
         {
-            extra.Append($"\n[{frontend.Section}]\n");
+            appendedText.Append($"\n[{frontend.SectionName}]\n");
             foreach (var entry in frontend.Entries)
-                extra.Append($"{entry.Name} = {entry.Value}\n");
+                appendedText.Append($"{entry.Name} = {entry.Value}\n");
         }
 
         foreach (var advice in _advice)
             _problems.Note(new Position(_haproxyPath, 0), advice);
-        AddNodes(extra);
-        return $"{string.Join('\n', lines).TrimEnd()}\n{extra}";
+        AppendClusterHint(appendedText);
+        return $"{string.Join('\n', lines).TrimEnd()}\n{appendedText}";
     }
 
     /// <summary>
     /// The entry with its new hosts and addresses, followed by entries for the other roles of the same hosts. Empty if
     /// HAProxy has nothing to do with it.
     /// </summary>
-    private List<ImportedEntry> Replace(ImportedEntry entry)
+    private List<ImportedEntry> RewriteEntry(ImportedEntry entry)
     {
         var upstream = _frontends.Find(frontend => TargetsFrontend(entry.Config, frontend));
         var routes = upstream is null
@@ -175,11 +182,11 @@ public sealed class MergedImport
             : _frontends.FindAll(frontend => frontend.Servers.SequenceEqual(upstream.Servers));
         if (routes.Count == 0)
             return [];
-        var first = upstream ?? routes.Find(route => route.Role != SessionAttrs.Standby) ?? routes[0];
-        if (upstream is null && !entry.Config.Targets.All(target => IsOnPoolerHost(target, first)))
+        var mainFrontend = upstream ?? routes.Find(route => route.Role != SessionAttrs.Standby) ?? routes[0];
+        if (upstream is null && !entry.Config.Targets.All(target => IsOnPoolerHost(target, mainFrontend)))
         {
             // All PgBouncer instances lead to the same hosts, whichever one HAProxy chose.
-            AddListenAddresses(entry, routes, isFirst: true);
+            AddListenAddresses(entry, routes, isOriginalEntry: true);
             return [entry];
         }
 
@@ -192,23 +199,23 @@ public sealed class MergedImport
             );
         List<ImportedEntry> entries = [];
         foreach (
-            var equivalent in routes
+            var frontendGroup in routes
                 .GroupBy(route => routes.Find(route.IsEquivalentTo)!)
-                .OrderBy(equivalent => !equivalent.Contains(first))
+                .OrderBy(frontendGroup => !frontendGroup.Contains(mainFrontend))
         )
         {
-            var isFirst = equivalent.Contains(first);
+            var isOriginalEntry = frontendGroup.Contains(mainFrontend);
             if (
-                !isFirst
+                !isOriginalEntry
                 && (
-                    equivalent.All(_keptFrontends.Contains)
-                    || equivalent.Any(route => HasOtherEntry(entry.Config, route))
+                    frontendGroup.All(_keptFrontends.Contains)
+                    || frontendGroup.Any(route => HasOtherEntry(entry.Config, route))
                 )
             )
                 continue;
-            var routeEntry = isFirst ? entry : entry.CopyAs(CreateName(entry.Name, equivalent.Key));
-            SetHosts(routeEntry, equivalent.Key, upstream is null ? entry.Config.Ports[0] : null);
-            AddListenAddresses(routeEntry, [.. equivalent], isFirst);
+            var routeEntry = isOriginalEntry ? entry : entry.CopyAs(CreateEntryName(entry.Name, frontendGroup.Key));
+            SetHosts(routeEntry, frontendGroup.Key, upstream is null ? entry.Config.Ports[0] : null);
+            AddListenAddresses(routeEntry, [.. frontendGroup], isOriginalEntry);
             entries.Add(routeEntry);
         }
 
@@ -227,20 +234,24 @@ public sealed class MergedImport
         entry.Set("port", ports.Distinct().Count() == 1 ? $"{ports[0]}" : string.Join(',', ports));
         if (frontend.Role is { } role)
             entry.Set("target_session_attrs", ValueKinds.SessionAttrs.Format(role));
-        // A check of the PgBouncer's own port asks the database instead.
+        // A check of PgBouncer's port becomes a check of the database's port.
         var poolerSuffix = $"://:{_config.Pooler.ListenPort}";
-        foreach (var (key, value) in frontend.Keys)
+        foreach (var (key, value) in frontend.DatabaseOptions)
         {
             var usesPoolerPort = port is not null && value.EndsWith(poolerSuffix, StringComparison.Ordinal);
             entry.Set(key, usesPoolerPort ? value[..^poolerSuffix.Length] : value);
         }
 
-        foreach (var (what, reason) in frontend.Ignored)
-            _notes.ReportIgnored(frontend.Line, what, reason);
+        foreach (var (option, reason) in frontend.IgnoredOptions)
+            _notes.ReportIgnored(frontend.LineNumber, option, reason);
     }
 
     /// <summary>Adds the frontends' addresses to an entry.</summary>
-    private void AddListenAddresses(ImportedEntry entry, IReadOnlyList<ImportedFrontend> frontends, bool isFirst)
+    private void AddListenAddresses(
+        ImportedEntry entry,
+        IReadOnlyList<ImportedFrontend> frontends,
+        bool isOriginalEntry
+    )
     {
         List<BindAddress> binds = [];
         foreach (var frontend in frontends.Except(_keptFrontends))
@@ -250,9 +261,9 @@ public sealed class MergedImport
             {
                 if (bind.IsUnix || bind.Port != _config.Pooler.ListenPort)
                     binds.Add(bind);
-                else if (!isFirst)
+                else if (!isOriginalEntry)
                     _notes.ReportIgnored(
-                        frontend.Line,
+                        frontend.LineNumber,
                         $"bind {bind}",
                         "it conflicts with listen_port; change one of them"
                     );
@@ -263,15 +274,15 @@ public sealed class MergedImport
             entry.Set("listen", string.Join(',', binds));
     }
 
-    private string CreateName(string name, ImportedFrontend frontend)
+    private string CreateEntryName(string name, ImportedFrontend frontend)
     {
-        var role = frontend.Role switch
+        var roleSuffix = frontend.Role switch
         {
             SessionAttrs.Standby => "_ro",
             SessionAttrs.ReadWrite => "_rw",
             _ => "",
         };
-        var newName = name + (_entryNames.Contains(name + role) ? $"_{frontend.Name}" : role);
+        var newName = name + (_entryNames.Contains(name + roleSuffix) ? $"_{frontend.Name}" : roleSuffix);
         while (!_entryNames.Add(newName))
             newName += "_";
         if (_config.Pooler.AuthType == AuthType.Hba)
@@ -282,8 +293,8 @@ public sealed class MergedImport
         return newName;
     }
 
-    /// <summary>Names the hosts that have run PgBouncer, in the form of a section that may be added.</summary>
-    private void AddNodes(StringBuilder output)
+    /// <summary>Appends a commented-out [cluster] section with the hosts that ran PgBouncer.</summary>
+    private void AppendClusterHint(StringBuilder output)
     {
         var servers = _poolerFrontends
             .SelectMany(frontend => frontend.Entries)
@@ -320,11 +331,15 @@ public sealed class MergedImport
             return target.IsUnix && target.SocketPath == bind.Host;
         if (bind.Port != target.Port)
             return false;
-        var isAny = bind.Host is "*" or "0.0.0.0" or "::";
+        var isWildcardBind = bind.Host is "*" or "0.0.0.0" or "::";
         return IsLocal(target.Host)
-            ? isAny || IsLocal(bind.Host)
+            ? isWildcardBind || IsLocal(bind.Host)
             : bind.Host == target.Host
-                || (isAny && !TargetsPoolers(frontend) && frontend.Servers.All(server => server.Host != target.Host));
+                || (
+                    isWildcardBind
+                    && !TargetsPoolers(frontend)
+                    && frontend.Servers.All(server => server.Host != target.Host)
+                );
     }
 
     /// <summary>The database is on the host of the PgBouncer itself.</summary>

@@ -28,13 +28,13 @@ internal sealed class HbaAddress(byte[]? network, byte[] mask)
     internal static HbaAddress? Read(HbaTokens tokens, out string error)
     {
         error = "missing address";
-        if (!tokens.TryReadWord(out var word, out var quoted))
+        if (!tokens.TryReadWord(out var word, out var isQuoted))
             return null;
-        if (!quoted && word == "all")
+        if (!isQuoted && word == "all")
             return All;
-        if (!quoted && word == "samehost")
+        if (!isQuoted && word == "samehost")
             return SameHost;
-        if (!quoted && word == "samenet")
+        if (!isQuoted && word == "samenet")
             return SameNetwork;
         error = $"\"{word}\" is not an IP address or CIDR range; host names are not supported";
         var slash = word.IndexOf('/', StringComparison.Ordinal);
@@ -43,13 +43,13 @@ internal sealed class HbaAddress(byte[]? network, byte[] mask)
         var bytes = address.GetAddressBytes();
         if (slash >= 0)
         {
-            var suffix = word[(slash + 1)..];
+            var prefixText = word[(slash + 1)..];
             if (
-                !int.TryParse(suffix, NumberStyles.None, CultureInfo.InvariantCulture, out var bits)
-                || bits > bytes.Length * 8
+                !int.TryParse(prefixText, NumberStyles.None, CultureInfo.InvariantCulture, out var prefixLength)
+                || prefixLength > bytes.Length * 8
             )
                 return null;
-            return FromPrefix(address, bits);
+            return FromPrefix(address, prefixLength);
         }
 
         error = $"{word} requires a CIDR prefix length or a netmask";
@@ -82,11 +82,11 @@ internal sealed class HbaAddress(byte[]? network, byte[] mask)
         return true;
     }
 
-    internal static HbaAddress FromPrefix(IPAddress address, int bits)
+    internal static HbaAddress FromPrefix(IPAddress address, int prefixLength)
     {
         var mask = new byte[address.GetAddressBytes().Length];
         for (var i = 0; i < mask.Length; i++)
-            mask[i] = (byte)(0xFF00 >> Math.Clamp(bits - (8 * i), 0, 8));
+            mask[i] = (byte)(0xFF00 >> Math.Clamp(prefixLength - (8 * i), 0, 8));
         return FromMask(address.GetAddressBytes(), mask);
     }
 

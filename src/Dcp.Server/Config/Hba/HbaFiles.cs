@@ -20,19 +20,22 @@ internal static class HbaFiles
             return HbaRules.Empty;
         }
 
-        List<string> files = [];
-        var maps = IdentMaps.Empty;
-        if (settings.AuthIdentFile is { Length: > 0 } identFile && ReadText("auth_ident_file", identFile) is { } ident)
-            maps = IdentMaps.Parse(ident, identFile, problems);
+        List<string> loadedPaths = [];
+        var identMaps = IdentMaps.Empty;
+        if (
+            settings.AuthIdentFile is { Length: > 0 } identFile
+            && ReadText("auth_ident_file", identFile) is { } identText
+        )
+            identMaps = IdentMaps.Parse(identText, identFile, problems);
         if (ReadText("auth_hba_file", file) is not { } text)
             return null;
-        var rules = HbaRules.Parse(text, file, maps, ReadReferencedFile, problems, ListFolder);
-        rules.Files = files;
+        var rules = HbaRules.Parse(text, file, identMaps, ReadReferencedFile, problems, ListFolder);
+        rules.Files = loadedPaths;
         return rules;
 
         string? ReadText(string setting, string path)
         {
-            files.Add(path);
+            loadedPaths.Add(path);
             HashSet<int> invalidLines = [];
             var content = TextFile.Read(path, TextFile.MaxConfigSize, out _, out var error, invalidLines);
             if (content is null)
@@ -49,14 +52,14 @@ internal static class HbaFiles
 
         string? ReadReferencedFile(string name)
         {
-            files.Add(GetPath(name));
+            loadedPaths.Add(GetPath(name));
             return TextFile.Read(GetPath(name), TextFile.MaxConfigSize, out _, out _);
         }
 
         // The files that PostgreSQL would read, in its order.
         IReadOnlyList<string>? ListFolder(string name)
         {
-            files.Add(GetPath(name));
+            loadedPaths.Add(GetPath(name));
             try
             {
                 return

@@ -6,14 +6,14 @@ internal static class HbaLine
     /// <summary>Null if the line is not a valid rule; <paramref name="error"/> then has the reason.</summary>
     internal static HbaRule? Read(
         HbaTokens tokens,
-        int line,
+        int lineNumber,
         IdentMaps maps,
         Func<string, string?> readFile,
         out string error
     )
     {
         tokens.TryReadWord(out var type, out _);
-        if (ParseConnection(type) is not { } connection)
+        if (ParseConnectionType(type) is not { } connectionType)
         {
             error = $"invalid connection type \"{type}\"; expected local, host, hostssl or hostnossl";
             return null;
@@ -23,33 +23,33 @@ internal static class HbaLine
             return null;
         if (HbaNames.Read(tokens, isDatabaseList: false, readFile, out error) is not { } users)
             return null;
-        var addresses = connection == HbaConnectionType.Local ? HbaAddress.All : HbaAddress.Read(tokens, out error);
+        var addresses = connectionType == HbaConnectionType.Local ? HbaAddress.All : HbaAddress.Read(tokens, out error);
         if (addresses is null)
             return null;
-        tokens.TryReadWord(out var word, out _);
-        if (ParseMethod(word) is not { } method)
+        tokens.TryReadWord(out var methodName, out _);
+        if (ParseMethod(methodName) is not { } method)
         {
-            error = word switch
+            error = methodName switch
             {
                 "" => "missing authentication method",
                 "oauth" or "ident" or "radius" or "sspi" or "bsd" =>
-                    $"dcp does not support the authentication method \"{word}\"",
-                _ => $"invalid authentication method \"{word}\"",
+                    $"dcp does not support the authentication method \"{methodName}\"",
+                _ => $"invalid authentication method \"{methodName}\"",
             };
             return null;
         }
 
-        error = ValidateMethod(method, connection);
+        error = ValidateMethod(method, connectionType);
         if (error.Length > 0)
             return null;
         if (method == HbaMethod.Ldap)
-            return new HbaRule(line, connection, databases, users, addresses, method, null, tokens.Rest);
+            return new HbaRule(lineNumber, connectionType, databases, users, addresses, method, null, tokens.Rest);
         return TryReadOptions(tokens, method, maps, out var map, out var realm, out error)
-            ? new HbaRule(line, connection, databases, users, addresses, method, map, "") { Realm = realm }
+            ? new HbaRule(lineNumber, connectionType, databases, users, addresses, method, map, "") { Realm = realm }
             : null;
     }
 
-    private static HbaConnectionType? ParseConnection(string type) =>
+    private static HbaConnectionType? ParseConnectionType(string type) =>
         type switch
         {
             "local" => HbaConnectionType.Local,
@@ -75,14 +75,14 @@ internal static class HbaLine
             _ => null,
         };
 
-    private static string ValidateMethod(HbaMethod method, HbaConnectionType connection) =>
+    private static string ValidateMethod(HbaMethod method, HbaConnectionType connectionType) =>
         method switch
         {
-            HbaMethod.Peer when connection != HbaConnectionType.Local =>
+            HbaMethod.Peer when connectionType != HbaConnectionType.Local =>
                 "peer authentication is only supported on local sockets",
-            HbaMethod.Cert when connection is HbaConnectionType.Local or HbaConnectionType.HostNoSsl =>
+            HbaMethod.Cert when connectionType is HbaConnectionType.Local or HbaConnectionType.HostNoSsl =>
                 "cert authentication requires a TLS connection",
-            HbaMethod.Gss when connection == HbaConnectionType.Local =>
+            HbaMethod.Gss when connectionType == HbaConnectionType.Local =>
                 "gss authentication is not supported on local sockets",
             _ => "",
         };
@@ -105,8 +105,8 @@ internal static class HbaLine
         error = "";
         while (tokens.TryReadWord(out var option, out _))
         {
-            var equals = option.IndexOf('=', StringComparison.Ordinal);
-            var (name, value) = equals < 0 ? (option, "") : (option[..equals], option[(equals + 1)..]);
+            var equalsIndex = option.IndexOf('=', StringComparison.Ordinal);
+            var (name, value) = equalsIndex < 0 ? (option, "") : (option[..equalsIndex], option[(equalsIndex + 1)..]);
             switch (name, method)
             {
                 case ("map", HbaMethod.Peer or HbaMethod.Cert or HbaMethod.Gss):

@@ -26,13 +26,13 @@ internal sealed class HbaNames
         HbaNames names = new();
         do
         {
-            if (!tokens.TryReadWord(out var word, out var quoted))
+            if (!tokens.TryReadWord(out var word, out var isQuoted))
             {
                 error = isDatabaseList ? "missing database" : "missing user";
                 return null;
             }
 
-            error = names.Add(word, quoted, isDatabaseList, readFile);
+            error = names.Add(word, isQuoted, isDatabaseList, readFile);
             if (error.Length > 0)
                 return null;
         } while (tokens.SkipComma());
@@ -62,7 +62,7 @@ internal sealed class HbaNames
         return false;
     }
 
-    private string Add(string word, bool quoted, bool isDatabaseList, Func<string, string?> readFile)
+    private string Add(string word, bool isQuoted, bool isDatabaseList, Func<string, string?> readFile)
     {
         if (NamePattern.IsPattern(word))
         {
@@ -70,7 +70,7 @@ internal sealed class HbaNames
                 return error;
             _patterns.Add(pattern);
         }
-        else if (quoted)
+        else if (isQuoted)
             _names.Add(word);
         else if (word == "all")
             _matchesAll = true;
@@ -96,9 +96,9 @@ internal sealed class HbaNames
             HbaTokens tokens = new(line);
             while (!tokens.AtEnd)
             {
-                if (!tokens.TryReadWord(out var word, out var quoted))
+                if (!tokens.TryReadWord(out var word, out var isQuoted))
                     tokens.SkipComma();
-                else if (AddFromFile(word, quoted) is { Length: > 0 } error)
+                else if (AddFromFile(word, isQuoted) is { Length: > 0 } error)
                     return $"file {file}: {error}";
             }
         }
@@ -107,11 +107,11 @@ internal sealed class HbaNames
     }
 
     /// <summary>Adds a word from a file of names, where <c>all</c> is the only keyword.</summary>
-    private string AddFromFile(string word, bool quoted)
+    private string AddFromFile(string word, bool isQuoted)
     {
         if (NamePattern.IsPattern(word))
-            return Add(word, quoted, isDatabaseList: false, _ => null);
-        if (!quoted && word == "all")
+            return Add(word, isQuoted, isDatabaseList: false, _ => null);
+        if (!isQuoted && word == "all")
             _matchesAll = true;
         else
             _names.Add(word);

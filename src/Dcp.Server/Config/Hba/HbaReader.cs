@@ -19,15 +19,15 @@ internal sealed class HbaReader(
     /// <param name="folder">The file's directory, relative to that of auth_hba_file.</param>
     internal bool Read(string text, string file, string folder, int depth)
     {
-        var number = 0;
+        var lineNumber = 0;
         foreach (var line in text.Split('\n'))
         {
-            Position at = new(file, ++number);
+            Position at = new(file, ++lineNumber);
             HbaTokens tokens = new(line);
             if (tokens.AtEnd)
                 continue;
-            new HbaTokens(line).TryReadWord(out var first, out _);
-            switch (first)
+            new HbaTokens(line).TryReadWord(out var firstWord, out _);
+            switch (firstWord)
             {
                 case "include" or "include_if_exists" or "include_dir":
                     if (!Include(tokens, at, folder, depth))
@@ -61,29 +61,29 @@ internal sealed class HbaReader(
 
     private bool Include(HbaTokens tokens, Position at, string folder, int depth)
     {
-        tokens.TryReadWord(out var word, out _);
+        tokens.TryReadWord(out var directive, out _);
         tokens.TryReadWord(out var name, out _);
         var path = Path.Combine(folder, name);
         var files =
             name.Length == 0 ? null
-            : word == "include_dir" ? listFolder(path)
+            : directive == "include_dir" ? listFolder(path)
             : (IReadOnlyList<string>)[path];
         if (files is null || depth >= MaxIncludeDepth)
             return Fail(
                 at,
-                $"{word} {name}",
+                $"{directive} {name}",
                 depth >= MaxIncludeDepth ? "circular or too deeply nested includes" : "cannot be read"
             );
-        foreach (var included in files)
+        foreach (var includedFile in files)
         {
-            if (readFile(included) is { } text)
+            if (readFile(includedFile) is { } text)
             {
-                if (!Read(text, included, Path.GetDirectoryName(included) ?? "", depth + 1))
+                if (!Read(text, includedFile, Path.GetDirectoryName(includedFile) ?? "", depth + 1))
                     return false;
             }
-            else if (word != "include_if_exists")
+            else if (directive != "include_if_exists")
             {
-                return Fail(at, $"{word} {name}", $"{included} cannot be read");
+                return Fail(at, $"{directive} {name}", $"{includedFile} cannot be read");
             }
         }
 

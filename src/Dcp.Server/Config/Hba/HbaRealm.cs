@@ -12,11 +12,11 @@ internal sealed record HbaRealm(bool IncludesRealm, string? RequiredRealm)
     /// </summary>
     internal string? GetRejectionReason(string principal, string user, IdentMap? map)
     {
-        var at = principal.IndexOf('@', StringComparison.Ordinal);
-        var realm = at < 0 ? "" : principal[(at + 1)..];
+        var atSignIndex = principal.IndexOf('@', StringComparison.Ordinal);
+        var realm = atSignIndex < 0 ? "" : principal[(atSignIndex + 1)..];
         if (RequiredRealm is not null && realm != RequiredRealm)
             return $"gss: {principal} is not in the realm {RequiredRealm} (krb_realm)";
-        var name = at < 0 || IncludesRealm ? principal : principal[..at];
+        var name = atSignIndex < 0 || IncludesRealm ? principal : principal[..atSignIndex];
         if (map is not null)
             return map.Allows([name], user) ? null : $"gss: the map does not allow {name} to log in as {user}";
         return name == user ? null : $"gss: {name} cannot log in as {user}: the names differ, and the rule has no map";

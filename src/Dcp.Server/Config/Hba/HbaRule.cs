@@ -4,7 +4,7 @@ namespace Dcp.Server.Config.Hba;
 /// <param name="LdapOptions">The text after the method, unchanged; for ldap.</param>
 internal sealed record HbaRule(
     int Line,
-    HbaConnectionType Connection,
+    HbaConnectionType ConnectionType,
     HbaNames Databases,
     HbaNames Users,
     HbaAddress Addresses,
@@ -19,9 +19,9 @@ internal sealed record HbaRule(
     internal bool Matches(in HbaClient client)
     {
         var matchesType = client.Address is null
-            ? Connection == HbaConnectionType.Local
-            : Connection == HbaConnectionType.Host
-                || Connection == (client.UsesTls ? HbaConnectionType.HostSsl : HbaConnectionType.HostNoSsl);
+            ? ConnectionType == HbaConnectionType.Local
+            : ConnectionType == HbaConnectionType.Host
+                || ConnectionType == (client.UsesTls ? HbaConnectionType.HostSsl : HbaConnectionType.HostNoSsl);
         return matchesType
             && (client.Address is null || Addresses.Contains(client.Address))
             && Databases.MatchesDatabase(client)

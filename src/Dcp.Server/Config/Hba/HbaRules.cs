@@ -23,7 +23,8 @@ public sealed class HbaRules
     /// <summary>Some rule lets clients in without a secret: at a Unix socket, or else over TCP.</summary>
     internal bool AllowsPasswordless(bool isUnix) =>
         _rules.Exists(rule =>
-            rule.Method is HbaMethod.Trust or HbaMethod.Peer && (rule.Connection == HbaConnectionType.Local) == isUnix
+            rule.Method is HbaMethod.Trust or HbaMethod.Peer
+            && (rule.ConnectionType == HbaConnectionType.Local) == isUnix
         );
 
     /// <summary>The files and directories that were read.</summary>

@@ -29,14 +29,14 @@ internal sealed class HbaTokens(string line)
     internal string Rest => line[_position..].Trim();
 
     /// <summary>The next word; false at the end and at a comma.</summary>
-    internal bool TryReadWord(out string word, out bool quoted)
+    internal bool TryReadWord(out string word, out bool isQuoted)
     {
         word = "";
-        quoted = false;
+        isQuoted = false;
         if (AtEnd || line[_position] == ',')
             return false;
         _word.Clear();
-        quoted = line[_position] == '"';
+        isQuoted = line[_position] == '"';
         var inQuotes = false;
         for (; _position < line.Length; _position++)
         {

@@ -9,13 +9,13 @@ public sealed class IdentMap
     private readonly List<IdentPair> _pairs = [];
 
     /// <summary>A client with these names may log in as this user.</summary>
-    public bool Allows(IReadOnlyCollection<string> names, string user)
+    public bool Allows(IReadOnlyCollection<string> systemNames, string user)
     {
         foreach (var pair in _pairs)
         {
-            foreach (var name in names)
+            foreach (var systemName in systemNames)
             {
-                if (pair.Allows(name, user))
+                if (pair.Allows(systemName, user))
                     return true;
             }
         }

@@ -18,24 +18,24 @@ public sealed class IdentMaps
     public static IdentMaps Parse(string text, string file, ProblemList problems)
     {
         IdentMaps maps = new();
-        var number = 0;
+        var lineNumber = 0;
         foreach (var line in text.Split('\n'))
         {
-            Position at = new(file, ++number);
+            Position at = new(file, ++lineNumber);
             HbaTokens tokens = new(line);
             if (tokens.AtEnd)
                 continue;
             var error = "expected exactly three fields: map name, system user and database user";
             if (
-                tokens.TryReadWord(out var name, out _)
+                tokens.TryReadWord(out var mapName, out _)
                 && tokens.TryReadWord(out var systemName, out _)
-                && tokens.TryReadWord(out var user, out var quoted)
+                && tokens.TryReadWord(out var user, out var isUserQuoted)
                 && tokens.AtEnd
                 && !tokens.HasUnclosedQuote
             )
             {
-                if (IdentPair.Read(systemName, user, quoted, out error) is { } pair)
-                    maps.GetOrAdd(name).Add(pair);
+                if (IdentPair.Read(systemName, user, isUserQuoted, out error) is { } pair)
+                    maps.GetOrAdd(mapName).Add(pair);
             }
 
             if (error.Length > 0)

@@ -11,7 +11,7 @@ internal sealed class IdentPair(string systemName, NamePattern? systemPattern, s
     private const string GroupReference = @"\1";
 
     /// <summary>Null if the line is invalid and ignored; <paramref name="error"/> then has the reason.</summary>
-    internal static IdentPair? Read(string systemName, string user, bool quoted, out string error)
+    internal static IdentPair? Read(string systemName, string user, bool isUserQuoted, out string error)
     {
         NamePattern? systemPattern = null,
             userPattern = null;
@@ -20,13 +20,13 @@ internal sealed class IdentPair(string systemName, NamePattern? systemPattern, s
             return null;
         if (NamePattern.IsPattern(user) && (userPattern = NamePattern.Read(user, out error)) is null)
             return null;
-        if (user.StartsWith('+') && !quoted)
+        if (user.StartsWith('+') && !isUserQuoted)
         {
             error = $"{user}: matching by role membership is not supported";
             return null;
         }
 
-        return new IdentPair(systemName, systemPattern, user == "all" && !quoted ? null : user, userPattern);
+        return new IdentPair(systemName, systemPattern, user == "all" && !isUserQuoted ? null : user, userPattern);
     }
 
     /// <summary>A client with this name may log in as this user.</summary>
@@ -34,16 +34,16 @@ internal sealed class IdentPair(string systemName, NamePattern? systemPattern, s
     {
         if (systemPattern is null)
             return name == systemName && MatchesUser(requestedUser, "");
-        return systemPattern.GetFirstGroup(name) is { } group && MatchesUser(requestedUser, group);
+        return systemPattern.GetFirstGroup(name) is { } capturedText && MatchesUser(requestedUser, capturedText);
     }
 
-    private bool MatchesUser(string requestedUser, string group)
+    private bool MatchesUser(string requestedUser, string capturedText)
     {
         if (userPattern is not null)
             return userPattern.Matches(requestedUser);
         if (user is null)
             return true;
         return requestedUser
-            == (systemPattern is null ? user : user.Replace(GroupReference, group, StringComparison.Ordinal));
+            == (systemPattern is null ? user : user.Replace(GroupReference, capturedText, StringComparison.Ordinal));
     }
 }

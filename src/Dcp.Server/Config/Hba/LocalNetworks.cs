@@ -20,23 +20,27 @@ internal sealed class LocalNetworks(TimeProvider clock)
     {
         if (address.IsIPv4MappedToIPv6)
             address = address.MapToIPv4();
-        foreach (var (local, bits) in Read())
+        foreach (var (local, prefixLength) in GetAddresses())
         {
-            if (wholeNetworks ? HbaAddress.FromPrefix(local, bits).Contains(address) : IsSameAddress(local, address))
+            if (
+                wholeNetworks
+                    ? HbaAddress.FromPrefix(local, prefixLength).Contains(address)
+                    : IsSameAddress(local, address)
+            )
                 return true;
         }
 
         return false;
     }
 
-    private List<(IPAddress Address, int Bits)> Read()
+    private List<(IPAddress Address, int Bits)> GetAddresses()
     {
-        if (Volatile.Read(ref _cache) is { } last && clock.GetElapsedTime(last.At) < s_cacheDuration)
-            return last.Addresses;
+        if (Volatile.Read(ref _cache) is { } cached && clock.GetElapsedTime(cached.Timestamp) < s_cacheDuration)
+            return cached.Addresses;
         List<(IPAddress, int)> addresses = [];
-        foreach (var network in NetworkInterface.GetAllNetworkInterfaces())
+        foreach (var networkInterface in NetworkInterface.GetAllNetworkInterfaces())
         {
-            foreach (var local in network.GetIPProperties().UnicastAddresses)
+            foreach (var local in networkInterface.GetIPProperties().UnicastAddresses)
                 addresses.Add((local.Address, local.PrefixLength));
         }
 
@@ -50,5 +54,5 @@ internal sealed class LocalNetworks(TimeProvider clock)
     private static bool IsSameAddress(IPAddress local, IPAddress other) =>
         local.GetAddressBytes().AsSpan().SequenceEqual(other.GetAddressBytes());
 
-    private sealed record CachedAddresses(long At, List<(IPAddress Address, int Bits)> Addresses);
+    private sealed record CachedAddresses(long Timestamp, List<(IPAddress Address, int Bits)> Addresses);
 }

@@ -4,7 +4,7 @@ namespace Dcp.Server.Config.Ini;
 internal static class FileOpener
 {
     private const int NonBlocking = 0x800;
-    private const int SetFlags = 4;
+    private const int SetFlagsCommand = 4;
 
     /// <summary>Null if nothing was written to a pipe within the limit.</summary>
     /// <exception cref="IOException">The file cannot be opened, as with <see cref="FileStream"/>.</exception>
@@ -26,7 +26,7 @@ internal static class FileOpener
             return null;
         }
 
-        _ = NativeFile.Control(descriptor, SetFlags, 0);
+        _ = NativeFile.Fcntl(descriptor, SetFlagsCommand, 0);
         return new FileStream(handle, FileAccess.Read, bufferSize: 0);
     }
 }

@@ -36,7 +36,7 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
     private string? _section;
     private bool _skipSection;
     private bool _hasReportedNoSection;
-    private HashSet<int> _invalidLines = [];
+    private HashSet<int> _invalidUtf8Lines = [];
     private long _bytesLeft = TextFile.MaxConfigSize;
 
     public IReadOnlyList<IniEntry> Entries => _entries;
@@ -54,15 +54,15 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
 
     public void ReadText(string text, string file)
     {
-        var number = 0;
+        var lineNumber = 0;
         ReadOnlySpan<char> span = text;
         foreach (var line in span.Split('\n'))
-            ReadLine(span[line].Trim(Blanks), new Position(file, ++number));
+            ReadLine(span[line].Trim(Blanks), new Position(file, ++lineNumber));
     }
 
     private void ReadFile(string path, Position? includedAt)
     {
-        var fullPath = FullPath(path);
+        var fullPath = GetFullPath(path);
         if (ValidateInclude(path, fullPath) is { } error)
         {
             problems.Error(includedAt ?? new Position(path, 0), error);
@@ -84,9 +84,9 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
         if (!_files.Contains(path))
             _files.Add(path);
         _includeStack.Push(fullPath);
-        (invalidLines, _invalidLines) = (_invalidLines, invalidLines);
+        (invalidLines, _invalidUtf8Lines) = (_invalidUtf8Lines, invalidLines);
         ReadText(text, path);
-        _invalidLines = invalidLines;
+        _invalidUtf8Lines = invalidLines;
         _includeStack.Pop();
     }
 
@@ -103,7 +103,7 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
             : null;
     }
 
-    private static string FullPath(string path)
+    private static string GetFullPath(string path)
     {
         try
         {
@@ -117,7 +117,7 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
 
     private void ReadLine(ReadOnlySpan<char> line, Position at)
     {
-        if (_invalidLines.Contains(at.Line))
+        if (_invalidUtf8Lines.Contains(at.Line))
         {
             // A faulty comment has no effect, and a faulty entry only affects its own clients. Anything else changes
             // the meaning of later lines.
@@ -200,10 +200,10 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
         name = "";
         if (line.IndexOf('=') < 0)
             return "expected name = value";
-        var quoted = line[0] == '"';
-        if (quoted && !QuotedText.TryRead(ref line, out name))
+        var isQuoted = line[0] == '"';
+        if (isQuoted && !QuotedText.TryRead(ref line, out name))
             return "the name has no closing double quote";
-        if (!quoted)
+        if (!isQuoted)
         {
             var end = line.IndexOfAnyExcept(NameChars);
             name = line[..end].ToString();
@@ -211,7 +211,12 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
         }
 
         line = line.TrimStart(Blanks);
-        if (allowTwoWords && !quoted && !line.IsEmpty && line.IndexOfAnyExcept(NameChars) is var secondWordEnd and > 0)
+        if (
+            allowTwoWords
+            && !isQuoted
+            && !line.IsEmpty
+            && line.IndexOfAnyExcept(NameChars) is var secondWordEnd and > 0
+        )
         {
             // A name of two words, such as "node ha1 = ...".
             name = $"{name} {line[..secondWordEnd]}";

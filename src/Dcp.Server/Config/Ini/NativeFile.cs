@@ -11,10 +11,10 @@ internal static partial class NativeFile
     internal const short Writable = 4;
 
     /// <summary>Waits for one of the events. False if the time is over; -1 is no limit.</summary>
-    internal static bool Wait(int descriptor, short events, int milliseconds)
+    internal static bool Wait(int descriptor, short events, int timeoutMs)
     {
         PollEntry entry = new(descriptor, events, ReturnedEvents: 0);
-        return Poll(ref entry, 1, milliseconds) != 0;
+        return Poll(ref entry, 1, timeoutMs) != 0;
     }
 
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
@@ -27,11 +27,11 @@ internal static partial class NativeFile
 
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     [LibraryImport("libc", EntryPoint = "fcntl")]
-    internal static partial int Control(int descriptor, int command, int value);
+    internal static partial int Fcntl(int descriptor, int command, int value);
 
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     [LibraryImport("libc", EntryPoint = "poll")]
-    private static partial int Poll(ref PollEntry entries, nuint count, int milliseconds);
+    private static partial int Poll(ref PollEntry entries, nuint count, int timeoutMs);
 
     /// <summary><c>struct pollfd</c>.</summary>
     private record struct PollEntry(int Descriptor, short Events, short ReturnedEvents);

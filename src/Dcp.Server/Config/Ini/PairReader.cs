@@ -67,11 +67,11 @@ internal static class PairReader
     {
         if (value is [.., ';'])
             return DescribeSeparator(';');
-        var equals = value.IndexOf('=');
-        if (equals < 0)
+        var equalsIndex = value.IndexOf('=');
+        if (equalsIndex < 0)
             return null;
-        var at = value.AsSpan(0, equals).LastIndexOfAnyExcept(s_keyChars);
-        return DescribeSeparator(at < 0 ? '=' : value[at]);
+        var separatorIndex = value.AsSpan(0, equalsIndex).LastIndexOfAnyExcept(s_keyChars);
+        return DescribeSeparator(separatorIndex < 0 ? '=' : value[separatorIndex]);
     }
 
     private static string DescribeSeparator(char separator) =>

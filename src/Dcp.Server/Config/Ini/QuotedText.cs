@@ -26,9 +26,9 @@ internal static class QuotedText
     {
         if (rest is ['\'', ..])
             return TryRead(ref rest, out value);
-        var blank = rest.IndexOfAny(" \t");
-        value = (blank < 0 ? rest : rest[..blank]).ToString();
-        rest = blank < 0 ? [] : rest[blank..];
+        var blankIndex = rest.IndexOfAny(" \t");
+        value = (blankIndex < 0 ? rest : rest[..blankIndex]).ToString();
+        rest = blankIndex < 0 ? [] : rest[blankIndex..];
         return true;
     }
 }

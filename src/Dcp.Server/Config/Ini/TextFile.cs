@@ -12,7 +12,7 @@ internal static class TextFile
     /// <summary>Longest auth_file, in bytes. Enough for more than 300,000 SCRAM secrets.</summary>
     public const int MaxUserListSize = 64 << 20;
 
-    /// <summary>The problem of a single line, not of the file.</summary>
+    /// <summary>The message for a single line with invalid UTF-8.</summary>
     public const string InvalidUtf8Message = "line ignored: invalid UTF-8";
 
     /// <summary>Time limit for the writer of a pipe.</summary>
@@ -28,14 +28,14 @@ internal static class TextFile
     /// null, such lines make the whole file invalid.</param>
     public static string? Read(
         string path,
-        int limit,
+        int maxBytes,
         out Position at,
         out string error,
         ICollection<int>? invalidLines = null
     )
     {
         at = new Position(path, 0);
-        var bytes = ReadBytes(path, limit, out error);
+        var bytes = ReadBytes(path, maxBytes, out error);
         if (bytes is null)
             return null;
         // Some spreadsheets still write the line ends of old Macs.
@@ -76,12 +76,12 @@ internal static class TextFile
         }
         catch (DecoderFallbackException) when (invalidLines is not null)
         {
-            var number = 0;
+            var lineNumber = 0;
             foreach (var line in bytes.Split((byte)'\n'))
             {
-                number++;
+                lineNumber++;
                 if (!Utf8.IsValid(bytes[line]))
-                    invalidLines.Add(number);
+                    invalidLines.Add(lineNumber);
             }
             return Encoding.UTF8.GetString(bytes);
         }
@@ -95,17 +95,17 @@ internal static class TextFile
 
     private static int GetLineNumber(ReadOnlySpan<byte> bytes, int index) => bytes[..index].Count((byte)'\n') + 1;
 
-    private static byte[]? ReadBytes(string path, int limit, out string error)
+    private static byte[]? ReadBytes(string path, int maxBytes, out string error)
     {
         error = "";
         try
         {
             if (Directory.Exists(path))
                 error = "is a directory, not a file";
-            else if (ReadAtMost(path, limit) is { } bytes)
+            else if (ReadAtMost(path, maxBytes) is { } bytes)
                 return bytes;
             else
-                error = $"larger than {limit >> 20} MB";
+                error = $"larger than {maxBytes >> 20} MB";
         }
         catch (UnauthorizedAccessException)
         {
@@ -123,20 +123,20 @@ internal static class TextFile
     }
 
     // Reads without asking for the length, because pipes and files in /proc have none.
-    private static byte[]? ReadAtMost(string path, int limit)
+    private static byte[]? ReadAtMost(string path, int maxBytes)
     {
         using var stream = FileOpener.Open(path, s_pipeTimeout)
             ?? throw new IOException("no process is writing to this pipe");
-        if (stream.CanSeek && stream.Length > limit)
+        if (stream.CanSeek && stream.Length > maxBytes)
             return null;
         using MemoryStream content = new();
         var block = new byte[64 << 10];
-        int read;
-        while ((read = stream.Read(block)) > 0)
+        int bytesRead;
+        while ((bytesRead = stream.Read(block)) > 0)
         {
-            if (content.Length + read > limit)
+            if (content.Length + bytesRead > maxBytes)
                 return null;
-            content.Write(block, 0, read);
+            content.Write(block, 0, bytesRead);
         }
         return content.ToArray();
     }

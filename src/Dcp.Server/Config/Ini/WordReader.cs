@@ -27,7 +27,7 @@ internal static class WordReader
             }
 
             var value = "";
-            if (rest is ['=', ..] && !ReadValue(ref rest, out value))
+            if (rest is ['=', ..] && !TryReadValue(ref rest, out value))
             {
                 error = $"the value of {key} is missing or has no closing single quote";
                 return null;
@@ -40,7 +40,7 @@ internal static class WordReader
         return words;
     }
 
-    private static bool ReadValue(ref ReadOnlySpan<char> rest, out string value)
+    private static bool TryReadValue(ref ReadOnlySpan<char> rest, out string value)
     {
         rest = rest[1..];
         return QuotedText.TryReadValue(ref rest, out value) && value.Length > 0;

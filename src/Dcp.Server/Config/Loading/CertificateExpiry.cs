@@ -9,14 +9,14 @@ internal static class CertificateExpiry
     /// <summary>The earliest expiry in each certificate file, which may hold a chain.</summary>
     internal static IReadOnlyList<(string File, DateTimeOffset NotAfter)> Read(DcpConfig config) =>
         [
-            .. from file in ConfigFiles.ExpandUsers(ConfigFiles.Certificates(config))
-            let notAfter = Find(Ini.TextFile.Read(file, Ini.TextFile.MaxConfigSize, out _, out _))
+            .. from file in ConfigFiles.ExpandPerUserFiles(ConfigFiles.Certificates(config))
+            let notAfter = FindEarliestExpiry(Ini.TextFile.Read(file, Ini.TextFile.MaxConfigSize, out _, out _))
             where notAfter is not null
             select (file, notAfter.Value),
         ];
 
     /// <summary>Null if the text has no valid certificate in PEM format.</summary>
-    internal static DateTimeOffset? Find(string? pem)
+    internal static DateTimeOffset? FindEarliestExpiry(string? pem)
     {
         X509Certificate2Collection chain = [];
         try

@@ -12,7 +12,7 @@ internal sealed class ConfigDraft
     private const string NodePrefix = "node ";
 
     /// <summary>Stands in place of the address of a removed node.</summary>
-    private const string RemovedNode = "none";
+    private const string RemovedNodeAddress = "none";
 
     private readonly string _file;
     private readonly Dictionary<string, Position> _settingPositions = new(StringComparer.Ordinal);
@@ -38,10 +38,10 @@ internal sealed class ConfigDraft
     /// <summary>The settings that were written, with the position of the last one.</summary>
     public IReadOnlyDictionary<string, Position> SettingPositions => _settingPositions;
 
-    public Position WholeFile => new(_file, 0);
+    public Position FilePosition => new(_file, 0);
 
     /// <summary>The position of a setting, or of the file as a whole.</summary>
-    public Position GetPosition(string setting) => _settingPositions.GetValueOrDefault(setting, WholeFile);
+    public Position GetPosition(string setting) => _settingPositions.GetValueOrDefault(setting, FilePosition);
 
     /// <summary>Begins a section. An empty section counts too, so that its missing settings are reported.</summary>
     public void BeginSection(string section, Position at)
@@ -102,10 +102,10 @@ internal sealed class ConfigDraft
                 .ToDictionary(entry => entry.Name, StringComparer.Ordinal),
             SuffixEntries =
             [
-                .. entries.Where(entry => WildcardEntry.IsWildcard(entry.Name) && entry.Name != WildcardEntry.Any),
+                .. entries.Where(entry => WildcardEntry.IsWildcard(entry.Name) && entry.Name != WildcardEntry.CatchAll),
             ],
-            Fallback = entries.FirstOrDefault(entry => entry.Name == WildcardEntry.Any),
-            Addresses = EntryAddress.CreateAll(entries, Problems),
+            FallbackEntry = entries.FirstOrDefault(entry => entry.Name == WildcardEntry.CatchAll),
+            EntryAddresses = EntryAddress.CreateAll(entries, Problems),
             Users = _users,
             Peers = _peers,
             Frontends = [.. _frontends.Values.Select(frontend => frontend.Build())],
@@ -116,7 +116,7 @@ internal sealed class ConfigDraft
             [
                 .. _clusterEntries
                     .Where(entry => entry.Name.StartsWith(NodePrefix, StringComparison.Ordinal))
-                    .Select(entry => entry.Value == RemovedNode ? "" : entry.Name[NodePrefix.Length..].Trim()),
+                    .Select(entry => entry.Value == RemovedNodeAddress ? "" : entry.Name[NodePrefix.Length..].Trim()),
             ],
             Secrets = secrets,
             SettingPositions = _settingPositions,
@@ -131,10 +131,10 @@ internal sealed class ConfigDraft
             Problems.Error(entry.At, SettingsTable.DescribeUnknown(entry.Name));
             return;
         }
-        if (setting.Apply(Pooler, entry.Value) is not { } changed)
+        if (setting.Apply(Pooler, entry.Value) is not { } newSettings)
             Problems.Error(entry.At, setting.DescribeInvalidValue(entry.Value));
         else
-            Pooler = changed;
+            Pooler = newSettings;
         if (_settingPositions.TryGetValue(setting.Name, out var previousPosition))
             Problems.Note(entry.At, $"{setting.Name} is already set at {previousPosition}; the last value applies");
         _settingPositions[setting.Name] = entry.At;
@@ -185,7 +185,7 @@ internal sealed class ConfigDraft
 
     private void AddPeer(IniEntry entry)
     {
-        if (!IntegerKind.TryParseC(entry.Name, out var id) || id is < 1 or > PeerConfig.MaxId)
+        if (!IntegerKind.TryParseCStyle(entry.Name, out var id) || id is < 1 or > PeerConfig.MaxId)
         {
             Problems.Error(entry.At, $"a peer's name must be its ID, from 1 to {PeerConfig.MaxId}");
             return;
@@ -203,14 +203,14 @@ internal sealed class ConfigDraft
         TName name,
         TModel model,
         Func<TModel, Position> getPosition,
-        string entryKind
+        string title
     )
         where TName : notnull
     {
         if (models.TryGetValue(name, out var existing))
             Problems.Note(
                 getPosition(model),
-                $"{entryKind} is already defined at {getPosition(existing)}; the last entry applies"
+                $"{title} is already defined at {getPosition(existing)}; the last entry applies"
             );
         models[name] = model;
     }
@@ -220,7 +220,7 @@ internal sealed class ConfigDraft
         where TModel : class
     {
         var pairs = PairReader.Read(entry.Value, out var error);
-        var failed = error is not null;
+        var hasErrors = error is not null;
         if (error is not null)
             Problems.Error(entry.At, $"\"{entry.Name}\": {error}");
         foreach (var (keyName, value) in pairs)
@@ -231,23 +231,23 @@ internal sealed class ConfigDraft
                     $"\"{entry.Name}\": the double quotes become part of the {keyName}; use single quotes instead"
                 );
             var key = keys.FirstOrDefault(k => keyName == k.Name || keyName == k.Alias);
-            if (key?.Apply(model, value) is { } changed)
+            if (key?.Apply(model, value) is { } newModel)
             {
-                model = changed;
+                model = newModel;
             }
             else
             {
-                failed = true;
+                hasErrors = true;
                 Problems.Error(
                     entry.At,
-                    $"\"{entry.Name}\": {(key is null ? DescribeUnknown(keyName, keys, pairs) : key.DescribeInvalidValue(value))}"
+                    $"\"{entry.Name}\": {(key is null ? DescribeUnknownKey(keyName, keys, pairs) : key.DescribeInvalidValue(value))}"
                 );
             }
         }
-        return failed ? null : model;
+        return hasErrors ? null : model;
     }
 
-    private static string DescribeUnknown<TModel>(
+    private static string DescribeUnknownKey<TModel>(
         string keyName,
         IReadOnlyList<Key<TModel>> keys,
         List<KeyValuePair<string, string>> pairs

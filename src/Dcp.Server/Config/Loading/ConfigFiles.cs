@@ -4,30 +4,31 @@ namespace Dcp.Server.Config;
 internal static class ConfigFiles
 {
     /// <summary>Every file that a reload reads.</summary>
-    internal static IEnumerable<string> All(DcpConfig config) => Rules(config).Concat(Tls(config)).Distinct();
+    internal static IEnumerable<string> All(DcpConfig config) =>
+        NonTlsFiles(config).Concat(TlsFiles(config)).Distinct();
 
     /// <summary>The files with settings, users and access rules.</summary>
-    internal static IEnumerable<string> Rules(DcpConfig config)
+    internal static IEnumerable<string> NonTlsFiles(DcpConfig config)
     {
         var settings = config.Pooler;
         return config
             .Files.Concat(config.Hba.Files)
-            .Concat(Given(settings.AuthFile, settings.AuthHbaFile, settings.AuthIdentFile, settings.PeerKey?.File))
+            .Concat(NonEmpty(settings.AuthFile, settings.AuthHbaFile, settings.AuthIdentFile, settings.PeerKey?.File))
             .Distinct();
     }
 
     /// <summary>dcp's own certificates, without those of authorities.</summary>
     internal static IEnumerable<string> Certificates(DcpConfig config) =>
-        Given(config.Pooler.ClientTlsCertFile, config.Pooler.ServerTlsCertFile, config.Web?.TlsCertFile);
+        NonEmpty(config.Pooler.ClientTlsCertFile, config.Pooler.ServerTlsCertFile, config.Web?.TlsCertFile);
 
     /// <summary>Replaces each name with <c>%u</c> by the files that exist for it.</summary>
-    internal static IEnumerable<string> ExpandUsers(IEnumerable<string> files) =>
+    internal static IEnumerable<string> ExpandPerUserFiles(IEnumerable<string> files) =>
         files.SelectMany(file => UserFile.IsPerUser(file) ? FindPerUser(file) : [file]).Distinct();
 
-    private static IEnumerable<string> Tls(DcpConfig config) =>
+    private static IEnumerable<string> TlsFiles(DcpConfig config) =>
         Certificates(config)
             .Concat(
-                Given(
+                NonEmpty(
                     config.Pooler.ClientTlsKeyFile,
                     config.Pooler.ClientTlsCaFile,
                     config.Pooler.ServerTlsKeyFile,
@@ -38,7 +39,7 @@ internal static class ConfigFiles
 
     private static string[] FindPerUser(string file)
     {
-        var directory = Path.GetDirectoryName(file) is { Length: > 0 } given ? given : ".";
+        var directory = Path.GetDirectoryName(file) is { Length: > 0 } parent ? parent : ".";
         var pattern = Path.GetFileName(file).Replace("%u", "*", StringComparison.Ordinal);
         try
         {
@@ -47,7 +48,7 @@ internal static class ConfigFiles
             [
                 .. directories
                     .Where(Directory.Exists)
-                    .SelectMany(found => Directory.GetFileSystemEntries(found, pattern))
+                    .SelectMany(folder => Directory.GetFileSystemEntries(folder, pattern))
                     .Order(StringComparer.Ordinal),
             ];
         }
@@ -57,6 +58,6 @@ internal static class ConfigFiles
         }
     }
 
-    private static IEnumerable<string> Given(params string?[] names) =>
+    private static IEnumerable<string> NonEmpty(params string?[] names) =>
         names.OfType<string>().Where(name => name.Length > 0);
 }

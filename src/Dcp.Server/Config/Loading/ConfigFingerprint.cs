@@ -19,15 +19,15 @@ internal static class ConfigFingerprint
 
     private const int DigestLength = 8;
 
-    /// <summary>Reads the files as they are now.</summary>
-    internal static IReadOnlyDictionary<string, string> ReadFiles(DcpConfig config) =>
+    /// <summary>Returns a digest of each file's current content, by path.</summary>
+    internal static IReadOnlyDictionary<string, string> DigestFiles(DcpConfig config) =>
         ConfigFiles
-            .ExpandUsers(ConfigFiles.All(config))
+            .ExpandPerUserFiles(ConfigFiles.All(config))
             .Where(path => !Directory.Exists(path))
-            .ToDictionary(path => path, Read);
+            .ToDictionary(path => path, DigestFile);
 
-    /// <summary>The settings that a file or SET has changed from their default.</summary>
-    internal static IReadOnlyDictionary<string, string> GetSettings(DcpConfig config) =>
+    /// <summary>Returns a digest of each setting that a file or SET has changed from its default.</summary>
+    internal static IReadOnlyDictionary<string, string> DigestSettings(DcpConfig config) =>
         SettingsTable
             .All.Where(setting => config.SettingPositions.ContainsKey(setting.Name))
             .Where(setting => setting.Format(config.Pooler) != setting.Format(SettingsTable.Defaults))
@@ -39,7 +39,7 @@ internal static class ConfigFingerprint
     internal static string Digest(ReadOnlySpan<byte> content) =>
         Convert.ToHexStringLower(SHA256.HashData(content))[..DigestLength];
 
-    private static string Read(string path)
+    private static string DigestFile(string path)
     {
         try
         {

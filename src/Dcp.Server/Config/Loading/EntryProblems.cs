@@ -1,14 +1,14 @@
 namespace Dcp.Server.Config;
 
 /// <summary>Reports the problems of one entry, each with its position and name.</summary>
-/// <param name="Name">The entry in messages: <c>database "app"</c>.</param>
-internal readonly record struct EntryProblems(ProblemList All, Position At, string Name)
+/// <param name="Title">The entry in messages: <c>database "app"</c>.</param>
+internal readonly record struct EntryProblems(ProblemList Problems, Position At, string Title)
 {
-    internal void Error(string text) => All.Error(At, $"{Name}: {text}");
+    internal void Error(string text) => Problems.Error(At, $"{Title}: {text}");
 
-    internal void Fault(string text) => All.Fault(At, $"{Name}: {text}");
+    internal void Fault(string text) => Problems.Fault(At, $"{Title}: {text}");
 
-    internal void Warning(string text) => All.Warning(At, $"{Name}: {text}");
+    internal void Warning(string text) => Problems.Warning(At, $"{Title}: {text}");
 
-    internal void Note(string text) => All.Note(At, $"{Name}: {text}");
+    internal void Note(string text) => Problems.Note(At, $"{Title}: {text}");
 }

@@ -20,9 +20,9 @@ internal static class KeyFile
     }
 
     /// <summary>Warns if others can read a key that all users share. It is used anyway, as in PgBouncer.</summary>
-    internal static void Check(ProblemList problems, Position at, string key, string certificate)
+    internal static void WarnIfTooPermissive(ProblemList problems, Position at, string keyFile, string certificateFile)
     {
-        if (CheckPermissions(key.Length > 0 ? key : certificate) is { } problem)
+        if (CheckPermissions(keyFile.Length > 0 ? keyFile : certificateFile) is { } problem)
             problems.Warning(at, problem);
     }
 }

@@ -4,7 +4,7 @@ using Dcp.Server.Config.Schema;
 namespace Dcp.Server.Config;
 
 /// <summary>The settings of a section while it is read.</summary>
-/// <param name="title">The section in messages.</param>
+/// <param name="title">The section's name in messages.</param>
 /// <param name="model">The section with its defaults.</param>
 /// <param name="allowedNames">All names that the section may have, for messages.</param>
 /// <param name="repeatableKey">The key that may come several times; null for none.</param>
@@ -36,8 +36,8 @@ internal sealed class SectionDraft<TModel>(
             return;
         }
 
-        if (key.Apply(Model, entry.Value) is { } changed)
-            Model = changed;
+        if (key.Apply(Model, entry.Value) is { } newModel)
+            Model = newModel;
         else
             problems.Error(entry.At, $"{title}: {key.DescribeInvalidValue(entry.Value)}");
         if (!_positions.TryAdd(key.Name, entry.At) && key.Name != repeatableKey)

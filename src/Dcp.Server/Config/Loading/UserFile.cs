@@ -4,7 +4,7 @@ namespace Dcp.Server.Config;
 internal static class UserFile
 {
     /// <summary>The characters that a user's name may have to be part of a file's name.</summary>
-    internal const string AllowedUserNames = "up to 63 ASCII letters, digits, _, - and ., with no leading - or .";
+    internal const string UserNameRule = "up to 63 ASCII letters, digits, _, - and ., with no leading - or .";
 
     private const string Placeholder = "%u";
 
@@ -18,9 +18,9 @@ internal static class UserFile
     /// contain no separator, and are not those of a directory.
     /// </summary>
     internal static string? Resolve(string file, string user) =>
-        IsSafe(user) ? file.Replace(Placeholder, user, StringComparison.Ordinal) : null;
+        IsSafeUserName(user) ? file.Replace(Placeholder, user, StringComparison.Ordinal) : null;
 
-    private static bool IsSafe(string user) =>
+    private static bool IsSafeUserName(string user) =>
         user.Length is > 0 and <= MaxUserLength
         && user[0] is not ('-' or '.')
         && user.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.');

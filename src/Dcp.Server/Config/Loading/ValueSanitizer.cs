@@ -22,10 +22,10 @@ internal static class ValueSanitizer
         if (IsFreeText(entry))
             return entry;
         var value = entry.Value;
-        if (FindComment(value) is { } at)
+        if (FindComment(value) is { } commentStart)
         {
             problems.Fault(entry.At, $"{entry.Name}: {CommentError}");
-            value = value[..at].TrimEnd();
+            value = value[..commentStart].TrimEnd();
         }
 
         if (value is [('"' or '\'') and var quote, .., var last] && quote == last && value.Count(quote) == 2)

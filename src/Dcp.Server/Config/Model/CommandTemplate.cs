@@ -13,7 +13,7 @@ internal static class CommandTemplate
     /// Characters of a user's name that may become part of a command. A client chooses its name, and the program may
     /// pass the words to a shell.
     /// </summary>
-    internal const string AllowedInUser = "ASCII letters, digits, _, -, . and @, with no leading -";
+    internal const string UserNameRule = "ASCII letters, digits, _, -, . and @, with no leading -";
 
     /// <summary>
     /// Splits the command into words. Null if it is empty, or has an unclosed quote or an unknown placeholder.
@@ -72,7 +72,7 @@ internal static class CommandTemplate
                 }
 
                 var placeholder = word[++i];
-                if (placeholder == 'u' && !IsSafe(user))
+                if (placeholder == 'u' && !IsSafeUserName(user))
                     return null;
                 text.Append(
                     placeholder switch
@@ -105,7 +105,7 @@ internal static class CommandTemplate
         return true;
     }
 
-    private static bool IsSafe(string user) =>
+    private static bool IsSafeUserName(string user) =>
         user.Length > 0
         && user[0] != '-'
         && user.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.' or '@');

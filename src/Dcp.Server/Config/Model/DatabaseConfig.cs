@@ -14,7 +14,7 @@ public sealed record DatabaseConfig
     /// <summary>The entry was made from the fallback entry, for a name without an entry of its own.</summary>
     public bool IsAutoCreated { get; init; }
 
-    /// <summary>The settings for this database's pools and clients.</summary>
+    /// <summary>The settings that this entry overrides for its pools and clients.</summary>
     public EntryOverrides Overrides { get; init; } = EntryOverrides.None;
 
     public string? DbNameAsWritten { get; init; }
@@ -48,7 +48,7 @@ public sealed record DatabaseConfig
 
     public string? AuthDbName { get; init; }
 
-    /// <summary>Null if not set (see <see cref="EffectiveSettings.GetLoadSignals"/>).</summary>
+    /// <summary>Null if not set (see <see cref="EffectiveSettings.GetLoadSignalSource"/>).</summary>
     public CheckMethod? AutoPoolSignals { get; init; }
 
     /// <summary>The number of cores of each host; 0 if not set.</summary>
@@ -66,13 +66,13 @@ public sealed record DatabaseConfig
     /// <summary>Functions that leave nothing in a session, whatever the catalog says about them.</summary>
     public NameList HarmlessFunctions { get; init; } = NameList.Empty;
 
-    /// <summary>Other entries for certain applications that ask for this one.</summary>
+    /// <summary>Routes that send the clients of certain applications to other entries (by_application).</summary>
     public ApplicationRoutes ApplicationRoutes { get; init; } = ApplicationRoutes.None;
 
     /// <summary>Addresses where clients get this entry if they ask for its database.</summary>
     public IReadOnlyList<BindAddress> ListenAddresses { get; init; } = [];
 
-    /// <summary>The way in which the database learns the names of clients.</summary>
+    /// <summary>Settings for passing each client's identity to the database.</summary>
     public IdentityConfig Identity { get; init; } = IdentityConfig.None;
 
     /// <summary>SQL that runs on each new server before its first use.</summary>
@@ -85,7 +85,9 @@ public sealed record DatabaseConfig
 
     /// <summary>The startup parameter <c>options</c> of a server; null for none.</summary>
     public string? StartupOptions =>
-        VirtualClusterName is null ? Options : $"--{VirtualCluster.Option}={VirtualClusterName} {Options}".TrimEnd();
+        VirtualClusterName is null
+            ? Options
+            : $"--{VirtualCluster.OptionName}={VirtualClusterName} {Options}".TrimEnd();
 
     public BalanceChoice LoadBalanceHosts { get; init; } = BalanceChoice.RoundRobin;
 
@@ -126,7 +128,7 @@ public sealed record DatabaseConfig
     /// <summary>True to discover further hosts from CockroachDB's list of nodes.</summary>
     public bool DiscoversNodes { get; init; }
 
-    /// <summary>Time between two queries for the cluster's list.</summary>
+    /// <summary>Interval between queries for CockroachDB's node list.</summary>
     public TimeSpan NodeListInterval { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The number of vCPUs of one host, for advice; 0 if not set.</summary>

@@ -17,17 +17,17 @@ public sealed record DcpConfig
     public required IReadOnlyDictionary<string, DatabaseConfig> Databases { get; init; }
 
     /// <summary>The entry <c>*</c>, or null.</summary>
-    public DatabaseConfig? Fallback { get; init; }
+    public DatabaseConfig? FallbackEntry { get; init; }
 
     /// <summary>Entries for all names with an ending, such as <c>*_ro</c>.</summary>
     public IReadOnlyList<DatabaseConfig> SuffixEntries { get; init; } = [];
 
     /// <summary>All entries of [databases] as written.</summary>
     internal IEnumerable<DatabaseConfig> Entries =>
-        Databases.Values.Concat(SuffixEntries).Concat(Fallback is null ? [] : [Fallback]);
+        Databases.Values.Concat(SuffixEntries).Concat(FallbackEntry is null ? [] : [FallbackEntry]);
 
     /// <summary>The dedicated listen addresses of [databases] entries.</summary>
-    public IReadOnlyDictionary<BindAddress, EntryAddress> Addresses { get; init; } =
+    public IReadOnlyDictionary<BindAddress, EntryAddress> EntryAddresses { get; init; } =
         new Dictionary<BindAddress, EntryAddress>();
 
     public required IReadOnlyDictionary<string, UserConfig> Users { get; init; }
@@ -57,16 +57,16 @@ public sealed record DcpConfig
     /// <summary>The content of auth_file at the time of reading; empty without one.</summary>
     public required UserList Secrets { get; init; }
 
-    /// <summary>The users that variables have added to <see cref="Secrets"/>.</summary>
-    internal UserList VariableUsers { get; init; } = UserList.Empty;
+    /// <summary>The users that environment variables have added to <see cref="Secrets"/>.</summary>
+    internal UserList EnvironmentUsers { get; init; } = UserList.Empty;
 
     /// <summary>No client of a database can log in: there is no user, and no way to look one up.</summary>
     internal bool HasNoUsers { get; init; }
 
-    /// <summary>dcp runs in its image, whose health check sees only the clients' port.</summary>
+    /// <summary>dcp runs in its container image, whose health check sees only the clients' port.</summary>
     internal bool IsInContainer { get; init; }
 
-    /// <summary>dcp runs in its image, with the file or the variables of an image of PgBouncer.</summary>
+    /// <summary>dcp runs in its container image, with the file or environment variables of a PgBouncer image.</summary>
     internal bool ReplacesPgBouncerImage { get; init; }
 
     /// <summary>The content of auth_hba_file; empty without one.</summary>
@@ -86,7 +86,7 @@ public sealed record DcpConfig
     {
         if (Databases.TryGetValue(name, out var database))
             return database;
-        return name == ConsoleDatabase ? null : VirtualCluster.Find(this, name) ?? FindByWildcard(name);
+        return name == ConsoleDatabase ? null : VirtualCluster.FindEntry(this, name) ?? FindByWildcard(name);
     }
 
     /// <summary>Creates a database's entry from the first matching wildcard entry. Null if none matches.</summary>
@@ -98,7 +98,7 @@ public sealed record DcpConfig
                 return entry;
         }
 
-        return Fallback?.ForDatabase(name);
+        return FallbackEntry?.ForDatabase(name);
     }
 
     /// <summary>The origin of a setting's value: a file's line, a variable, SET, or a default.</summary>

@@ -2,7 +2,8 @@ namespace Dcp.Server.Config;
 
 /// <summary>
 /// Entries of [databases] that lead to the same database server, because they name the same host, or because an entry
-/// with several hosts connects them. The host of a single connection is then unknown, so it counts for all of them.
+/// with several hosts connects them. The host of a single connection is then unknown, so it counts against the whole
+/// group.
 /// </summary>
 public sealed class HostGroup
 {
@@ -45,7 +46,7 @@ public sealed class HostGroup
     }
 
     /// <summary>Maximum number of connections to the server (max_host_connections); 0 for no limit.</summary>
-    public int GetLimit(PoolerSettings settings) =>
+    public int GetHostLimit(PoolerSettings settings) =>
         _entries
             .Select(entry => entry.Overrides.ApplyTo(settings).MaxHostConnections)
             .Where(limit => limit > 0)
@@ -62,12 +63,12 @@ public sealed class HostGroup
         foreach (var entry in _entries)
         {
             var settings = config.GetSettings(entry, entry.User);
-            var max = settings.PoolSize == 0 ? int.MaxValue : (long)settings.PoolSize + settings.ReserveServers;
+            var entryMax = settings.PoolSize == 0 ? int.MaxValue : (long)settings.PoolSize + settings.ReserveServers;
             if (settings.MaxDbConnections > 0)
-                max = Math.Min(max, settings.MaxDbConnections);
-            if (max == int.MaxValue)
+                entryMax = Math.Min(entryMax, settings.MaxDbConnections);
+            if (entryMax == int.MaxValue)
                 return null;
-            sum += max;
+            sum += entryMax;
         }
 
         return (int)Math.Min(sum, int.MaxValue);

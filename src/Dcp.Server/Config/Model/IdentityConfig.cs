@@ -1,13 +1,13 @@
 namespace Dcp.Server.Config;
 
-/// <summary>The way in which the database learns which client a transaction belongs to. Immutable.</summary>
+/// <summary>Settings for passing the client's identity to the database in each transaction. Immutable.</summary>
 public sealed record IdentityConfig
 {
-    /// <summary>The database learns no names.</summary>
+    /// <summary>No identity is passed to the database.</summary>
     public static IdentityConfig None { get; } = new();
 
     /// <summary>The setting with the client's name; null: none.</summary>
-    public string? Setting { get; init; }
+    public string? SettingName { get; init; }
 
     public IdentitySource Source { get; init; }
 
@@ -15,7 +15,7 @@ public sealed record IdentityConfig
     public SigningKey? Key { get; init; }
 }
 
-/// <summary>The name that the database gets.</summary>
+/// <summary>The source of the identity that is passed to the database.</summary>
 public enum IdentitySource
 {
     /// <summary>The user that the client logged in as.</summary>

@@ -14,7 +14,7 @@ public sealed record PasswordSource
     /// <summary>The file that holds the password; <c>%u</c> stands for the user. Null: none.</summary>
     public string? File { get; init; }
 
-    /// <summary>Time for which a printed password is used.</summary>
+    /// <summary>Time for which the command's output is used as the password.</summary>
     public TimeSpan Lifetime { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>Time limit for the program.</summary>

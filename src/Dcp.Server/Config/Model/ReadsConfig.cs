@@ -38,7 +38,7 @@ public sealed record ReadsConfig
     /// <summary>The entry says <c>reads=off</c>, which suggests that some of its hosts are standbys.</summary>
     public bool IsExplicitlyOff { get; init; }
 
-    /// <summary>Null if the entry does not say: strong, or session for CockroachDB's follower reads.</summary>
+    /// <summary>Null for the default, which is strong, or session for CockroachDB's follower reads.</summary>
     public ReadsConsistency? Consistency { get; init; }
 
     /// <summary>Time for which a read waits for a standby to catch up, before it runs on the primary.</summary>
@@ -62,7 +62,7 @@ public sealed record ReadsConfig
     /// <summary>Maximum lag of a standby that gets clients. Null for the default of <see cref="Mode"/>.</summary>
     public TimeSpan? MaxLag { get; init; }
 
-    /// <summary>Time between two measurements of the standbys' positions.</summary>
+    /// <summary>Time between two measurements of the standbys' WAL positions.</summary>
     public TimeSpan LagInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Settings for measuring the lag of standbys; null if it is not measured.</summary>

@@ -9,7 +9,7 @@ public readonly record struct SharedLimit(int Total, int Guaranteed)
 
     /// <summary>
     /// Calculates the guaranteed part: a percentage of an equal share (cluster_guaranteed), but at least one
-    /// connection. All nodes in the file count, whether they run or not.
+    /// connection. All configured nodes count, whether they run or not.
     /// </summary>
     public static SharedLimit From(int total, DcpConfig config)
     {

@@ -4,8 +4,8 @@ namespace Dcp.Server.Config;
 public readonly record struct SizeBounds(int Min, int Max)
 {
     /// <summary>
-    /// The usual first size. It is small, because an overloaded database is slow, so reducing the size takes long,
-    /// while increasing it is quick.
+    /// The default initial size. It is small because growing is quick, while shrinking is slow on an overloaded
+    /// database.
     /// </summary>
     private const int DefaultInitialSize = 8;
 

@@ -16,7 +16,7 @@ internal static class TlsSettingsParser
     private const SslProtocols Tls11 = (SslProtocols)0x300;
     private const SslProtocols AllProtocols = Tls10 | Tls11 | SslProtocols.Tls12 | SslProtocols.Tls13;
 
-    /// <summary>Words for the system's own choice.</summary>
+    /// <summary>Keywords that select the system's default cipher suites.</summary>
     private static readonly string[] s_defaultKeywords =
     [
         "default",
@@ -30,19 +30,19 @@ internal static class TlsSettingsParser
         "",
     ];
 
-    private static readonly Dictionary<string, TlsCipherSuite> s_byName = CreateNameTable();
+    private static readonly Dictionary<string, TlsCipherSuite> s_suitesByName = CreateNameTable();
 
     /// <summary>
     /// OpenSSL's name for a suite of TLS 1.2 and before. For TLS 1.3, OpenSSL uses the standard's names too.
     /// </summary>
     internal static string GetOpenSslName(TlsCipherSuite suite)
     {
-        var standard = suite.ToString();
-        var withIndex = standard.IndexOf("_WITH_", StringComparison.Ordinal);
+        var standardName = suite.ToString();
+        var withIndex = standardName.IndexOf("_WITH_", StringComparison.Ordinal);
         if (withIndex < 0)
-            return standard;
-        var keyExchange = standard["TLS_".Length..withIndex].Replace('_', '-');
-        var cipher = standard[(withIndex + "_WITH_".Length)..]
+            return standardName;
+        var keyExchange = standardName["TLS_".Length..withIndex].Replace('_', '-');
+        var cipher = standardName[(withIndex + "_WITH_".Length)..]
             .Replace("AES_", "AES", StringComparison.Ordinal)
             .Replace("_CBC", "", StringComparison.Ordinal)
             .Replace("POLY1305_SHA256", "POLY1305", StringComparison.Ordinal)
@@ -53,13 +53,13 @@ internal static class TlsSettingsParser
     /// <summary>Null for the system's choice.</summary>
     internal static string? ParseCurves(string text) => text is "auto" or "none" or "" ? null : text;
 
-    /// <summary>Null if PgBouncer does not have the word.</summary>
-    internal static TlsDh? ParseDh(string text) =>
+    /// <summary>Parses client_tls_dheparams. Null for a value that PgBouncer does not accept.</summary>
+    internal static TlsDhMode? ParseDh(string text) =>
         text switch
         {
-            "none" => TlsDh.None,
-            "auto" or "" => TlsDh.Automatic,
-            "legacy" => TlsDh.Weak,
+            "none" => TlsDhMode.None,
+            "auto" or "" => TlsDhMode.Automatic,
+            "legacy" => TlsDhMode.Weak,
             _ => null,
         };
 
@@ -110,27 +110,29 @@ internal static class TlsSettingsParser
     internal static IReadOnlyList<TlsCipherSuite>? ParseSuites(string ciphers, string? ciphers13, List<string> problems)
     {
         var legacySuites = IsCipherExpression(ciphers)
-            ? Expand(ciphers, problems)
+            ? ExpandCipherExpression(ciphers, problems)
             : ParseSuiteNames(ciphers, "failed to set ciphers", problems);
         var tls13Suites = ParseSuiteNames(ciphers13 ?? "", "failed to set the TLSv1.3 cipher suites", problems);
         return legacySuites is null && tls13Suites is null ? null : [.. tls13Suites ?? [], .. legacySuites ?? []];
     }
 
-    /// <summary>The security level among OpenSSL's words for suites; null for the system's choice.</summary>
+    /// <summary>The @SECLEVEL in an OpenSSL cipher string; null for the system default.</summary>
     internal static int? ParseSecurityLevel(string ciphers)
     {
-        const string word = "@SECLEVEL=";
-        var at = ciphers.IndexOf(word, StringComparison.Ordinal) + word.Length;
-        return at >= word.Length && at < ciphers.Length && ciphers[at] is >= '0' and <= '5' ? ciphers[at] - '0' : null;
+        const string prefix = "@SECLEVEL=";
+        var digitIndex = ciphers.IndexOf(prefix, StringComparison.Ordinal) + prefix.Length;
+        return digitIndex >= prefix.Length && digitIndex < ciphers.Length && ciphers[digitIndex] is >= '0' and <= '5'
+            ? ciphers[digitIndex] - '0'
+            : null;
     }
 
     /// <summary>The text is more than a plain list of suites.</summary>
     private static bool IsCipherExpression(string text) =>
         !s_defaultKeywords.Contains(text)
         && !text.Split(':', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-            .All(s_byName.ContainsKey);
+            .All(s_suitesByName.ContainsKey);
 
-    private static IReadOnlyList<TlsCipherSuite>? Expand(string text, List<string> problems)
+    private static IReadOnlyList<TlsCipherSuite>? ExpandCipherExpression(string text, List<string> problems)
     {
         var suites = SystemCiphers.Expand(text);
         if (suites is null)
@@ -145,7 +147,7 @@ internal static class TlsSettingsParser
         List<TlsCipherSuite> suites = [];
         foreach (var name in text.Split(':', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
         {
-            if (s_byName.TryGetValue(name, out var suite))
+            if (s_suitesByName.TryGetValue(name, out var suite))
                 suites.Add(suite);
             else
                 problems.Add($"{errorPrefix}: \"{name}\" is not a known cipher suite");

@@ -15,45 +15,46 @@ internal static class TlsSetup
     internal static SslApplicationProtocol AlpnProtocol { get; } = new("postgresql");
 
     /// <summary>
-    /// For clients; client_tls_sslmode must not be disable. Clients are asked for a certificate if there is a CA to
-    /// verify it, and must have one with verify-ca and verify-full.
+    /// Loads the TLS setup for clients; client_tls_sslmode must not be disable. Clients are asked for a certificate if
+    /// there is a CA to verify it, and must have one with verify-ca and verify-full.
     /// </summary>
     internal static TlsServer? LoadForClients(PoolerSettings settings, List<string> problems)
     {
-        var authorities = NullIfEmpty(settings.ClientTlsCaFile);
-        List<string> errors = [];
-        var suites = TlsSettingsParser.ParseSuites(settings.ClientTlsCiphers, settings.ClientTls13Ciphers, errors);
-        var loaded = new TlsFiles
+        var caFile = NullIfEmpty(settings.ClientTlsCaFile);
+        List<string> newProblems = [];
+        var suites = TlsSettingsParser.ParseSuites(settings.ClientTlsCiphers, settings.ClientTls13Ciphers, newProblems);
+        var loadResult = new TlsFiles
         {
             CertificateFile = settings.ClientTlsCertFile,
             KeyFile = NullIfEmpty(settings.ClientTlsKeyFile),
-            AuthoritiesFile = authorities,
+            AuthoritiesFile = caFile,
             Protocols = TlsSettingsParser.ParseProtocols(settings.ClientTlsProtocols),
-            Suites = suites,
+            CipherSuites = suites,
             Curves = TlsSettingsParser.ParseCurves(settings.ClientTlsEcdhCurve),
-            Dh = TlsSettingsParser.ParseDh(settings.ClientTlsDheParams) ?? TlsDh.Automatic,
+            DhMode = TlsSettingsParser.ParseDh(settings.ClientTlsDheParams) ?? TlsDhMode.Automatic,
             SecurityLevel = TlsSettingsParser.ParseSecurityLevel(settings.ClientTlsCiphers),
             UsesBuiltinRecords = EncryptsRecords(settings.TlsRecords),
             AlpnProtocol = AlpnProtocol,
-        }.LoadServer(settings.ClientTlsSslMode >= SslMode.VerifyCa, requestClientCertificate: authorities is not null);
-        return GetValueOrReport(loaded, errors, problems);
+        }.LoadServer(settings.ClientTlsSslMode >= SslMode.VerifyCa, requestClientCertificate: caFile is not null);
+        return GetValueOrReport(loadResult, newProblems, problems);
     }
 
     /// <summary>
-    /// For servers; server_tls_sslmode must not be disable. If certificates are per user, none is loaded here.
+    /// Loads the TLS setup for servers; server_tls_sslmode must not be disable. If certificates are per user, none is
+    /// loaded here.
     /// </summary>
     internal static TlsClient? LoadForServers(PoolerSettings settings, List<string> problems)
     {
         var isPerUser = UserFile.IsPerUser(settings.ServerTlsCertFile);
-        List<string> errors = [];
-        var suites = TlsSettingsParser.ParseSuites(settings.ServerTlsCiphers, settings.ServerTls13Ciphers, errors);
-        var loaded = new TlsFiles
+        List<string> newProblems = [];
+        var suites = TlsSettingsParser.ParseSuites(settings.ServerTlsCiphers, settings.ServerTls13Ciphers, newProblems);
+        var loadResult = new TlsFiles
         {
             CertificateFile = isPerUser ? null : NullIfEmpty(settings.ServerTlsCertFile),
             KeyFile = isPerUser ? null : NullIfEmpty(settings.ServerTlsKeyFile),
             AuthoritiesFile = NullIfEmpty(settings.ServerTlsCaFile),
             Protocols = TlsSettingsParser.ParseProtocols(settings.ServerTlsProtocols),
-            Suites = suites,
+            CipherSuites = suites,
             SecurityLevel = TlsSettingsParser.ParseSecurityLevel(settings.ServerTlsCiphers),
             UsesBuiltinRecords = EncryptsRecords(settings.TlsRecords),
         }.LoadClient(
@@ -64,7 +65,7 @@ internal static class TlsSetup
                 _ => TlsVerifyMode.None,
             }
         );
-        return GetValueOrReport(loaded, errors, problems);
+        return GetValueOrReport(loadResult, newProblems, problems);
     }
 
     /// <summary>
@@ -76,11 +77,11 @@ internal static class TlsSetup
 
     internal static string? NullIfEmpty(string path) => path.Length > 0 ? path : null;
 
-    private static T? GetValueOrReport<T>(TlsLoadResult<T> loaded, List<string> errors, List<string> problems)
+    private static T? GetValueOrReport<T>(TlsLoadResult<T> loadResult, List<string> newProblems, List<string> problems)
         where T : class
     {
-        errors.AddRange(loaded.Problems);
-        problems.AddRange(errors);
-        return errors.Count == 0 ? loaded.Value : null;
+        newProblems.AddRange(loadResult.Problems);
+        problems.AddRange(newProblems);
+        return newProblems.Count == 0 ? loadResult.Value : null;
     }
 }

@@ -8,7 +8,7 @@ namespace Dcp.Server.Config;
 internal static class VirtualCluster
 {
     /// <summary>The name of the option, and of the setting that StartupOptions makes from it.</summary>
-    public const string Option = "cluster";
+    public const string OptionName = "cluster";
 
     public const int MaxNameLength = 100;
 
@@ -18,21 +18,23 @@ internal static class VirtualCluster
     /// The name of the entry for a requested database: <c>NAME.database</c> for <c>cluster:NAME/database</c>, if this
     /// is one of its clusters. Other names stay as they are.
     /// </summary>
-    public static string NormalizeName(DcpConfig config, string requested)
+    public static string NormalizeName(DcpConfig config, string requestedName)
     {
-        if (!requested.StartsWith(Prefix, StringComparison.Ordinal) || config.Databases.ContainsKey(requested))
-            return requested;
-        var slash = requested.IndexOf('/', StringComparison.Ordinal);
+        if (!requestedName.StartsWith(Prefix, StringComparison.Ordinal) || config.Databases.ContainsKey(requestedName))
+            return requestedName;
+        var slash = requestedName.IndexOf('/', StringComparison.Ordinal);
         if (slash < 0)
-            return requested;
-        var name = FormatName(requested[Prefix.Length..slash], requested[(slash + 1)..]);
-        return Find(config, name) is null ? requested : name;
+            return requestedName;
+        var name = FormatName(requestedName[Prefix.Length..slash], requestedName[(slash + 1)..]);
+        return FindEntry(config, name) is null ? requestedName : name;
     }
 
     public static string FormatName(string cluster, string database) => $"{cluster}.{database}";
 
-    /// <summary>The entry for such a name. Null if there is none, or if clients may not choose its clusters.</summary>
-    public static DatabaseConfig? Find(DcpConfig config, string name)
+    /// <summary>
+    /// The entry for <c>NAME.database</c>. Null if there is none, or if clients may not choose its clusters.
+    /// </summary>
+    public static DatabaseConfig? FindEntry(DcpConfig config, string name)
     {
         var dot = name.IndexOf('.', StringComparison.Ordinal);
         if (dot <= 0 || dot == name.Length - 1)

@@ -6,9 +6,9 @@ namespace Dcp.Server.Config;
 /// </summary>
 internal static class WildcardEntry
 {
-    public const string Any = "*";
+    public const string CatchAll = "*";
 
-    public static bool IsWildcard(string name) => name.StartsWith(Any, StringComparison.Ordinal);
+    public static bool IsWildcard(string name) => name.StartsWith(CatchAll, StringComparison.Ordinal);
 
     /// <summary>The entry of one database. Null if the entry does not stand for this name.</summary>
     public static DatabaseConfig? Resolve(DatabaseConfig wildcard, string name)
@@ -16,7 +16,7 @@ internal static class WildcardEntry
         if (!Matches(wildcard.Name, name))
             return null;
         var entry = wildcard.ForDatabase(name);
-        return wildcard.Name == Any || wildcard.DbNameAsWritten is not null
+        return wildcard.Name == CatchAll || wildcard.DbNameAsWritten is not null
             ? entry
             : entry with
             {
@@ -26,11 +26,11 @@ internal static class WildcardEntry
 
     /// <summary>Returns true if the wildcard matches this name.</summary>
     public static bool Matches(string wildcard, string name) =>
-        wildcard == Any
+        wildcard == CatchAll
         || (name.Length > GetSuffix(wildcard).Length && name.EndsWith(GetSuffix(wildcard), StringComparison.Ordinal));
 
     /// <summary>Returns the name that the wildcard maps to this database.</summary>
-    public static string GetName(string wildcard, string database) => database + GetSuffix(wildcard);
+    public static string AddSuffix(string wildcard, string database) => database + GetSuffix(wildcard);
 
-    private static string GetSuffix(string wildcard) => wildcard[Any.Length..];
+    private static string GetSuffix(string wildcard) => wildcard[CatchAll.Length..];
 }

@@ -3,7 +3,7 @@ namespace Dcp.Server.Config.Schema;
 /// <summary>A switch: a number (anything but 0 is on) or a word; printed as 0 or 1.</summary>
 internal sealed class BooleanKind : ValueKind<bool>
 {
-    public override string Allowed => "0 or 1 (also off/on, no/yes, false/true)";
+    public override string AllowedValues => "0 or 1 (also off/on, no/yes, false/true)";
 
     public override bool TryParse(string text, out bool value)
     {
@@ -11,9 +11,9 @@ internal sealed class BooleanKind : ValueKind<bool>
         value = word is "on" or "yes" or "true";
         if (value || word is "off" or "no" or "false")
             return true;
-        var parsed = IntegerKind.TryParseC(text, out var number);
+        var isNumber = IntegerKind.TryParseCStyle(text, out var number);
         value = number != 0;
-        return parsed;
+        return isNumber;
     }
 
     public override string Format(bool value) => value ? "1" : "0";

@@ -5,7 +5,7 @@ namespace Dcp.Server.Config.Schema;
 /// <summary>The keys of a check, for every model that has one.</summary>
 internal static class CheckKeys
 {
-    private static readonly IntegerKind s_count = new(1, 1000);
+    private static readonly IntegerKind s_countKind = new(1, 1000);
 
     /// <param name="get">A model's check.</param>
     /// <param name="set">The model with another check.</param>
@@ -15,15 +15,15 @@ internal static class CheckKeys
     )
         where TModel : class
     {
-        Factory<TModel> keys = new(get, set);
-        return [.. keys.CreateSchedule(), .. keys.CreateRequest()];
+        Factory<TModel> factory = new(get, set);
+        return [.. factory.CreateScheduleKeys(), .. factory.CreateRequestKeys()];
     }
 
     private sealed class Factory<TModel>(Func<TModel, CheckConfig> get, Func<TModel, CheckConfig, TModel> set)
         where TModel : class
     {
-        /// <summary>The kind of check, how often it runs, and when a host changes its state.</summary>
-        internal Key<TModel>[] CreateSchedule() =>
+        /// <summary>Creates the keys for the kind of check, its intervals, and the rise and fall counts.</summary>
+        internal Key<TModel>[] CreateScheduleKeys() =>
             [
                 Key(
                     "check",
@@ -51,13 +51,13 @@ internal static class CheckKeys
                 ),
                 Key(
                     "rise",
-                    s_count,
+                    s_countKind,
                     (c, v) => c with { Rise = v },
                     "Consecutive successful checks that mark a host up. Default: 2."
                 ),
                 Key(
                     "fall",
-                    s_count,
+                    s_countKind,
                     (c, v) => c with { Fall = v },
                     "Consecutive failed checks that mark a host down. Default: 3."
                 ),
@@ -69,8 +69,8 @@ internal static class CheckKeys
                 ),
             ];
 
-        /// <summary>The content of a check, and the agent that is asked as well.</summary>
-        internal Key<TModel>[] CreateRequest() =>
+        /// <summary>Creates the keys for a check's request and expected result, and for the agent check.</summary>
+        internal Key<TModel>[] CreateRequestKeys() =>
             [
                 Key(
                     "check_user",

@@ -4,7 +4,7 @@ namespace Dcp.Server.Config.Schema;
 internal sealed class ChoiceKind<T>(params (string Word, T Value)[] choices) : ValueKind<T>
     where T : struct, Enum
 {
-    public override string Allowed => string.Join(", ", choices.Select(c => c.Word));
+    public override string AllowedValues => string.Join(", ", choices.Select(c => c.Word));
 
     public override bool TryParse(string text, out T value)
     {

@@ -24,7 +24,7 @@ internal static class DatabaseKeys
             "port",
             new ParsedKind<IReadOnlyList<int>>(
                 "1 to 65535, or a comma-separated list with one port per host",
-                ReadPorts
+                ParsePorts
             ),
             (d, v) => d with { Ports = v },
             "One port for all hosts, or one per host. Default: 5432."
@@ -161,7 +161,7 @@ internal static class DatabaseKeys
         ),
         Key(
             "locality",
-            new ParsedKind<Locality?>(Locality.Allowed, Locality.Parse),
+            new ParsedKind<Locality?>(Locality.AllowedForms, Locality.Parse),
             (d, v) => d with { Locality = v },
             "dcp's CockroachDB locality. Nearer nodes are preferred."
         ),
@@ -228,7 +228,7 @@ internal static class DatabaseKeys
         .. ReadsKeys.All,
     ];
 
-    private static int[]? ReadPorts(string text)
+    private static int[]? ParsePorts(string text)
     {
         int[] ports =
         [

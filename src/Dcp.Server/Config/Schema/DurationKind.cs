@@ -14,7 +14,7 @@ internal sealed class DurationKind(TimeSpan unit, bool mustBeWhole, TimeSpan min
     /// <summary>Longest time: the largest 32-bit number of seconds, 68 years.</summary>
     public static readonly TimeSpan MaxDuration = TimeSpan.FromSeconds(int.MaxValue);
 
-    private const NumberStyles Unsigned = NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
+    private const NumberStyles UnsignedNumber = NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
 
     private static readonly (string Name, TimeSpan Length)[] Units =
     [
@@ -27,17 +27,17 @@ internal sealed class DurationKind(TimeSpan unit, bool mustBeWhole, TimeSpan min
 
     private string UnitName => unit == TimeSpan.FromSeconds(1) ? "seconds" : "milliseconds";
 
-    public override string Allowed =>
+    public override string AllowedValues =>
         $"{(mustBeWhole ? "whole " : "")}{UnitName}, or a number with ms, s, min, h or d{(min > TimeSpan.Zero ? "; not 0" : "")}";
 
     public override bool TryParse(string text, out TimeSpan value)
     {
         value = TimeSpan.Zero;
-        var end = text.AsSpan().LastIndexOfAnyInRange('0', '9') + 1;
+        var numberEnd = text.AsSpan().LastIndexOfAnyInRange('0', '9') + 1;
         if (text.EndsWith('.'))
-            end = text.Length;
-        var suffix = text.AsSpan(end).Trim();
-        if (!double.TryParse(text.AsSpan(0, end), Unsigned, CultureInfo.InvariantCulture, out var number))
+            numberEnd = text.Length;
+        var suffix = text.AsSpan(numberEnd).Trim();
+        if (!double.TryParse(text.AsSpan(0, numberEnd), UnsignedNumber, CultureInfo.InvariantCulture, out var number))
             return false;
         var unitLength = suffix.IsEmpty ? unit : FindUnit(suffix);
         var ticks = Math.Round(number * (unitLength ?? unit).Ticks);

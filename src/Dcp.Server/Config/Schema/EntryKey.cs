@@ -9,7 +9,7 @@ internal sealed class EntryKey<TModel, T>(
 ) : Key<TModel>(name, description)
     where TModel : class
 {
-    public override string Allowed => kind.Allowed;
+    public override string AllowedValues => kind.AllowedValues;
 
     public override TModel? Apply(TModel model, string text) =>
         kind.TryParse(text, out var value) ? set(model, value) : null;

@@ -5,7 +5,7 @@ namespace Dcp.Server.Config.Schema;
 /// </summary>
 internal sealed class HostsKind(bool allowsList) : ValueKind<string?>
 {
-    public override string Allowed =>
+    public override string AllowedValues =>
         $"a host name, an address, /directory or @name{(allowsList ? ", or a comma-separated list of them" : "")}";
 
     public override bool TryParse(string text, out string? value)

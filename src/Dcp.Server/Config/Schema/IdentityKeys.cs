@@ -3,7 +3,7 @@ namespace Dcp.Server.Config.Schema;
 /// <summary>The keys of an entry in [databases] about the names of clients for row-level security.</summary>
 internal static class IdentityKeys
 {
-    private static readonly ChoiceKind<IdentitySource> s_source = new(
+    private static readonly ChoiceKind<IdentitySource> s_sourceKind = new(
         ("user", IdentitySource.User),
         ("certificate", IdentitySource.Certificate),
         ("principal", IdentitySource.Principal)
@@ -14,13 +14,13 @@ internal static class IdentityKeys
         Key(
             "identity_setting",
             ValueKinds.Text,
-            (i, v) => i with { Setting = v },
+            (i, v) => i with { SettingName = v },
             "Parameter, such as `app.user`, that passes the client's signed identity to each transaction. See "
                 + "docs/row-security.md."
         ),
         Key(
             "identity",
-            s_source,
+            s_sourceKind,
             (i, v) => i with { Source = v },
             "Source of the identity: the login user (default), the certificate name or the Kerberos principal."
         ),

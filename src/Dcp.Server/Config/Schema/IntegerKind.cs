@@ -3,21 +3,21 @@ namespace Dcp.Server.Config.Schema;
 /// <summary>
 /// A whole number. As in PgBouncer (C's strtol), <c>0x1F</c> is hexadecimal and <c>017</c> octal; printed as a decimal.
 /// </summary>
-/// <param name="allowed">Describes the numbers; null: by their bounds.</param>
+/// <param name="allowed">Describes the allowed numbers; null to describe the bounds.</param>
 internal sealed class IntegerKind(int min, int max, string? allowed = null) : ValueKind<int>
 {
-    public override string Allowed =>
+    public override string AllowedValues =>
         allowed ?? (max == int.MaxValue ? $"an integer of at least {min}" : $"{min} to {max}");
 
     public override bool TryParse(string text, out int value) =>
-        TryParseC(text, out value) && value >= min && value <= max;
+        TryParseCStyle(text, out value) && value >= min && value <= max;
 
-    internal static bool TryParseC(string text, out int value)
+    internal static bool TryParseCStyle(string text, out int value)
     {
         ReadOnlySpan<char> digits = text;
         value = 0;
-        var negative = digits.StartsWith('-');
-        if (negative || digits.StartsWith('+'))
+        var isNegative = digits.StartsWith('-');
+        if (isNegative || digits.StartsWith('+'))
             digits = digits[1..];
         var radix =
             digits is ['0', 'x' or 'X', ..] ? 16
@@ -25,17 +25,17 @@ internal sealed class IntegerKind(int min, int max, string? allowed = null) : Va
             : 10;
         if (radix == 16)
             digits = digits[2..];
-        long sum = 0;
+        long magnitude = 0;
         foreach (var c in digits)
         {
             var digit = char.IsAsciiHexDigit(c) ? Convert.ToInt32(c.ToString(), 16) : radix;
             if (digit >= radix)
                 return false;
-            sum = sum * radix + digit;
-            if (sum > int.MaxValue)
+            magnitude = magnitude * radix + digit;
+            if (magnitude > int.MaxValue)
                 return false;
         }
-        value = (int)(negative ? -sum : sum);
+        value = (int)(isNegative ? -magnitude : magnitude);
         return digits.Length > 0;
     }
 }

@@ -16,7 +16,7 @@ public abstract class Key<TModel>
     public string Description { get; }
 
     /// <summary>The allowed values, for messages and the documentation.</summary>
-    public abstract string Allowed { get; }
+    public abstract string AllowedValues { get; }
 
     /// <summary>The reason why the key has no effect in this version; null if it does have an effect.</summary>
     public virtual string? NoEffectReason => null;
@@ -25,7 +25,7 @@ public abstract class Key<TModel>
     public abstract TModel? Apply(TModel model, string text);
 
     internal string DescribeInvalidValue(string value) =>
-        $"invalid value \"{SettingsTable.Truncate(StripCredentials(value))}\" for {Name}; expected {Allowed}";
+        $"invalid value \"{SettingsTable.Truncate(StripCredentials(value))}\" for {Name}; expected {AllowedValues}";
 
     /// <summary>Removes the login from a web address, which may contain a user and a password.</summary>
     private static string StripCredentials(string value)

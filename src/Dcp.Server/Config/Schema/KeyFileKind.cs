@@ -3,7 +3,7 @@ namespace Dcp.Server.Config.Schema;
 /// <summary>A file with a key, which is read at once. Only the file's name is shown.</summary>
 internal sealed class KeyFileKind : ValueKind<SigningKey?>
 {
-    public override string Allowed => "a readable file containing 64 to 128 hexadecimal digits";
+    public override string AllowedValues => "a readable file containing 64 to 128 hexadecimal digits";
 
     public override bool TryParse(string text, out SigningKey? value)
     {

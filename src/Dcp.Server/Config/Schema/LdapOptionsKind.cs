@@ -8,7 +8,7 @@ internal sealed class LdapOptionsKind : ValueKind<string?>
     private const string PasswordPrefix = "ldapbindpasswd=";
     private const string Mask = "***";
 
-    public override string Allowed => ValueKinds.Text.Allowed;
+    public override string AllowedValues => ValueKinds.Text.AllowedValues;
 
     public override bool TryParse(string text, out string? value)
     {
@@ -23,21 +23,21 @@ internal sealed class LdapOptionsKind : ValueKind<string?>
         StringBuilder masked = new();
         for (var rest = value; ; )
         {
-            var at = rest.IndexOf(PasswordPrefix, StringComparison.Ordinal);
-            if (at < 0)
+            var index = rest.IndexOf(PasswordPrefix, StringComparison.Ordinal);
+            if (index < 0)
                 return masked.Append(rest).ToString();
-            at += PasswordPrefix.Length;
-            masked.Append(rest, 0, at).Append(Mask);
-            rest = rest[FindValueEnd(rest, at)..];
+            index += PasswordPrefix.Length;
+            masked.Append(rest, 0, index).Append(Mask);
+            rest = rest[FindValueEnd(rest, index)..];
         }
     }
 
     /// <summary>The end of the word that contains the password. Quotes may surround all or part of it.</summary>
-    private static int FindValueEnd(string text, int from)
+    private static int FindValueEnd(string text, int valueStart)
     {
-        var startsQuoted = text.AsSpan(0, from).Count('"') % 2 == 1;
+        var startsQuoted = text.AsSpan(0, valueStart).Count('"') % 2 == 1;
         var isQuoted = startsQuoted;
-        for (var i = from; i < text.Length; i++)
+        for (var i = valueStart; i < text.Length; i++)
         {
             if (text[i] == '"' && startsQuoted && (i + 1 == text.Length || text[i + 1] != '"'))
                 return i;

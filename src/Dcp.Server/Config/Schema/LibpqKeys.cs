@@ -15,13 +15,13 @@ internal static class LibpqKeys
                 ("prefer", ChannelBindingMode.Prefer),
                 ("require", ChannelBindingMode.Require)
             ),
-            (d, v) => d with { AuthPolicy = d.AuthPolicy with { Binding = v } },
+            (d, v) => d with { AuthPolicy = d.AuthPolicy with { BindingMode = v } },
             "Binds SCRAM to the host's certificate, as in libpq. Default: prefer."
         ),
         Key(
             "require_auth",
             new ParsedKind<AuthMethods?>($"list of {AuthPolicy.MethodNames}", AuthPolicy.ParseMethods),
-            (d, v) => d with { AuthPolicy = d.AuthPolicy with { Methods = v!.Value } },
+            (d, v) => d with { AuthPolicy = d.AuthPolicy with { AllowedMethods = v!.Value } },
             "Methods that the host may ask for, as in libpq. A leading `!` excludes one."
         ),
         Key("options", ValueKinds.Text, (d, v) => d with { Options = v }, "Startup parameter for server connections."),

@@ -25,7 +25,7 @@ internal static class MetricsKeys
         ),
         Key(
             "otlp_traces_share",
-            new ShareKind(),
+            new FractionKind(),
             (m, v) => m with { TraceSampleRate = v },
             "Sampling rate for statements that no application traces. Default: 0%."
         ),
@@ -44,7 +44,7 @@ internal static class MetricsKeys
     ];
 
     /// <summary>
-    /// A receiver of OTLP over HTTP. Without a path, it gets the one from the specification, as in
+    /// Creates the value kind for an OTLP/HTTP URL. A URL without a path gets the specification's default, as in
     /// OTEL_EXPORTER_OTLP_ENDPOINT.
     /// </summary>
     /// <param name="defaultPath">The specification's path for metrics or for traces.</param>

@@ -10,16 +10,21 @@ internal static class NameSuggester
     private const int MinPrefixLength = 6;
 
     /// <summary><c>; did you mean "x"?</c>, or nothing if no name is similar.</summary>
-    public static string FormatSuggestion(string word, IEnumerable<string> known) =>
-        Find(word, known) is { } name ? $"; did you mean \"{name}\"?" : "";
+    public static string FormatSuggestion(string word, IEnumerable<string> knownNames) =>
+        FindClosest(word, knownNames) is { } name ? $"; did you mean \"{name}\"?" : "";
 
     /// <summary>
     /// The text for an unknown key. If the line contains a password, the key may be the second half of one, and is
     /// shown only if it looks like a key.
     /// </summary>
-    public static string DescribeUnknown(string keyKind, string word, IEnumerable<string> known, bool containsSecret)
+    public static string DescribeUnknown(
+        string keyKind,
+        string word,
+        IEnumerable<string> knownNames,
+        bool containsSecret
+    )
     {
-        var suggestion = FormatSuggestion(word, known);
+        var suggestion = FormatSuggestion(word, knownNames);
         return containsSecret && suggestion.Length == 0
             ? $"unknown {keyKind} (hidden because it may be part of a password; put values with spaces in single quotes)"
             : $"unknown {keyKind} \"{SettingsTable.Truncate(word)}\"{suggestion}";
@@ -29,28 +34,30 @@ internal static class NameSuggester
     public static string DescribeUnknownWithList(
         string keyKind,
         string word,
-        IEnumerable<string> known,
+        IEnumerable<string> knownNames,
         bool containsSecret
     )
     {
-        var text = DescribeUnknown(keyKind, word, known, containsSecret);
-        return Find(word, known) is null ? $"{text}; expected one of {string.Join(", ", known)}" : text;
+        var text = DescribeUnknown(keyKind, word, knownNames, containsSecret);
+        return FindClosest(word, knownNames) is null
+            ? $"{text}; expected one of {string.Join(", ", knownNames)}"
+            : text;
     }
 
     /// <summary>The value of this key is secret.</summary>
     public static bool IsSecretKey(string key) => key.Contains("password", StringComparison.OrdinalIgnoreCase);
 
-    public static string? Find(string word, IEnumerable<string> known)
+    public static string? FindClosest(string word, IEnumerable<string> knownNames)
     {
         if (word.Length > MaxWordLength)
             return null;
         var lower = word.ToLowerInvariant();
         // With two changed letters, any short word would be similar to any other.
         (string? name, int distance) best = (null, (word.Length <= 3 ? 1 : Math.Max(2, word.Length / 3)) + 1);
-        foreach (var name in known)
+        foreach (var name in knownNames)
         {
-            var prefixMatch = lower.Length >= MinPrefixLength && name.StartsWith(lower, StringComparison.Ordinal);
-            var distance = prefixMatch ? 1 : Distance(lower, name);
+            var isPrefix = lower.Length >= MinPrefixLength && name.StartsWith(lower, StringComparison.Ordinal);
+            var distance = isPrefix ? 1 : GetEditDistance(lower, name);
             if (distance < best.distance)
                 best = (name, distance);
         }
@@ -60,7 +67,7 @@ internal static class NameSuggester
     /// <summary>
     /// The number of insertions, deletions, replacements and swaps of neighbours that turn one word into the other.
     /// </summary>
-    internal static int Distance(string a, string b)
+    internal static int GetEditDistance(string a, string b)
     {
         var d = new int[a.Length + 1, b.Length + 1];
         for (var i = 0; i <= a.Length; i++)

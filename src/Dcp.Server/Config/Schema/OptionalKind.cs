@@ -4,15 +4,15 @@ namespace Dcp.Server.Config.Schema;
 internal sealed class OptionalKind<T>(ValueKind<T> inner) : ValueKind<T?>
     where T : struct
 {
-    public override string Allowed => $"{inner.Allowed}, or -1 for the default";
+    public override string AllowedValues => $"{inner.AllowedValues}, or -1 for the default";
 
     public override bool TryParse(string text, out T? value)
     {
         value = null;
         if (text == "-1")
             return true;
-        var parsed = inner.TryParse(text, out var innerValue);
-        value = parsed ? innerValue : null;
-        return parsed;
+        var isValid = inner.TryParse(text, out var innerValue);
+        value = isValid ? innerValue : null;
+        return isValid;
     }
 }

@@ -1,32 +1,32 @@
 namespace Dcp.Server.Config.Schema;
 
 /// <summary>A key with which an entry overrides a setting.</summary>
-/// <param name="overriddenEntry">The text for the database's value, if a user's entry overrides that too; otherwise
-/// null.</param>
+/// <param name="overriddenEntryText">Names the entry that this key also overrides, for the description; null if
+/// none.</param>
 internal sealed class OverrideKey<TModel>(
     Setting setting,
-    string? overriddenEntry,
+    string? overriddenEntryText,
     Func<TModel, EntryOverrides> get,
     Func<TModel, EntryOverrides, TModel> set
-) : Key<TModel>(setting.EntryName, Describe(setting, overriddenEntry), setting.EntryAlias)
+) : Key<TModel>(setting.EntryKeyName, Describe(setting, overriddenEntryText), setting.EntryKeyAlias)
     where TModel : class
 {
-    public override string Allowed => $"{setting.Allowed}, or -1 for the default";
+    public override string AllowedValues => $"{setting.AllowedValues}, or -1 for the default";
 
     public override TModel? Apply(TModel model, string text) =>
         setting.Apply(get(model), text) is { } overrides ? set(model, overrides) : null;
 
-    private static string Describe(Setting setting, string? overriddenEntry)
+    private static string Describe(Setting setting, string? overriddenEntryText)
     {
-        var global =
+        var globalSettingText =
             SettingsTable.Find(setting.Name) is null ? null
-            : setting.EntryName == setting.Name ? "the global setting"
+            : setting.EntryKeyName == setting.Name ? "the global setting"
             : setting.Name;
-        if (overriddenEntry is null && global is null)
+        if (overriddenEntryText is null && globalSettingText is null)
             return setting.Description;
-        var overridden = string.Join(" and ", new[] { overriddenEntry, global }.OfType<string>());
+        var overridden = string.Join(" and ", new[] { overriddenEntryText, globalSettingText }.OfType<string>());
         var zeroHint = setting.ZeroIsUnset ? "; 0 inherits it" : "";
-        var alias = setting.EntryAlias is { } older ? $" (alias: {older})" : "";
+        var alias = setting.EntryKeyAlias is { } aliasName ? $" (alias: {aliasName})" : "";
         return $"Overrides {overridden}{zeroHint}{alias}.";
     }
 }

@@ -4,7 +4,7 @@ namespace Dcp.Server.Config.Schema;
 /// <param name="parse">Returns null if the text is not allowed.</param>
 internal class ParsedKind<T>(string allowed, Func<string, T?> parse) : ValueKind<T>
 {
-    public override string Allowed => allowed;
+    public override string AllowedValues => allowed;
 
     public override bool TryParse(string text, out T value)
     {

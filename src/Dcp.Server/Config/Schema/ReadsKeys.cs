@@ -3,13 +3,13 @@ namespace Dcp.Server.Config.Schema;
 /// <summary>The keys for standbys in an entry of [databases].</summary>
 internal static class ReadsKeys
 {
-    private static readonly ChoiceKind<ReadsMode> s_mode = new(
+    private static readonly ChoiceKind<ReadsMode> s_modeKind = new(
         ("off", ReadsMode.Off),
         ("declared", ReadsMode.Declared),
         ("statement", ReadsMode.Statement)
     );
 
-    private static readonly ChoiceKind<ReadsConsistency> s_consistency = new(
+    private static readonly ChoiceKind<ReadsConsistency> s_consistencyKind = new(
         ("strong", ReadsConsistency.Strong),
         ("session", ReadsConsistency.Session)
     );
@@ -18,14 +18,14 @@ internal static class ReadsKeys
     [
         Key(
             "reads",
-            s_mode,
+            s_modeKind,
             (r, v) => r with { Mode = v, IsExplicitlyOff = v == ReadsMode.Off },
             "Sends reads to standbys. `declared` routes transactions and sessions declared read-only; `statement` also "
                 + "routes single read-only statements. Default: off. See docs/read-write-splitting.md."
         ),
         Key(
             "reads_consistency",
-            s_consistency,
+            s_consistencyKind,
             (r, v) => r with { Consistency = v },
             "With `strong` (default), a read sees every commit acknowledged before it arrived. With `session`, it sees "
                 + "its own connection's commits, but may miss others for up to `max_lag`."

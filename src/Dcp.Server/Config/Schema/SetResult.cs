@@ -1,4 +1,4 @@
 namespace Dcp.Server.Config.Schema;
 
-/// <summary>The result of SET: the present settings, and a text unless it has succeeded.</summary>
+/// <summary>The result of SET: the settings now in effect, and an error message if it failed.</summary>
 public sealed record SetResult(SettingOutcome Outcome, PoolerSettings Settings, string? Message);

@@ -6,16 +6,17 @@ namespace Dcp.Server.Config.Schema;
 /// </summary>
 public abstract class Setting : Key<PoolerSettings>
 {
-    /// <param name="line">The setting with its default, as in a file. Without <c>=</c> there is no default.</param>
-    private protected Setting(string line, string description)
-        : base(line.Split(" =")[0], description)
+    /// <param name="declaration">The setting with its default, as in a file. Without <c>=</c> there is no
+    /// default.</param>
+    private protected Setting(string declaration, string description)
+        : base(declaration.Split(" =")[0], description)
     {
-        Default = line.Length > Name.Length ? line[(Name.Length + 2)..].TrimStart() : null;
-        EntryName = Name;
+        DefaultText = declaration.Length > Name.Length ? declaration[(Name.Length + 2)..].TrimStart() : null;
+        EntryKeyName = Name;
     }
 
     /// <summary>The default in the format of SHOW CONFIG; null if there is none.</summary>
-    public string? Default { get; }
+    public string? DefaultText { get; }
 
     /// <summary>SET and RELOAD may change the setting. Otherwise a change needs a restart.</summary>
     public bool IsChangeable { get; private set; } = true;
@@ -27,10 +28,10 @@ public abstract class Setting : Key<PoolerSettings>
     internal bool IsPerUser { get; private set; }
 
     /// <summary>The setting's name in entries.</summary>
-    internal string EntryName { get; private set; }
+    internal string EntryKeyName { get; private set; }
 
     /// <summary>An older name in entries, or null.</summary>
-    internal string? EntryAlias { get; private set; }
+    internal string? EntryKeyAlias { get; private set; }
 
     /// <summary>0 in an entry means "not set here", as in PgBouncer, and not "none".</summary>
     internal bool ZeroIsUnset { get; private set; }
@@ -44,7 +45,7 @@ public abstract class Setting : Key<PoolerSettings>
     public abstract bool HasSameValue(PoolerSettings left, PoolerSettings right);
 
     /// <summary>Copies the value from <paramref name="from"/> to <paramref name="to"/>.</summary>
-    public abstract PoolerSettings Copy(PoolerSettings from, PoolerSettings to);
+    public abstract PoolerSettings CopyValue(PoolerSettings from, PoolerSettings to);
 
     /// <summary>Reads an entry's own value. Null if <paramref name="text"/> is not valid.</summary>
     internal abstract EntryOverrides? Apply(EntryOverrides overrides, string text);
@@ -57,7 +58,7 @@ public abstract class Setting : Key<PoolerSettings>
 
     internal Setting PerDatabase(string? name = null, bool zeroIsUnset = false)
     {
-        (IsPerDatabase, EntryName, ZeroIsUnset) = (true, name ?? Name, zeroIsUnset);
+        (IsPerDatabase, EntryKeyName, ZeroIsUnset) = (true, name ?? Name, zeroIsUnset);
         return this;
     }
 
@@ -69,7 +70,7 @@ public abstract class Setting : Key<PoolerSettings>
 
     internal Setting PerDatabaseAndUser(string? name = null, string? alias = null)
     {
-        EntryAlias = alias;
+        EntryKeyAlias = alias;
         return PerDatabase(name).PerUser();
     }
 }

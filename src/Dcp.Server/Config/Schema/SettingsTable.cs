@@ -49,11 +49,11 @@ public static class SettingsTable
             return new(SettingOutcome.Unknown, settings, DescribeUnknown(name));
         if (!setting.IsChangeable)
             return new(SettingOutcome.NeedsRestart, settings, $"{setting.Name} cannot be changed without a restart");
-        if (setting.Apply(settings, value) is not { } changed)
+        if (setting.Apply(settings, value) is not { } newSettings)
             return new(SettingOutcome.BadValue, settings, setting.DescribeInvalidValue(value));
-        return setting.HasSameValue(settings, changed)
+        return setting.HasSameValue(settings, newSettings)
             ? new(SettingOutcome.Unchanged, settings, null)
-            : new(SettingOutcome.Changed, changed, null);
+            : new(SettingOutcome.Changed, newSettings, null);
     }
 
     /// <summary>The settings with different values, in the order of SHOW CONFIG.</summary>
@@ -64,12 +64,12 @@ public static class SettingsTable
     /// The settings after a RELOAD: those of the file, except that settings that need a restart keep their value from
     /// <paramref name="running"/>.
     /// </summary>
-    public static PoolerSettings MergeReloaded(PoolerSettings running, PoolerSettings file) =>
-        All.Where(s => !s.IsChangeable).Aggregate(file, (settings, s) => s.Copy(running, settings));
+    public static PoolerSettings MergeReloaded(PoolerSettings running, PoolerSettings fromFile) =>
+        All.Where(s => !s.IsChangeable).Aggregate(fromFile, (settings, s) => s.CopyValue(running, settings));
 
     /// <summary>The settings that the file has changed, but that keep their value until a restart.</summary>
-    internal static IEnumerable<Setting> FindPendingRestart(PoolerSettings running, PoolerSettings file) =>
-        All.Where(s => !s.IsChangeable && s.NoEffectReason is null && !s.HasSameValue(running, file));
+    internal static IEnumerable<Setting> FindPendingRestart(PoolerSettings running, PoolerSettings fromFile) =>
+        All.Where(s => !s.IsChangeable && s.NoEffectReason is null && !s.HasSameValue(running, fromFile));
 
     internal static string DescribeUnknown(string name) =>
         $"unknown setting \"{name}\"{NameSuggester.FormatSuggestion(MisplacedNames.FindForSetting(name) ?? name, ByName.Keys)}";
@@ -81,7 +81,7 @@ public static class SettingsTable
         PoolerSettings settings = new();
         foreach (var setting in Declared)
         {
-            if (setting.Default is { } text)
+            if (setting.DefaultText is { } text)
                 settings = setting.Apply(settings, text)
                     ?? throw new InvalidOperationException($"{setting.Name} has an invalid default");
         }

@@ -4,7 +4,7 @@ namespace Dcp.Server.Config.Schema;
 internal abstract class ValueKind<T>
 {
     /// <summary>Description of the allowed texts, for messages and the documentation: <c>0 to 65535</c>.</summary>
-    public abstract string Allowed { get; }
+    public abstract string AllowedValues { get; }
 
     /// <summary>Reads a value. False if the text is not allowed. Never throws.</summary>
     public abstract bool TryParse(string text, out T value);

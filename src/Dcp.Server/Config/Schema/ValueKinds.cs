@@ -5,7 +5,7 @@ internal static class ValueKinds
 {
     public static readonly BooleanKind Boolean = new();
     public static readonly IntegerKind Count = new(0, int.MaxValue);
-    public static readonly AutoKind PoolSize = new(Count);
+    public static readonly AutoIntegerKind PoolSize = new(Count);
     public static readonly IntegerKind Retries = new(0, 100);
     public static readonly IntegerKind AutoSizeBound = new(1, int.MaxValue);
     public static readonly IntegerKind Port = new(1, 65_535);
@@ -34,7 +34,7 @@ internal static class ValueKinds
     public static readonly TextKind Query = new("an SQL query");
     public static readonly ParsedKind<NameList> Names = new("a comma-separated list of names", text => new(text));
     public static readonly ParsedKind<IReadOnlyList<BindAddress>> Binds = new(
-        $"a comma-separated list of {BindAddress.Allowed}",
+        $"a comma-separated list of {BindAddress.AllowedForms}",
         BindAddress.ParseList
     );
     public static readonly ParsedKind<CheckMethod> Check = new(

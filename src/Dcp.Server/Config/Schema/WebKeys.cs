@@ -29,7 +29,10 @@ internal static class WebKeys
         ),
         Key(
             "insecure",
-            new ParsedKind<NameList>($"a comma-separated list of {WebConfig.NoAuth}, {WebConfig.NoTls}", ReadInsecure),
+            new ParsedKind<NameList>(
+                $"a comma-separated list of {WebConfig.NoAuth}, {WebConfig.NoTls}",
+                ParseInsecureOptions
+            ),
             (w, v) => w with { InsecureOptions = v },
             "Allows non-loopback addresses without TLS (`no-tls`, for use behind other encryption) or without users "
                 + "(`no-auth`)."
@@ -42,13 +45,13 @@ internal static class WebKeys
         ),
     ];
 
-    private static NameList? ReadInsecure(string text)
+    private static NameList? ParseInsecureOptions(string text)
     {
         NameList words = new(text);
-        string[] unknown =
+        string[] unknownWords =
         [
             .. words.Names.Except([WebConfig.NoAuth, WebConfig.NoTls], StringComparer.OrdinalIgnoreCase),
         ];
-        return words.Names.Count > 0 && unknown.Length == 0 ? words : null;
+        return words.Names.Count > 0 && unknownWords.Length == 0 ? words : null;
     }
 }

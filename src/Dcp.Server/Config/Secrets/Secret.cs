@@ -65,18 +65,22 @@ public sealed class Secret : IEquatable<Secret>
             return false;
         text = text[ScramPrefix.Length..];
         var dollar = text.IndexOf('$');
-        if (dollar < 0 || !TrySplit(text[..dollar], out var iterations, out var salt))
+        if (dollar < 0 || !TrySplitAtColon(text[..dollar], out var iterations, out var salt))
             return false;
-        if (!TrySplit(text[(dollar + 1)..], out var storedKey, out var serverKey))
+        if (!TrySplitAtColon(text[(dollar + 1)..], out var storedKey, out var serverKey))
             return false;
-        return int.TryParse(iterations, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
-            && count > 0
+        return int.TryParse(iterations, NumberStyles.None, CultureInfo.InvariantCulture, out var iterationCount)
+            && iterationCount > 0
             && GetDecodedLength(salt) > 0
             && GetDecodedLength(storedKey) == ScramKeyLength
             && GetDecodedLength(serverKey) == ScramKeyLength;
     }
 
-    private static bool TrySplit(ReadOnlySpan<char> text, out ReadOnlySpan<char> left, out ReadOnlySpan<char> right)
+    private static bool TrySplitAtColon(
+        ReadOnlySpan<char> text,
+        out ReadOnlySpan<char> left,
+        out ReadOnlySpan<char> right
+    )
     {
         var colon = text.IndexOf(':');
         left = colon < 0 ? text : text[..colon];

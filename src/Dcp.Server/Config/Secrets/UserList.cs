@@ -15,7 +15,7 @@ public sealed class UserList
     /// <summary>Longest usable secret in bytes, as in PgBouncer.</summary>
     public const int MaxSecretLength = 65_530;
 
-    private const string ScramForm = "SCRAM-SHA-256$iterations:salt$storedkey:serverkey";
+    private const string ScramFormat = "SCRAM-SHA-256$iterations:salt$storedkey:serverkey";
 
     private readonly Dictionary<string, Secret> _secrets;
 
@@ -76,15 +76,15 @@ public sealed class UserList
     public static UserList Parse(string text, string file, ProblemList problems, IReadOnlySet<int>? invalidLines = null)
     {
         Dictionary<string, Secret> secrets = new(StringComparer.Ordinal);
-        var number = 0;
+        var lineNumber = 0;
         ReadOnlySpan<char> span = text;
         foreach (var range in span.Split('\n'))
         {
-            Position at = new(file, ++number);
+            Position at = new(file, ++lineNumber);
             var line = span[range].Trim(IniReader.Blanks);
             if (line.IsEmpty || line[0] == ';')
                 continue;
-            if (invalidLines?.Contains(number) == true)
+            if (invalidLines?.Contains(lineNumber) == true)
                 problems.Fault(at, TextFile.InvalidUtf8Message);
             else if (ParseLine(line, out var user, out var secret) is { } error)
                 problems.Fault(at, error);
@@ -105,7 +105,7 @@ public sealed class UserList
         if (secret.IsMalformedScram)
             problems.Warning(
                 at,
-                $"the password of user \"{user}\" is not a valid SCRAM secret ({ScramForm}) and is treated as plain "
+                $"the password of user \"{user}\" is not a valid SCRAM secret ({ScramFormat}) and is treated as plain "
                     + "text"
             );
         if (!secrets.TryAdd(user, secret))
@@ -123,10 +123,10 @@ public sealed class UserList
             return "expected \"user\" \"password\", both in double quotes; comments start with ;";
         if (!QuotedText.TryRead(ref line, out user))
             return "the user name has no closing double quote";
-        var next = line.IndexOf('"');
-        if (next < 0)
+        var secretStart = line.IndexOf('"');
+        if (secretStart < 0)
             return $"user \"{user}\" has no password: add a second field in double quotes (\"\" for none)";
-        line = line[next..];
+        line = line[secretStart..];
         if (!QuotedText.TryRead(ref line, out var text))
             return $"the password of user \"{user}\" has no closing double quote";
         if (user.Length == 0)

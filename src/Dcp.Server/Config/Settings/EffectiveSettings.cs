@@ -1,6 +1,6 @@
 namespace Dcp.Server.Config;
 
-/// <summary>The values that apply, where several entries may have one.</summary>
+/// <summary>Resolves the settings that apply after the overrides of database and user entries.</summary>
 public static class EffectiveSettings
 {
     /// <summary>The path of the metrics on CockroachDB's nodes.</summary>
@@ -21,7 +21,7 @@ public static class EffectiveSettings
     /// <summary>
     /// The source of a database's load: the configured one, or for CockroachDB the same port as the readiness check.
     /// </summary>
-    public static CheckMethod GetLoadSignals(DatabaseConfig database) =>
+    public static CheckMethod GetLoadSignalSource(DatabaseConfig database) =>
         database.AutoPoolSignals
         ?? (
             database is { Dialect.HasHttpMetrics: true, Check.Method: { Kind: CheckKind.Http } check }

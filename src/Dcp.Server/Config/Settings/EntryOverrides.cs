@@ -9,8 +9,8 @@ public sealed class EntryOverrides
 
     private readonly (string Name, Func<PoolerSettings, PoolerSettings> Change)[] _changes;
 
-    /// <summary>The last result. Nearly all calls have the same argument, and share it.</summary>
-    private Resolved? _lastResult;
+    /// <summary>The cached result of the last call. Nearly all calls have the same argument.</summary>
+    private CachedResult? _lastResult;
 
     private EntryOverrides((string, Func<PoolerSettings, PoolerSettings>)[] changes) => _changes = changes;
 
@@ -19,11 +19,11 @@ public sealed class EntryOverrides
     {
         if (_changes.Length == 0)
             return settings;
-        if (_lastResult is { } last && ReferenceEquals(last.From, settings))
-            return last.To;
-        var changed = _changes.Aggregate(settings, (current, entry) => entry.Change(current));
-        _lastResult = new Resolved(settings, changed);
-        return changed;
+        if (_lastResult is { } last && ReferenceEquals(last.Input, settings))
+            return last.Output;
+        var result = _changes.Aggregate(settings, (current, entry) => entry.Change(current));
+        _lastResult = new CachedResult(settings, result);
+        return result;
     }
 
     /// <summary>The entry sets this key.</summary>
@@ -34,5 +34,5 @@ public sealed class EntryOverrides
 
     internal EntryOverrides Without(string name) => new([.. _changes.Where(entry => entry.Name != name)]);
 
-    private sealed record Resolved(PoolerSettings From, PoolerSettings To);
+    private sealed record CachedResult(PoolerSettings Input, PoolerSettings Output);
 }

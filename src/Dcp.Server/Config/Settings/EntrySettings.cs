@@ -4,7 +4,7 @@ namespace Dcp.Server.Config;
 
 public sealed partial record PoolerSettings
 {
-    public int RetryTransactions { get; init; }
+    public int MaxTransactionRetries { get; init; }
 
     /// <summary>Requests that a draining CockroachDB node has not begun run on another node.</summary>
     public bool RetriesDrained { get; init; }
@@ -21,7 +21,7 @@ public sealed partial record PoolerSettings
     public int ServerLifetimeJitter { get; init; }
 
     /// <summary>A request that has failed, or was not begun by a node that drains, may run again.</summary>
-    public bool HasRetries => RetrySerialization > 0 || RetryTransactions > 0 || RetriesDrained;
+    public bool HasRetries => MaxSerializationRetries > 0 || MaxTransactionRetries > 0 || RetriesDrained;
 }
 
 /// <summary>The priority of queries in dcp's queues, and on overloaded CockroachDB nodes.</summary>
@@ -43,8 +43,8 @@ internal static class EntrySettings
         new TypedSetting<int>(
             "retry_transactions = 0",
             ValueKinds.Retries,
-            s => s.RetryTransactions,
-            (s, v) => s with { RetryTransactions = v },
+            s => s.MaxTransactionRetries,
+            (s, v) => s with { MaxTransactionRetries = v },
             "Maximum retries of a transaction after a serialization failure (40001) or a lost server "
                 + "connection. Default: 0. See docs/retries.md."
         ).PerDatabaseAndUser(),

@@ -46,7 +46,7 @@ public enum SslMode
     VerifyFull,
 }
 
-/// <summary>The beginning of a TLS connection: libpq's sslnegotiation.</summary>
+/// <summary>The TLS negotiation method: libpq's sslnegotiation.</summary>
 public enum SslNegotiation
 {
     /// <summary>The client first asks whether the server supports TLS.</summary>
@@ -74,7 +74,7 @@ public enum TlsRecordsMode
 internal static class NetworkSettings
 {
     /// <summary>TLS versions in the syntax of libtls, which PgBouncer uses. The text is kept as written.</summary>
-    private static readonly ParsedKind<NameList> Protocols = new(
+    private static readonly ParsedKind<NameList> ProtocolsKind = new(
         "a comma-separated list of tlsv1.0, tlsv1.1, tlsv1.2, tlsv1.3, all, secure, legacy; a leading ! excludes one",
         text => TlsSettingsParser.TryParseProtocols(text, out _) ? new NameList(text) : null
     );
@@ -112,7 +112,7 @@ internal static class NetworkSettings
         ),
         new TypedSetting<NameList>(
             "client_tls_protocols = secure",
-            Protocols,
+            ProtocolsKind,
             s => s.ClientTlsProtocols,
             (s, v) => s with { ClientTlsProtocols = v },
             "TLS versions for clients. `secure` means 1.2 and 1.3."
@@ -191,7 +191,7 @@ internal static class NetworkSettings
         ),
         new TypedSetting<NameList>(
             "server_tls_protocols = secure",
-            Protocols,
+            ProtocolsKind,
             s => s.ServerTlsProtocols,
             (s, v) => s with { ServerTlsProtocols = v },
             "TLS versions for server connections. `secure` means 1.2 and 1.3."
@@ -223,14 +223,14 @@ internal static class NetworkSettings
         ),
         new TypedSetting<int>(
             "pkt_buf = 4096",
-            new SizeKind(1),
+            new ByteSizeKind(1),
             s => s.PktBuf,
             (s, v) => s with { PktBuf = v },
             "Packet buffer size."
         ).RequireRestart(),
         new TypedSetting<int>(
             "max_packet_size = 2147483647",
-            new SizeKind(256),
+            new ByteSizeKind(256),
             s => s.MaxPacketSize,
             (s, v) => s with { MaxPacketSize = v },
             "Maximum size of a protocol message."
@@ -249,7 +249,7 @@ internal static class NetworkSettings
         ),
         new TypedSetting<int>(
             "tcp_socket_buffer = 0",
-            new SizeKind(0),
+            new ByteSizeKind(0),
             s => s.TcpSocketBuffer,
             (s, v) => s with { TcpSocketBuffer = v },
             "Kernel socket buffer size; 0 uses the system default."

@@ -42,7 +42,7 @@ public sealed partial record PoolerSettings
     public bool ServerCleanAlways { get; init; }
 
     public TimeSpan ServerAuditDelay { get; init; }
-    public int RetrySerialization { get; init; }
+    public int MaxSerializationRetries { get; init; }
     public int ScramIterations { get; init; }
     public string LoginNotifyMessage { get; init; } = "";
     public TimeSpan QueryWaitNotify { get; init; }
@@ -54,7 +54,7 @@ public sealed partial record PoolerSettings
     /// The bounds of an automatic size; null if it is fixed. Only for shared servers, because in session
     /// pooling a client keeps its server whatever the size.
     /// </summary>
-    public SizeBounds? AutoSize =>
+    public SizeBounds? AutoSizeBounds =>
         DefaultPoolSize == Auto && PoolMode != PoolMode.Session
             ? new SizeBounds(Math.Min(Math.Max(MinPoolSize, AutoPoolSizeMin), AutoPoolSizeMax), AutoPoolSizeMax)
             : null;
@@ -70,7 +70,7 @@ public sealed partial record PoolerSettings
 }
 
 /// <summary>
-/// The time at which a server goes back to the pool: when its client disconnects, or after each transaction or
+/// The point at which a server returns to the pool: when its client disconnects, or after each transaction or
 /// statement.
 /// </summary>
 public enum PoolMode
@@ -314,8 +314,8 @@ internal static class PoolSettings
         new TypedSetting<int>(
             "retry_serialization = 0",
             ValueKinds.Retries,
-            s => s.RetrySerialization,
-            (s, v) => s with { RetrySerialization = v },
+            s => s.MaxSerializationRetries,
+            (s, v) => s with { MaxSerializationRetries = v },
             "Maximum retries of a single statement after a serialization failure (40001). See docs/retries.md."
         ).PerDatabase(),
         new TypedSetting<int>(

@@ -238,7 +238,7 @@ internal static class ProcessSettings
         ),
         new TypedSetting<int>(
             "reactors = auto",
-            new AutoKind(new IntegerKind(1, 1_024)),
+            new AutoIntegerKind(new IntegerKind(1, 1_024)),
             s => s.ReactorCount,
             (s, v) => s with { ReactorCount = v },
             "Number of event loop threads. `auto` means one per four cores (at least one), leaving the rest to the "

@@ -8,7 +8,7 @@ public sealed partial record PoolerSettings
     public bool ServerResetQueryAlways { get; init; }
     public TimeSpan ServerCheckDelay { get; init; }
 
-    /// <summary>As written; see <see cref="CheckQuery"/>.</summary>
+    /// <summary>As written; see <see cref="EffectiveCheckQuery"/>.</summary>
     public string ServerCheckQuery { get; init; } = "";
 
     public bool ServerFastClose { get; init; }
@@ -44,7 +44,7 @@ public sealed partial record PoolerSettings
     public TimeSpan ShutdownTimeout { get; init; }
 
     /// <summary>The query that checks an idle server; null for no check.</summary>
-    public string? CheckQuery =>
+    public string? EffectiveCheckQuery =>
         ServerCheckQuery switch
         {
             "" => null,
@@ -55,7 +55,7 @@ public sealed partial record PoolerSettings
     /// <summary>
     /// Time limit for a connection to the database, and for the first round trip on it. An hour stands for no limit.
     /// </summary>
-    public TimeSpan ConnectTimeout =>
+    public TimeSpan EffectiveConnectTimeout =>
         ServerConnectTimeout > TimeSpan.Zero ? ServerConnectTimeout : TimeSpan.FromHours(1);
 }
 

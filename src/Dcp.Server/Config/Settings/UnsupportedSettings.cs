@@ -6,18 +6,18 @@ namespace Dcp.Server.Config;
 /// </summary>
 public static class UnsupportedSettings
 {
-    private static readonly Dictionary<string, string> Reasons = Expand(
+    private static readonly Dictionary<string, string> NoEffectReasons = IndexByName(
         ("it names a Windows service", ["job_name"]),
         ("dcp uses the system resolver", ["resolv_conf", "dns_nxdomain_ttl", "dns_zone_check_period"]),
         ("buffers have a fixed size, and longer messages are streamed", ["pkt_buf", "sbuf_loopcnt"])
     );
 
     /// <summary>The reason why a setting of [pgbouncer] has no effect; null if it does have an effect.</summary>
-    public static string? GetNoEffectReason(string setting) => Reasons.GetValueOrDefault(setting);
+    public static string? GetNoEffectReason(string setting) => NoEffectReasons.GetValueOrDefault(setting);
 
-    internal static IEnumerable<string> Names => Reasons.Keys;
+    internal static IEnumerable<string> Names => NoEffectReasons.Keys;
 
-    private static Dictionary<string, string> Expand(params (string Reason, string[] Names)[] groups) =>
+    private static Dictionary<string, string> IndexByName(params (string Reason, string[] Names)[] groups) =>
         groups
             .SelectMany(g => g.Names.Select(name => (name, g.Reason)))
             .ToDictionary(p => p.name, p => p.Reason, StringComparer.Ordinal);

@@ -12,7 +12,7 @@ internal static class BitnamiVariables
     private const string DatabaseVariable = "PGBOUNCER_DATABASE";
 
     /// <summary>Settings whose variable has another name.</summary>
-    private static readonly (string Variable, string Setting)[] s_renamed =
+    private static readonly (string Variable, string Setting)[] s_renamedSettings =
     [
         ("PGBOUNCER_PORT", "listen_port"),
         ("PGBOUNCER_LISTEN_ADDRESS", "listen_addr"),
@@ -26,13 +26,23 @@ internal static class BitnamiVariables
     /// Settings whose PGBOUNCER_ variable the image ignores, or uses differently. Projects use PGBOUNCER_USER for their
     /// application's login.
     /// </summary>
-    private static readonly string[] s_ignoredNames = ["user", "conffile", "auth_user", "listen_port", "listen_addr"];
+    private static readonly string[] s_ignoredSettings =
+    [
+        "user",
+        "conffile",
+        "auth_user",
+        "listen_port",
+        "listen_addr",
+    ];
 
-    /// <summary>A shared file of variables may also have the application's DATABASE_URL, which leads to dcp.</summary>
+    /// <summary>
+    /// Returns true if Bitnami's variables name the database. POSTGRESQL_HOST wins over DATABASE_URL, which in a shared
+    /// env file may be the application's URL for dcp.
+    /// </summary>
     internal static bool SpecifiesDatabase(EnvironmentVariables variables) =>
         variables.HasAny(HostVariable)
         || (
-            variables.HasAny(PasswordVariable, DatabaseVariable, DsnName(0))
+            variables.HasAny(PasswordVariable, DatabaseVariable, GetDsnVariable(0))
             && !EdoburuVariables.SpecifiesDatabase(variables)
         );
 
@@ -40,7 +50,7 @@ internal static class BitnamiVariables
     internal static void Read(VariableEntries entries)
     {
         Position at = new("default of bitnami/pgbouncer", 0);
-        entries.SetAll(
+        entries.SetDefaults(
             at,
             ("listen_addr", "0.0.0.0"),
             ("auth_type", "scram-sha-256"),
@@ -49,9 +59,9 @@ internal static class BitnamiVariables
             ("server_tls_sslmode", "disable")
         );
         ImageFiles.UseUserList(ImageFiles.BitnamiDirectory, entries, at);
-        foreach (var setting in SettingsTable.All.Select(known => known.Name).Except(s_ignoredNames))
+        foreach (var setting in SettingsTable.All.Select(known => known.Name).Except(s_ignoredSettings))
             entries.Set(setting, entries.Read(Prefix + setting.ToUpperInvariant()));
-        foreach (var (variable, setting) in s_renamed)
+        foreach (var (variable, setting) in s_renamedSettings)
             entries.Set(setting, entries.Read(variable));
         ReadDatabases(entries, at);
         ReadUsers(entries);
@@ -81,8 +91,8 @@ internal static class BitnamiVariables
 
     private static void ReadDatabases(VariableEntries entries, Position at)
     {
-        var name = entries.ReadUnquoted(DatabaseVariable, '"')?.Value ?? "postgres";
-        if (name.Contains("://", StringComparison.Ordinal))
+        var entryName = entries.ReadUnquoted(DatabaseVariable, '"')?.Value ?? "postgres";
+        if (entryName.Contains("://", StringComparison.Ordinal))
         {
             entries.Problems.Error(
                 new Position(DatabaseVariable, 0),
@@ -94,12 +104,12 @@ internal static class BitnamiVariables
         var host = entries.ReadUnquoted(HostVariable) ?? new("postgresql", at);
         var dbName = entries.ReadUnquoted("POSTGRESQL_DATABASE")?.Value;
         entries.AddDatabase(
-            name,
+            entryName,
             host.At,
             [
                 ("host", host.Value),
                 ("port", entries.ReadUnquoted("POSTGRESQL_PORT")?.Value),
-                ("dbname", name == WildcardEntry.Any ? null : dbName),
+                ("dbname", entryName == WildcardEntry.CatchAll ? null : dbName),
                 ("user", IsEnabled("PGBOUNCER_SET_DATABASE_USER") ? GetUser(entries) : null),
                 (
                     "password",
@@ -109,15 +119,15 @@ internal static class BitnamiVariables
                 ("connect_query", ReadConnectQuery(entries)),
             ]
         );
-        for (var i = 0; entries.Read(DsnName(i)) is { } line; i++)
-            entries.AddLines(Sections.Databases, line);
+        for (var i = 0; entries.Read(GetDsnVariable(i)) is { } dsn; i++)
+            entries.AddLines(Sections.Databases, dsn);
 
         bool IsEnabled(string variable) => entries.Read(variable)?.Value.ToLowerInvariant() is "yes" or "true" or "1";
     }
 
     /// <summary>
-    /// The image puts the query between single quotes as it is, so its users double those in the query. A query that
-    /// could not work there is taken literally.
+    /// Reads the connect query. The image wraps it in single quotes without escaping, so users double the quotes
+    /// inside. A query that would be invalid in the image is taken literally.
     /// </summary>
     private static string? ReadConnectQuery(VariableEntries entries)
     {
@@ -128,5 +138,5 @@ internal static class BitnamiVariables
 
     private static string GetUser(VariableEntries entries) => entries.Read("POSTGRESQL_USERNAME")?.Value ?? "postgres";
 
-    private static string DsnName(int number) => $"{Prefix}DSN_{number}";
+    private static string GetDsnVariable(int number) => $"{Prefix}DSN_{number}";
 }

@@ -5,7 +5,7 @@ namespace Dcp.Server.Config;
 /// <param name="Variables">Null if the file is read alone.</param>
 internal sealed record ConfigSource(string? File, EnvironmentVariables? Variables = null)
 {
-    /// <summary>Stands in messages in the place of a file's name.</summary>
+    /// <summary>The name used in messages when there is no file.</summary>
     internal const string EnvironmentName = "environment";
 
     internal string Name => File ?? EnvironmentName;
@@ -17,7 +17,7 @@ internal sealed record ConfigSource(string? File, EnvironmentVariables? Variable
         if (file is null && variables.HasAny(EnvironmentVariables.CommandLineVariable))
             return new(null, variables);
         if (variables.IsInContainer)
-            return new(ImageFiles.Choose(file, variables), variables);
+            return new(ImageFiles.ChooseConfigFile(file, variables), variables);
         if (file is not null)
             return new(file, variables.OverridesFiles ? variables : null);
         return DcpVariables.SpecifiesDatabase(variables) || variables.HasAny(DcpVariables.CommonUrlVariable)

@@ -1,7 +1,7 @@
 namespace Dcp.Server.Config;
 
 /// <summary>
-/// A connection URL as libpq reads it. No message repeats a part of one, which could be the password.
+/// A connection URL as libpq reads it. Messages never quote any part of the URL, which could be the password.
 /// </summary>
 internal sealed class DatabaseUrl
 {
@@ -9,22 +9,22 @@ internal sealed class DatabaseUrl
 
     private const string EncodingHint = "in a password, encode / as %2F, ? as %3F, @ as %40 and % as %25";
 
-    private readonly OrderedDictionary<string, string> _keys = new(StringComparer.Ordinal);
+    private readonly OrderedDictionary<string, string> _parameters = new(StringComparer.Ordinal);
 
     private DatabaseUrl() { }
 
     /// <summary>All parts that are not empty, by libpq's names: host, port, user, password, dbname, sslmode.</summary>
-    internal IReadOnlyDictionary<string, string> Keys => _keys;
+    internal IReadOnlyDictionary<string, string> Parameters => _parameters;
 
-    internal string? this[string key] => _keys.GetValueOrDefault(key);
+    internal string? this[string key] => _parameters.GetValueOrDefault(key);
 
     /// <summary>Null if the text is not a URL of a database; the reason is reported.</summary>
-    internal static DatabaseUrl? Parse(Variable text, ProblemList problems)
+    internal static DatabaseUrl? Parse(Variable variable, ProblemList problems)
     {
         DatabaseUrl url = new();
-        if (url.Read(text.Value.Trim()) is not { } error)
+        if (url.Read(variable.Value.Trim()) is not { } error)
             return url;
-        problems.Error(text.At, $"{error}; expected {ExpectedFormat}");
+        problems.Error(variable.At, $"{error}; expected {ExpectedFormat}");
         return null;
     }
 
@@ -38,32 +38,32 @@ internal sealed class DatabaseUrl
             return "not a PostgreSQL URL";
         var (location, query) = SplitAt(rest, '?');
         var (authority, path) = SplitAt(location, '/');
-        var at = authority.LastIndexOf('@');
+        var atSignIndex = authority.LastIndexOf('@');
         if (path.Contains('@') || (!location.Contains('/') && query.Contains('@')))
             return $"the URL has an @ after its host: {EncodingHint}";
-        if (at >= 0)
+        if (atSignIndex >= 0)
         {
-            var (user, password) = SplitAt(authority[..at], ':');
-            SetKey("user", user);
-            SetKey("password", password);
+            var (user, password) = SplitAt(authority[..atSignIndex], ':');
+            SetParameter("user", user);
+            SetParameter("password", password);
         }
 
-        ReadHosts(authority[(at + 1)..]);
-        SetKey("dbname", path);
+        ReadHosts(authority[(atSignIndex + 1)..]);
+        SetParameter("dbname", path);
         foreach (var pair in query.Split('&', StringSplitOptions.RemoveEmptyEntries))
         {
             if (pair.Split('=', 2) is not [{ Length: > 0 } key, var value] || !key.All(IsNameChar))
                 return $"the URL's parameters must be NAME=VALUE pairs: {EncodingHint}";
             if (key == "sslmode" && value.Length == 0)
                 return "the URL's sslmode is empty";
-            SetKey(key, value);
+            SetParameter(key, value);
         }
 
-        if (this["host"] is null && _keys.Remove("hostaddr", out var addresses))
-            _keys["host"] = addresses;
+        if (this["host"] is null && _parameters.Remove("hostaddr", out var addresses))
+            _parameters["host"] = addresses;
         if (this["port"]?.Split(',').All(port => ushort.TryParse(port, out var number) && number > 0) == false)
             return $"the URL's port is not a number from 1 to 65535: {EncodingHint}";
-        if (_keys.Values.Any(value => value.Any(char.IsControl)))
+        if (_parameters.Values.Any(value => value.Any(char.IsControl)))
             return "the URL contains a control character";
         return this["host"] is null ? "the URL has no host (for a Unix socket, add ?host=/run/postgresql)" : null;
 
@@ -73,9 +73,9 @@ internal sealed class DatabaseUrl
     private void ReadHosts(string text)
     {
         (string Host, string Port)[] hosts = [.. text.Split(',').Select(SplitPort)];
-        SetKey("host", string.Join(',', hosts.Select(item => item.Host)));
+        SetParameter("host", string.Join(',', hosts.Select(item => item.Host)));
         if (hosts.Any(item => item.Port.Length > 0))
-            SetKey("port", string.Join(',', hosts.Select(item => item.Port.Length > 0 ? item.Port : "5432")));
+            SetParameter("port", string.Join(',', hosts.Select(item => item.Port.Length > 0 ? item.Port : "5432")));
 
         static (string, string) SplitPort(string host) =>
             host is ['[', .. var inner] && SplitAt(inner, ']') is var (address, after)
@@ -83,10 +83,10 @@ internal sealed class DatabaseUrl
                 : SplitAt(host, ':');
     }
 
-    private void SetKey(string key, string encoded)
+    private void SetParameter(string key, string encoded)
     {
         if (encoded.Length > 0)
-            _keys[key] = Uri.UnescapeDataString(encoded);
+            _parameters[key] = Uri.UnescapeDataString(encoded);
     }
 
     private static (string Before, string After) SplitAt(string text, char separator) =>

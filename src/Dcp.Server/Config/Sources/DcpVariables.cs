@@ -5,7 +5,7 @@ namespace Dcp.Server.Config;
 /// <summary>dcp's own variables: a URL for the database, and one for each key of the settings tables.</summary>
 internal static class DcpVariables
 {
-    /// <summary>The name that many platforms use. It never applies to a file.</summary>
+    /// <summary>The variable that many platforms use. It is ignored when there is a configuration file.</summary>
     internal const string CommonUrlVariable = "DATABASE_URL";
 
     private const string UrlVariable = "DCP_DATABASE_URL";
@@ -15,17 +15,17 @@ internal static class DcpVariables
     private const string UserListVariable = "DCP_USERLIST";
 
     /// <summary>The keys that have a variable each.</summary>
-    private static readonly (string Variable, string Section, string Key)[] s_keys =
+    private static readonly (string Variable, string Section, string Key)[] s_keyVariables =
     [
         .. from setting in SettingsTable.All
         where setting.Name != "conffile"
-        select (GetName(setting.Name), Sections.Pooler, setting.Name),
-        .. WebKeys.All.Select(key => (GetName($"web_{key.Name}"), Sections.Web, key.Name)),
-        .. MetricsKeys.All.Select(key => (GetName($"metrics_{key.Name}"), Sections.Metrics, key.Name)),
+        select (GetVariableName(setting.Name), Sections.Pooler, setting.Name),
+        .. WebKeys.All.Select(key => (GetVariableName($"web_{key.Name}"), Sections.Web, key.Name)),
+        .. MetricsKeys.All.Select(key => (GetVariableName($"metrics_{key.Name}"), Sections.Metrics, key.Name)),
     ];
 
     /// <summary>Keys with a name of the user's choice, and the character that an underscore stands for in it.</summary>
-    private static readonly (string Section, string Word, char Separator)[] s_namedKeys =
+    private static readonly (string Section, string Keyword, char Separator)[] s_namedKeys =
     [
         (Sections.Web, "user", '_'),
         (Sections.Web, "token", '_'),
@@ -33,21 +33,21 @@ internal static class DcpVariables
         (Sections.Metrics, "attribute", '.'),
     ];
 
-    internal static string GetName(string setting) => EnvironmentVariables.Prefix + setting.ToUpperInvariant();
+    internal static string GetVariableName(string setting) => EnvironmentVariables.Prefix + setting.ToUpperInvariant();
 
     internal static bool SpecifiesDatabase(EnvironmentVariables variables) =>
         variables.HasAny(EnvironmentVariables.CommandLineVariable, UrlVariable, DatabasesVariable);
 
     /// <summary>The variables that would change a setting.</summary>
     internal static IEnumerable<string> FindSettingVariables(EnvironmentVariables variables) =>
-        s_keys.Select(key => key.Variable).Where(name => variables.HasAny(name));
+        s_keyVariables.Select(key => key.Variable).Where(name => variables.HasAny(name));
 
     /// <summary>Sets the defaults that differ without a file: those that a new installation would choose.</summary>
     internal static void SetDefaults(VariableEntries entries)
     {
         Position at = new("default without a file", 0);
         var isInContainer = entries.Variables.IsInContainer;
-        entries.SetAll(
+        entries.SetDefaults(
             at,
             ("listen_addr", isInContainer ? "*" : "127.0.0.1"),
             ("auth_type", "scram-sha-256"),
@@ -66,11 +66,11 @@ internal static class DcpVariables
     /// <param name="mayUseCommonUrl">DATABASE_URL counts if none of dcp's variables names a database.</param>
     internal static void Read(VariableEntries entries, bool mayUseCommonUrl)
     {
-        var texts = ReadUrls(entries, mayUseCommonUrl);
-        var urls = UrlEntry.AddAll(texts, entries, _ => []);
+        var urlVariables = ReadUrls(entries, mayUseCommonUrl);
+        var urls = UrlEntry.AddAll(urlVariables, entries, _ => []);
         entries.AddLines(Sections.Databases, entries.Read(DatabasesVariable));
         entries.AddLines(Sections.Users, entries.Read(UsersVariable));
-        foreach (var (variable, section, key) in s_keys)
+        foreach (var (variable, section, key) in s_keyVariables)
         {
             var mayBeEmpty =
                 section == Sections.Pooler && SettingsTable.Find(key)!.Apply(PoolerSettings.Default, "") is not null;
@@ -78,9 +78,9 @@ internal static class DcpVariables
         }
 
         foreach (var name in entries.UnreadNames.Select(VariableEntries.WithoutFileSuffix).Distinct().ToArray())
-            ReadNamed(name, entries);
+            ReadNamedKey(name, entries);
         foreach (var url in urls)
-            AddUser(url, texts[0].At, entries);
+            AddUser(url, urlVariables[0].At, entries);
         entries.AddUsers(entries.Read(UserListVariable));
         ReportUnknown(entries);
     }
@@ -88,8 +88,8 @@ internal static class DcpVariables
     private static Variable[] ReadUrls(VariableEntries entries, bool mayUseCommonUrl)
     {
         var dcpUrl = entries.Read(UrlVariable);
-        if (entries.Read(EnvironmentVariables.CommandLineVariable) is { } words)
-            return [.. words.Value.Split('\n').Select(word => new Variable(word, new Position("command line", 0)))];
+        if (entries.Read(EnvironmentVariables.CommandLineVariable) is { } commandLine)
+            return [.. commandLine.Value.Split('\n').Select(url => new Variable(url, new Position("command line", 0)))];
         if (mayUseCommonUrl && !SpecifiesDatabase(entries.Variables))
             dcpUrl = entries.Read(CommonUrlVariable);
         return dcpUrl is null ? [] : [dcpUrl];
@@ -113,15 +113,15 @@ internal static class DcpVariables
             );
     }
 
-    private static void ReadNamed(string variable, VariableEntries entries)
+    private static void ReadNamedKey(string variable, VariableEntries entries)
     {
-        foreach (var (section, word, separator) in s_namedKeys)
+        foreach (var (section, keyword, separator) in s_namedKeys)
         {
-            var prefix = GetName($"{section}_{word}_");
+            var prefix = GetVariableName($"{section}_{keyword}_");
             if (variable.Length > prefix.Length && variable.StartsWith(prefix, StringComparison.Ordinal))
                 entries.Add(
                     section,
-                    $"{word} {variable[prefix.Length..].ToLowerInvariant().Replace('_', separator)}",
+                    $"{keyword} {variable[prefix.Length..].ToLowerInvariant().Replace('_', separator)}",
                     entries.Read(variable)
                 );
         }
@@ -136,26 +136,26 @@ internal static class DcpVariables
             EnvironmentVariables.OverrideVariable,
             "DCP_DAEMON",
         ];
-        string[] known =
+        string[] knownVariables =
         [
             UrlVariable,
             PasswordVariable,
             DatabasesVariable,
             UsersVariable,
             UserListVariable,
-            .. s_keys.Select(key => key.Variable),
+            .. s_keyVariables.Select(key => key.Variable),
         ];
         foreach (var name in entries.UnreadNames.Except(controlVariables))
         {
             if (!name.StartsWith(EnvironmentVariables.Prefix, StringComparison.Ordinal))
                 continue;
-            var closest = NameSuggester.Find(StripPrefix(name), known.Select(StripPrefix));
+            var closest = NameSuggester.FindClosest(StripPrefix(name), knownVariables.Select(StripPrefix));
             entries.Problems.Warning(
                 new Position(name, 0),
                 VariableEntries.WithoutFileSuffix(name) == PasswordVariable
                         ? $"this variable has no effect without {UrlVariable}"
                     : closest is null ? "unknown variable; see 'dcp help environment'"
-                    : $"unknown variable; did you mean {GetName(closest)}?"
+                    : $"unknown variable; did you mean {GetVariableName(closest)}?"
             );
         }
 

@@ -46,27 +46,32 @@ internal static class EdoburuVariables
 
         // DATABASE_URL alone means the same as outside a container, apart from the addresses.
         if (variables.HasAny(imageVariables))
-            entries.SetAll(at, ("listen_addr", "0.0.0.0"), ("ignore_startup_parameters", "extra_float_digits"));
+            entries.SetDefaults(at, ("listen_addr", "0.0.0.0"), ("ignore_startup_parameters", "extra_float_digits"));
         else
             DcpVariables.SetDefaults(entries);
-        entries.SetAll(at, ("listen_port", "5432"), ("admin_users", Superuser));
+        entries.SetDefaults(at, ("listen_port", "5432"), ("admin_users", Superuser));
         ImageFiles.UseUserList(ImageFiles.EdoburuDirectory, entries, at);
 
         // Clients find dcp at both usual ports, unless the user has chosen an address.
-        var hasAddress = variables.HasAny("LISTEN_ADDR", "LISTEN_PORT", "DCP_LISTEN_ADDR", "DCP_LISTEN_PORT");
-        (string, string?)[] keys =
+        var hasListenAddress = variables.HasAny("LISTEN_ADDR", "LISTEN_PORT", "DCP_LISTEN_ADDR", "DCP_LISTEN_PORT");
+        (string, string?)[] entryKeys =
         [
             .. s_entryKeys.Select(key => (key, entries.ReadUnquoted(key.ToUpperInvariant())?.Value)),
-            ("listen", hasAddress ? null : "0.0.0.0:6432"),
+            ("listen", hasListenAddress ? null : "0.0.0.0:6432"),
         ];
         var user = entries.Read("DB_USER")?.Value ?? Superuser;
-        var texts = ReadUrls(entries);
-        UrlEntry.AddAll(texts, entries, url => [.. keys, ("auth_user", url["user"] ?? user)]);
-        if (texts.Length == 0 && entries.ReadUnquoted(HostVariable) is { } host)
+        var urlVariables = ReadUrls(entries);
+        UrlEntry.AddAll(urlVariables, entries, url => [.. entryKeys, ("auth_user", url["user"] ?? user)]);
+        if (urlVariables.Length == 0 && entries.ReadUnquoted(HostVariable) is { } host)
             entries.AddDatabase(
-                entries.ReadUnquoted("DB_NAME", '"')?.Value ?? WildcardEntry.Any,
+                entries.ReadUnquoted("DB_NAME", '"')?.Value ?? WildcardEntry.CatchAll,
                 host.At,
-                [.. keys, ("host", host.Value), ("port", entries.ReadUnquoted("DB_PORT")?.Value), ("auth_user", user)]
+                [
+                    .. entryKeys,
+                    ("host", host.Value),
+                    ("port", entries.ReadUnquoted("DB_PORT")?.Value),
+                    ("auth_user", user),
+                ]
             );
         foreach (var setting in s_settings)
             entries.Set(setting, entries.Read(setting.ToUpperInvariant()));
@@ -91,9 +96,9 @@ internal static class EdoburuVariables
 
     private static Variable[] ReadUrls(VariableEntries entries)
     {
-        if (entries.Read(UrlsVariable) is not { } list)
+        if (entries.Read(UrlsVariable) is not { } urlList)
             return entries.Read(DcpVariables.CommonUrlVariable) is { } url ? [url] : [];
-        var texts = list.Value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        return [.. texts.Select(text => list with { Value = text })];
+        var urls = urlList.Value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        return [.. urls.Select(text => urlList with { Value = text })];
     }
 }

@@ -22,24 +22,24 @@ internal sealed partial class EnvironmentVariables
 
     internal const string FileSuffix = "_FILE";
 
-    private readonly Dictionary<string, string> _all;
+    private readonly Dictionary<string, string> _values;
 
     internal EnvironmentVariables(IEnumerable<KeyValuePair<string, string>> all) =>
-        _all = all.Where(variable => !IsServiceLink(variable)).ToDictionary(StringComparer.Ordinal);
+        _values = all.Where(variable => !IsServiceLink(variable)).ToDictionary(StringComparer.Ordinal);
 
     internal static EnvironmentVariables None { get; } = new([]);
 
     /// <summary>The directory in which the image's paths begin; empty for the root.</summary>
-    internal string Root { get; init; } = "";
+    internal string RootDirectory { get; init; } = "";
 
-    internal IEnumerable<string> Names => _all.Keys.Order(StringComparer.Ordinal);
+    internal IEnumerable<string> Names => _values.Keys.Order(StringComparer.Ordinal);
 
     internal bool IsInContainer => IsOn(ContainerVariable);
 
     internal bool OverridesFiles => IsInContainer || IsOn(OverrideVariable);
 
     /// <summary>Null if the variable is not set.</summary>
-    internal string? this[string name] => _all.GetValueOrDefault(name);
+    internal string? this[string name] => _values.GetValueOrDefault(name);
 
     internal static EnvironmentVariables FromProcess() =>
         new(
@@ -49,7 +49,7 @@ internal sealed partial class EnvironmentVariables
                 .Select(variable => KeyValuePair.Create((string)variable.Key, (string?)variable.Value ?? ""))
         );
 
-    /// <summary>One of the variables, or its form for a file, is set and not empty.</summary>
+    /// <summary>One of the variables, or its _FILE variant, is set and not empty.</summary>
     internal bool HasAny(params string[] names) =>
         names.Any(name => !string.IsNullOrWhiteSpace(this[name] + this[name + FileSuffix]));
 

@@ -7,7 +7,7 @@ internal static class IgnoredVariables
 {
     private const string InitScriptsDirectory = "/docker-entrypoint-initdb.d";
 
-    private static readonly string[] s_prefixes = ["PGBOUNCER_", "POSTGRESQL_", "BITNAMI_", "DATABASES_"];
+    private static readonly string[] s_imagePrefixes = ["PGBOUNCER_", "POSTGRESQL_", "BITNAMI_", "DATABASES_"];
 
     private static readonly string[] s_databaseVariables =
     [
@@ -30,18 +30,20 @@ internal static class IgnoredVariables
                 entries.Problems.Warning(new Position(name, 0), $"this variable is ignored: {reason}");
         }
 
-        var scripts = entries.Variables.Root + InitScriptsDirectory;
-        if (Directory.Exists(scripts))
-            entries.Problems.Warning(new Position(scripts, 0), "dcp does not run init scripts");
+        var scriptsDirectory = entries.Variables.RootDirectory + InitScriptsDirectory;
+        if (Directory.Exists(scriptsDirectory))
+            entries.Problems.Warning(new Position(scriptsDirectory, 0), "dcp does not run init scripts");
     }
 
     /// <summary>Null if the variable has nothing to do with a pooler.</summary>
     private static string? GetIgnoreReason(string name, string? file)
     {
-        var unprefixed = name.StartsWith(s_prefixes[0], StringComparison.Ordinal) ? name[s_prefixes[0].Length..] : name;
+        var unprefixed = name.StartsWith(s_imagePrefixes[0], StringComparison.Ordinal)
+            ? name[s_imagePrefixes[0].Length..]
+            : name;
         var setting = unprefixed is "USER" or "CONFFILE" ? null : SettingsTable.Find(unprefixed.ToLowerInvariant());
         var isImageVariable =
-            s_prefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal))
+            s_imagePrefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal))
             || s_databaseVariables.Contains(VariableEntries.WithoutFileSuffix(name));
         return name switch
         {
@@ -51,7 +53,7 @@ internal static class IgnoredVariables
             "PGBOUNCER_DAEMON_USER" or "PGBOUNCER_DAEMON_GROUP" => "dcp runs as the container's user",
             "PGBOUNCER_FORCE_INITSCRIPTS" => "dcp does not run init scripts",
             "PGBOUNCER_FAIL_ON_INVALID_DSN_FILE" => "a file that cannot be read is always an error",
-            _ when setting is not null => $"to set {setting.Name}, use {DcpVariables.GetName(setting.Name)}",
+            _ when setting is not null => $"to set {setting.Name}, use {DcpVariables.GetVariableName(setting.Name)}",
             _ when !isImageVariable => null,
             _ when file is not null => $"the configuration is in {file}",
             _ => "'dcp help containers' lists the variables that can be combined",

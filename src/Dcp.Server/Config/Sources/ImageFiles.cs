@@ -17,35 +17,35 @@ internal static class ImageFiles
     private const string BitnamiConfigFile = BitnamiDirectory + "pgbouncer.ini";
 
     /// <summary>The file to read in a container; null if the variables have the whole configuration.</summary>
-    /// <param name="requested">The file on the command line; null for none.</param>
-    internal static string? Choose(string? requested, EnvironmentVariables variables)
+    /// <param name="requestedFile">The file on the command line; null for none.</param>
+    internal static string? ChooseConfigFile(string? requestedFile, EnvironmentVariables variables)
     {
-        var root = variables.Root;
+        var root = variables.RootDirectory;
 
         // The commands of PgBouncer's images name a file that their entry points write from the variables.
         if (
-            requested
+            requestedFile
             is not (null or EdoburuConfigFile or BitnamiConfigFile or "/opt/bitnami/pgbouncer/conf/pgbouncer.ini")
         )
-            return requested;
+            return requestedFile;
         if (
-            requested is null
+            requestedFile is null
             && Path.Exists(root + DcpConfigFile)
             && ReadText(root + DcpConfigFile) != ReadText(root + ExampleConfigFile)
         )
             return root + DcpConfigFile;
-        if (Array.Find([root + EdoburuConfigFile, root + BitnamiConfigFile], Path.Exists) is { } mounted)
-            return mounted;
-        var namesDatabase =
+        if (Array.Find([root + EdoburuConfigFile, root + BitnamiConfigFile], Path.Exists) is { } mountedFile)
+            return mountedFile;
+        var specifiesDatabase =
             DcpVariables.SpecifiesDatabase(variables)
             || BitnamiVariables.SpecifiesDatabase(variables)
             || EdoburuVariables.SpecifiesDatabase(variables);
-        return namesDatabase ? null : root + (requested ?? DcpConfigFile);
+        return specifiesDatabase ? null : root + (requestedFile ?? DcpConfigFile);
     }
 
     /// <summary>The file is one that an image of PgBouncer would read.</summary>
     internal static bool IsPgBouncerConfig(string file, EnvironmentVariables variables) =>
-        file == variables.Root + EdoburuConfigFile || file == variables.Root + BitnamiConfigFile;
+        file == variables.RootDirectory + EdoburuConfigFile || file == variables.RootDirectory + BitnamiConfigFile;
 
     /// <summary>The path is one at which an image of PgBouncer keeps its users.</summary>
     internal static bool IsUserList(string path) =>
@@ -54,7 +54,7 @@ internal static class ImageFiles
     /// <summary>Uses the list of users in this directory as auth_file, if there is one.</summary>
     internal static void UseUserList(string directory, VariableEntries entries, Position at)
     {
-        var path = $"{entries.Variables.Root}{directory}userlist.txt";
+        var path = $"{entries.Variables.RootDirectory}{directory}userlist.txt";
         if (Path.Exists(path))
             entries.Set("auth_file", new(path, at));
     }

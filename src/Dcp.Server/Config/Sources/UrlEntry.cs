@@ -6,37 +6,37 @@ internal static class UrlEntry
     /// <summary>Adds the URLs. Returns the valid ones.</summary>
     /// <param name="getExtraKeys">Returns further keys for a URL's entry.</param>
     internal static List<DatabaseUrl> AddAll(
-        IEnumerable<Variable> texts,
+        IEnumerable<Variable> urlVariables,
         VariableEntries entries,
         Func<DatabaseUrl, IEnumerable<(string, string?)>> getExtraKeys
     )
     {
         List<(DatabaseUrl Url, UrlParameters Parameters)> added = [];
-        foreach (var text in texts)
+        foreach (var variable in urlVariables)
         {
-            if (DatabaseUrl.Parse(text, entries.Problems) is not { } url)
+            if (DatabaseUrl.Parse(variable, entries.Problems) is not { } url)
                 continue;
-            UrlParameters parameters = new(url, text.At, entries);
+            UrlParameters parameters = new(url, variable.At, entries);
             var conflicts = added.Select(other =>
                 FindConflict(url, other.Url) ?? FindConflict(parameters, other.Parameters)
             );
             if (conflicts.FirstOrDefault(reason => reason is not null) is { } conflict)
-                entries.Problems.Error(text.At, conflict);
+                entries.Problems.Error(variable.At, conflict);
             foreach (var (_, setting, value) in parameters.Settings)
                 entries.Set(setting, value);
-            entries.AddDatabase(GetName(url), text.At, [.. getExtraKeys(url), .. parameters.Keys]);
+            entries.AddDatabase(GetEntryName(url), variable.At, [.. getExtraKeys(url), .. parameters.EntryKeys]);
             added.Add((url, parameters));
         }
 
-        return [.. added.Select(one => one.Url)];
+        return [.. added.Select(item => item.Url)];
     }
 
-    private static string GetName(DatabaseUrl url) => url["dbname"] ?? WildcardEntry.Any;
+    private static string GetEntryName(DatabaseUrl url) => url["dbname"] ?? WildcardEntry.CatchAll;
 
     private static string? FindConflict(DatabaseUrl url, DatabaseUrl other)
     {
-        if (GetName(url) == GetName(other))
-            return $"two URLs use the database name \"{GetName(url)}\": give them different names in DCP_DATABASES";
+        if (GetEntryName(url) == GetEntryName(other))
+            return $"two URLs use the database name \"{GetEntryName(url)}\": give them different names in DCP_DATABASES";
         return url["user"] == other["user"] && url["password"] != other["password"]
             ? "two URLs have different passwords for one user: use user= and password= in DCP_DATABASES"
             : null;
@@ -45,10 +45,10 @@ internal static class UrlEntry
     private static string? FindConflict(UrlParameters parameters, UrlParameters other) =>
         parameters
             .Settings.Concat(other.Settings)
-            .GroupBy(one => (one.Setting, one.Value.Value))
-            .Where(equal => equal.Count() == 1)
-            .Select(only =>
-                $"two URLs differ in {only.First().Parameter}, but {only.Key.Setting} applies to all databases"
+            .GroupBy(item => (item.Setting, item.Value.Value))
+            .Where(group => group.Count() == 1)
+            .Select(group =>
+                $"two URLs differ in {group.First().Parameter}, but {group.Key.Setting} applies to all databases"
             )
             .FirstOrDefault();
 }

@@ -10,7 +10,7 @@ namespace Dcp.Server.Config;
 internal sealed class UrlParameters
 {
     /// <summary>libpq's parameters that are settings of the whole process here.</summary>
-    private static readonly Dictionary<string, string> s_settings = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, string> s_settingByParameter = new(StringComparer.Ordinal)
     {
         ["sslmode"] = "server_tls_sslmode",
         ["sslrootcert"] = "server_tls_ca_file",
@@ -28,7 +28,7 @@ internal sealed class UrlParameters
 
     internal UrlParameters(DatabaseUrl url, Position at, VariableEntries entries)
     {
-        (_parameters, _at, _entries) = (new(url.Keys, StringComparer.Ordinal), at, entries);
+        (_parameters, _at, _entries) = (new(url.Parameters, StringComparer.Ordinal), at, entries);
 
         // With a file, its settings take the place of libpq's defaults.
         if (LibpqSecurity.Resolve(_parameters, name => entries.HasFile ? null : entries.Variables[name]) is { } error)
@@ -37,20 +37,20 @@ internal sealed class UrlParameters
             return;
         }
 
-        CheckAuthority();
+        CheckRootCertificate();
         ReadTlsVersions();
-        ReadHostOrder();
+        TranslateHostOptions();
         if (_parameters.Remove("fallback_application_name", out var fallback))
             _parameters.TryAdd("application_name", fallback);
         foreach (var (name, value) in _parameters.Where(pair => !NeedsNoTranslation(pair.Key, pair.Value)))
-            Translate(name, value, url[name] is null ? FindVariable(name) : null);
+            Translate(name, value, url[name] is null ? FindVariablePosition(name) : null);
     }
 
     /// <summary>The settings of [pgbouncer], each with the parameter that it comes from.</summary>
     internal List<(string Parameter, string Setting, Variable Value)> Settings { get; } = [];
 
     /// <summary>The keys of the entry in [databases].</summary>
-    internal List<(string Key, string? Value)> Keys { get; } = [];
+    internal List<(string Key, string? Value)> EntryKeys { get; } = [];
 
     /// <summary>The parameter is handled elsewhere, or asks for what dcp does anyway.</summary>
     private static bool NeedsNoTranslation(string name, string value) =>
@@ -58,7 +58,7 @@ internal sealed class UrlParameters
             is
                 ("user" or "password", _)
                 or
-                ("dbname", WildcardEntry.Any)
+                ("dbname", WildcardEntry.CatchAll)
                 or
                 ("sslrootcert", LibpqSecurity.SystemAuthorities)
                 or
@@ -83,12 +83,12 @@ internal sealed class UrlParameters
             _ => "",
         };
 
-    private void Translate(string name, string value, Position? variable)
+    private void Translate(string name, string value, Position? variablePosition)
     {
-        if (s_settings.TryGetValue(name, out var setting))
-            Settings.Add((name, setting, new(value, variable ?? _at)));
+        if (s_settingByParameter.TryGetValue(name, out var setting))
+            Settings.Add((name, setting, new(value, variablePosition ?? _at)));
         else if (DatabaseKeys.All.Any(known => known.Name == name))
-            Keys.Add((name, value));
+            EntryKeys.Add((name, value));
         else if (name == "ssl" && value is not ("false" or "0" or "disable" or "allow" or "prefer"))
             _entries.Problems.Error(_at, "URL parameter ssl must be true: use sslmode for other modes");
         else if (LibpqSecurity.FindSimilar(name) is { } similar && similar != name)
@@ -100,19 +100,19 @@ internal sealed class UrlParameters
             _entries.Problems.Warning(_at, $"URL parameter {SettingsTable.Truncate(name)} is ignored{GetHint(name)}");
     }
 
-    private Position? FindVariable(string parameter) =>
+    private Position? FindVariablePosition(string parameter) =>
         LibpqSecurity.GetVariable(parameter) is { } name && !_entries.HasFile && _entries.Variables.HasAny(name)
             ? new Position(name, 0)
             : null;
 
-    private void CheckAuthority()
+    private void CheckRootCertificate()
     {
-        var hasOtherSource =
+        var mayHaveOtherCaFile =
             _entries.HasFile || _entries.Variables.HasAny("DCP_SERVER_TLS_CA_FILE", "SERVER_TLS_CA_FILE");
         switch (_parameters.GetValueOrDefault("sslmode"), _parameters.ContainsKey("sslrootcert"))
         {
-            case ("verify-ca", false) when !hasOtherSource:
-                _entries.Problems.Error(_at, LibpqSecurity.MissingAuthority);
+            case ("verify-ca", false) when !mayHaveOtherCaFile:
+                _entries.Problems.Error(_at, LibpqSecurity.MissingAuthorityError);
                 break;
 
             // In these modes, libpq answers an untrusted certificate by connecting without TLS.
@@ -127,28 +127,31 @@ internal sealed class UrlParameters
 
     private void ReadTlsVersions()
     {
-        const string Min = "ssl_min_protocol_version";
-        const string Max = "ssl_max_protocol_version";
-        if (!(_parameters.Remove(Min, out var min) | _parameters.Remove(Max, out var max)))
+        const string MinParameter = "ssl_min_protocol_version";
+        const string MaxParameter = "ssl_max_protocol_version";
+        if (!(_parameters.Remove(MinParameter, out var min) | _parameters.Remove(MaxParameter, out var max)))
             return;
-        var first = Array.IndexOf(s_tlsVersions, min?.ToLowerInvariant() ?? "tlsv1.2");
-        var last = Array.IndexOf(s_tlsVersions, max?.ToLowerInvariant() ?? "tlsv1.3");
-        if (first < 0 || last < first)
+        var minIndex = Array.IndexOf(s_tlsVersions, min?.ToLowerInvariant() ?? "tlsv1.2");
+        var maxIndex = Array.IndexOf(s_tlsVersions, max?.ToLowerInvariant() ?? "tlsv1.3");
+        if (minIndex < 0 || maxIndex < minIndex)
         {
-            _entries.Problems.Error(_at, $"{Min} and {Max} must be a range within TLSv1 to TLSv1.3");
+            _entries.Problems.Error(_at, $"{MinParameter} and {MaxParameter} must be a range within TLSv1 to TLSv1.3");
             return;
         }
 
-        var versions = s_tlsVersions[first..(last + 1)].Select(version => version == "tlsv1" ? "tlsv1.0" : version);
-        Settings.Add((min is null ? Max : Min, "server_tls_protocols", new(string.Join(',', versions), _at)));
+        var versions = s_tlsVersions[minIndex..(maxIndex + 1)]
+            .Select(version => version == "tlsv1" ? "tlsv1.0" : version);
+        Settings.Add(
+            (min is null ? MaxParameter : MinParameter, "server_tls_protocols", new(string.Join(',', versions), _at))
+        );
     }
 
-    private void ReadHostOrder()
+    private void TranslateHostOptions()
     {
         // libpq starts at the first host each time. An entry's "disable" would stay on a standby after one failure.
         var order = _parameters.GetValueOrDefault("load_balance_hosts");
-        var asksForCluster = _parameters.Keys.Any(name => name is "flavor" or "node_list" or "locality");
-        if (order == "disable" || (order is null && !asksForCluster))
+        var hasCockroachKeys = _parameters.Keys.Any(name => name is "flavor" or "node_list" or "locality");
+        if (order == "disable" || (order is null && !hasCockroachKeys))
             _parameters["load_balance_hosts"] = "first";
 
         // libpq's timeout is for each host, and dcp's for all of them.

@@ -10,7 +10,7 @@ namespace Dcp.Server.Config;
 internal sealed class VariableEntries(EnvironmentVariables variables, ProblemList problems)
 {
     private readonly OrderedDictionary<(string Section, string Name), IniEntry> _entries = new();
-    private readonly Dictionary<string, Variable?> _readVariables = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Variable?> _variableCache = new(StringComparer.Ordinal);
     private readonly List<string> _files = [];
 
     internal EnvironmentVariables Variables => variables;
@@ -31,10 +31,10 @@ internal sealed class VariableEntries(EnvironmentVariables variables, ProblemLis
     /// <summary>The files that variables were read from.</summary>
     internal IReadOnlyList<string> Files => _files;
 
-    /// <summary>The names of the variables that have not been asked for.</summary>
+    /// <summary>The names of the variables that have not been read.</summary>
     internal IEnumerable<string> UnreadNames =>
         variables.Names.Where(name =>
-            !_readVariables.ContainsKey(name) && !_readVariables.ContainsKey(WithoutFileSuffix(name))
+            !_variableCache.ContainsKey(name) && !_variableCache.ContainsKey(WithoutFileSuffix(name))
         );
 
     internal static string WithoutFileSuffix(string name) =>
@@ -50,13 +50,13 @@ internal sealed class VariableEntries(EnvironmentVariables variables, ProblemLis
     internal Variable? Read(string name, bool mayBeEmpty = false)
     {
         // Leading line breaks stay, so that errors have the right line number.
-        var variable = ReadOnce(name);
+        var variable = ReadCached(name);
         var value = variable?.Value.TrimEnd().TrimStart(' ', '\t');
         return value is null || (value.Length == 0 && !mayBeEmpty) ? null : variable! with { Value = value };
     }
 
     /// <summary>Reads a variable in which white space counts. Null if it is empty.</summary>
-    internal string? ReadPassword(string name) => ReadOnce(name) is { Value: { Length: > 0 } value } ? value : null;
+    internal string? ReadPassword(string name) => ReadCached(name) is { Value: { Length: > 0 } value } ? value : null;
 
     /// <summary>
     /// Reads a variable that an image of PgBouncer puts into a line of [databases] as it is, so that its users may have
@@ -78,7 +78,7 @@ internal sealed class VariableEntries(EnvironmentVariables variables, ProblemLis
     /// <summary>Sets a setting of [pgbouncer]; nothing if the value is null.</summary>
     internal void Set(string setting, Variable? value) => Add(Sections.Pooler, setting, value);
 
-    internal void SetAll(Position at, params (string Setting, string Value)[] defaults)
+    internal void SetDefaults(Position at, params (string Setting, string Value)[] defaults)
     {
         foreach (var (setting, value) in defaults)
             Set(setting, new(value, at));
@@ -123,10 +123,10 @@ internal sealed class VariableEntries(EnvironmentVariables variables, ProblemLis
             Users = UserList.Parse(lines.Value, lines.At.File, problems).Union(Users);
     }
 
-    private Variable? ReadOnce(string name)
+    private Variable? ReadCached(string name)
     {
-        if (!_readVariables.TryGetValue(name, out var variable))
-            _readVariables[name] = variable = ReadValueOrFile(name);
+        if (!_variableCache.TryGetValue(name, out var variable))
+            _variableCache[name] = variable = ReadValueOrFile(name);
         return variable;
     }
 

@@ -22,15 +22,15 @@ internal sealed class AddressChecks
     {
         AddressChecks checks = new(problems);
         foreach (var host in config.Pooler.ListenAddr.Names)
-            _ = checks.Add(new BindAddress(host, config.Pooler.ListenPort), "listen_addr and listen_port");
+            _ = checks.AddOrGetOwner(new BindAddress(host, config.Pooler.ListenPort), "listen_addr and listen_port");
         foreach (var frontend in config.Frontends)
         {
             foreach (var bind in frontend.Binds)
                 checks.Check(bind, $"frontend \"{frontend.Name}\"", frontend.At, ProblemSeverity.Error);
         }
 
-        foreach (var address in config.Addresses.Values)
-            checks.Check(address.Address, address.Title, address.Owners[0].At, ProblemSeverity.Error);
+        foreach (var address in config.EntryAddresses.Values)
+            checks.Check(address.Address, address.Title, address.Entries[0].At, ProblemSeverity.Error);
         foreach (var bind in config.Web?.ListenAddresses ?? [])
             checks.Check(bind, "[web]", config.Web!.At, ProblemSeverity.Fault);
     }
@@ -40,7 +40,7 @@ internal sealed class AddressChecks
     private void Check(BindAddress address, string owner, Position at, ProblemSeverity severity)
     {
         var isDuplicate = _owners.ContainsKey(address);
-        if (Add(address, owner) is { } existingOwner)
+        if (AddOrGetOwner(address, owner) is { } existingOwner)
             _problems.Add(
                 isDuplicate ? severity : ProblemSeverity.Fault,
                 at,
@@ -49,7 +49,7 @@ internal sealed class AddressChecks
     }
 
     /// <summary>Adds an address. Returns the owner that has it already; null if there is none.</summary>
-    private string? Add(BindAddress address, string owner)
+    private string? AddOrGetOwner(BindAddress address, string owner)
     {
         if (!_owners.TryAdd(address, owner))
             return _owners[address];

@@ -7,7 +7,7 @@ internal static class AuthUserChecks
     {
         if (config.Pooler.ServerTlsCertFile.Length > 0)
             return;
-        HashSet<string> reported = [];
+        HashSet<string> reportedUsers = [];
         foreach (var entry in config.Entries)
         {
             if ((entry.AuthUser ?? config.Pooler.AuthUser) is not { Length: > 0 } user || config.Secrets.Contains(user))
@@ -15,7 +15,7 @@ internal static class AuthUserChecks
             var authDatabase = (entry.AuthDbName ?? config.Pooler.AuthDbName) is { Length: > 0 } name
                 ? config.FindDatabase(name)
                 : entry;
-            if (authDatabase is not null && LacksPassword(authDatabase, user) && reported.Add(user))
+            if (authDatabase is not null && LacksPassword(authDatabase, user) && reportedUsers.Add(user))
                 draft.Problems.Warning(
                     entry.AuthUser is null ? draft.GetPosition("auth_user") : entry.At,
                     $"no password for auth_user \"{user}\": add it to auth_file unless the database trusts dcp"

@@ -22,17 +22,17 @@ internal static class ClusterChecks
         if (settings.ReservePoolSize > 0)
             problems.Warning("reserve_pool_size has no effect with scope=cluster");
 
-        void CheckLimit(string limit, int value) =>
-            Check(problems.At, $"{problems.Name}: {limit}", value, nodeCount, problems.All);
+        void CheckLimit(string limitName, int value) =>
+            Check(problems.At, $"{problems.Title}: {limitName}", value, nodeCount, problems.Problems);
     }
 
     /// <summary>Checks the shared limits of users, whose pools may be in any database.</summary>
     internal static void CheckUsers(DcpConfig config, ProblemList problems)
     {
         var nodeCount = config.ClusterNodes.Count;
-        var areShared =
+        var areLimitsShared =
             nodeCount > 1 && config.Entries.Any(database => config.GetSettings(database).LimitScope != LimitScope.Node);
-        if (!areShared)
+        if (!areLimitsShared)
             return;
         foreach (var user in config.Users.Values.Where(user => user.Overrides.Has("pool_size")))
         {
@@ -41,12 +41,12 @@ internal static class ClusterChecks
         }
     }
 
-    private static void Check(Position at, string limit, int value, int nodeCount, ProblemList problems)
+    private static void Check(Position at, string limitName, int value, int nodeCount, ProblemList problems)
     {
         if (value > 0 && value < nodeCount)
             problems.Error(
                 at,
-                $"{limit} ({value}) is less than the number of nodes ({nodeCount}); with scope=cluster, each node needs at "
+                $"{limitName} ({value}) is less than the number of nodes ({nodeCount}); with scope=cluster, each node needs at "
                     + "least one connection"
             );
     }

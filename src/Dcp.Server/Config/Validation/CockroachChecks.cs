@@ -61,25 +61,26 @@ internal static class CockroachChecks
             return;
         var settings = config.GetSettings(database, database.User);
         var hasDatabaseLimit = settings.MaxDbConnections > 0;
-        var isUpperBound = !hasDatabaseLimit && settings.AutoSize is not null;
-        var perPooler = hasDatabaseLimit ? settings.MaxDbConnections : settings.PoolSize;
-        var poolers = settings.LimitScope == LimitScope.Node ? Math.Max(1, config.ClusterSize) : 1;
-        var total = (long)perPooler * poolers;
+        var isAutoSized = !hasDatabaseLimit && settings.AutoSizeBounds is not null;
+        var limitPerPooler = hasDatabaseLimit ? settings.MaxDbConnections : settings.PoolSize;
+        var poolerCount = settings.LimitScope == LimitScope.Node ? Math.Max(1, config.ClusterSize) : 1;
+        var totalConnections = (long)limitPerPooler * poolerCount;
         var vcpus = (long)database.NodeVcpus * database.Targets.Count;
         var recommendation =
             $"{database.Targets.Count} hosts with {database.NodeVcpus} vCPUs each need {MinPerVcpu * vcpus} to "
             + $"{MaxPerVcpu * vcpus} connections in total ({MinPerVcpu} to {MaxPerVcpu} per vCPU)";
         var settingName =
             hasDatabaseLimit ? "max_db_connections"
-            : isUpperBound ? "auto_pool_size_max"
+            : isAutoSized ? "auto_pool_size_max"
             : database.User is null ? "the pool size of each user"
             : "the pool size";
-        var configured = $"{settingName} ({perPooler}{(poolers > 1 ? $" on each of {poolers} nodes" : "")})";
-        if (perPooler == 0)
+        var configuredText =
+            $"{settingName} ({limitPerPooler}{(poolerCount > 1 ? $" on each of {poolerCount} nodes" : "")})";
+        if (limitPerPooler == 0)
             problems.Warning($"{settingName} is unlimited; {recommendation}");
-        else if (2 * total > (isUpperBound ? 4 : 3) * MaxPerVcpu * vcpus)
-            problems.Warning($"{configured} is far more than CockroachDB can use at once; {recommendation}");
-        else if (2 * total < MinPerVcpu * vcpus)
-            problems.Warning($"{configured} cannot keep the database busy; {recommendation}");
+        else if (2 * totalConnections > (isAutoSized ? 4 : 3) * MaxPerVcpu * vcpus)
+            problems.Warning($"{configuredText} is far more than CockroachDB can use at once; {recommendation}");
+        else if (2 * totalConnections < MinPerVcpu * vcpus)
+            problems.Warning($"{configuredText} cannot keep the database busy; {recommendation}");
     }
 }

@@ -11,7 +11,7 @@ internal static class EntryChecks
             CheckDatabase(config, database, draft.Problems);
         if (!config.Entries.Any() && config.Frontends.Count == 0 && !draft.Problems.HasErrors)
             draft.Problems.Warning(
-                draft.WholeFile,
+                draft.FilePosition,
                 "[databases] is empty, so clients can reach only the admin console"
             );
         CheckUsers(config, draft.Problems);
@@ -20,9 +20,9 @@ internal static class EntryChecks
             CheckPeer(peer, draft.Problems);
     }
 
-    private static void CheckDatabase(DcpConfig config, DatabaseConfig database, ProblemList all)
+    private static void CheckDatabase(DcpConfig config, DatabaseConfig database, ProblemList allProblems)
     {
-        EntryProblems problems = new(all, database.At, $"database \"{database.Name}\"");
+        EntryProblems problems = new(allProblems, database.At, $"database \"{database.Name}\"");
         CheckTargets(database, problems);
         LoopChecks.Check(config, database, problems);
         CheckLogin(config, database, problems);
@@ -35,7 +35,7 @@ internal static class EntryChecks
 
         CockroachChecks.Check(config, database, problems);
         ClusterChecks.Check(config, database, problems);
-        FrontendChecks.Check(database.Check, problems);
+        FrontendChecks.ValidateHealthCheck(database.Check, problems);
         if (database.Check.Method.Kind == CheckKind.Query && database.Check.User is null && database.User is null)
             problems.Error("check=query requires check_user or user to log in to the database");
         ReadsChecks.Check(config, database, problems);
@@ -48,9 +48,9 @@ internal static class EntryChecks
         foreach (var target in database.Targets)
         {
             if (target.Host.Length == 0)
-                problems.All.Fault(
+                problems.Problems.Fault(
                     problems.At,
-                    $"{problems.Name} has no host, and unix_socket_dir is empty: no client can use it"
+                    $"{problems.Title} has no host, and unix_socket_dir is empty: no client can use it"
                 );
             else if (target.IsUnix && Target.IsSocketPathTooLong(target.Host, target.Port))
                 problems.Error($"the path of the Unix socket is longer than {Target.MaxSocketPathLength} bytes");
@@ -66,9 +66,9 @@ internal static class EntryChecks
                 $"auth_dbname: [databases] has no entry for \"{authDatabase}\" or *, so auth_query cannot run"
             );
         if (config.Pooler.AuthType == AuthType.Any && database.User is null)
-            problems.All.Warning(
+            problems.Problems.Warning(
                 problems.At,
-                $"{problems.Name} cannot be used: auth_type = any requires user= in the entry"
+                $"{problems.Title} cannot be used: auth_type = any requires user= in the entry"
             );
         if (database.User is null && database.Password is not null)
             problems.Warning("password has no effect without user");

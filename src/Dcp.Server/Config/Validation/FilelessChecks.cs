@@ -10,7 +10,7 @@ internal static class FilelessChecks
     {
         if (config.HasNoUsers && string.IsNullOrEmpty(config.Pooler.AuthFile) && !draft.Problems.HasErrors)
             draft.Problems.Error(
-                draft.WholeFile,
+                draft.FilePosition,
                 $"no user can log in: specify a user and password, as in {DatabaseUrl.ExpectedFormat}, or set DCP_USERLIST"
             );
     }

@@ -7,25 +7,28 @@ internal static class FrontendChecks
     {
         foreach (var frontend in config.Frontends)
         {
-            var name = $"frontend \"{frontend.Name}\"";
+            var frontendTitle = $"frontend \"{frontend.Name}\"";
             foreach (var server in frontend.Servers)
-                CheckServer(server, name, draft.Problems);
+                CheckServer(server, frontendTitle, draft.Problems);
             if (frontend.Servers.Count > 0 && frontend.Servers.All(server => server.IsBackup || server.Weight == 0))
-                draft.Problems.Warning(frontend.At, $"{name}: every server is a backup or has weight 0");
+                draft.Problems.Warning(frontend.At, $"{frontendTitle}: every server is a backup or has weight 0");
             if (frontend.IdleTimeout == TimeSpan.Zero)
                 draft.Problems.Note(
                     frontend.At,
-                    $"{name} has neither timeout_client nor timeout_server, so connections of dead clients stay open "
+                    $"{frontendTitle} has neither timeout_client nor timeout_server, so connections of dead clients stay open "
                         + "until TCP keepalive detects them"
                 );
         }
     }
 
-    private static void CheckServer(TargetEntry server, string name, ProblemList problems) =>
-        Check(server.Check, new EntryProblems(problems, server.At, $"{name}: server \"{server.Name}\""));
+    private static void CheckServer(TargetEntry server, string frontendTitle, ProblemList problems) =>
+        ValidateHealthCheck(
+            server.Check,
+            new EntryProblems(problems, server.At, $"{frontendTitle}: server \"{server.Name}\"")
+        );
 
     /// <summary>Checks the parts of a health check against each other.</summary>
-    public static void Check(CheckConfig check, EntryProblems problems)
+    public static void ValidateHealthCheck(CheckConfig check, EntryProblems problems)
     {
         if (check.IsEnabled && check.Timeout > check.Interval)
             problems.Note("check_timeout is longer than inter; the interval starts only when the previous check ends");

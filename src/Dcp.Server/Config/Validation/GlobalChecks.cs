@@ -8,13 +8,13 @@ internal static class GlobalChecks
 {
     public static void Run(DcpConfig config, ConfigDraft draft)
     {
-        var pooler = config.Pooler;
-        CheckListeners(pooler, config.Frontends.Count + config.Addresses.Count > 0, draft);
-        CheckFiles(pooler, draft);
+        var settings = config.Pooler;
+        CheckListeners(settings, config.Frontends.Count + config.EntryAddresses.Count > 0, draft);
+        CheckFiles(settings, draft);
         CheckAccess(config, draft);
-        SizeChecks.CheckGlobal(pooler, draft);
-        ReportIgnoredSettings(pooler, draft);
-        if (pooler.AcceptProxyFrom.Networks.Any(network => network.PrefixLength == 0))
+        SizeChecks.CheckGlobal(settings, draft);
+        ReportIgnoredSettings(settings, draft);
+        if (settings.AcceptProxyFrom.Networks.Any(network => network.PrefixLength == 0))
             draft.Problems.Warning(
                 draft.GetPosition("accept_proxy_from"),
                 "accept_proxy_from covers every address, so any client can claim to have another's address: list "
@@ -22,15 +22,15 @@ internal static class GlobalChecks
             );
     }
 
-    private static void CheckListeners(PoolerSettings pooler, bool hasOtherListeners, ConfigDraft draft)
+    private static void CheckListeners(PoolerSettings settings, bool hasOtherListeners, ConfigDraft draft)
     {
-        if (pooler.ListenAddr.Names.Count == 0 && pooler.UnixSocketDir.Length == 0 && !hasOtherListeners)
+        if (settings.ListenAddr.Names.Count == 0 && settings.UnixSocketDir.Length == 0 && !hasOtherListeners)
             draft.Problems.Error(
                 draft.GetPosition("listen_addr"),
                 "nothing to listen on: set listen_addr (* for all addresses) or unix_socket_dir, or add a [frontend "
                     + "NAME] section"
             );
-        foreach (var address in pooler.ListenAddr.Names)
+        foreach (var address in settings.ListenAddr.Names)
         {
             if (
                 address != "*"
@@ -42,14 +42,14 @@ internal static class GlobalChecks
                     $"listen_addr: \"{SettingsTable.Truncate(address)}\" is not an IP address, a host name or *"
                 );
         }
-        var directory = pooler.UnixSocketDir;
+        var directory = settings.UnixSocketDir;
         if (directory.Length == 0)
             return;
         var at = draft.GetPosition("unix_socket_dir");
-        if (Target.IsSocketPathTooLong(directory, pooler.ListenPort))
+        if (Target.IsSocketPathTooLong(directory, settings.ListenPort))
             draft.Problems.Error(
                 at,
-                $"unix_socket_dir is too long: the path including /.s.PGSQL.{pooler.ListenPort} must not exceed "
+                $"unix_socket_dir is too long: the path including /.s.PGSQL.{settings.ListenPort} must not exceed "
                     + $"{Target.MaxSocketPathLength} bytes"
             );
         else if (!directory.StartsWith('@') && !Directory.Exists(directory))
@@ -57,43 +57,43 @@ internal static class GlobalChecks
     }
 
     /// <summary>Checks the files and directories that dcp writes to.</summary>
-    private static void CheckFiles(PoolerSettings pooler, ConfigDraft draft)
+    private static void CheckFiles(PoolerSettings settings, ConfigDraft draft)
     {
         foreach (
             var (setting, file) in (ReadOnlySpan<(string, string)>)
-                [("logfile", pooler.LogFile), ("pidfile", pooler.PidFile)]
+                [("logfile", settings.LogFile), ("pidfile", settings.PidFile)]
         )
         {
             if (Path.GetDirectoryName(file) is { Length: > 0 } directory && !Directory.Exists(directory))
                 draft.Problems.Warning(draft.GetPosition(setting), $"{setting}: directory {directory} does not exist");
         }
         // A keytab may also have a type before its path, as in FILE:/etc/dcp.keytab.
-        if (pooler.KrbServerKeyFile is ['/', ..] and var keytab && !File.Exists(keytab))
+        if (settings.KrbServerKeyFile is ['/', ..] and var keytab && !File.Exists(keytab))
             draft.Problems.Fault(
                 draft.GetPosition("krb_server_keyfile"),
                 $"krb_server_keyfile {keytab}: No such file or directory"
             );
-        if (!PoolerSettings.SyslogFacilities.Contains(pooler.SyslogFacility))
+        if (!PoolerSettings.SyslogFacilities.Contains(settings.SyslogFacility))
             draft.Problems.Warning(
                 draft.GetPosition("syslog_facility"),
-                $"unknown syslog_facility \"{SettingsTable.Truncate(pooler.SyslogFacility)}\", using daemon; expected "
+                $"unknown syslog_facility \"{SettingsTable.Truncate(settings.SyslogFacility)}\", using daemon; expected "
                     + $"one of {string.Join(", ", PoolerSettings.SyslogFacilities)}"
             );
     }
 
     private static void CheckAccess(DcpConfig config, ConfigDraft draft)
     {
-        var pooler = config.Pooler;
-        if (pooler.AuthType == AuthType.Ldap && string.IsNullOrEmpty(pooler.AuthLdapOptions))
+        var settings = config.Pooler;
+        if (settings.AuthType == AuthType.Ldap && string.IsNullOrEmpty(settings.AuthLdapOptions))
             draft.Problems.Error(draft.GetPosition("auth_type"), "auth_type = ldap requires auth_ldap_options");
-        if (pooler.AuthDbName is { Length: > 0 } authDatabase && config.FindDatabase(authDatabase) is null)
+        if (settings.AuthDbName is { Length: > 0 } authDatabase && config.FindDatabase(authDatabase) is null)
             draft.Problems.Warning(
                 draft.GetPosition("auth_dbname"),
                 $"auth_dbname: [databases] has no entry for \"{authDatabase}\" or *, so auth_query cannot run"
             );
         if (
-            pooler.AuthType == AuthType.Cert
-            && (pooler.ClientTlsSslMode == SslMode.Disable || pooler.ClientTlsCaFile.Length == 0)
+            settings.AuthType == AuthType.Cert
+            && (settings.ClientTlsSslMode == SslMode.Disable || settings.ClientTlsCaFile.Length == 0)
         )
             draft.Problems.Warning(
                 draft.GetPosition("auth_type"),
@@ -102,26 +102,26 @@ internal static class GlobalChecks
         else if (
             !draft.Problems.HasErrors
             && config.HasNoUsers
-            && string.IsNullOrEmpty(pooler.AuthFile)
-            && pooler.ConfFile != ConfigSource.EnvironmentName
+            && string.IsNullOrEmpty(settings.AuthFile)
+            && settings.ConfFile != ConfigSource.EnvironmentName
         )
             draft.Problems.Warning(
                 draft.GetPosition("auth_type"),
-                $"no user can log in: auth_type = {ValueKinds.AuthType.Format(pooler.AuthType)} requires a user list, but "
+                $"no user can log in: auth_type = {ValueKinds.AuthType.Format(settings.AuthType)} requires a user list, but "
                     + "auth_file is not set"
             );
-        if (pooler.AuthType == AuthType.Any && pooler.AdminUsers.Names.Count > 0)
+        if (settings.AuthType == AuthType.Any && settings.AdminUsers.Names.Count > 0)
             draft.Problems.Warning(
                 draft.GetPosition("auth_type"),
                 "auth_type = any requires no password, so any client that uses a name in admin_users has full access "
                     + "to the admin console"
             );
-        if (pooler.AuthType is AuthType.Any or AuthType.Pam or AuthType.Ldap || UsesAuthQuery(config))
+        if (settings.AuthType is AuthType.Any or AuthType.Pam or AuthType.Ldap || UsesAuthQuery(config))
             return;
-        foreach (var name in pooler.AdminUsers.Names.Concat(pooler.StatsUsers.Names).Distinct())
+        foreach (var name in settings.AdminUsers.Names.Concat(settings.StatsUsers.Names).Distinct())
         {
-            var setting = pooler.AdminUsers.Contains(name) ? "admin_users" : "stats_users";
-            if (!string.IsNullOrEmpty(pooler.AuthFile) && !config.Secrets.Contains(name))
+            var setting = settings.AdminUsers.Contains(name) ? "admin_users" : "stats_users";
+            if (!string.IsNullOrEmpty(settings.AuthFile) && !config.Secrets.Contains(name))
                 draft.Problems.Warning(
                     draft.GetPosition(setting),
                     $"{setting}: user \"{name}\" is not in auth_file and cannot log in"
@@ -142,14 +142,14 @@ internal static class GlobalChecks
     internal static bool UsesAuthQuery(DcpConfig config) =>
         !string.IsNullOrEmpty(config.Pooler.AuthUser) || config.Entries.Any(entry => entry.AuthUser is not null);
 
-    private static void ReportIgnoredSettings(PoolerSettings pooler, ConfigDraft draft)
+    private static void ReportIgnoredSettings(PoolerSettings settings, ConfigDraft draft)
     {
         foreach (var (name, at) in draft.SettingPositions)
         {
             var setting = SettingsTable.Find(name)!;
             if (setting.NoEffectReason is not { } reason)
                 continue;
-            var severity = setting.HasSameValue(pooler, PoolerSettings.Default)
+            var severity = setting.HasSameValue(settings, PoolerSettings.Default)
                 ? ProblemSeverity.Note
                 : ProblemSeverity.Warning;
             draft.Problems.Add(severity, at, $"{name} is accepted but has no effect: {reason}");

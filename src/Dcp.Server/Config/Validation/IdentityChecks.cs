@@ -6,11 +6,11 @@ internal static class IdentityChecks
     internal static void Check(DcpConfig config, DatabaseConfig database, EntryProblems problems)
     {
         var identity = database.Identity;
-        if ((identity.Setting is null) != (identity.Key is null))
+        if ((identity.SettingName is null) != (identity.Key is null))
             problems.Error(
                 "identity_setting and identity_key_file must be set together, because the identity is always signed"
             );
-        if (identity.Setting is not { } setting)
+        if (identity.SettingName is not { } setting)
             return;
         if (!setting.Contains('.', StringComparison.Ordinal))
             problems.Error("identity_setting must contain a dot, such as app.user");

@@ -21,12 +21,12 @@ internal static class LoopChecks
     /// </summary>
     internal static bool IsLoop(DcpConfig config, DatabaseConfig database)
     {
-        HashSet<Position>? seen = null;
-        for (var next = database; next is not null; next = config.FindDatabase(next.DbName))
+        HashSet<Position>? visitedEntries = null;
+        for (var entry = database; entry is not null; entry = config.FindDatabase(entry.DbName))
         {
-            if (next.Targets.Count == 0 || !next.Targets.All(target => IsSelf(config.Pooler, target)))
+            if (entry.Targets.Count == 0 || !entry.Targets.All(target => IsSelf(config.Pooler, target)))
                 return false;
-            if (!(seen ??= []).Add(next.At))
+            if (!(visitedEntries ??= []).Add(entry.At))
                 return true;
         }
 
@@ -39,13 +39,13 @@ internal static class LoopChecks
             target.IsUnix
                 ? target.Host.TrimEnd('/') == settings.UnixSocketDir.TrimEnd('/')
                 : settings.ListenAddr.Names.Any(listenHost =>
-                    Covers(ToNumericHost(listenHost), ToNumericHost(target.Host))
+                    ListenHostCovers(ToNumericHost(listenHost), ToNumericHost(target.Host))
                 )
         );
 
     private static string ToNumericHost(string host) => host == "localhost" ? "127.0.0.1" : host;
 
-    private static bool Covers(string listenHost, string host) =>
+    private static bool ListenHostCovers(string listenHost, string host) =>
         listenHost == host
         || (
             IPAddress.TryParse(host, out var address)

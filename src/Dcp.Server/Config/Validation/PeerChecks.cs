@@ -7,16 +7,19 @@ internal static class PeerChecks
 
     public static void Run(DcpConfig config, ConfigDraft draft)
     {
-        var pooler = config.Pooler;
-        var dividePosition = draft.GetPosition("peer_divide_limit");
-        if (pooler.PeerDnsName.Length > 0 && FindProblem(config, draft) is { } reason)
+        var settings = config.Pooler;
+        var divideLimitPosition = draft.GetPosition("peer_divide_limit");
+        if (settings.PeerDnsName.Length > 0 && FindProblem(config, draft) is { } reason)
             draft.Problems.Error(draft.GetPosition(DnsNameSetting), $"{DnsNameSetting} {reason}");
-        if (!pooler.PeerDivideLimit)
+        if (!settings.PeerDivideLimit)
             return;
-        if (pooler.PeerDnsName.Length == 0)
-            draft.Problems.Error(dividePosition, $"peer_divide_limit requires {DnsNameSetting} to count the peers");
-        else if (HostGroup.CreateAll(config).All(group => group.GetLimit(pooler) == 0))
-            draft.Problems.Warning(dividePosition, "peer_divide_limit has no effect without max_host_connections");
+        if (settings.PeerDnsName.Length == 0)
+            draft.Problems.Error(
+                divideLimitPosition,
+                $"peer_divide_limit requires {DnsNameSetting} to count the peers"
+            );
+        else if (HostGroup.CreateAll(config).All(group => group.GetHostLimit(settings) == 0))
+            draft.Problems.Warning(divideLimitPosition, "peer_divide_limit has no effect without max_host_connections");
     }
 
     private static string? FindProblem(DcpConfig config, ConfigDraft draft) =>
@@ -26,7 +29,7 @@ internal static class PeerChecks
             { PeerKey: null } when !draft.Problems.HasErrors =>
                 "requires peer_key_file, with the same key on all peers; generate one with 'openssl rand -hex 32'",
             { ListenAddr.Names.Count: 0 } => "requires listen_addr, so that peers can reach this instance",
-            var pooler when pooler.PeerPort == pooler.ListenPort =>
+            var settings when settings.PeerPort == settings.ListenPort =>
                 "requires a peer_port that differs from listen_port",
             { PeerId: > 0 } => "replaces peer_id and [peers]: use only one of the two",
             _ when config.ClusterSize > 0 => "cannot be used with [cluster], which already forwards cancel requests",

@@ -32,8 +32,8 @@ internal static class SizeChecks
     internal static void CheckDatabase(DcpConfig config, DatabaseConfig database, EntryProblems problems)
     {
         var settings = config.GetSettings(database);
-        var (size, connections) = (settings.DefaultPoolSize, settings.MaxDbConnections);
-        if (size == PoolerSettings.Auto)
+        var (poolSize, maxDbConnections) = (settings.DefaultPoolSize, settings.MaxDbConnections);
+        if (poolSize == PoolerSettings.Auto)
             CheckAutoSize(settings, database, problems);
         else if (database.Overrides.Has("min_pool_size"))
             WarnIfAbove(
@@ -42,7 +42,7 @@ internal static class SizeChecks
                 ("the pool size", config.GetSettings(database, database.User).PoolSize)
             );
         if (database.Overrides.Has("pool_size"))
-            WarnIfAbove(problems, ("pool_size", size), ("max_db_connections", connections));
+            WarnIfAbove(problems, ("pool_size", poolSize), ("max_db_connections", maxDbConnections));
     }
 
     internal static void CheckUser(DcpConfig config, UserConfig user, ProblemList problems)
@@ -83,7 +83,7 @@ internal static class SizeChecks
         EntryProblems entry,
         (string Name, int Value) setting,
         (string Name, int Value) limit
-    ) => WarnIfAbove(entry.All, entry.At, $"{entry.Name}: ", setting, limit);
+    ) => WarnIfAbove(entry.Problems, entry.At, $"{entry.Title}: ", setting, limit);
 
     /// <summary>Warns of a value above a limit. A limit of 0 is none.</summary>
     private static void WarnIfAbove(

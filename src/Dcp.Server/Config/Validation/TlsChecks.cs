@@ -10,93 +10,103 @@ internal static class TlsChecks
 {
     public static void Run(DcpConfig config, ConfigDraft draft)
     {
-        var pooler = config.Pooler;
-        if (pooler.ClientTlsSslMode != SslMode.Disable)
-            CheckClientTls(pooler, draft);
-        if (pooler.ServerTlsSslMode != SslMode.Disable)
+        var settings = config.Pooler;
+        if (settings.ClientTlsSslMode != SslMode.Disable)
+            CheckClientTls(settings, draft);
+        if (settings.ServerTlsSslMode != SslMode.Disable)
             CheckServerTls(config, draft);
     }
 
-    private static void CheckClientTls(PoolerSettings pooler, ConfigDraft draft)
+    private static void CheckClientTls(PoolerSettings settings, ConfigDraft draft)
     {
-        var mode = ValueKinds.SslMode.Format(pooler.ClientTlsSslMode);
-        var hasFiles = CheckRequired(draft, "client_tls_key_file", pooler.ClientTlsKeyFile, mode);
-        hasFiles &= CheckRequired(draft, "client_tls_cert_file", pooler.ClientTlsCertFile, mode);
-        if (pooler.ClientTlsSslMode >= SslMode.VerifyCa)
-            hasFiles &= CheckRequired(draft, "client_tls_ca_file", pooler.ClientTlsCaFile, mode);
-        else if (pooler.ClientTlsCaFile.Length > 0)
-            hasFiles &= CheckReadable(draft, "client_tls_ca_file", pooler.ClientTlsCaFile);
-        hasFiles &=
+        var mode = ValueKinds.SslMode.Format(settings.ClientTlsSslMode);
+        var canLoad = CheckRequiredFile(draft, "client_tls_key_file", settings.ClientTlsKeyFile, mode);
+        canLoad &= CheckRequiredFile(draft, "client_tls_cert_file", settings.ClientTlsCertFile, mode);
+        if (settings.ClientTlsSslMode >= SslMode.VerifyCa)
+            canLoad &= CheckRequiredFile(draft, "client_tls_ca_file", settings.ClientTlsCaFile, mode);
+        else if (settings.ClientTlsCaFile.Length > 0)
+            canLoad &= CheckReadable(draft, "client_tls_ca_file", settings.ClientTlsCaFile);
+        canLoad &=
             TryLoad(draft, "client_tls_ciphers", problems =>
-                TlsSettingsParser.ParseSuites(pooler.ClientTlsCiphers, null, problems)
+                TlsSettingsParser.ParseSuites(settings.ClientTlsCiphers, null, problems)
             )
             & TryLoad(draft, "client_tls13_ciphers", problems =>
-                TlsSettingsParser.ParseSuites("default", pooler.ClientTls13Ciphers, problems)
+                TlsSettingsParser.ParseSuites("default", settings.ClientTls13Ciphers, problems)
             );
-        if (TlsSettingsParser.ParseCurves(pooler.ClientTlsEcdhCurve) is { } curves && !SystemCiphers.HasCurves(curves))
+        if (
+            TlsSettingsParser.ParseCurves(settings.ClientTlsEcdhCurve) is { } curves
+            && !SystemCiphers.HasCurves(curves)
+        )
         {
-            hasFiles = false;
+            canLoad = false;
             draft.Problems.Error(
                 draft.GetPosition("client_tls_ecdhcurve"),
                 $"TLS setup failed: the system's OpenSSL does not support the curves \"{curves}\""
             );
         }
 
-        if (TlsSettingsParser.ParseDh(pooler.ClientTlsDheParams) is null)
+        if (TlsSettingsParser.ParseDh(settings.ClientTlsDheParams) is null)
             draft.Problems.Error(
                 draft.GetPosition("client_tls_dheparams"),
                 "TLS setup failed: client_tls_dheparams must be none, auto or legacy, not "
-                    + $"\"{pooler.ClientTlsDheParams}\""
+                    + $"\"{settings.ClientTlsDheParams}\""
             );
-        KeyFile.Check(draft.Problems, draft.GetPosition("client_tls_key_file"), pooler.ClientTlsKeyFile, "");
-        if (hasFiles)
-            TryLoad(draft, "client_tls_cert_file", problems => TlsSetup.LoadForClients(pooler, problems));
+        KeyFile.WarnIfTooPermissive(
+            draft.Problems,
+            draft.GetPosition("client_tls_key_file"),
+            settings.ClientTlsKeyFile,
+            ""
+        );
+        if (canLoad)
+            TryLoad(draft, "client_tls_cert_file", problems => TlsSetup.LoadForClients(settings, problems));
     }
 
     private static void CheckServerTls(DcpConfig config, ConfigDraft draft)
     {
-        var pooler = config.Pooler;
-        var hasFiles = true;
-        if (pooler is { ServerTlsSslNegotiation: SslNegotiation.Direct, ServerTlsSslMode: < SslMode.Require })
+        var settings = config.Pooler;
+        var canLoad = true;
+        if (settings is { ServerTlsSslNegotiation: SslNegotiation.Direct, ServerTlsSslMode: < SslMode.Require })
             draft.Problems.Error(
                 draft.GetPosition("server_tls_sslnegotiation"),
                 "server_tls_sslnegotiation = direct requires server_tls_sslmode = require, verify-ca or verify-full: "
-                    + $"{ValueKinds.SslMode.Format(pooler.ServerTlsSslMode)} must first negotiate whether to use TLS"
+                    + $"{ValueKinds.SslMode.Format(settings.ServerTlsSslMode)} must first negotiate whether to use TLS"
             );
-        var isPerUser = UserFile.IsPerUser(pooler.ServerTlsCertFile) || UserFile.IsPerUser(pooler.ServerTlsKeyFile);
+        var isPerUser = UserFile.IsPerUser(settings.ServerTlsCertFile) || UserFile.IsPerUser(settings.ServerTlsKeyFile);
         if (isPerUser)
             UserFileChecks.Run(config, draft);
         foreach (
             var (setting, file) in (ReadOnlySpan<(string, string)>)
                 [
-                    ("server_tls_ca_file", pooler.ServerTlsCaFile),
-                    ("server_tls_cert_file", pooler.ServerTlsCertFile),
-                    ("server_tls_key_file", pooler.ServerTlsKeyFile),
+                    ("server_tls_ca_file", settings.ServerTlsCaFile),
+                    ("server_tls_cert_file", settings.ServerTlsCertFile),
+                    ("server_tls_key_file", settings.ServerTlsKeyFile),
                 ]
         )
         {
             if (file.Length > 0 && !(isPerUser && setting != "server_tls_ca_file"))
-                hasFiles &= CheckReadable(draft, setting, file);
+                canLoad &= CheckReadable(draft, setting, file);
         }
-        hasFiles &=
+        canLoad &=
             TryLoad(draft, "server_tls_ciphers", problems =>
-                TlsSettingsParser.ParseSuites(pooler.ServerTlsCiphers, null, problems)
+                TlsSettingsParser.ParseSuites(settings.ServerTlsCiphers, null, problems)
             )
             & TryLoad(draft, "server_tls13_ciphers", problems =>
-                TlsSettingsParser.ParseSuites("default", pooler.ServerTls13Ciphers, problems)
+                TlsSettingsParser.ParseSuites("default", settings.ServerTls13Ciphers, problems)
             );
         if (!isPerUser)
-            KeyFile.Check(
+            KeyFile.WarnIfTooPermissive(
                 draft.Problems,
-                draft.GetPosition(pooler.ServerTlsKeyFile.Length > 0 ? "server_tls_key_file" : "server_tls_cert_file"),
-                pooler.ServerTlsKeyFile,
-                pooler.ServerTlsCertFile
+                draft.GetPosition(
+                    settings.ServerTlsKeyFile.Length > 0 ? "server_tls_key_file" : "server_tls_cert_file"
+                ),
+                settings.ServerTlsKeyFile,
+                settings.ServerTlsCertFile
             );
-        if (hasFiles)
-            TryLoad(draft, "server_tls_cert_file", problems => TlsSetup.LoadForServers(pooler, problems));
+        if (canLoad)
+            TryLoad(draft, "server_tls_cert_file", problems => TlsSetup.LoadForServers(settings, problems));
     }
 
-    /// <summary>Reports what is wrong with a part of the setup. True if nothing is.</summary>
+    /// <summary>Loads a part of the TLS setup and reports its problems. True if there are none.</summary>
     private static bool TryLoad(ConfigDraft draft, string setting, Action<List<string>> load)
     {
         List<string> problems = [];
@@ -106,7 +116,7 @@ internal static class TlsChecks
         return problems.Count == 0;
     }
 
-    private static bool CheckRequired(ConfigDraft draft, string setting, string file, string mode)
+    private static bool CheckRequiredFile(ConfigDraft draft, string setting, string file, string mode)
     {
         if (file.Length > 0)
             return CheckReadable(draft, setting, file);

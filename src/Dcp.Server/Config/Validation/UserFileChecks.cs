@@ -12,8 +12,8 @@ internal static class UserFileChecks
 
     public static void Run(DcpConfig config, ConfigDraft draft)
     {
-        var pooler = config.Pooler;
-        if (!UserFile.IsPerUser(pooler.ServerTlsCertFile))
+        var settings = config.Pooler;
+        if (!UserFile.IsPerUser(settings.ServerTlsCertFile))
         {
             draft.Problems.Error(
                 draft.GetPosition(KeySetting),
@@ -21,7 +21,7 @@ internal static class UserFileChecks
             );
             return;
         }
-        if (pooler.ServerTlsKeyFile.Length > 0 && !UserFile.IsPerUser(pooler.ServerTlsKeyFile))
+        if (settings.ServerTlsKeyFile.Length > 0 && !UserFile.IsPerUser(settings.ServerTlsKeyFile))
         {
             draft.Problems.Error(
                 draft.GetPosition(CertificateSetting),
@@ -31,14 +31,14 @@ internal static class UserFileChecks
         }
         (string Setting, string File)[] files =
         [
-            (CertificateSetting, pooler.ServerTlsCertFile),
-            (KeySetting, pooler.ServerTlsKeyFile),
+            (CertificateSetting, settings.ServerTlsCertFile),
+            (KeySetting, settings.ServerTlsKeyFile),
         ];
-        foreach (var (setting, file) in files.Where(named => named.File.Length > 0))
+        foreach (var (setting, file) in files.Where(item => item.File.Length > 0))
             CheckFolder(draft, setting, file);
-        foreach (var (user, at) in NamedUsers(config, draft).DistinctBy(named => named.User))
+        foreach (var (user, at) in GetConfiguredUsers(config, draft).DistinctBy(item => item.User))
         {
-            foreach (var (setting, file) in files.Where(named => named.File.Length > 0))
+            foreach (var (setting, file) in files.Where(item => item.File.Length > 0))
                 CheckExists(draft, setting, file, user, at);
         }
     }
@@ -59,7 +59,7 @@ internal static class UserFileChecks
         if (userFile is null)
             draft.Problems.Warning(
                 at,
-                $"user \"{user}\" cannot have a {setting}: a user name in a file name may contain {UserFile.AllowedUserNames}"
+                $"user \"{user}\" cannot have a {setting}: a user name in a file name may contain {UserFile.UserNameRule}"
             );
         else if (!File.Exists(userFile))
             draft.Problems.Warning(
@@ -69,7 +69,7 @@ internal static class UserFileChecks
     }
 
     /// <summary>The users that servers log in as because of entries and settings.</summary>
-    private static IEnumerable<(string User, Position At)> NamedUsers(DcpConfig config, ConfigDraft draft)
+    private static IEnumerable<(string User, Position At)> GetConfiguredUsers(DcpConfig config, ConfigDraft draft)
     {
         if (config.Pooler.AuthUser is { Length: > 0 } authUser)
             yield return (authUser, draft.GetPosition("auth_user"));

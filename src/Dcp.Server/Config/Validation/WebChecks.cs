@@ -34,7 +34,7 @@ internal static class WebChecks
                 problems.Error(web.At, $"[web]: {file}: No such file or directory");
         }
 
-        KeyFile.Check(problems, web.At, web.TlsKeyFile, web.TlsCertFile);
+        KeyFile.WarnIfTooPermissive(problems, web.At, web.TlsKeyFile, web.TlsCertFile);
         foreach (var user in web.Users.Where(user => !user.IsToken))
             CheckUser(user, config, problems);
     }

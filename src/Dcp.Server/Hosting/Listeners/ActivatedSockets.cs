@@ -12,9 +12,9 @@ internal static class ActivatedSockets
 {
     private const int FirstDescriptor = 3;
 
-    private static readonly List<EndPoint> s_all = [];
+    private static readonly List<EndPoint> s_endPoints = [];
 
-    internal static IReadOnlyList<string> Names => [.. s_all.Select(InheritedSockets.GetKey)];
+    internal static IReadOnlyList<string> Names => [.. s_endPoints.Select(InheritedSockets.GetKey)];
 
     /// <summary>
     /// The addresses of these sockets. Empty if the process was not started with any, and did not take over any.
@@ -22,7 +22,7 @@ internal static class ActivatedSockets
     internal static IReadOnlyList<EndPoint> Adopt()
     {
         if (ReadIntVariable("LISTEN_PID") != Environment.ProcessId)
-            return s_all;
+            return s_endPoints;
         for (
             var descriptor = FirstDescriptor;
             descriptor < FirstDescriptor + ReadIntVariable("LISTEN_FDS");
@@ -33,7 +33,7 @@ internal static class ActivatedSockets
         // The sockets are only for this process, not for programs that it starts.
         Environment.SetEnvironmentVariable("LISTEN_PID", null);
         Environment.SetEnvironmentVariable("LISTEN_FDS", null);
-        return s_all;
+        return s_endPoints;
     }
 
     internal static void Add(int descriptor)
@@ -42,7 +42,7 @@ internal static class ActivatedSockets
         if (socket.LocalEndPoint is not { } endPoint)
             return;
         InheritedSockets.Add(endPoint, descriptor);
-        s_all.Add(endPoint);
+        s_endPoints.Add(endPoint);
     }
 
     private static int ReadIntVariable(string variable) =>

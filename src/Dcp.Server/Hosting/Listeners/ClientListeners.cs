@@ -13,29 +13,29 @@ namespace Dcp.Server.Hosting;
 internal sealed class ClientListeners(
     Transport transport,
     PoolerLog log,
-    Func<PoolerSettings> settings,
-    Action<Connection> accept
+    Func<PoolerSettings> getSettings,
+    Action<Connection> onAccept
 )
 {
     /// <summary>Only one caller at a time opens or closes listeners.</summary>
     private readonly SerialQueue _queue = new();
     private readonly Dictionary<string, EndPoint> _desiredEndPoints = [];
-    private readonly HashSet<string> _unlinkedNames = [];
+    private readonly HashSet<string> _unlinkedSocketNames = [];
     private OpenListener[] _openListeners = [];
     private bool _hasUnresolvedNames;
 
-    internal IEnumerable<Listener> All => Volatile.Read(ref _openListeners).Select(opened => opened.Listener);
+    internal IEnumerable<Listener> All => Volatile.Read(ref _openListeners).Select(entry => entry.Listener);
 
     /// <param name="startsPaused">The listeners accept no clients before <see cref="Listener.Start"/>.</param>
     /// <exception cref="SocketException">A required address is not available.</exception>
     internal async Task StartAsync(bool startsPaused, ListenFailures failures)
     {
-        var activated = ActivatedSockets.Adopt();
-        if (activated.Count == 0)
+        var activatedEndPoints = ActivatedSockets.Adopt();
+        if (activatedEndPoints.Count == 0)
             await ResolveAsync(failures);
 
         // Sockets from the service manager are not repaired by dcp.
-        foreach (var endPoint in activated.Concat(_desiredEndPoints.Values))
+        foreach (var endPoint in activatedEndPoints.Concat(_desiredEndPoints.Values))
             Listen(endPoint, failures, startsPaused);
     }
 
@@ -44,14 +44,14 @@ internal sealed class ClientListeners(
     internal Task CloseAsync(Func<Listener, bool> filter, bool keepSockets) =>
         _queue.RunAsync(async () =>
         {
-            foreach (var (name, listener) in _openListeners.Where(opened => filter(opened.Listener)))
+            foreach (var (name, listener) in _openListeners.Where(entry => filter(entry.Listener)))
             {
                 _desiredEndPoints.Remove(name);
                 await (keepSockets ? listener.HandOffAsync() : listener.UnbindAsync());
             }
 
             // Missing addresses are not tried again either.
-            foreach (var name in _desiredEndPoints.Keys.Except(_openListeners.Select(opened => opened.Name)).ToArray())
+            foreach (var name in _desiredEndPoints.Keys.Except(_openListeners.Select(entry => entry.Name)).ToArray())
                 _desiredEndPoints.Remove(name);
             _hasUnresolvedNames = false;
         });
@@ -68,13 +68,14 @@ internal sealed class ClientListeners(
             if (_hasUnresolvedNames)
                 await ResolveAsync(failures);
             await CloseUnlinkedAsync();
-            foreach (var name in _desiredEndPoints.Keys.Except(_openListeners.Select(opened => opened.Name)).ToArray())
+            foreach (var name in _desiredEndPoints.Keys.Except(_openListeners.Select(entry => entry.Name)).ToArray())
                 Listen(_desiredEndPoints[name], failures, startsPaused: false);
         });
 
     /// <summary>
     /// Closes a Unix socket whose file is gone, as no client can connect any more. The file has to be missing at two
-    /// checks in a row, because a process that was taken over removes it at its end, and it is then restored.
+    /// checks in a row, because a process that was taken over removes the file when it exits, and the file is then
+    /// restored.
     /// </summary>
     private async Task CloseUnlinkedAsync()
     {
@@ -82,21 +83,21 @@ internal sealed class ClientListeners(
         {
             if (!_desiredEndPoints.ContainsKey(name) || !IsUnlinked(listener))
             {
-                _unlinkedNames.Remove(name);
+                _unlinkedSocketNames.Remove(name);
             }
-            else if (!_unlinkedNames.Add(name))
+            else if (!_unlinkedSocketNames.Add(name))
             {
                 log.Warn($"{name} was deleted, recreating it");
                 await listener.HandOffAsync();
                 Volatile.Write(ref _openListeners, [.. _openListeners.Where(other => other.Listener != listener)]);
-                _unlinkedNames.Remove(name);
+                _unlinkedSocketNames.Remove(name);
             }
         }
     }
 
     private async Task ResolveAsync(ListenFailures failures)
     {
-        foreach (var endPoint in await ListenAddresses.GetEndPointsAsync(settings(), failures))
+        foreach (var endPoint in await ListenAddresses.GetEndPointsAsync(getSettings(), failures))
             _desiredEndPoints.TryAdd(InheritedSockets.GetKey(endPoint), endPoint);
         _hasUnresolvedNames = failures.HasUnresolvedNames;
     }
@@ -105,7 +106,7 @@ internal sealed class ClientListeners(
     internal bool MayNeedRepair =>
         _hasUnresolvedNames
         || _desiredEndPoints.Count > _openListeners.Length
-        || Array.Exists(_openListeners, opened => opened.Listener.LocalEndPoint is UnixDomainSocketEndPoint);
+        || Array.Exists(_openListeners, entry => entry.Listener.LocalEndPoint is UnixDomainSocketEndPoint);
 
     internal static bool IsUnlinked(Listener listener) =>
         listener.LocalEndPoint is UnixDomainSocketEndPoint endPoint
@@ -117,12 +118,12 @@ internal sealed class ClientListeners(
     {
         try
         {
-            var options = InheritedSockets.Apply(endPoint, Pooler.GetListenOptions(settings())) with
+            var options = InheritedSockets.Apply(endPoint, Pooler.GetListenOptions(getSettings())) with
             {
                 StartsPaused = startsPaused,
                 UsesDescriptorReserve = endPoint is UnixDomainSocketEndPoint,
             };
-            var listener = transport.Listen(endPoint, options, accept);
+            var listener = transport.Listen(endPoint, options, onAccept);
             var name = InheritedSockets.GetKey(endPoint);
             Volatile.Write(ref _openListeners, [.. _openListeners, new OpenListener(name, listener)]);
             _ = log.Problems.Resolve(ProblemKind.Listen, name);

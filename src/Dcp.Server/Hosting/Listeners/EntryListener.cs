@@ -22,7 +22,7 @@ internal sealed class EntryListener(EntryAddress entryAddress, SessionHost host)
     public string Title => CurrentEntryAddress.Title;
 
     private EntryAddress CurrentEntryAddress =>
-        host.Registry.Config.Addresses.TryGetValue(Address, out var current)
+        host.Registry.Config.EntryAddresses.TryGetValue(Address, out var current)
             ? _lastEntryAddress = current
             : _lastEntryAddress;
 
@@ -33,5 +33,5 @@ internal sealed class EntryListener(EntryAddress entryAddress, SessionHost host)
     public List<Listener> Listeners { get; } = [];
 
     public void Accept(Connection connection) =>
-        host.Accept(connection, _findEntry ??= requested => CurrentEntryAddress.Find(requested));
+        host.Accept(connection, _findEntry ??= databaseName => CurrentEntryAddress.Find(databaseName));
 }

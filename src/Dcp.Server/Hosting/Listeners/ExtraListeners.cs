@@ -57,15 +57,15 @@ internal sealed class ExtraListeners(Transport transport, FrontendSet frontends,
 
     /// <summary>Opens listeners that were not available before, or whose files were deleted.</summary>
     internal Task RepairAsync() =>
-        HasMissing || HasUnixSockets
+        HasMissingAddresses || HasUnixSockets
             ? _queue.RunAsync(async () =>
             {
-                if (await CloseUnlinkedAsync() || HasMissing)
+                if (await CloseUnlinkedAsync() || HasMissingAddresses)
                     await OpenMissingAsync(_ => { }, removedOwners: null);
             })
             : Task.CompletedTask;
 
-    private bool HasMissing => Volatile.Read(ref _missingAddresses).Count > 0;
+    private bool HasMissingAddresses => Volatile.Read(ref _missingAddresses).Count > 0;
 
     /// <summary>There are Unix sockets, whose files may be deleted.</summary>
     internal bool HasUnixSockets { get; private set; }
@@ -78,7 +78,7 @@ internal sealed class ExtraListeners(Transport transport, FrontendSet frontends,
     {
         var previouslyUnlinked = _unlinkedListeners;
         _unlinkedListeners = [.. All.Where(ClientListeners.IsUnlinked)];
-        var hasClosed = false;
+        var hasClosedAny = false;
         foreach (var owner in Owners)
         {
             foreach (
@@ -89,11 +89,11 @@ internal sealed class ExtraListeners(Transport transport, FrontendSet frontends,
             {
                 Log.Warn($"{listener.LocalEndPoint} was deleted, recreating it");
                 await listener.HandOffAsync();
-                hasClosed = owner.Listeners.Remove(listener);
+                hasClosedAny = owner.Listeners.Remove(listener);
             }
         }
 
-        return hasClosed;
+        return hasClosedAny;
     }
 
     /// <summary>Closes the listeners permanently. Connected clients stay.</summary>
@@ -126,10 +126,12 @@ internal sealed class ExtraListeners(Transport transport, FrontendSet frontends,
         List<EndPoint> endPoints = [];
         foreach (var bind in binds)
         {
-            if (Target.FromSocketPath(bind.Host).SocketEndPoint is { } socket)
-                endPoints.Add(socket);
+            if (Target.FromSocketPath(bind.Host).SocketEndPoint is { } unixEndPoint)
+                endPoints.Add(unixEndPoint);
             else if (bind.Host == "*")
-                endPoints.AddRange(ListenAddresses.WildcardAddresses.Select(any => new IPEndPoint(any, bind.Port)));
+                endPoints.AddRange(
+                    ListenAddresses.WildcardAddresses.Select(wildcard => new IPEndPoint(wildcard, bind.Port))
+                );
             else if (IPAddress.TryParse(bind.Host, out var address))
                 endPoints.Add(new IPEndPoint(address, bind.Port));
             else
@@ -157,15 +159,17 @@ internal sealed class ExtraListeners(Transport transport, FrontendSet frontends,
     /// <summary>Applies a configuration, and returns the owners that it no longer has.</summary>
     private IEnumerable<IListenerOwner> Apply(DcpConfig config)
     {
-        var (_, removed) = frontends.Configure(config.Frontends);
-        var before = _entryListeners.ToDictionary(entry => entry.Address);
+        var (_, removedFrontends) = frontends.Configure(config.Frontends);
+        var oldListeners = _entryListeners.ToDictionary(entry => entry.Address);
         _entryListeners =
         [
-            .. config.Addresses.Values.Select(names =>
-                before.Remove(names.Address, out var kept) ? kept : new EntryListener(names, host)
+            .. config.EntryAddresses.Values.Select(entryAddress =>
+                oldListeners.Remove(entryAddress.Address, out var existing)
+                    ? existing
+                    : new EntryListener(entryAddress, host)
             ),
         ];
-        return removed.Concat<IListenerOwner>(before.Values);
+        return removedFrontends.Concat<IListenerOwner>(oldListeners.Values);
     }
 
     /// <param name="removedOwners">Owners that a new configuration no longer has; null if it has not changed.</param>
@@ -173,8 +177,8 @@ internal sealed class ExtraListeners(Transport transport, FrontendSet frontends,
     {
         if (_isClosed)
             return;
-        HashSet<string> missing = [];
-        List<(IListenerOwner Owner, IReadOnlyList<EndPoint> Wanted, ListenFailures Lost)> all = [];
+        HashSet<string> missingAddresses = [];
+        List<(IListenerOwner Owner, IReadOnlyList<EndPoint> Desired, ListenFailures Failures)> resolvedOwners = [];
         foreach (var owner in Owners)
         {
             ListenFailures failures = new(isStrict: false, isTakeover: false, warn)
@@ -182,34 +186,34 @@ internal sealed class ExtraListeners(Transport transport, FrontendSet frontends,
                 Problems = Log.Problems,
                 IsRunning = true,
             };
-            all.Add((owner, await ResolveAsync(owner.Title, owner.Binds, failures), failures));
+            resolvedOwners.Add((owner, await ResolveAsync(owner.Title, owner.Binds, failures), failures));
         }
 
         if (removedOwners is not null)
         {
-            HashSet<EndPoint> allEndPoints = [.. all.SelectMany(item => item.Wanted)];
+            HashSet<EndPoint> allEndPoints = [.. resolvedOwners.SelectMany(item => item.Desired)];
             foreach (var owner in removedOwners)
-                await CloseAsync(owner, [], allEndPoints);
-            foreach (var (owner, desired, _) in all.Where(item => !item.Lost.HasUnresolvedNames))
-                await CloseAsync(owner, desired, allEndPoints);
+                await CloseObsoleteAsync(owner, [], allEndPoints);
+            foreach (var (owner, desired, _) in resolvedOwners.Where(item => !item.Failures.HasUnresolvedNames))
+                await CloseObsoleteAsync(owner, desired, allEndPoints);
         }
 
-        foreach (var (owner, desired, failures) in all)
+        foreach (var (owner, desired, failures) in resolvedOwners)
         {
             foreach (var endPoint in desired.Except(owner.Listeners.Select(listener => listener.LocalEndPoint)))
                 Open(owner, endPoint, failures);
-            missing.UnionWith(failures.MissingAddresses);
+            missingAddresses.UnionWith(failures.MissingAddresses);
         }
 
         // Addresses that are no longer configured do not count as problems.
-        foreach (var name in _missingAddresses.Except(missing))
+        foreach (var name in _missingAddresses.Except(missingAddresses))
             _ = Log.Problems.Resolve(ProblemKind.Listen, name);
-        _missingAddresses = missing;
+        _missingAddresses = missingAddresses;
     }
 
     /// <summary>Closes the listeners of an owner at addresses that it no longer has.</summary>
     /// <param name="allEndPoints">The addresses of all owners. One of them may get the address now.</param>
-    private static async Task CloseAsync(
+    private static async Task CloseObsoleteAsync(
         IListenerOwner owner,
         IReadOnlyList<EndPoint> desired,
         HashSet<EndPoint> allEndPoints

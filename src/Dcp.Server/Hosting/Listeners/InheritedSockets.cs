@@ -17,7 +17,7 @@ internal static class InheritedSockets
 
     /// <summary>The sockets whose files belong to this process.</summary>
     private static readonly HashSet<string> s_takenOverKeys = [];
-    private static readonly Dictionary<string, int> s_byAddress = Parse(
+    private static readonly Dictionary<string, int> s_descriptorsByKey = Parse(
         Environment.GetEnvironmentVariable(ListenVariable)
     );
 
@@ -25,9 +25,9 @@ internal static class InheritedSockets
     /// Adds a socket of the process that is being taken over. It now belongs to this process, or still to the service
     /// manager.
     /// </summary>
-    internal static void TakeOver(ITakeoverReceiver from, (string Name, int Descriptor) listener)
+    internal static void TakeOver(ITakeoverReceiver receiver, (string Name, int Descriptor) listener)
     {
-        if (from.ActivatedSockets.Contains(listener.Name))
+        if (receiver.ActivatedSocketNames.Contains(listener.Name))
             ActivatedSockets.Add(listener.Descriptor);
         else
             TakeOver(listener.Name, listener.Descriptor);
@@ -38,7 +38,7 @@ internal static class InheritedSockets
     {
         lock (s_lock)
         {
-            s_byAddress[name] = descriptor;
+            s_descriptorsByKey[name] = descriptor;
             s_takenOverKeys.Add(name);
         }
     }
@@ -68,7 +68,7 @@ internal static class InheritedSockets
         {
             foreach (var name in s_takenOverKeys)
             {
-                if (s_byAddress.Remove(name, out var descriptor))
+                if (s_descriptorsByKey.Remove(name, out var descriptor))
                     DescriptorChannel.Close(descriptor);
             }
 
@@ -80,12 +80,12 @@ internal static class InheritedSockets
     internal static void Add(EndPoint endPoint, int descriptor)
     {
         lock (s_lock)
-            s_byAddress[GetKey(endPoint)] = descriptor;
+            s_descriptorsByKey[GetKey(endPoint)] = descriptor;
     }
 
     /// <summary>
     /// Adds the existing socket for this address to <paramref name="settings"/>, if there is one. Each is used only
-    /// once: the listener closes it at its end, and its number may then belong to another file.
+    /// once: the listener closes it when it stops, and its descriptor may then belong to another file.
     /// </summary>
     internal static ListenSettings Apply(EndPoint endPoint, ListenSettings settings)
     {
@@ -94,8 +94,8 @@ internal static class InheritedSockets
         {
             return settings with
             {
-                Descriptor = s_byAddress.Remove(name, out var descriptor) ? descriptor : null,
-                OwnsFile = s_takenOverKeys.Remove(name),
+                Descriptor = s_descriptorsByKey.Remove(name, out var descriptor) ? descriptor : null,
+                OwnsSocketFile = s_takenOverKeys.Remove(name),
             };
         }
     }
@@ -109,12 +109,17 @@ internal static class InheritedSockets
         Dictionary<string, int> sockets = [];
         foreach (var line in (text ?? "").Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
-            var at = line.IndexOf('=', StringComparison.Ordinal);
+            var equalsIndex = line.IndexOf('=', StringComparison.Ordinal);
             if (
-                at > 0
-                && int.TryParse(line.AsSpan(0, at), NumberStyles.None, CultureInfo.InvariantCulture, out var descriptor)
+                equalsIndex > 0
+                && int.TryParse(
+                    line.AsSpan(0, equalsIndex),
+                    NumberStyles.None,
+                    CultureInfo.InvariantCulture,
+                    out var descriptor
+                )
             )
-                sockets[line[(at + 1)..]] = descriptor;
+                sockets[line[(equalsIndex + 1)..]] = descriptor;
         }
 
         return sockets;

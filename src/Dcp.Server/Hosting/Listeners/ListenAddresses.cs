@@ -9,11 +9,12 @@ namespace Dcp.Server.Hosting;
 
 /// <param name="At">Its place in the file.</param>
 /// <param name="GetSettings">How to listen. Throws if the group of Unix sockets does not exist.</param>
-/// <param name="FindAsync">Resolves its addresses, and reports names that cannot be resolved as failures.</param>
+/// <param name="ResolveEndPointsAsync">Resolves its addresses, and reports names that cannot be resolved as
+/// failures.</param>
 internal sealed record ListenOwner(
     Position At,
     Func<ListenSettings> GetSettings,
-    Func<ListenFailures, Task<IReadOnlyList<EndPoint>>> FindAsync
+    Func<ListenFailures, Task<IReadOnlyList<EndPoint>>> ResolveEndPointsAsync
 );
 
 /// <summary>Finds the addresses to listen on.</summary>
@@ -26,19 +27,19 @@ internal static class ListenAddresses
             "listen_addr",
             new Position(config.Pooler.ConfFile ?? "", 0)
         );
-        yield return new ListenOwner(at, DefaultSettings, failures => GetEndPointsAsync(config.Pooler, failures));
+        yield return new ListenOwner(at, GetDefaultSettings, failures => GetEndPointsAsync(config.Pooler, failures));
         foreach (var frontend in config.Frontends)
             yield return new ListenOwner(
                 frontend.At,
                 () => Frontend.GetListenOptions(frontend),
                 failures => ExtraListeners.ResolveAsync(Frontend.FormatTitle(frontend), frontend.Binds, failures)
             );
-        foreach (var (bind, entryAddress) in config.Addresses)
-            yield return new ListenOwner(entryAddress.Owners[0].At, DefaultSettings, failures =>
+        foreach (var (bind, entryAddress) in config.EntryAddresses)
+            yield return new ListenOwner(entryAddress.Entries[0].At, GetDefaultSettings, failures =>
                 ExtraListeners.ResolveAsync(entryAddress.Title, [bind], failures)
             );
 
-        ListenSettings DefaultSettings() => Pooler.GetListenOptions(config.Pooler);
+        ListenSettings GetDefaultSettings() => Pooler.GetListenOptions(config.Pooler);
     }
 
     /// <summary>The addresses for <c>*</c>. A host may have no IPv6.</summary>
@@ -57,8 +58,8 @@ internal static class ListenAddresses
         {
             if (name == "*")
             {
-                foreach (var any in WildcardAddresses)
-                    Add(name, any);
+                foreach (var wildcard in WildcardAddresses)
+                    Add(name, wildcard);
             }
             else if (IPAddress.TryParse(name, out var address))
             {

@@ -16,7 +16,7 @@ internal sealed class ListenFailures(bool isStrict, bool isTakeover, Action<stri
     private readonly List<string> _messages = [];
     private SocketError _firstError;
 
-    /// <summary>Lists the addresses while dcp tries again; null if it does not.</summary>
+    /// <summary>The problem list that shows the addresses while dcp retries them; null if dcp does not retry.</summary>
     internal Problems? Problems { private get; init; }
 
     /// <summary>dcp is running. An address in use may become free later.</summary>
@@ -29,9 +29,9 @@ internal sealed class ListenFailures(bool isStrict, bool isTakeover, Action<stri
     internal bool HasUnresolvedNames { get; private set; }
 
     /// <exception cref="SocketException">The address is required.</exception>
-    internal void Add(EndPoint endPoint, SocketException exception, string owner = "")
+    internal void Add(EndPoint endPoint, SocketException exception, string ownerPrefix = "")
     {
-        var text = $"{owner}cannot listen on {endPoint}: {ListenAddresses.DescribeFailure(endPoint, exception)}";
+        var text = $"{ownerPrefix}cannot listen on {endPoint}: {ListenAddresses.DescribeFailure(endPoint, exception)}";
 
         // Another process listens at the path of the Unix socket. So this is a second dcp, started by mistake.
         if (
@@ -54,14 +54,14 @@ internal sealed class ListenFailures(bool isStrict, bool isTakeover, Action<stri
     /// <inheritdoc cref="Add(EndPoint, SocketException, string)"/>
     internal void Add(SocketError error, string text) => Add(error, text, "");
 
-    private void Add(SocketError error, string text, string suffix)
+    private void Add(SocketError error, string text, string warningSuffix)
     {
         if (isStrict)
             throw new SocketException((int)error, text);
         if (_messages.Count == 0)
             _firstError = error;
         _messages.Add(text);
-        warn(text + suffix);
+        warn(text + warningSuffix);
     }
 
     private void AddMissing(SocketError error, string subject, string text)

@@ -16,14 +16,14 @@ internal sealed class ListenerRepair(
 {
     private const string OpenFilesSubject = "open files";
 
-    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_checkInterval = TimeSpan.FromSeconds(1);
 
     private Task _repairTask = Task.CompletedTask;
     private long _checkedAt;
 
     internal void OnHeartbeat(Reactor reactor)
     {
-        if (reactor.Elapsed(_checkedAt, reactor.Now) < s_interval)
+        if (reactor.Elapsed(_checkedAt, reactor.Now) < s_checkInterval)
             return;
         _checkedAt = reactor.Now;
         if (!FileLimit.IsExhausted())

@@ -9,7 +9,7 @@ internal sealed class SupervisedSocket : IDisposable
 {
     private readonly ListenSettings _settings;
     private ListeningSocket? _socket;
-    private DateTime _createdAt;
+    private DateTime _fileCreatedAt;
 
     /// <exception cref="SocketException">The address is in use, does not belong to this host, or is not
     /// allowed.</exception>
@@ -18,12 +18,12 @@ internal sealed class SupervisedSocket : IDisposable
         EndPoint = endPoint;
         _settings = settings;
         _socket = new ListeningSocket(endPoint, settings);
-        _createdAt = FileTime();
+        _fileCreatedAt = GetFileTime();
     }
 
     internal EndPoint EndPoint { get; }
 
-    /// <summary>The socket's number. Null if the socket was lost, and dcp has to open its own.</summary>
+    /// <summary>The socket's file descriptor. Null if the socket was lost, and dcp has to open its own.</summary>
     internal int? Descriptor => _socket?.Descriptor;
 
     /// <summary>
@@ -32,14 +32,14 @@ internal sealed class SupervisedSocket : IDisposable
     /// </summary>
     internal void RebindIfUnlinked()
     {
-        if (EndPoint is not UnixDomainSocketEndPoint || FileTime() == _createdAt)
+        if (EndPoint is not UnixDomainSocketEndPoint || GetFileTime() == _fileCreatedAt)
             return;
         _socket?.Dispose();
         _socket = null;
         try
         {
             _socket = new ListeningSocket(EndPoint, _settings);
-            _createdAt = FileTime();
+            _fileCreatedAt = GetFileTime();
         }
         catch (SocketException)
         {
@@ -49,5 +49,5 @@ internal sealed class SupervisedSocket : IDisposable
 
     public void Dispose() => _socket?.Dispose();
 
-    private DateTime FileTime() => File.GetLastWriteTimeUtc($"{EndPoint}");
+    private DateTime GetFileTime() => File.GetLastWriteTimeUtc($"{EndPoint}");
 }

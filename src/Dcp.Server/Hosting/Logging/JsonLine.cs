@@ -43,8 +43,8 @@ internal static class JsonLine
             if (eventId != 0)
                 json.WriteNumber("event", eventId);
             json.WriteString("message", text);
-            if (state is IReadOnlyList<KeyValuePair<string, object?>> parts)
-                WriteProperties(json, parts);
+            if (state is IReadOnlyList<KeyValuePair<string, object?>> properties)
+                WriteProperties(json, properties);
             if (exception is not null)
                 json.WriteString("exception", exception.ToString());
             json.WriteEndObject();
@@ -54,9 +54,9 @@ internal static class JsonLine
         return buffer.WrittenSpan.ToArray();
     }
 
-    private static void WriteProperties(Utf8JsonWriter json, IReadOnlyList<KeyValuePair<string, object?>> parts)
+    private static void WriteProperties(Utf8JsonWriter json, IReadOnlyList<KeyValuePair<string, object?>> properties)
     {
-        foreach (var (name, value) in parts)
+        foreach (var (name, value) in properties)
         {
             // Skips the template, and a value that is the whole message.
             if (name is "{OriginalFormat}" or "Text" or "Line")

@@ -21,11 +21,11 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObs
     private readonly LogSink? _stderrIfEnabled;
     private readonly LogSink _stderr;
     private readonly bool _keepsFileOpen;
-    private volatile LogSink? _file;
+    private volatile LogSink? _fileSink;
 
-    /// <summary>The file before a change of the setting. If its last lines are lost, that is no problem now.</summary>
-    private volatile LogSink? _previousFile;
-    private volatile bool _isSyslogLost;
+    /// <summary>The sink of the previous logfile. Lines that it loses are no longer reported.</summary>
+    private volatile LogSink? _previousFileSink;
+    private volatile bool _isSyslogFailing;
 
     /// <param name="toStderr">If false, stderr only gets problems of the log itself.</param>
     /// <param name="file">If the file cannot be opened, stderr gets the reason, and later lines try again.</param>
@@ -44,7 +44,7 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObs
         _stderr = new LogSink(new LogFileWriter(null), this);
         _stderrIfEnabled = toStderr ? _stderr : null;
         _keepsFileOpen = keepsFileOpen;
-        _file = Open(file);
+        _fileSink = OpenFileSink(file);
     }
 
     public Problems Problems { get; }
@@ -61,7 +61,7 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObs
     /// <summary>
     /// The log level: 0 for LOG and above, 1 for DEBUG, 2 for NOISE. At the start, the command line may raise it.
     /// </summary>
-    internal int Verbose { get; set; }
+    internal int Verbosity { get; set; }
 
     public ILogger CreateLogger(string categoryName) => this;
 
@@ -71,8 +71,8 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObs
     public bool IsEnabled(LogLevel logLevel) =>
         logLevel switch
         {
-            LogLevel.Trace => Verbose >= 2,
-            LogLevel.Debug => Verbose >= 1,
+            LogLevel.Trace => Verbosity >= 2,
+            LogLevel.Debug => Verbosity >= 1,
             _ => true,
         };
 
@@ -93,73 +93,75 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObs
             _format == LogFormat.Json
                 ? JsonLine.Format(now, GetLevelName(logLevel), eventId.Id, message, state, exception)
                 : FormatTextLine(now, logLevel, text);
-        var isRoutine = eventId.Id is PoolerLog.LoginEvent or PoolerLog.CloseEvent;
+        var isRoutine = eventId.Id is PoolerLog.LoginEventId or PoolerLog.CloseEventId;
         _stderrIfEnabled?.Write(line, isRoutine);
-        _file?.Write(line, isRoutine);
+        _fileSink?.Write(line, isRoutine);
         SendToSyslog(logLevel, now, text);
     }
 
-    public void Reopen() => _file?.Reopen();
+    public void Reopen() => _fileSink?.Reopen();
 
     /// <summary>One caller at a time.</summary>
     /// <inheritdoc/>
     public void Configure(PoolerSettings oldSettings, PoolerSettings newSettings)
     {
         if (newSettings.Verbose != oldSettings.Verbose)
-            Verbose = newSettings.Verbose;
-        var (file, syslog) = (_file, Syslog);
-        if (newSettings.LogFile != (file?.Name ?? ""))
+            Verbosity = newSettings.Verbose;
+        var (oldSink, syslog) = (_fileSink, Syslog);
+        if (newSettings.LogFile != (oldSink?.Name ?? ""))
         {
-            _file = Open(newSettings.LogFile);
-            _previousFile = file;
-            file?.Dispose();
-            _ = Problems.Resolve(ProblemKind.Log, file?.Name ?? "");
+            _fileSink = OpenFileSink(newSettings.LogFile);
+            _previousFileSink = oldSink;
+            oldSink?.Dispose();
+            _ = Problems.Resolve(ProblemKind.Log, oldSink?.Name ?? "");
         }
 
-        (string, string)? name = newSettings.Syslog ? (newSettings.SyslogIdent, newSettings.SyslogFacility) : null;
-        if (name == syslog?.Name)
+        (string, string)? syslogName = newSettings.Syslog
+            ? (newSettings.SyslogIdent, newSettings.SyslogFacility)
+            : null;
+        if (syslogName == syslog?.Identity)
             return;
-        Volatile.Write(ref _syslog, name is var (ident, facility) ? new Syslog(ident, facility) : null);
+        Volatile.Write(ref _syslog, syslogName is var (ident, facility) ? new Syslog(ident, facility) : null);
         syslog?.Dispose();
         _ = Problems.Resolve(ProblemKind.Log, "syslog");
     }
 
-    private LogSink? Open(string? file)
+    private LogSink? OpenFileSink(string? file)
     {
         if (string.IsNullOrEmpty(file))
             return null;
-        LogSink opened = new(new LogFileWriter(file, closesAfterWrite: !_keepsFileOpen), this);
-        opened.Reopen();
+        LogSink sink = new(new LogFileWriter(file, closesAfterWrite: !_keepsFileOpen), this);
+        sink.Reopen();
         _stderr.Flush();
-        return opened;
+        return sink;
     }
 
     /// <summary>Waits a short time until all lines are written.</summary>
     internal void Flush()
     {
-        _file?.Flush();
+        _fileSink?.Flush();
         _stderr.Flush();
     }
 
     public void Dispose()
     {
-        _file?.Dispose();
+        _fileSink?.Dispose();
         _stderr.Dispose();
         Syslog?.Dispose();
     }
 
     byte[] ILogSinkObserver.FormatLine(string text) => FormatLine(_clock.GetUtcNow(), text);
 
-    void ILogSinkObserver.OnLinesLost(LogSink sink, string text, int lines)
+    void ILogSinkObserver.OnLinesLost(LogSink sink, string text, int lineCount)
     {
-        if (sink == _previousFile || !Problems.Add(ProblemKind.Log, sink.Name, text, lines))
+        if (sink == _previousFileSink || !Problems.Add(ProblemKind.Log, sink.Name, text, lineCount))
             return;
         var now = _clock.GetUtcNow();
         var line = FormatLine(now, text);
         if (sink != _stderr)
             _stderr.Write(line);
         else
-            _file?.Write(line);
+            _fileSink?.Write(line);
         SendToSyslog(LogLevel.Warning, now, text);
     }
 
@@ -169,17 +171,17 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObs
     {
         if (Syslog is not { } syslog)
             return;
-        var reason = syslog.Write(level, now, text);
+        var failure = syslog.Write(level, now, text);
         if (syslog != Syslog)
             return; // SET or RELOAD has just replaced it.
-        if (reason is not null)
+        if (failure is not null)
         {
-            _isSyslogLost = true;
-            _ = Problems.Add(ProblemKind.Log, "syslog", $"cannot write the log to syslog: {reason}");
+            _isSyslogFailing = true;
+            _ = Problems.Add(ProblemKind.Log, "syslog", $"cannot write the log to syslog: {failure}");
         }
-        else if (_isSyslogLost)
+        else if (_isSyslogFailing)
         {
-            _isSyslogLost = false;
+            _isSyslogFailing = false;
             _ = Problems.Resolve(ProblemKind.Log, "syslog");
         }
     }
@@ -194,10 +196,10 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObs
     /// </summary>
     private static byte[] FormatTextLine(DateTimeOffset now, LogLevel level, string text)
     {
-        Span<byte> iso = stackalloc byte[32];
-        now.UtcDateTime.TryFormat(iso, out _, "O", CultureInfo.InvariantCulture);
-        iso["yyyy-MM-dd".Length] = (byte)' ';
-        var time = iso[.."yyyy-MM-dd HH:mm:ss.fff".Length];
+        Span<byte> isoTime = stackalloc byte[32];
+        now.UtcDateTime.TryFormat(isoTime, out _, "O", CultureInfo.InvariantCulture);
+        isoTime["yyyy-MM-dd".Length] = (byte)' ';
+        var time = isoTime[.."yyyy-MM-dd HH:mm:ss.fff".Length];
         var rest = string.Concat(GetLevelName(level), " ", text.Replace("\n", "\n\t", StringComparison.Ordinal), "\n");
         var prefixLength = time.Length + s_pidBytes.Length;
         var line = new byte[prefixLength + Encoding.UTF8.GetByteCount(rest)];
@@ -211,19 +213,19 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObs
     {
         if (!text.AsSpan().ContainsAnyExceptInRange(' ', '~'))
             return text;
-        StringBuilder? clean = null;
+        StringBuilder? sanitized = null;
         for (var i = 0; i < text.Length; i++)
         {
             var isUnsafe = char.IsControl(text[i]) && text[i] is not ('\n' or '\t');
             if (isUnsafe)
-                clean ??= new StringBuilder(text, 0, i, text.Length + 16);
+                sanitized ??= new StringBuilder(text, 0, i, text.Length + 16);
             if (isUnsafe)
-                clean!.Append(CultureInfo.InvariantCulture, $"\\x{(int)text[i]:x2}");
+                sanitized!.Append(CultureInfo.InvariantCulture, $"\\x{(int)text[i]:x2}");
             else
-                clean?.Append(text[i]);
+                sanitized?.Append(text[i]);
         }
 
-        return clean?.ToString() ?? text;
+        return sanitized?.ToString() ?? text;
     }
 
     private static string GetLevelName(LogLevel level) =>

@@ -14,12 +14,12 @@ namespace Dcp.Server.Hosting;
 internal sealed class LogFileWriter(string? path, bool closesAfterWrite = false) : IDisposable
 {
     private const int StandardError = 2;
-    private const int WriteOnly = 1;
-    private const int Create = 0x40;
-    private const int Append = 0x400;
-    private const int Mode = 0x1A4;
-    private const int Interrupted = 4;
-    private const int TryAgain = 11;
+    private const int WriteOnlyFlag = 1;
+    private const int CreateFlag = 0x40;
+    private const int AppendFlag = 0x400;
+    private const int FilePermissions = 0x1A4;
+    private const int InterruptedErrno = 4;
+    private const int TryAgainErrno = 11;
 
     private SafeFileHandle? _file = path is null ? new SafeFileHandle(StandardError, ownsHandle: false) : null;
     private bool _hasPartialLine;
@@ -40,7 +40,11 @@ internal sealed class LogFileWriter(string? path, bool closesAfterWrite = false)
         if (path is null)
             return;
         NeedsReopen = true;
-        var file = NativeFile.Open(path, WriteOnly | Create | Append | NativeFile.CloseOnExec, Mode);
+        var file = NativeFile.Open(
+            path,
+            WriteOnlyFlag | CreateFlag | AppendFlag | NativeFile.CloseOnExec,
+            FilePermissions
+        );
         if (file.IsInvalid)
             throw new IOException($"cannot open {Name}: {Marshal.GetLastPInvokeErrorMessage()}");
         _file?.Dispose();
@@ -50,11 +54,11 @@ internal sealed class LogFileWriter(string? path, bool closesAfterWrite = false)
     }
 
     /// <summary>Writes whole lines.</summary>
-    /// <param name="written">The number of their bytes that were written, also after an exception.</param>
+    /// <param name="bytesWritten">The number of their bytes that were written, also after an exception.</param>
     /// <exception cref="IOException">The lines were not written, or only in part.</exception>
-    internal void Write(ReadOnlySpan<byte> lines, out int written)
+    internal void Write(ReadOnlySpan<byte> lines, out int bytesWritten)
     {
-        written = 0;
+        bytesWritten = 0;
         if (NeedsReopen)
         {
             try
@@ -70,7 +74,7 @@ internal sealed class LogFileWriter(string? path, bool closesAfterWrite = false)
         if (_hasPartialLine)
             WriteAll("\n"u8, out _);
         _hasPartialLine = false;
-        WriteAll(lines, out written);
+        WriteAll(lines, out bytesWritten);
         if (!closesAfterWrite)
             return;
         Dispose();
@@ -79,27 +83,27 @@ internal sealed class LogFileWriter(string? path, bool closesAfterWrite = false)
 
     public void Dispose() => _file?.Dispose();
 
-    private void WriteAll(ReadOnlySpan<byte> bytes, out int written)
+    private void WriteAll(ReadOnlySpan<byte> bytes, out int bytesWritten)
     {
-        for (written = 0; written < bytes.Length; )
+        for (bytesWritten = 0; bytesWritten < bytes.Length; )
         {
-            var count = NativeFile.Write(_file!, bytes[written..], bytes.Length - written);
+            var count = NativeFile.Write(_file!, bytes[bytesWritten..], bytes.Length - bytesWritten);
             if (count > 0)
             {
-                written += (int)count;
+                bytesWritten += (int)count;
                 continue;
             }
 
             switch (Marshal.GetLastPInvokeError())
             {
-                case Interrupted:
+                case InterruptedErrno:
                     break;
-                case TryAgain:
+                case TryAgainErrno:
                     // Another process may have made the shared standard error non-blocking.
                     NativeFile.Wait(StandardError, NativeFile.Writable, -1);
                     break;
                 default:
-                    _hasPartialLine |= written > 0 && bytes[written - 1] != '\n';
+                    _hasPartialLine |= bytesWritten > 0 && bytes[bytesWritten - 1] != '\n';
                     throw new IOException($"cannot write to {Name}: {Marshal.GetLastPInvokeErrorMessage()}");
             }
         }

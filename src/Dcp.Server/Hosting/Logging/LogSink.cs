@@ -21,7 +21,7 @@ internal sealed class LogSink : IDisposable
     /// Time after a write for which routine lines are collected. Waking the thread for each would be a fifth of the
     /// cost of a login.
     /// </summary>
-    private static readonly TimeSpan s_linger = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan s_lingerTime = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Time until the next attempt while lines are missing, if there is no new line before.</summary>
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(1);
@@ -29,34 +29,34 @@ internal sealed class LogSink : IDisposable
     /// <summary>
     /// Limit for the time that callers wait for the file to be opened, or for the last lines at the end.
     /// </summary>
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_waitTimeout = TimeSpan.FromSeconds(1);
 
     private readonly object _lock = new();
-    private readonly LogFileWriter _target;
+    private readonly LogFileWriter _writer;
     private readonly ILogSinkObserver _observer;
     private readonly ArrayBufferWriter<byte> _batch = new(MaxWriteSize);
     private List<byte[]> _queue = [];
     private int _queuedBytes;
-    private long _lostLines;
+    private long _lostLineCount;
     private string _lossReason = "";
     private volatile bool _isFailing;
     private bool _isWriting;
-    private bool _isAsleep;
+    private bool _isThreadAsleep;
 
     /// <summary>The waiting lines have to be written without lingering.</summary>
     private bool _isUrgent;
     private bool _mustReopen;
-    private bool _hasEnded;
+    private bool _isDisposed;
 
-    /// <param name="target">The destination, which belongs to this object from now on.</param>
-    internal LogSink(LogFileWriter target, ILogSinkObserver observer)
+    /// <param name="writer">The destination, which belongs to this object from now on.</param>
+    internal LogSink(LogFileWriter writer, ILogSinkObserver observer)
     {
-        _target = target;
+        _writer = writer;
         _observer = observer;
         new Thread(Run) { Name = "dcp-log", IsBackground = true }.Start();
     }
 
-    internal string Name => _target.Name;
+    internal string Name => _writer.Name;
 
     /// <summary>Writes a line. Does not block.</summary>
     /// <param name="isRoutine">The line may wait a moment for others.</param>
@@ -64,13 +64,13 @@ internal sealed class LogSink : IDisposable
     {
         lock (_lock)
         {
-            if (_hasEnded)
+            if (_isDisposed)
                 return;
             if (_queuedBytes + line.Length <= MaxQueuedBytes)
             {
                 _queue.Add(line);
                 _queuedBytes += line.Length;
-                if (_isAsleep || (!isRoutine && !_isUrgent))
+                if (_isThreadAsleep || (!isRoutine && !_isUrgent))
                     Wake();
                 return;
             }
@@ -105,7 +105,7 @@ internal sealed class LogSink : IDisposable
     {
         lock (_lock)
         {
-            _hasEnded = true;
+            _isDisposed = true;
             Flush();
         }
     }
@@ -113,7 +113,7 @@ internal sealed class LogSink : IDisposable
     /// <summary>Called under the lock.</summary>
     private void Wake()
     {
-        (_isUrgent, _isAsleep) = (true, false);
+        (_isUrgent, _isThreadAsleep) = (true, false);
         Monitor.PulseAll(_lock);
     }
 
@@ -122,7 +122,7 @@ internal sealed class LogSink : IDisposable
     {
         for (var startedAt = Stopwatch.GetTimestamp(); !condition(); )
         {
-            var remaining = s_timeout - Stopwatch.GetElapsedTime(startedAt);
+            var remaining = s_waitTimeout - Stopwatch.GetElapsedTime(startedAt);
             if (remaining <= TimeSpan.Zero || !Monitor.Wait(_lock, remaining))
                 return;
         }
@@ -139,9 +139,9 @@ internal sealed class LogSink : IDisposable
             lines.Clear();
         }
 
-        if (Interlocked.Read(ref _lostLines) > 0)
+        if (Interlocked.Read(ref _lostLineCount) > 0)
             TryWrite([]);
-        _target.Dispose();
+        _writer.Dispose();
     }
 
     /// <summary>The next lines. False at the end.</summary>
@@ -151,19 +151,19 @@ internal sealed class LogSink : IDisposable
         {
             _isWriting = false;
             Monitor.PulseAll(_lock);
-            if (!_isUrgent && !_hasEnded)
-                Monitor.Wait(_lock, s_linger);
-            while (_queue.Count == 0 && !_mustReopen && !_hasEnded)
+            if (!_isUrgent && !_isDisposed)
+                Monitor.Wait(_lock, s_lingerTime);
+            while (_queue.Count == 0 && !_mustReopen && !_isDisposed)
             {
-                _isAsleep = true;
+                _isThreadAsleep = true;
                 if (!Monitor.Wait(_lock, _isFailing ? s_retryInterval : Timeout.InfiniteTimeSpan))
                     break;
             }
 
             mustReopen = _mustReopen;
-            if (_hasEnded && _queue.Count == 0)
+            if (_isDisposed && _queue.Count == 0)
                 return false;
-            (_isWriting, _isAsleep, _isUrgent) = (true, false, false);
+            (_isWriting, _isThreadAsleep, _isUrgent) = (true, false, false);
             (lines, _queue) = (_queue, lines);
             _queuedBytes = 0;
             return true;
@@ -174,9 +174,9 @@ internal sealed class LogSink : IDisposable
     {
         do
         {
-            var (count, bytes) = (0, 0);
-            while (count < lines.Length && (count == 0 || bytes + lines[count].Length <= MaxWriteSize))
-                bytes += lines[count++].Length;
+            var (count, byteCount) = (0, 0);
+            while (count < lines.Length && (count == 0 || byteCount + lines[count].Length <= MaxWriteSize))
+                byteCount += lines[count++].Length;
             TryWrite(lines[..count]);
             lines = lines[count..];
         } while (!lines.IsEmpty);
@@ -186,14 +186,14 @@ internal sealed class LogSink : IDisposable
     {
         try
         {
-            _target.Reopen();
+            _writer.Reopen();
         }
 #pragma warning disable CA1031 // No problem of the log may end the service.
         catch (Exception exception)
 #pragma warning restore CA1031
         {
             _isFailing = true;
-            if (_target.IsOpen)
+            if (_writer.IsOpen)
             {
                 var text = $"{exception.Message}; logging continues in the old file until then";
                 _observer.OnLinesLost(this, text, 0);
@@ -218,19 +218,19 @@ internal sealed class LogSink : IDisposable
         _batch.ResetWrittenCount();
         foreach (var line in lines)
             _batch.Write(line);
-        var written = 0;
-        var lostLines = Interlocked.Read(ref _lostLines);
+        var bytesWritten = 0;
+        var lostLineCount = Interlocked.Read(ref _lostLineCount);
         try
         {
-            if (lostLines > 0)
+            if (lostLineCount > 0)
             {
-                var text = $"log lines lost here: {lostLines} ({_lossReason})";
-                _target.Write(_observer.FormatLine(text), out _);
-                Interlocked.Add(ref _lostLines, -lostLines);
+                var text = $"log lines lost here: {lostLineCount} ({_lossReason})";
+                _writer.Write(_observer.FormatLine(text), out _);
+                Interlocked.Add(ref _lostLineCount, -lostLineCount);
             }
 
-            _target.Write(_batch.WrittenSpan, out written);
-            if (!_isFailing || _target is { NeedsReopen: true, IsOpen: true })
+            _writer.Write(_batch.WrittenSpan, out bytesWritten);
+            if (!_isFailing || _writer is { NeedsReopen: true, IsOpen: true })
                 return;
             _isFailing = false;
             _observer.OnRecovered(this);
@@ -239,17 +239,17 @@ internal sealed class LogSink : IDisposable
         catch (Exception exception)
 #pragma warning restore CA1031
         {
-            while (!lines.IsEmpty && (written -= lines[0].Length) >= 0)
+            while (!lines.IsEmpty && (bytesWritten -= lines[0].Length) >= 0)
                 lines = lines[1..];
             RecordLoss(exception.Message, lines.Length);
         }
     }
 
-    private void RecordLoss(string reason, int lines = 1)
+    private void RecordLoss(string reason, int lineCount = 1)
     {
         _lossReason = reason;
         _isFailing = true;
-        Interlocked.Add(ref _lostLines, lines);
-        _observer.OnLinesLost(this, reason, lines);
+        Interlocked.Add(ref _lostLineCount, lineCount);
+        _observer.OnLinesLost(this, reason, lineCount);
     }
 }

@@ -10,16 +10,16 @@ namespace Dcp.Server.Hosting;
 /// </summary>
 internal sealed class Syslog(string ident, string facility) : IDisposable
 {
-    private const string Path = "/dev/log";
+    private const string SocketPath = "/dev/log";
 
-    private readonly int _facility = GetFacilityCode(facility) << 3;
+    private readonly int _facilityBits = GetFacilityCode(facility) << 3;
     private readonly Socket _socket = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified)
     {
         Blocking = false,
     };
 
     /// <summary>The name and the facility of its lines.</summary>
-    internal (string, string) Name => (ident, facility);
+    internal (string, string) Identity => (ident, facility);
 
     /// <returns>Null, or the reason why the line is lost.</returns>
     internal string? Write(LogLevel level, DateTimeOffset now, string text)
@@ -32,12 +32,12 @@ internal sealed class Syslog(string ident, string facility) : IDisposable
             LogLevel.Debug or LogLevel.Trace => 7,
             _ => 6,
         };
-        var local = now.ToLocalTime();
+        var localTime = now.ToLocalTime();
         var line =
-            $"<{_facility | severity}>{local:MMM} {local.Day, 2} {local:HH:mm:ss} {ident}[{Environment.ProcessId}]: {text}";
+            $"<{_facilityBits | severity}>{localTime:MMM} {localTime.Day, 2} {localTime:HH:mm:ss} {ident}[{Environment.ProcessId}]: {text}";
         try
         {
-            _socket.SendTo(Encoding.UTF8.GetBytes(line), new UnixDomainSocketEndPoint(Path));
+            _socket.SendTo(Encoding.UTF8.GetBytes(line), new UnixDomainSocketEndPoint(SocketPath));
             return null;
         }
         catch (SocketException exception)

@@ -10,7 +10,7 @@ namespace Dcp.Server.Hosting;
 internal static class ConnectionLimitCheck
 {
     /// <summary>PostgreSQL's default, without the connections reserved for superusers.</summary>
-    private const int DefaultLimit = 97;
+    private const int DefaultServerLimit = 97;
 
     /// <summary>Queries the number of connections available to ordinary users.</summary>
     private const string LimitSql = """
@@ -32,15 +32,20 @@ internal static class ConnectionLimitCheck
             if (reason is not null)
                 Add(ProblemSeverity.Note, $"could not read max_connections from {group.Name}: {reason}");
             var poolConnections = group.CountMaxConnections(config);
-            var limit = group.GetLimit(config.Pooler);
-            var max = limit > 0 && (poolConnections is null || poolConnections > limit) ? limit : poolConnections;
-            if (max <= (serverLimit ?? DefaultLimit))
+            var hostLimit = group.GetHostLimit(config.Pooler);
+            var maxConnections =
+                hostLimit > 0 && (poolConnections is null || poolConnections > hostLimit) ? hostLimit : poolConnections;
+            if (maxConnections <= (serverLimit ?? DefaultServerLimit))
                 continue;
-            var count = max?.ToString(CultureInfo.InvariantCulture) ?? "any number of";
-            var entries = group.Entries.Count == 1 ? "1 entry" : $"{group.Entries.Count} entries";
-            var text = $"{group.Name}: the pools of {entries} may open {count} connections, assuming one user each";
-            if (serverLimit is { } known)
-                Add(ProblemSeverity.Warning, $"{text}; the server allows {known}: set max_host_connections = {known}");
+            var countText = maxConnections?.ToString(CultureInfo.InvariantCulture) ?? "any number of";
+            var entriesText = group.Entries.Count == 1 ? "1 entry" : $"{group.Entries.Count} entries";
+            var text =
+                $"{group.Name}: the pools of {entriesText} may open {countText} connections, assuming one user each";
+            if (serverLimit is { } knownLimit)
+                Add(
+                    ProblemSeverity.Warning,
+                    $"{text}; the server allows {knownLimit}: set max_host_connections = {knownLimit}"
+                );
             else
                 Add(
                     ProblemSeverity.Note,
@@ -55,7 +60,7 @@ internal static class ConnectionLimitCheck
         return problems;
     }
 
-    private static async Task<(int? Allowed, string? Reason)> QueryLimitAsync(DcpConfig config, HostGroup group)
+    private static async Task<(int? Limit, string? Reason)> QueryLimitAsync(DcpConfig config, HostGroup group)
     {
         if (group.Entries.FirstOrDefault(HasPassword) is not { } loginEntry)
             return (null, "none of its entries has a user with a password");

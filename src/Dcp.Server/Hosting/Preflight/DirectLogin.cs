@@ -22,9 +22,9 @@ internal static class DirectLogin
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
 
-    /// <param name="Reason">The reason for the failure; null after a success.</param>
+    /// <param name="FailureReason">The reason for the failure; null after a success.</param>
     /// <param name="IsReachable">A host has answered, if only with an error.</param>
-    internal readonly record struct Outcome<T>(T? Value, string? Reason, bool IsReachable)
+    internal readonly record struct Outcome<T>(T? Value, string? FailureReason, bool IsReachable)
     {
         /// <summary>The SQLSTATE of the database's error; null if there is none.</summary>
         internal string? SqlState { get; init; }
@@ -119,7 +119,7 @@ internal static class DirectLogin
             : null;
         return result is null
             ? ((entry.User == user ? entry.Password : null) ?? config.Secrets.Find(user))?.Parsed
-            : UserSecret.Plain(result.Password ?? throw new LoginRefusedException($"no password: {result.Detail}"));
+            : UserSecret.Plain(result.Password ?? throw new LoginRefusedException($"no password: {result.LogMessage}"));
     }
 
     private static SimpleQuerySettings CreateSettings(DcpConfig config, Target target, string user, string database)
@@ -148,21 +148,21 @@ internal static class DirectLogin
         FrontendMessages.WriteSslRequest(request);
         await stream.WriteAsync(request.WrittenMemory, cancellation);
         // Exactly one byte: unencrypted data after it must not be read as if it had arrived through TLS.
-        var result = new byte[1];
-        await stream.ReadExactlyAsync(result, cancellation);
-        if (result[0] != (byte)'S')
+        var response = new byte[1];
+        await stream.ReadExactlyAsync(response, cancellation);
+        if (response[0] != (byte)'S')
             return settings.ServerTlsSslMode is SslMode.Allow or SslMode.Prefer
                 ? stream
                 : throw new IOException("the server does not support TLS, but server_tls_sslmode requires it");
-        SslStream encrypted = new(stream);
+        SslStream sslStream = new(stream);
         try
         {
-            await encrypted.AuthenticateAsClientAsync(CreateTlsOptions(settings, host, user), cancellation);
-            return encrypted;
+            await sslStream.AuthenticateAsClientAsync(CreateTlsOptions(settings, host, user), cancellation);
+            return sslStream;
         }
         catch (Exception e) when (e is AuthenticationException or CryptographicException)
         {
-            await encrypted.DisposeAsync();
+            await sslStream.DisposeAsync();
             throw new IOException($"TLS: {e.Message}", e);
         }
     }
@@ -180,10 +180,10 @@ internal static class DirectLogin
             RevocationMode = X509RevocationMode.NoCheck,
             DisableCertificateDownloads = true,
         };
-        if (TlsSetup.NullIfEmpty(settings.ServerTlsCaFile) is { } authorities)
+        if (TlsSetup.NullIfEmpty(settings.ServerTlsCaFile) is { } caFile)
         {
             policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-            policy.CustomTrustStore.ImportFromPemFile(authorities);
+            policy.CustomTrustStore.ImportFromPemFile(caFile);
         }
 
         return new SslClientAuthenticationOptions
@@ -199,6 +199,6 @@ internal static class DirectLogin
                 : null,
         };
 
-        string? ResolveFile(string setting) => setting.Length == 0 ? null : UserFile.Resolve(setting, user);
+        string? ResolveFile(string pattern) => pattern.Length == 0 ? null : UserFile.Resolve(pattern, user);
     }
 }

@@ -22,7 +22,7 @@ internal static class KeepAliveCheck
     {
         var settings = config.Pooler;
         var addresses = settings.ListenAddr.Names.Concat(
-            config.Addresses.Keys.Where(address => !address.IsUnix).Select(address => address.Host)
+            config.EntryAddresses.Keys.Where(address => !address.IsUnix).Select(address => address.Host)
         );
         if (!config.Entries.Any() || !addresses.Any(IsExternal))
             yield break;
@@ -33,12 +33,13 @@ internal static class KeepAliveCheck
             "tcp_keepidle",
             config.SettingPositions.GetValueOrDefault("listen_addr", new Position(file, 0))
         );
-        var time = detectionTime == TimeSpan.MaxValue ? "until dcp exits" : $"for {FormatDuration(detectionTime)}";
+        var durationText =
+            detectionTime == TimeSpan.MaxValue ? "until dcp exits" : $"for {FormatDuration(detectionTime)}";
         yield return new ConfigProblem(
             ProblemSeverity.Note,
             at.File,
             at.Line,
-            $"a client that becomes unreachable in a transaction holds its server connection and locks {time}; {Remedy}"
+            $"a client that becomes unreachable in a transaction holds its server connection and locks {durationText}; {Remedy}"
         );
     }
 

@@ -22,7 +22,7 @@ internal sealed class LoginCheck(DcpConfig config)
     private readonly HashSet<string> _unreachableHosts = [];
     private readonly HashSet<(string Entry, string User, string Query)> _triedQueries = [];
     private readonly HashSet<string> _failedEntries = [];
-    private bool _isTruncated;
+    private bool _hasHitLoginLimit;
 
     /// <summary>Users of the console often have no role in the database, so they come last.</summary>
     private readonly string[] _users = config.Pooler.AuthType is AuthType.Pam or AuthType.Ldap
@@ -37,7 +37,7 @@ internal sealed class LoginCheck(DcpConfig config)
             await check.CheckEntryAsync(entry);
         if (check._failedEntries.Count == 0 && entries.Length == config.Entries.Count())
             await check.CheckUsersAsync(entries);
-        if (check._isTruncated)
+        if (check._hasHitLoginLimit)
             check._problems.Note(entries[0].At, $"only {MaxLogins} logins were tried");
         return check._problems.ToList();
     }
@@ -53,10 +53,10 @@ internal sealed class LoginCheck(DcpConfig config)
     {
         var authUser = (entry.AuthUser ?? config.Pooler.AuthUser) is { Length: > 0 } name ? name : null;
         if (authUser is not null)
-            await CheckQueryAsync(entry, authUser);
+            await CheckAuthQueryAsync(entry, authUser);
         if (entry.User is { } forcedUser)
         {
-            if (await TryLoginAsync(entry, forcedUser) is { } outcome)
+            if (await FindLoginFailureAsync(entry, forcedUser) is { } outcome)
                 Fail(entry, $"user \"{forcedUser}\" cannot log in: {DescribeFailure(outcome, forcedUser)}");
             return;
         }
@@ -64,7 +64,7 @@ internal sealed class LoginCheck(DcpConfig config)
         string? firstError = null;
         foreach (var user in _users)
         {
-            if (await TryLoginAsync(entry, user) is not { } outcome)
+            if (await FindLoginFailureAsync(entry, user) is not { } outcome)
                 return;
             firstError ??= $"user \"{user}\" cannot log in: {DescribeFailure(outcome, user)}";
         }
@@ -72,34 +72,34 @@ internal sealed class LoginCheck(DcpConfig config)
         if (firstError is not null && authUser is null)
             Fail(entry, _users.Length > 1 ? $"{firstError}; the other users in auth_file fail too" : firstError);
         else if (firstError is null)
-            // The users are unknown, and any answer shows that a host is there.
-            await TryLoginAsync(entry, authUser ?? "dcp");
+            // No users are known, so only check that a host responds.
+            await FindLoginFailureAsync(entry, authUser ?? "dcp");
     }
 
     /// <summary>A user may be meant for one entry only, so one success is enough.</summary>
     private async Task CheckUsersAsync(DatabaseConfig[] entries)
     {
-        var candidates = Array.FindAll(entries, entry => entry.User is null);
-        foreach (var user in _users.Where(user => candidates.Length > 0 && !IsConsoleUser(config, user)))
+        var candidateEntries = Array.FindAll(entries, entry => entry.User is null);
+        foreach (var user in _users.Where(user => candidateEntries.Length > 0 && !IsConsoleUser(config, user)))
         {
             Outcome? outcome = null;
-            foreach (var entry in candidates)
+            foreach (var entry in candidateEntries)
             {
-                if ((outcome = await TryLoginAsync(entry, user)) is null)
+                if ((outcome = await FindLoginFailureAsync(entry, user)) is null)
                     break;
             }
 
             // With user=, an entry needs no role of the client's name.
-            if (outcome is { } last)
+            if (outcome is { } lastOutcome)
                 _problems.Add(
-                    candidates.Length == entries.Length ? ProblemSeverity.Error : ProblemSeverity.Warning,
-                    candidates[^1].At,
-                    $"database \"{candidates[^1].Name}\": user \"{user}\" cannot log in: {DescribeFailure(last, user)}"
+                    candidateEntries.Length == entries.Length ? ProblemSeverity.Error : ProblemSeverity.Warning,
+                    candidateEntries[^1].At,
+                    $"database \"{candidateEntries[^1].Name}\": user \"{user}\" cannot log in: {DescribeFailure(lastOutcome, user)}"
                 );
         }
     }
 
-    private async Task CheckQueryAsync(DatabaseConfig entry, string authUser)
+    private async Task CheckAuthQueryAsync(DatabaseConfig entry, string authUser)
     {
         var query = entry.AuthQuery ?? config.Pooler.AuthQuery;
         var authDatabase = (entry.AuthDbName ?? config.Pooler.AuthDbName) is { Length: > 0 } name
@@ -111,19 +111,24 @@ internal sealed class LoginCheck(DcpConfig config)
             || !_triedQueries.Add((authDatabase.Name, authUser, query))
         )
             return;
-        if (await TryLoginAsync(authDatabase, authUser, mayGetKeysFromClient: false) is { } rejection)
+        if (await FindLoginFailureAsync(authDatabase, authUser, mayGetKeysFromClient: false) is { } rejection)
         {
             Fail(entry, $"auth_user \"{authUser}\" cannot log in: {DescribeFailure(rejection, authUser)}");
             return;
         }
 
         // A function that is only in the clients' databases cannot be tried without knowing one.
-        if (_outcomes.GetValueOrDefault((authDatabase.Name, authUser)) is not { IsReachable: true, Reason: null })
+        if (
+            _outcomes.GetValueOrDefault((authDatabase.Name, authUser)) is not { IsReachable: true, FailureReason: null }
+        )
             return;
-        var (fault, reason, _) = await DirectLogin.RunAsync(config, authDatabase, RunAuthQueryAsync, authUser);
-        if (fault is not null && DirectLogin.IsWildcard(authDatabase))
-            _problems.Warning(entry.At, $"database \"{entry.Name}\": auth_query fails in database postgres: {fault}");
-        else if ((fault ?? reason) is { } text)
+        var (queryError, reason, _) = await DirectLogin.RunAsync(config, authDatabase, RunAuthQueryAsync, authUser);
+        if (queryError is not null && DirectLogin.IsWildcard(authDatabase))
+            _problems.Warning(
+                entry.At,
+                $"database \"{entry.Name}\": auth_query fails in database postgres: {queryError}"
+            );
+        else if ((queryError ?? reason) is { } text)
             Fail(entry, $"auth_query fails: {text}");
 
         async Task<string?> RunAuthQueryAsync(SimpleQueryClient client, CancellationToken cancellation)
@@ -146,13 +151,17 @@ internal sealed class LoginCheck(DcpConfig config)
     /// hosts are unreachable, which is reported here.
     /// </summary>
     /// <param name="mayGetKeysFromClient">A client's own login could supply the keys for a SCRAM secret.</param>
-    private async Task<Outcome?> TryLoginAsync(DatabaseConfig entry, string user, bool mayGetKeysFromClient = true)
+    private async Task<Outcome?> FindLoginFailureAsync(
+        DatabaseConfig entry,
+        string user,
+        bool mayGetKeysFromClient = true
+    )
     {
         var hosts = string.Join(',', entry.Targets);
         if (!_outcomes.TryGetValue((entry.Name, user), out var outcome))
         {
-            _isTruncated |= _outcomes.Count >= MaxLogins;
-            if (_isTruncated || _unreachableHosts.Contains(hosts))
+            _hasHitLoginLimit |= _outcomes.Count >= MaxLogins;
+            if (_hasHitLoginLimit || _unreachableHosts.Contains(hosts))
                 return null;
             outcome = await DirectLogin.RunAsync(config, entry, (_, _) => Task.FromResult<string?>(null), user);
             _outcomes[(entry.Name, user)] = outcome;
@@ -161,25 +170,27 @@ internal sealed class LoginCheck(DcpConfig config)
         if (!outcome.IsReachable && _unreachableHosts.Add(hosts))
         {
             _failedEntries.Add(entry.Name);
-            _problems.Error(entry.At, $"database \"{entry.Name}\" is not reachable: {outcome.Reason}");
+            _problems.Error(entry.At, $"database \"{entry.Name}\" is not reachable: {outcome.FailureReason}");
         }
 
-        var needsKeys =
+        var needsClientKeys =
             outcome is { SqlState: null }
             && mayGetKeysFromClient
             && entry.Password is null
             && !entry.PasswordSource.IsSet
             && config.Secrets.Find(user)?.Kind == StoredSecretKind.ScramSha256;
         // The name of the database was a guess, or a virtual cluster is missing in the login.
-        var isGuess =
+        var isInconclusive =
             (DirectLogin.IsWildcard(entry) && outcome.SqlState is not (null or SqlState.InvalidPassword))
             || entry.VirtualClusterName is not null
             || entry.VirtualClusters.Names.Count > 0;
-        return outcome is { IsReachable: true, Reason: not null } && !needsKeys && !isGuess ? outcome : null;
+        return outcome is { IsReachable: true, FailureReason: not null } && !needsClientKeys && !isInconclusive
+            ? outcome
+            : null;
     }
 
     private string DescribeFailure(Outcome outcome, string user) =>
-        !outcome.LacksPassword ? outcome.Reason!
+        !outcome.LacksPassword ? outcome.FailureReason!
         : config.Secrets.Find(user) is { IsEmpty: false }
             ? "its password hash does not match the database's authentication method; use the plain-text password"
         : $"no password for {user}; add it to auth_file";

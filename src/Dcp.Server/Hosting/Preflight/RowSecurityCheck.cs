@@ -15,10 +15,10 @@ internal static class RowSecurityCheck
 
     internal static async Task<IReadOnlyList<ConfigProblem>> CheckAsync(DcpConfig config)
     {
-        ProblemList all = new();
-        foreach (var entry in config.Entries.Where(entry => entry.Identity.Setting is not null))
+        ProblemList allProblems = new();
+        foreach (var entry in config.Entries.Where(entry => entry.Identity.SettingName is not null))
         {
-            EntryProblems problems = new(all, entry.At, $"database \"{entry.Name}\"");
+            EntryProblems problems = new(allProblems, entry.At, $"database \"{entry.Name}\"");
             var reason =
                 entry.User is null ? "the entry has no user"
                 : DirectLogin.IsWildcard(entry) ? "the entry has no dbname"
@@ -26,12 +26,12 @@ internal static class RowSecurityCheck
                     await DirectLogin.RunAsync(config, entry, (client, cancellation) =>
                         VerifyAsync(client, entry.Identity, problems, cancellation)
                     )
-                ).Reason;
+                ).FailureReason;
             if (reason is not null)
                 problems.Warning($"row-level security was not verified: {reason}");
         }
 
-        return all.ToList();
+        return allProblems.ToList();
     }
 
     /// <summary>Reports all findings. Returns their number.</summary>
@@ -45,13 +45,13 @@ internal static class RowSecurityCheck
         var setup = await client.QueryAsync(SetupSql, cancellation);
         if (setup.Rows is not [[var text]] || !int.TryParse(text, CultureInfo.InvariantCulture, out var processId))
             throw new IOException("the database did not return a process ID");
-        var fault = await VerifySignaturesAsync(client, identity, processId, cancellation);
+        var signatureError = await VerifySignaturesAsync(client, identity, processId, cancellation);
         var findings = await client.QueryAsync(TenantRights.Sql, cancellation);
-        if (fault is not null)
-            problems.Error($"{fault}; see 'dcp help row-security'");
+        if (signatureError is not null)
+            problems.Error($"{signatureError}; see 'dcp help row-security'");
         foreach (var row in findings.Rows)
             TenantRights.Report(row[0], row[1], problems);
-        return findings.Rows.Count + (fault is null ? 0 : 1);
+        return findings.Rows.Count + (signatureError is null ? 0 : 1);
     }
 
     /// <summary>Null if the database accepts a signed name, but no forged one.</summary>
@@ -64,13 +64,13 @@ internal static class RowSecurityCheck
     {
         // Tenants can read the text of these queries, so the name is one that no client has.
         var name = $"dcp check {RandomNumberGenerator.GetHexString(16)}";
-        SignedIdentity signed = new(identity, name);
+        SignedIdentity signedIdentity = new(identity, name);
         try
         {
-            if (await QueryNameAsync(signed.Sign(processId)) != name)
-                return $"dcp_client.name() rejects dcp's names: it must read {identity.Setting} and use the key in "
+            if (await QueryNameAsync(signedIdentity.Sign(processId)) != name)
+                return $"dcp_client.name() rejects dcp's names: it must read {identity.SettingName} and use the key in "
                     + identity.Key!.File;
-            return await QueryNameAsync(signed.Sign(processId + 1)) is null
+            return await QueryNameAsync(signedIdentity.Sign(processId + 1)) is null
                 ? null
                 : "dcp_client.name() accepts a name with an invalid signature";
         }
@@ -82,11 +82,11 @@ internal static class RowSecurityCheck
         async Task<string?> QueryNameAsync(string value)
         {
             await client.QueryAsync(
-                $"SELECT set_config({Quote.Literal(identity.Setting!)}, '{value}', false)",
+                $"SELECT set_config({Quote.Literal(identity.SettingName!)}, '{value}', false)",
                 cancellation
             );
             var result = await client.QueryAsync("SELECT dcp_client.name()", cancellation);
-            return result.Rows is [[var found]] ? found : null;
+            return result.Rows is [[var clientName]] ? clientName : null;
         }
     }
 }

@@ -21,31 +21,31 @@ internal static class ScramSecretCheck
                 secrets.Add((user, secret));
         }
 
-        ProblemList all = new();
+        ProblemList allProblems = new();
         foreach (var group in HostGroup.CreateAll(config))
         {
             if (group.Entries.FirstOrDefault(LogsInAsClient) is not { } entry)
                 continue;
-            EntryProblems problems = new(all, entry.At, group.Name);
-            List<(string User, string Reason)> unknown = [];
+            EntryProblems problems = new(allProblems, entry.At, group.Name);
+            List<(string User, string Reason)> unverifiedUsers = [];
             foreach (var (user, secret) in secrets.Take(MaxUsers))
             {
                 var (challenge, reason, isReachable) = await DirectLogin.GetChallengeAsync(config, entry, user);
                 if (reason is not null)
-                    unknown.Add((user, reason));
+                    unverifiedUsers.Add((user, reason));
                 if (!isReachable)
                     break;
                 if (challenge is not null && !Matches(secret, challenge))
                     Report(config, user, problems);
             }
 
-            if (unknown is [var first, ..])
+            if (unverifiedUsers is [var first, ..])
                 problems.Note($"could not verify all secrets in auth_file: user \"{first.User}\": {first.Reason}");
             else if (secrets.Count > MaxUsers)
                 problems.Note($"only {MaxUsers} secrets in auth_file were verified");
         }
 
-        return all.ToList();
+        return allProblems.ToList();
     }
 
     private static bool LogsInAsClient(DatabaseConfig entry) => entry is { User: null, PasswordSource.IsSet: false };

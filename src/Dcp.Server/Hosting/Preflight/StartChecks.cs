@@ -21,7 +21,7 @@ internal static class StartChecks
     internal static Position? FindSocketOnlyPosition(DcpConfig config) =>
         config.Pooler.ListenAddr.Names.Count > 0
         || config.SettingPositions.ContainsKey("listen_addr")
-        || config.Addresses.Count > 0
+        || config.EntryAddresses.Count > 0
         || !config.Entries.Any()
             ? null
             : config.SettingPositions.GetValueOrDefault("listen_port", new Position(config.Pooler.ConfFile ?? "", 0));
@@ -30,8 +30,8 @@ internal static class StartChecks
     internal static IEnumerable<ConfigProblem> Run(DcpConfig config, string file)
     {
         var settings = config.Pooler;
-        if (FindSocketOnlyPosition(config) is { } where)
-            yield return new ConfigProblem(ProblemSeverity.Warning, where.File, where.Line, SocketOnlyText);
+        if (FindSocketOnlyPosition(config) is { } position)
+            yield return new ConfigProblem(ProblemSeverity.Warning, position.File, position.Line, SocketOnlyText);
         if (settings.User is { Length: > 0 } user && CatchError(() => SystemAccount.Find(user)) is { } userError)
             yield return Warning(userError);
         if (
@@ -53,10 +53,10 @@ internal static class StartChecks
         ListenFailures failures = new(isStrict: false, isTakeover: false, text =>
             problems.Add(new ConfigProblem(ProblemSeverity.Fault, at.File, at.Line, text))
         );
-        foreach (var (position, _, findAsync) in ListenAddresses.GetOwners(config))
+        foreach (var (position, _, resolveAsync) in ListenAddresses.GetOwners(config))
         {
             at = position;
-            foreach (var endPoint in await findAsync(failures))
+            foreach (var endPoint in await resolveAsync(failures))
                 TryBind(endPoint);
         }
 
@@ -78,11 +78,11 @@ internal static class StartChecks
         }
     }
 
-    private static string? CatchError(Action find)
+    private static string? CatchError(Action action)
     {
         try
         {
-            find();
+            action();
             return null;
         }
         catch (IOException exception)

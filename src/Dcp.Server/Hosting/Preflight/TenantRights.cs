@@ -6,7 +6,7 @@ namespace Dcp.Server.Hosting;
 internal static class TenantRights
 {
     /// <summary>
-    /// One row for each kind of finding: its word, and the objects. A tenant can SET ROLE, so the rights of all its
+    /// Returns one row per kind of finding, with the affected objects. A tenant can SET ROLE, so the rights of all its
     /// roles count. Needs pg_catalog first in the search path.
     /// </summary>
     internal const string Sql = """
@@ -98,51 +98,59 @@ internal static class TenantRights
         FROM findings GROUP BY kind ORDER BY kind
         """;
 
-    /// <summary>Reports one row of the answer, with its remedy.</summary>
-    internal static void Report(string? kind, string? names, EntryProblems problems)
+    /// <summary>Reports one row of the result, with its remedy.</summary>
+    internal static void Report(string? kind, string? objectNames, EntryProblems problems)
     {
         switch (kind)
         {
             case "role":
-                problems.Error($"tenants can bypass all policies as role {names}: give the pool an ordinary role");
+                problems.Error(
+                    $"tenants can bypass all policies as role {objectNames}: give the pool an ordinary role"
+                );
                 break;
             case "key":
                 problems.Error(
-                    $"tenants can access the signing key in {names}: revoke their privileges and generate a new key"
+                    $"tenants can access the signing key in {objectNames}: revoke their privileges and generate a new key"
                 );
                 break;
             case "owner":
-                problems.Error($"the pool's role owns {names}, so tenants can bypass policies: change the owner");
+                problems.Error($"the pool's role owns {objectNames}, so tenants can bypass policies: change the owner");
                 break;
             case "rights":
-                problems.Error($"policies do not cover TRUNCATE, TRIGGER and REFERENCES: revoke them on {names}");
+                problems.Error($"policies do not cover TRUNCATE, TRIGGER and REFERENCES: revoke them on {objectNames}");
                 break;
             case "off":
-                problems.Error($"tenants see all rows of {names}: ALTER TABLE ... ENABLE ROW LEVEL SECURITY");
+                problems.Error($"tenants see all rows of {objectNames}: ALTER TABLE ... ENABLE ROW LEVEL SECURITY");
                 break;
             case "bare key":
-                problems.Warning($"any grant would expose the key: ALTER TABLE {names} ENABLE ROW LEVEL SECURITY");
+                problems.Warning(
+                    $"any grant would expose the key: ALTER TABLE {objectNames} ENABLE ROW LEVEL SECURITY"
+                );
                 break;
             case "view":
-                problems.Warning($"policies do not apply through {names}: set security_invoker, or revoke access");
+                problems.Warning(
+                    $"policies do not apply through {objectNames}: set security_invoker, or revoke access"
+                );
                 break;
             case "create":
-                problems.Warning($"tenants can create objects that others use: revoke CREATE on {names}");
+                problems.Warning($"tenants can create objects that others use: revoke CREATE on {objectNames}");
                 break;
             case "temporary":
-                problems.Warning($"tenants can create temporary tables: revoke TEMPORARY on {names}");
+                problems.Warning($"tenants can create temporary tables: revoke TEMPORARY on {objectNames}");
                 break;
             case "function":
-                problems.Warning($"tenants can use functions against each other: revoke EXECUTE on {names}");
+                problems.Warning($"tenants can use functions against each other: revoke EXECUTE on {objectNames}");
                 break;
             case "setting":
-                problems.Warning($"{names} is off, so queries with policies fail: ALTER ROLE ... RESET {names}");
+                problems.Warning(
+                    $"{objectNames} is off, so queries with policies fail: ALTER ROLE ... RESET {objectNames}"
+                );
                 break;
             case "unused":
-                problems.Warning($"no policy calls {names}");
+                problems.Warning($"no policy calls {objectNames}");
                 break;
             default:
-                problems.Note($"all tenants share these tables, which have no policies: {names}");
+                problems.Note($"all tenants share these tables, which have no policies: {objectNames}");
                 break;
         }
     }

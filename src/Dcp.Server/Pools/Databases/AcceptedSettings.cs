@@ -16,12 +16,12 @@ internal sealed class AcceptedSettings
     private const int MaxValueLength = 256;
 
     /// <summary>Settings whose result depends on the session.</summary>
-    private static readonly HashSet<string> s_sessionDependent = new(
-        [SettingNames.Encoding, "DateStyle", SettingNames.TempBuffers, SettingNames.Tracing],
+    private static readonly HashSet<string> s_sessionDependentSettings = new(
+        [SettingNames.ClientEncoding, "DateStyle", SettingNames.TempBuffers, SettingNames.Tracing],
         StringComparer.OrdinalIgnoreCase
     );
 
-    private readonly ConcurrentDictionary<(string User, string Name, string? Value), string?> _entries = new();
+    private readonly ConcurrentDictionary<(string User, string Name, string? Value), string?> _reportedValues = new();
     private int _count;
 
     /// <summary>Records a statement that has succeeded.</summary>
@@ -30,25 +30,25 @@ internal sealed class AcceptedSettings
     internal void Add(string user, string name, string? value, string? reportedValue)
     {
         if (
-            s_sessionDependent.Contains(name)
+            s_sessionDependentSettings.Contains(name)
             || value?.Length > MaxValueLength
-            || _entries.ContainsKey((user, name, value))
+            || _reportedValues.ContainsKey((user, name, value))
         )
             return;
 
         if (Interlocked.Increment(ref _count) > MaxEntries)
             Clear();
 
-        _entries[(user, name, value)] = reportedValue;
+        _reportedValues[(user, name, value)] = reportedValue;
     }
 
     /// <inheritdoc cref="Add"/>
     internal bool TryFind(string user, string name, string? value, out string? reportedValue) =>
-        _entries.TryGetValue((user, name, value), out reportedValue);
+        _reportedValues.TryGetValue((user, name, value), out reportedValue);
 
     internal void Clear()
     {
         Volatile.Write(ref _count, 0);
-        _entries.Clear();
+        _reportedValues.Clear();
     }
 }

@@ -16,22 +16,22 @@ internal static class AdvertisedRole
         // Clients get only servers with this role, and wait for one if necessary.
         if (requiredRole is SessionAttrs.ReadWrite or SessionAttrs.Primary or SessionAttrs.Standby)
             return requiredRole == SessionAttrs.Standby;
-        var members = database.Targets?.Members ?? [];
-        var (knownCount, standbyCount) = CountRoles(members, onlyAvailable: true) is { KnownCount: > 0 } available
-            ? available
-            : CountRoles(members, onlyAvailable: false);
+        var targets = database.Targets?.Members ?? [];
+        var (knownCount, standbyCount) = CountRoles(targets, onlyAvailable: true) is { KnownCount: > 0 } availableCounts
+            ? availableCounts
+            : CountRoles(targets, onlyAvailable: false);
         if (knownCount > 0 && (standbyCount == 0 || standbyCount == knownCount))
             return standbyCount > 0;
         return standbyCount > 0 && requiredRole == SessionAttrs.PreferStandby ? true : null;
     }
 
     /// <summary>Counts the hosts whose role is known, and the standbys among them.</summary>
-    private static (int KnownCount, int Standbys) CountRoles(IReadOnlyList<TargetState> members, bool onlyAvailable)
+    private static (int KnownCount, int StandbyCount) CountRoles(IReadOnlyList<TargetState> targets, bool onlyAvailable)
     {
         var (knownCount, standbyCount) = (0, 0);
-        for (var i = 0; i < members.Count; i++)
+        for (var i = 0; i < targets.Count; i++)
         {
-            if (members[i].Role is { } role && (!onlyAvailable || members[i].IsAvailable))
+            if (targets[i].Role is { } role && (!onlyAvailable || targets[i].IsAvailable))
                 (knownCount, standbyCount) = (knownCount + 1, standbyCount + (role.InRecovery ? 1 : 0));
         }
 

@@ -24,12 +24,12 @@ internal sealed class Database(string name, DatabaseConfig config, ConnectionLim
 
             field = value;
             AcceptedSettings.Clear();
-            SignsIdentity = value.Identity.Setting is not null;
+            SignsIdentity = value.Identity.SettingName is not null;
         }
     } = config;
 
     /// <summary>Each transaction carries a signed identity of its client.</summary>
-    internal bool SignsIdentity { get; private set; } = config.Identity.Setting is not null;
+    internal bool SignsIdentity { get; private set; } = config.Identity.SettingName is not null;
 
     /// <summary>The database's hosts; null until <see cref="PoolSet.GetTargets"/> has created them.</summary>
     internal TargetSet? Targets { get; set; }
@@ -67,7 +67,7 @@ internal sealed class Database(string name, DatabaseConfig config, ConnectionLim
 
     internal TargetState? StandbyTarget { get; init; }
 
-    /// <summary>Asks the cluster for its nodes; null if that is not configured.</summary>
+    /// <summary>Queries the cluster for its nodes; null if that is not configured.</summary>
     internal NodeDiscovery? NodeDiscovery { get; set; }
 
     /// <summary>Nodes that the cluster has reported, in addition to the configured ones.</summary>
@@ -96,7 +96,7 @@ internal sealed class Database(string name, DatabaseConfig config, ConnectionLim
     internal int HostSlotCount { get; set; }
 
     /// <summary>The limit of server_connect_rate.</summary>
-    internal ConnectRateLimiter ConnectRate { get; init; } = new();
+    internal ConnectRateLimiter ConnectRateLimiter { get; init; } = new();
 
     /// <summary>The clients that have logged in (max_db_client_connections).</summary>
     internal ConnectionLimit ClientLimit { get; } = new(0);

@@ -8,13 +8,13 @@ using Dcp.Server.Targets.HealthChecks;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Asks the hosts of a database for their load, on connections of its own, while one of its pools is in use and tunes
+/// Polls the hosts of a database for their load, on connections of its own, while one of its pools is in use and tunes
 /// its size (auto_pool_signals). The most loaded host counts, because it delays queries whatever their source. On the
-/// first reactor, except for <see cref="Current"/>.
+/// first reactor, except for <see cref="CurrentLoad"/>.
 /// </summary>
 internal sealed class DatabaseLoadMonitor(PoolSet pools, Database database)
 {
-    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// The time after the last use during which the hosts are still polled. A serverless host can sleep afterwards.
@@ -26,20 +26,20 @@ internal sealed class DatabaseLoadMonitor(PoolSet pools, Database database)
     private readonly ConcurrentDictionary<
         EndPoint,
         (CheckMethod Method, CockroachLoad Cockroach, PostgresLoad Postgres, long SampledAt)
-    > _hosts = new();
+    > _stateByHost = new();
     private long? _queriedAt;
     private long? _usedAt;
     private bool _isQuerying;
 
     /// <summary>The most recently measured load. Any thread.</summary>
-    internal DatabaseLoad Current { get; private set; } = DatabaseLoad.None;
+    internal DatabaseLoad CurrentLoad { get; private set; } = DatabaseLoad.None;
 
     /// <summary>Queries the hosts when the interval has elapsed. Called a few times a second.</summary>
     /// <param name="isUsed">The calling pool has been used since its last call.</param>
     internal void OnHeartbeat(bool isUsed)
     {
         var reactor = pools.Reactors[0];
-        var method = EffectiveSettings.GetLoadSignals(database.Config);
+        var method = EffectiveSettings.GetLoadSignalSource(database.Config);
         if (isUsed)
             _usedAt = reactor.Now;
         if (
@@ -48,11 +48,11 @@ internal sealed class DatabaseLoadMonitor(PoolSet pools, Database database)
             || reactor.Elapsed(usedAt, reactor.Now) > s_activePeriod
         )
         {
-            Current = DatabaseLoad.None;
+            CurrentLoad = DatabaseLoad.None;
             return;
         }
 
-        if (_isQuerying || (_queriedAt is { } queriedAt && reactor.Clock.GetElapsedTime(queriedAt) < s_interval))
+        if (_isQuerying || (_queriedAt is { } queriedAt && reactor.Clock.GetElapsedTime(queriedAt) < s_pollInterval))
             return;
         _queriedAt = reactor.Clock.GetTimestamp();
         _ = pools.Log.WatchAsync(QueryAllAsync(method), $"{database.Name} signals");
@@ -64,14 +64,14 @@ internal sealed class DatabaseLoadMonitor(PoolSet pools, Database database)
         try
         {
             var targets = pools.GetTargets(database);
-            await targets.RefreshAsync();
+            await targets.RefreshAddressesAsync();
             var loads = await Task.WhenAll(
                 targets
                     .Members.Where(target => target is { IsUp: true, EndPoint: not null })
                     .Select(target => QueryAsync(target, method))
             );
             // A host that does not answer is left out here. The checks notice that it is down.
-            Current = loads.MaxBy(load => load.Pressure) ?? DatabaseLoad.None;
+            CurrentLoad = loads.MaxBy(load => load.Pressure) ?? DatabaseLoad.None;
         }
         finally
         {
@@ -90,9 +90,9 @@ internal sealed class DatabaseLoadMonitor(PoolSet pools, Database database)
             Query = PostgresLoad.Sql,
             ExpectedValue = null,
         };
-        var request = DatabaseTargets.CreateCheck(pools, database, target, check);
-        var host =
-            _hosts.TryGetValue(endPoint, out var existing) && existing.Method == method
+        var request = DatabaseTargets.CreateCheckRequest(pools, database, target, check);
+        var hostState =
+            _stateByHost.TryGetValue(endPoint, out var existing) && existing.Method == method
                 ? existing
                 : (
                     Method: method,
@@ -105,23 +105,23 @@ internal sealed class DatabaseLoadMonitor(PoolSet pools, Database database)
         string? problem;
         if (method.Kind == CheckKind.Http)
         {
-            var (page, failure) = await VarsRequest.RunAsync(request);
+            var (page, failure) = await StatusVarsRequest.RunAsync(request);
             load = page is null
                 ? null
-                : host.Cockroach.Compute(
+                : hostState.Cockroach.Compute(
                     page,
-                    host.SampledAt == 0 ? 0 : reactor.Clock.GetElapsedTime(host.SampledAt, now).TotalSeconds
+                    hostState.SampledAt == 0 ? 0 : reactor.Clock.GetElapsedTime(hostState.SampledAt, now).TotalSeconds
                 );
             problem = failure?.Info;
         }
         else
         {
             var result = await QueryCheck.RunAsync(request);
-            load = result.Passed ? host.Postgres.Parse(result.Info) : null;
+            load = result.Passed ? hostState.Postgres.Parse(result.Info) : null;
             problem = result.Info;
         }
 
-        _hosts[endPoint] = host with { SampledAt = load is null ? 0 : now };
+        _stateByHost[endPoint] = hostState with { SampledAt = load is null ? 0 : now };
         return load is null
             ? new DatabaseLoad(0, $"{target.Name}: {problem}")
             : load with

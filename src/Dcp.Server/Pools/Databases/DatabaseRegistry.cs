@@ -56,12 +56,12 @@ internal sealed class DatabaseRegistry
         var created = Create(entry);
         var registered = _databases.GetOrAdd(name, created);
         if (ReferenceEquals(registered, created))
-            OnRegistered?.Invoke(name);
+            OnAutoCreated?.Invoke(name);
         return registered;
     }
 
     /// <summary>Called with the name of each database that is made from the fallback entry.</summary>
-    internal Action<string>? OnRegistered { get; init; }
+    internal Action<string>? OnAutoCreated { get; init; }
 
     /// <summary>Forgets a database that was made from the fallback entry. The next client creates it again.</summary>
     internal void Remove(Database database) => _databases.TryRemove(new(database.Name, database));
@@ -92,11 +92,11 @@ internal sealed class DatabaseRegistry
     internal PoolerSettings GetSettings(Database database, Account account)
     {
         var settings = Config.GetSettings(database.Config, account.Name);
-        var retries = settings.RetryTransactions;
-        return retries > settings.RetrySerialization && !database.Config.Overrides.Has("retry_serialization")
+        var retries = settings.MaxTransactionRetries;
+        return retries > settings.MaxSerializationRetries && !database.Config.Overrides.Has("retry_serialization")
             ? settings with
             {
-                RetrySerialization = retries,
+                MaxSerializationRetries = retries,
             }
             : settings;
     }

@@ -20,12 +20,12 @@ internal static class DatabaseTargets
             GetCheckAccess(pools, database, entry)
         )
         {
-            OnChanged = targetState => OnTargetChanged(pools, database, targetState),
+            OnTargetChanged = targetState => OnTargetChanged(pools, database, targetState),
             Checks = pools.HealthChecks,
             LagMonitors = pools.LagMonitors,
             GetLagAccess = entry => GetLagAccessAsync(pools, database, entry),
-            IsInUse = () => database.ClientLimit.Count > 0,
-            OnReconfigured = () =>
+            HasClients = () => database.ClientLimit.Count > 0,
+            OnDefaultsChanged = () =>
             {
                 foreach (var pool in database.AllPools)
                     pool.Reconnect();
@@ -34,17 +34,17 @@ internal static class DatabaseTargets
             {
                 foreach (var pool in database.AllPools)
                 {
-                    pool.DrainTarget(targetState, CloseReason.HostAddressChanged, abort: false);
+                    pool.DrainTarget(targetState, CloseReason.HostAddressChanged, abortsBusy: false);
                     pool.CloseListeners(CloseReason.HostAddressChanged);
                     pool.ClearLoginFailure();
                 }
             },
         };
-        TargetSet set = new(database.Name, services, database.Config.LoadBalanceHosts, GetEntries(database));
-        set.SetPreferredLocality(database.Config.Locality);
-        set.SetRequiredRole(database.Config.SessionAttrs);
-        set.Start();
-        return set;
+        TargetSet targets = new(database.Name, services, database.Config.LoadBalanceHosts, GetEntries(database));
+        targets.SetPreferredLocality(database.Config.Locality);
+        targets.SetRequiredRole(database.Config.SessionAttrs);
+        targets.Start();
+        return targets;
     }
 
     /// <summary>Starts or stops asking the cluster for its nodes, as the entry says. One caller at a time.</summary>
@@ -64,21 +64,21 @@ internal static class DatabaseTargets
     /// </summary>
     internal static IReadOnlyList<TargetEntry> GetEntries(Database database)
     {
-        var (config, discovered) = (database.Config, database.DiscoveredNodes);
+        var (config, discoveredNodes) = (database.Config, database.DiscoveredNodes);
         var duplicateHosts = config
             .Targets.CountBy(target => target.Host)
-            .Where(count => count.Value > 1)
-            .Select(count => count.Key)
+            .Where(hostCount => hostCount.Value > 1)
+            .Select(hostCount => hostCount.Key)
             .ToHashSet();
         return
         [
             .. config
-                .Targets.Concat(discovered)
+                .Targets.Concat(discoveredNodes)
                 .Distinct()
                 .Select(target => new TargetEntry
                 {
                     Name =
-                        duplicateHosts.Contains(target.Host) || discovered.Contains(target)
+                        duplicateHosts.Contains(target.Host) || discoveredNodes.Contains(target)
                             ? target.ToString()
                             : target.Host,
                     Target = target,
@@ -104,7 +104,7 @@ internal static class DatabaseTargets
         if (server is not { TargetState: { } targetState, InRecovery: { } inRecovery })
             return;
         TargetRole role = new(inRecovery, targetState.Role?.ReadOnly ?? false);
-        ApplyHostInfo(server.Pool.Set, server.Pool.Database, targetState, new HostInfo(role));
+        ApplyHostInfo(server.Pool.PoolSet, server.Pool.Database, targetState, new HostInfo(role));
     }
 
     /// <summary>
@@ -121,7 +121,7 @@ internal static class DatabaseTargets
     }
 
     /// <summary>Creates a request to query one of the hosts, on the first reactor.</summary>
-    internal static CheckRequest CreateCheck(
+    internal static CheckRequest CreateCheckRequest(
         PoolSet pools,
         Database database,
         TargetState targetState,
@@ -154,7 +154,7 @@ internal static class DatabaseTargets
         var result = await ExpiringPasswordLogin.GetPasswordAsync(pools, database, user, entry.Target);
         return result.Password is { } password
             ? (access with { Credentials = ServerCredentials.FromPassword(user, password) }, null)
-            : (null, $"no password for user \"{user}\": {result.Problem}");
+            : (null, $"no password for user \"{user}\": {result.ClientMessage}");
     }
 
     /// <summary>The user, password and encryption for checks and other internal queries.</summary>
@@ -169,7 +169,7 @@ internal static class DatabaseTargets
         return new CheckAccess(
             credentials,
             entry.Check.DbName ?? database.Config.DbName,
-            tls.GetForCheck(user, pools.Reactors[0].Clock.GetUtcNow()),
+            tls.GetForHealthCheck(user, pools.Reactors[0].Clock.GetUtcNow()),
             tls.Mode is not (SslMode.Allow or SslMode.Prefer)
         )
         {

@@ -6,14 +6,14 @@ namespace Dcp.Server.Pools;
 /// <summary>
 /// Closes idle servers that block DROP DATABASE, CREATE DATABASE ... TEMPLATE and ALTER DATABASE ... RENAME, which need
 /// a database without other sessions. PostgreSQL waits five seconds for them to end, and holds a lock on the database
-/// meanwhile. While a database has free servers and no client, dcp asks its host for such locks, so it does not matter
+/// meanwhile. While a database has free servers and no client, dcp polls its host for such locks, so it does not matter
 /// how the command was sent. It stops soon after clients have last used the host, so that a serverless database can
 /// sleep. Only on the first reactor.
 /// </summary>
 internal sealed class DropDatabaseWatcher(PoolSet pools)
 {
     /// <summary>Well below PostgreSQL's five seconds.</summary>
-    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>The time after its last use during which a host is still polled.</summary>
     private static readonly TimeSpan s_activePeriod = TimeSpan.FromSeconds(10);
@@ -39,12 +39,12 @@ internal sealed class DropDatabaseWatcher(PoolSet pools)
     internal void OnHeartbeat()
     {
         var now = _reactor.Now;
-        if (_isQuerying || _reactor.Elapsed(_queriedAt, now) < s_interval)
+        if (_isQuerying || _reactor.Elapsed(_queriedAt, now) < s_pollInterval)
             return;
         _queriedAt = now;
-        var hosts = pools.All.ToLookup(pool => string.Join(',', pool.Database.Config.Targets));
-        _activityByHost = hosts.ToDictionary(host => host.Key, host => GetActivity(host, now));
-        var idlePoolsByHost = hosts
+        var poolsByHost = pools.All.ToLookup(pool => string.Join(',', pool.Database.Config.Targets));
+        _activityByHost = poolsByHost.ToDictionary(host => host.Key, host => GetActivity(host, now));
+        var idlePoolsByHost = poolsByHost
             .Where(host => _reactor.Elapsed(_activityByHost[host.Key].ChangedAt, now) < s_activePeriod)
             .Select(host =>
                 host.Where(HasOnlyIdleServers)
@@ -66,8 +66,10 @@ internal sealed class DropDatabaseWatcher(PoolSet pools)
             hostPools.Sum(pool => pool.ClientCount),
             now
         );
-        return _activityByHost.TryGetValue(hostPools.Key, out var before) && before with { ChangedAt = now } == activity
-            ? before
+        return
+            _activityByHost.TryGetValue(hostPools.Key, out var previousActivity)
+            && previousActivity with { ChangedAt = now } == activity
+            ? previousActivity
             : activity;
     }
 
@@ -84,11 +86,11 @@ internal sealed class DropDatabaseWatcher(PoolSet pools)
         _isQuerying = true;
         try
         {
-            foreach (var host in idlePoolsByHost)
+            foreach (var hostPools in idlePoolsByHost)
             {
-                var lockedDatabases = await CheckLocksAsync(host[0]);
+                var lockedDatabases = await CheckLocksAsync(hostPools[0]);
                 foreach (
-                    var pool in host.Where(pool =>
+                    var pool in hostPools.Where(pool =>
                         lockedDatabases.Contains(pool.Database.Config.DbName)
                         && HasOnlyIdleServers(pool)
                         && HasNoClient(pool.Database)
@@ -147,5 +149,5 @@ internal sealed class DropDatabaseWatcher(PoolSet pools)
     }
 
     /// <summary>Statistics that change when clients come, query or leave, and the time of their last change.</summary>
-    private readonly record struct HostActivity(long Requests, int Clients, long ChangedAt);
+    private readonly record struct HostActivity(long RequestCount, int ClientCount, long ChangedAt);
 }

@@ -12,7 +12,7 @@ namespace Dcp.Server.Pools;
 internal sealed class ExclusiveDatabaseCommand
 {
     /// <summary>PostgreSQL checks ten times a second for five seconds whether the other sessions have ended.</summary>
-    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(50);
     private const int MaxPolls = 100;
 
     private readonly ServerConnection _server;
@@ -28,15 +28,15 @@ internal sealed class ExclusiveDatabaseCommand
     /// <summary>
     /// Starts evicting if the SQL is such a command. Most other SQL is ruled out by its first letter.
     /// </summary>
-    internal static void Inspect(ServerConnection server, ReadOnlySpan<byte> sql)
+    internal static void EvictIfExclusive(ServerConnection server, ReadOnlySpan<byte> sql)
     {
         sql = sql.TrimStart(" \t\r\n"u8);
         if (
             !sql.IsEmpty
             && (sql[0] | 0x20) is 'a' or 'c' or 'd' or '/' or '-'
-            && ParseDatabaseName(sql) is { } database
+            && ParseDatabaseName(sql) is { } databaseName
         )
-            new ExclusiveDatabaseCommand(server, database).EvictIdleServers();
+            new ExclusiveDatabaseCommand(server, databaseName).EvictIdleServers();
     }
 
     /// <summary>The database that must have no other sessions; null if the text is another command.</summary>
@@ -94,7 +94,7 @@ internal sealed class ExclusiveDatabaseCommand
     {
         var clientDatabase = _server.Pool.Database;
         var hostsKey = GetHostsKey(clientDatabase);
-        foreach (var pool in _server.Pool.Set.All)
+        foreach (var pool in _server.Pool.PoolSet.All)
         {
             var database = pool.Database;
             if (
@@ -111,7 +111,7 @@ internal sealed class ExclusiveDatabaseCommand
 
         if (++_pollCount >= MaxPolls)
             return;
-        _server.Reactor.Schedule(s_interval, () =>
+        _server.Reactor.Schedule(s_pollInterval, () =>
         {
             if (_server.Connection is { IsAlive: true } && _server.Replies.IsBusy)
                 EvictIdleServers();

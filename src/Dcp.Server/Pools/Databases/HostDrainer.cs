@@ -27,12 +27,12 @@ internal static class HostDrainer
             isSuspect |= decision.Action == DrainAction.Suspect;
             if (decision.Action is not (DrainAction.Drain or DrainAction.Abort))
                 continue;
-            // Any other node can run the requests of a silent one. A primary's may only be delayed.
-            var abort =
+            // Any other node can run a silent node's requests. A silent primary may only be slow, so it is not aborted.
+            var shouldAbort =
                 decision.Action == DrainAction.Abort
-                || (target is { IsSilent: true, IsHealthy: false } && !database.Config.Dialect.HasStandbys);
+                || (target is { IsNotResponding: true, IsHealthy: false } && !database.Config.Dialect.HasStandbys);
             foreach (var pool in database.Pools.All)
-                pool.DrainTarget(target, decision.Reason!, abort);
+                pool.DrainTarget(target, decision.Reason!, shouldAbort);
         }
 
         database.HasSuspectHost = isSuspect;
@@ -51,11 +51,11 @@ internal static class HostDrainer
     /// </summary>
     private static PoolerSettings GetSettings(Pool pool, bool isSuspect)
     {
-        var settings = pool.Set.Registry.GetSettings(pool.Database, pool.User);
+        var settings = pool.PoolSet.Registry.GetSettings(pool.Database, pool.User);
         return isSuspect
             ? settings with
             {
-                ServerCheckQuery = settings.CheckQuery is null ? "<empty>" : settings.ServerCheckQuery,
+                ServerCheckQuery = settings.EffectiveCheckQuery is null ? "<empty>" : settings.ServerCheckQuery,
                 ServerCheckDelay = TimeSpan.Zero,
                 ServerIdleTimeout = TimeSpan.Zero,
                 ServerLifetime = s_unlimitedLifetime,

@@ -21,8 +21,8 @@ internal static class NoHostReporter
         {
             if (database.Targets is not { } targets)
                 continue;
-            if (DescribeMissingRole(targets.Members, database.Config.SessionAttrs) is { } missing)
-                ReportShortage(database, targets, missing, pools);
+            if (DescribeMissingRole(targets.Members, database.Config.SessionAttrs) is { } reason)
+                ReportShortage(database, targets, reason, pools);
             else if (targets.NoHostSince is { } since)
                 ReportRecovery(database, targets, since, pools);
         }
@@ -32,12 +32,12 @@ internal static class NoHostReporter
     /// Describes why no host qualifies; null if an available host has the role, or its role is unknown.
     /// </summary>
     /// <param name="requiredRole">The required role.</param>
-    private static string? DescribeMissingRole(IReadOnlyList<TargetState> members, SessionAttrs requiredRole)
+    private static string? DescribeMissingRole(IReadOnlyList<TargetState> targets, SessionAttrs requiredRole)
     {
-        var (isAnyUp, isLagging) = (false, false);
-        foreach (var target in members)
+        var (isAnyUp, isAnyLagging) = (false, false);
+        foreach (var target in targets)
         {
-            isLagging |= target.IsLagging && target.Role?.Satisfies(requiredRole) != false;
+            isAnyLagging |= target.IsLagging && target.Role?.Satisfies(requiredRole) != false;
             if (!target.IsAvailable)
                 continue;
             if (target.Role?.Satisfies(requiredRole) != false)
@@ -45,13 +45,13 @@ internal static class NoHostReporter
             isAnyUp = true;
         }
 
-        if (isLagging)
+        if (isAnyLagging)
             return "every standby is too far behind";
         var article = requiredRole is SessionAttrs.Primary or SessionAttrs.Standby ? "a " : "";
         return isAnyUp ? $"no host is {article}{ValueKinds.SessionAttrs.Format(requiredRole)}" : "no host is up";
     }
 
-    private static void ReportShortage(Database database, TargetSet targets, string missing, PoolSet pools)
+    private static void ReportShortage(Database database, TargetSet targets, string reason, PoolSet pools)
     {
         var clock = pools.Reactors[0].Clock;
         var (waitingCount, oldestWaitSince) = (0, long.MaxValue);
@@ -66,9 +66,9 @@ internal static class NoHostReporter
             return;
         var isNew = targets.NoHostSince is null;
         targets.NoHostSince ??= oldestWaitSince;
-        var clients = waitingCount == 1 ? "client waiting" : "clients waiting";
+        var clientsText = waitingCount == 1 ? "client waiting" : "clients waiting";
         var text =
-            $"{database.Name}: {missing}, {waitingCount} {clients}, {SecondsSince(clock, targets.NoHostSince.Value)} s";
+            $"{database.Name}: {reason}, {waitingCount} {clientsText}, {SecondsSince(clock, targets.NoHostSince.Value)} s";
         if (pools.Log.Problems.Add(ProblemKind.Hosts, database.Name, text, isNew ? 1 : 0))
             pools.Log.Warn(text);
     }

@@ -15,7 +15,7 @@ internal sealed class NodeDiscovery
     private readonly PoolSet _pools;
     private readonly Database _database;
     private readonly CheckLoop _loop;
-    private readonly ClusterNodes _nodes = new();
+    private readonly ClusterNodes _clusterNodes = new();
     private int _nextTargetIndex;
     private string _loggedProblem = "";
 
@@ -39,21 +39,21 @@ internal sealed class NodeDiscovery
     private async Task RefreshAsync()
     {
         var targets = _pools.GetTargets(_database);
-        await targets.RefreshAsync();
-        TargetState[] available =
+        await targets.RefreshAddressesAsync();
+        TargetState[] availableTargets =
         [
             .. targets.Members.Where(targetState => targetState is { IsAvailable: true, EndPoint: not null }),
         ];
-        if (available.Length == 0)
+        if (availableTargets.Length == 0)
             return;
-        var targetState = available[(int)((uint)_nextTargetIndex++ % available.Length)];
+        var targetState = availableTargets[(int)((uint)_nextTargetIndex++ % availableTargets.Length)];
         var check = targetState.Entry.Check with
         {
             Method = new CheckMethod(CheckKind.Query),
-            Timeout = _pools.Registry.Settings.ConnectTimeout,
+            Timeout = _pools.Registry.Settings.EffectiveConnectTimeout,
         };
-        var (addresses, failure) = await _nodes.QueryAsync(
-            DatabaseTargets.CreateCheck(_pools, _database, targetState, check)
+        var (addresses, failure) = await _clusterNodes.QueryAsync(
+            DatabaseTargets.CreateCheckRequest(_pools, _database, targetState, check)
         );
         LogOnce(failure is null ? "" : $"{targetState.Name}: {failure.Code} {failure.Info}");
         if (failure is null && addresses.Count > 0)
@@ -71,38 +71,42 @@ internal sealed class NodeDiscovery
     /// <summary>The nodes that are not configured, compared by address, as names may differ.</summary>
     private async Task<IReadOnlyList<Target>> FindUnconfiguredAsync(IReadOnlyList<string> addresses)
     {
-        HashSet<EndPoint> configured = [];
+        HashSet<EndPoint> configuredEndPoints = [];
         foreach (var target in _database.Config.Targets)
-            configured.UnionWith(await _pools.Resolver.ResolveAsync(target));
-        List<Target> discovered = [];
+            configuredEndPoints.UnionWith(await _pools.Resolver.ResolveAsync(target));
+        List<Target> discoveredNodes = [];
         foreach (var address in addresses.Order(StringComparer.Ordinal))
         {
-            if (BindAddress.Split(address) is not ({ Length: > 0 } host, var port))
+            if (BindAddress.SplitHostPort(address) is not ({ Length: > 0 } host, var port))
                 continue;
             Target target = new(host, port);
             var resolved = await _pools.Resolver.ResolveAsync(target);
-            if (resolved.Count > 0 && !resolved.Any(configured.Contains))
-                discovered.Add(target);
+            if (resolved.Count > 0 && !resolved.Any(configuredEndPoints.Contains))
+                discoveredNodes.Add(target);
         }
 
-        return discovered;
+        return discoveredNodes;
     }
 
-    private void Apply(TargetSet targets, IReadOnlyList<Target> discovered)
+    private void Apply(TargetSet targets, IReadOnlyList<Target> discoveredNodes)
     {
         // After a reload, the response may come too late.
-        if (!ReferenceEquals(_database.NodeDiscovery, this) || discovered.SequenceEqual(_database.DiscoveredNodes))
+        if (!ReferenceEquals(_database.NodeDiscovery, this) || discoveredNodes.SequenceEqual(_database.DiscoveredNodes))
             return;
-        var before = targets.Members;
-        _database.DiscoveredNodes = discovered;
-        targets.Configure(_database.Config.LoadBalanceHosts, DatabaseTargets.GetEntries(_database), allBackups: false);
-        foreach (var joined in targets.Members.Except(before))
-            _pools.Log.NodeJoined($"{_database.Name}/{joined.Name}");
-        foreach (var departed in before.Except(targets.Members))
+        var oldTargets = targets.Members;
+        _database.DiscoveredNodes = discoveredNodes;
+        targets.Configure(
+            _database.Config.LoadBalanceHosts,
+            DatabaseTargets.GetEntries(_database),
+            usesAllBackups: false
+        );
+        foreach (var joinedNode in targets.Members.Except(oldTargets))
+            _pools.Log.NodeJoined($"{_database.Name}/{joinedNode.Name}");
+        foreach (var departedNode in oldTargets.Except(targets.Members))
         {
-            _pools.Log.NodeLeft($"{_database.Name}/{departed.Name}", departed.ActiveCount);
+            _pools.Log.NodeLeft($"{_database.Name}/{departedNode.Name}", departedNode.ConnectionCount);
             foreach (var pool in _database.AllPools)
-                pool.DrainTarget(departed, CloseReason.NodeRemoved, abort: false);
+                pool.DrainTarget(departedNode, CloseReason.NodeRemoved, abortsBusy: false);
         }
     }
 }

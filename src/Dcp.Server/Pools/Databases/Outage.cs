@@ -9,7 +9,7 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class Outage
 {
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private readonly Dictionary<string, Database> _unreachableDatabases = [];
     private bool _wasEverReachable;
     private long? _unreachableSince;
@@ -23,14 +23,14 @@ internal sealed class Outage
     internal string? HostErrorsIfNeverReached => _wasEverReachable ? null : HostErrors;
 
     /// <summary>The error for clients of a database, which is also logged.</summary>
-    internal static PoolError CreateError(string database, string hostErrors) =>
-        new(SqlState.ConnectionFailure, $"database \"{database}\" is not reachable: {hostErrors}");
+    internal static PoolError CreateError(string databaseName, string hostErrors) =>
+        new(SqlState.ConnectionFailure, $"database \"{databaseName}\" is not reachable: {hostErrors}");
 
     /// <summary>Records that no host could be reached. Returns the error for the clients.</summary>
     internal PoolError OnUnreachable(PoolSet pools, Database database, string hostErrors)
     {
         var error = CreateError(database.Name, hostErrors);
-        lock (_gate)
+        lock (_lock)
         {
             _wasEverReachable |= MayHaveBeenReachable(pools, database);
             _unreachableSince ??= pools.Reactors[0].Clock.GetTimestamp();
@@ -46,23 +46,26 @@ internal sealed class Outage
     /// Records that a host has answered a login or a check of this database. Another entry with the same hosts stays
     /// unreachable while its own checks fail, because they may use another port or user.
     /// </summary>
-    internal void OnReachable(PoolSet pools, Database reached)
+    internal void OnReachable(PoolSet pools, Database reachedDatabase)
     {
         if (_wasEverReachable && HostErrors is null && _unreachableDatabases.Count == 0)
             return;
-        List<string> recovered = [];
-        lock (_gate)
+        List<string> recoveredNames = [];
+        lock (_lock)
         {
             foreach (var (name, database) in _unreachableDatabases)
             {
-                if ((name == reached.Name || !FailsChecks(pools, database)) && _unreachableDatabases.Remove(name))
-                    recovered.Add(name);
+                if (
+                    (name == reachedDatabase.Name || !FailsChecks(pools, database))
+                    && _unreachableDatabases.Remove(name)
+                )
+                    recoveredNames.Add(name);
             }
 
             (_wasEverReachable, _unreachableSince, HostErrors) = (true, null, null);
         }
 
-        foreach (var name in recovered)
+        foreach (var name in recoveredNames)
             pools.Log.DatabaseReachable(name);
     }
 
@@ -73,7 +76,7 @@ internal sealed class Outage
             return false;
         var timeout = pools.Registry.Settings.ClientLoginTimeout;
         var clock = pools.Reactors[0].Clock;
-        lock (_gate)
+        lock (_lock)
             return _unreachableSince is { } since && timeout > TimeSpan.Zero && clock.GetElapsedTime(since) >= timeout;
     }
 
@@ -91,6 +94,6 @@ internal sealed class Outage
         pools.Registry.Config.ClusterSize > 1
         || database.Config.Targets.Count > 1
         || database.Targets?.Members.Any(target =>
-            target.Health?.Report is { } report && report.Checks > report.Failures
+            target.Health?.Report is { } report && report.CheckCount > report.FailureCount
         ) == true;
 }

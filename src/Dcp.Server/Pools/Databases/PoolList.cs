@@ -18,7 +18,7 @@ internal sealed class PoolList
                 return cached;
             lock (_pools)
             {
-                Sweep();
+                PruneRemoved();
                 return _snapshot ??= [.. _pools];
             }
         }
@@ -41,11 +41,11 @@ internal sealed class PoolList
             _snapshot = null;
             // The array might never be needed again, so removed pools are dropped here too.
             if (++_removedCount > _pools.Count / 2)
-                Sweep();
+                PruneRemoved();
         }
     }
 
-    private void Sweep()
+    private void PruneRemoved()
     {
         if (_removedCount > 0)
             _pools.RemoveAll(static pool => pool.IsRemoved);

@@ -16,8 +16,8 @@ internal sealed class PoolSet(
 )
 {
     private readonly ConcurrentDictionary<(Database Database, Account User), Pool> _pools = new();
-    private readonly Lock _gate = new();
-    private readonly PoolList _all = new();
+    private readonly Lock _lock = new();
+    private readonly PoolList _poolList = new();
 
     internal IReadOnlyList<Reactor> Reactors => reactors;
 
@@ -54,7 +54,7 @@ internal sealed class PoolSet(
         get
         {
             EnumerationCount++;
-            return _all.All;
+            return _poolList.All;
         }
     }
 
@@ -71,7 +71,7 @@ internal sealed class PoolSet(
     internal Pool GetOrCreate(Database database, Account user)
     {
         // The lock is needed for a known pool too, as an unused one may be removed at any moment.
-        lock (_gate)
+        lock (_lock)
         {
             if (_pools.TryGetValue((database, user), out var existing))
             {
@@ -81,7 +81,7 @@ internal sealed class PoolSet(
 
             Pool pool = new(this, database, user, registry.GetSettings(database, user), reactors);
             _pools[(database, user)] = pool;
-            _all.Add(pool);
+            _poolList.Add(pool);
             database.Pools.Add(pool);
             return pool;
         }
@@ -90,7 +90,7 @@ internal sealed class PoolSet(
     /// <summary>Like <see cref="GetOrCreate"/>, and counts a client that belongs to the pool from now on.</summary>
     internal Pool Join(Database database, Account user)
     {
-        lock (_gate)
+        lock (_lock)
         {
             var pool = GetOrCreate(database, user);
             pool.OnClientJoined();
@@ -101,7 +101,7 @@ internal sealed class PoolSet(
     /// <summary>Removes a pool without clients and servers, unless a client has come meanwhile.</summary>
     internal void Retire(Pool pool)
     {
-        lock (_gate)
+        lock (_lock)
         {
             if (pool.UnusedSince is null || IsUsed(pool))
                 return;
@@ -135,7 +135,7 @@ internal sealed class PoolSet(
     {
         if (database.Targets is { } existing)
             return existing;
-        lock (_gate)
+        lock (_lock)
         {
             if (database.Targets is not { } targets)
             {
@@ -163,7 +163,7 @@ internal sealed class PoolSet(
             targets.Configure(
                 database.Config.LoadBalanceHosts,
                 DatabaseTargets.GetEntries(database),
-                allBackups: false
+                usesAllBackups: false
             );
             HostDrainer.Run(database);
         }
@@ -184,7 +184,7 @@ internal sealed class PoolSet(
     {
         foreach (var pool in database.Pools.All)
         {
-            lock (_gate)
+            lock (_lock)
                 Unregister(pool);
             pool.CloseAll(CloseReason.DatabaseRemoved);
         }
@@ -202,7 +202,7 @@ internal sealed class PoolSet(
             return;
         _pools.TryRemove((pool.Database, pool.User), out _);
         pool.IsRemoved = true;
-        _all.OnPoolRemoved();
+        _poolList.OnPoolRemoved();
         pool.Database.Pools.OnPoolRemoved();
         pool.Database.ActivePools.Remove(pool);
         pool.User.ActivePools.Remove(pool);
@@ -303,14 +303,14 @@ internal sealed class PoolSet(
     /// </summary>
     internal static void EvictIdle(Pool requester, ConnectionLimit limit)
     {
-        var competitors =
+        var competingPools =
             requester.Database.ServerLimit == limit ? requester.Database.ActivePools.GetActive()
             : requester.User.ServerLimit == limit ? requester.User.ActivePools.GetActive()
             : [];
-        EvictionCandidates candidates = new(competitors, requester);
+        EvictionCandidates candidates = new(competingPools, requester);
         var evictsOnlyUnused =
             requester.IsBackground && requester.WithLock(static scheduler => scheduler.EvictionInfo.Count > 0);
-        (evictsOnlyUnused ? candidates.PoolWithUnused : candidates.AnyIdlePool)?.TryEvictOldestIdle(
+        (evictsOnlyUnused ? candidates.PoolWithUnusedServer : candidates.AnyIdlePool)?.TryEvictOldestIdle(
             limit.EvictionReason
         );
     }

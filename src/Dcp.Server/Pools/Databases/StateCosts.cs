@@ -12,7 +12,7 @@ internal sealed class StateCosts
     private readonly ConcurrentDictionary<(string User, int Fingerprint, string Reason), StateCost> _entries = new();
 
     /// <summary>All statements, the most expensive first.</summary>
-    internal IEnumerable<StateCost> All => _entries.Values.OrderByDescending(cost => cost.Probes + cost.Resets);
+    internal IEnumerable<StateCost> All => _entries.Values.OrderByDescending(cost => cost.ProbeCount + cost.ResetCount);
 
     /// <summary>The statistics of a statement of this user; created at the first use.</summary>
     internal StateCost GetOrAdd(string user, StateCause cause)
@@ -21,8 +21,8 @@ internal sealed class StateCosts
         if (_entries.TryGetValue(key, out var existing))
             return existing;
 
-        foreach (var cheap in _entries.Count >= MaxEntries ? All.Skip(MaxEntries / 2) : [])
-            _entries.TryRemove((cheap.User, cheap.Cause.Statement.Hash, cheap.Cause.Reason), out _);
+        foreach (var cheapEntry in _entries.Count >= MaxEntries ? All.Skip(MaxEntries / 2) : [])
+            _entries.TryRemove((cheapEntry.User, cheapEntry.Cause.Statement.Hash, cheapEntry.Cause.Reason), out _);
 
         return _entries.GetOrAdd(key, new StateCost(user, cause));
     }
@@ -31,18 +31,18 @@ internal sealed class StateCosts
 /// <summary>The probes and resets that one statement has caused in the pool of one user. Any thread.</summary>
 internal sealed class StateCost(string user, StateCause cause)
 {
-    private long _probes;
-    private long _resets;
+    private long _probeCount;
+    private long _resetCount;
 
     internal string User => user;
 
     internal StateCause Cause => cause;
 
-    internal long Probes => Volatile.Read(ref _probes);
+    internal long ProbeCount => Volatile.Read(ref _probeCount);
 
-    internal long Resets => Volatile.Read(ref _resets);
+    internal long ResetCount => Volatile.Read(ref _resetCount);
 
-    internal void RecordProbe() => Interlocked.Increment(ref _probes);
+    internal void RecordProbe() => Interlocked.Increment(ref _probeCount);
 
-    internal void RecordReset() => Interlocked.Increment(ref _resets);
+    internal void RecordReset() => Interlocked.Increment(ref _resetCount);
 }

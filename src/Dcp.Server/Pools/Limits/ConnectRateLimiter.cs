@@ -8,21 +8,21 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class ConnectRateLimiter
 {
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private long _nextAllowedAt = long.MinValue;
 
     /// <summary>Null if a server may be opened now. Otherwise the time until then.</summary>
-    /// <param name="perSecond">0 for no limit.</param>
-    internal TimeSpan? TryAcquire(int perSecond, Reactor reactor)
+    /// <param name="maxPerSecond">0 for no limit.</param>
+    internal TimeSpan? TryAcquire(int maxPerSecond, Reactor reactor)
     {
-        if (perSecond == 0)
+        if (maxPerSecond == 0)
             return null;
-        lock (_gate)
+        lock (_lock)
         {
             var now = reactor.Clock.GetTimestamp();
             if (now < _nextAllowedAt)
                 return reactor.Elapsed(now, _nextAllowedAt);
-            _nextAllowedAt = now + reactor.ToTicks(TimeSpan.FromSeconds(1) / perSecond);
+            _nextAllowedAt = now + reactor.ToTicks(TimeSpan.FromSeconds(1) / maxPerSecond);
             return null;
         }
     }

@@ -46,8 +46,8 @@ internal sealed class ConnectionLimit(int limit)
         while (true)
         {
             var state = Volatile.Read(ref _state);
-            var changed = ((long)limit << 32) | (uint)UnpackCount(state);
-            if (Interlocked.CompareExchange(ref _state, changed, state) == state)
+            var newState = ((long)limit << 32) | (uint)UnpackCount(state);
+            if (Interlocked.CompareExchange(ref _state, newState, state) == state)
                 return UnpackCount(state);
         }
     }

@@ -6,7 +6,7 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class EvictionCandidates
 {
-    /// <summary>A pool is not busy once its server has been idle for a time slice divided by this.</summary>
+    /// <summary>A pool stops counting as busy once its server has been idle for 1/N of a time slice.</summary>
     private const int TimeSliceIdleDivisor = 10;
 
     private long _anyIdleSince = long.MaxValue;
@@ -30,30 +30,30 @@ internal sealed class EvictionCandidates
     internal Pool? AnyIdlePool { get; private set; }
 
     /// <summary>A pool whose idle server is unused, or is not its only server.</summary>
-    internal Pool? PoolWithSpare { get; private set; }
+    internal Pool? PoolWithSpareServer { get; private set; }
 
     /// <summary>A pool whose server has been idle for several seconds.</summary>
-    internal Pool? PoolWithUnused { get; private set; }
+    internal Pool? PoolWithUnusedServer { get; private set; }
 
     /// <summary>A pool has several servers, so it will close one for a claim at the end of a transaction.</summary>
     internal bool HasMultiServerPool { get; private set; }
 
     private void Consider(Pool pool, long now)
     {
-        var queue = pool.Set.LimitQueue;
-        var (count, idle) = pool.WithLock(static scheduler => scheduler.EvictionInfo);
-        HasMultiServerPool |= count > 1;
-        if (idle is not var (connectedAt, idleSince))
+        var limitQueue = pool.PoolSet.LimitQueue;
+        var (serverCount, oldestIdle) = pool.WithLock(static scheduler => scheduler.EvictionInfo);
+        HasMultiServerPool |= serverCount > 1;
+        if (oldestIdle is not var (connectedAt, idleSince))
             return;
-        var isUnused = now - idleSince >= queue.UnusedAfter;
-        if ((count > 1 || isUnused) && idleSince < _spareIdleSince)
-            (PoolWithSpare, _spareIdleSince) = (pool, idleSince);
+        var isUnused = now - idleSince >= limitQueue.UnusedThreshold;
+        if ((serverCount > 1 || isUnused) && idleSince < _spareIdleSince)
+            (PoolWithSpareServer, _spareIdleSince) = (pool, idleSince);
         var isInTimeSlice =
-            count == 1
+            serverCount == 1
             && pool.DemandHistory.IsBusy
-            && now - connectedAt < queue.TimeSlice
-            && now - idleSince < queue.TimeSlice / TimeSliceIdleDivisor;
+            && now - connectedAt < limitQueue.TimeSlice
+            && now - idleSince < limitQueue.TimeSlice / TimeSliceIdleDivisor;
         if (!isInTimeSlice && idleSince < _anyIdleSince)
-            (AnyIdlePool, PoolWithUnused, _anyIdleSince) = (pool, isUnused ? pool : null, idleSince);
+            (AnyIdlePool, PoolWithUnusedServer, _anyIdleSince) = (pool, isUnused ? pool : null, idleSince);
     }
 }

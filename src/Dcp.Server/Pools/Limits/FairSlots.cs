@@ -8,15 +8,15 @@ namespace Dcp.Server.Pools;
 /// to owners with fewer. So owners that need more finally have equal numbers, and no slot is idle while an owner needs
 /// it. The caller provides the time and the locking.
 /// </summary>
-/// <param name="total">The count and limit of all slots.</param>
+/// <param name="totalLimit">The count and limit of all slots.</param>
 /// <param name="priorityPeriod">Time for which a rejected owner has priority over those with more slots.</param>
 /// <param name="hasGuarantee">The owner has a guarantee.</param>
-internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, Func<T, bool> hasGuarantee)
+internal sealed class FairSlots<T>(ConnectionLimit totalLimit, long priorityPeriod, Func<T, bool> hasGuarantee)
     where T : notnull
 {
     private sealed class Allocation
     {
-        internal required int Guaranteed { get; set; }
+        internal required int GuaranteedCount { get; set; }
 
         internal int Count { get; set; }
 
@@ -52,24 +52,24 @@ internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, F
             : (int)Math.Max(1, (long)limit * percent / 100 / ownerCount);
 
     /// <param name="ownerCount">Number of owners with a guarantee, including those without slots.</param>
-    /// <param name="guaranteed">Number of slots for each; their sum must not exceed the limit.</param>
-    internal void Configure(int ownerCount, int guaranteed)
+    /// <param name="guaranteedPerOwner">Number of slots for each; their sum must not exceed the limit.</param>
+    internal void Configure(int ownerCount, int guaranteedPerOwner)
     {
-        (_ownerCount, _guaranteedPerOwner) = (ownerCount, guaranteed);
+        (_ownerCount, _guaranteedPerOwner) = (ownerCount, guaranteedPerOwner);
         foreach (var (owner, entry) in _allocations)
-            entry.Guaranteed = GetGuaranteed(owner);
-        _guaranteedInUse = _allocations.Values.Sum(entry => Math.Min(entry.Count, entry.Guaranteed));
+            entry.GuaranteedCount = GetGuaranteedCount(owner);
+        _guaranteedInUse = _allocations.Values.Sum(entry => Math.Min(entry.Count, entry.GuaranteedCount));
     }
 
-    internal int GetGuaranteed(T owner) => hasGuarantee(owner) ? _guaranteedPerOwner : 0;
+    internal int GetGuaranteedCount(T owner) => hasGuarantee(owner) ? _guaranteedPerOwner : 0;
 
     internal int GetCount(T owner) => _allocations.GetValueOrDefault(owner)?.Count ?? 0;
 
     /// <summary>Maximum number of slots that an owner can ever have: all that are not reserved for others.</summary>
-    internal int GetMax(T owner) => total.Max - ((_ownerCount * _guaranteedPerOwner) - GetGuaranteed(owner));
+    internal int GetMax(T owner) => totalLimit.Max - ((_ownerCount * _guaranteedPerOwner) - GetGuaranteedCount(owner));
 
     /// <summary>The number of free slots that are not guaranteed to an owner.</summary>
-    internal int FreeCount => total.Max - total.Count - ReservedCount;
+    internal int FreeCount => totalLimit.Max - totalLimit.Count - ReservedCount;
 
     /// <param name="reserved">Number of slots that are reserved for other requests, and how many of these are the
     /// owner's.</param>
@@ -77,10 +77,10 @@ internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, F
     internal bool TryAcquire(T owner, long now, (int All, int Own) reserved = default, bool isUrgent = false)
     {
         var allocation = GetOrAdd(owner);
-        var isGuaranteed = allocation.Count + reserved.Own < allocation.Guaranteed;
+        var isGuaranteed = allocation.Count + reserved.Own < allocation.GuaranteedCount;
         if (
-            (!isGuaranteed && (FreeCount <= reserved.All || (!isUrgent && MustWait(allocation, now))))
-            || !total.TryAcquire()
+            (!isGuaranteed && (FreeCount <= reserved.All || (!isUrgent && MustYield(allocation, now))))
+            || !totalLimit.TryAcquire()
         )
         {
             RemoveIfEmpty(owner, allocation);
@@ -98,7 +98,7 @@ internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, F
         var allocation = GetOrAdd(owner);
         for (var i = 0; i < count; i++)
         {
-            _ = total.TryAcquire(0);
+            _ = totalLimit.TryAcquire(0);
             Increment(allocation);
         }
 
@@ -108,10 +108,10 @@ internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, F
     internal void Release(T owner)
     {
         var allocation = _allocations[owner];
-        if (allocation.Count <= allocation.Guaranteed)
+        if (allocation.Count <= allocation.GuaranteedCount)
             _guaranteedInUse--;
         allocation.Count--;
-        total.Release();
+        totalLimit.Release();
         RemoveIfEmpty(owner, allocation);
     }
 
@@ -133,22 +133,22 @@ internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, F
         if (allocation.ReclaimRequestedAt is { } since && now - since < priorityPeriod)
             return false;
         var highestCount = allocation.Count + 1;
-        T? found = default;
+        T? largestOwner = default;
         foreach (var (other, entry) in _allocations)
         {
-            if (entry.Count > highestCount && entry.Count > entry.Guaranteed)
-                (found, highestCount) = (other, entry.Count);
+            if (entry.Count > highestCount && entry.Count > entry.GuaranteedCount)
+                (largestOwner, highestCount) = (other, entry.Count);
         }
 
         if (highestCount == allocation.Count + 1)
             return false;
         allocation.ReclaimRequestedAt = now;
-        victim = found!;
+        victim = largestOwner!;
         return true;
     }
 
     /// <summary>Owners that need a slot, those with the fewest first.</summary>
-    internal IReadOnlyList<T> FindWaiting(long now) =>
+    internal IReadOnlyList<T> FindWaitingOwners(long now) =>
         now - _lastWaitAt >= priorityPeriod
             ? []
             :
@@ -160,7 +160,7 @@ internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, F
             ];
 
     /// <summary>An owner with fewer slots needs one too, and has priority.</summary>
-    private bool MustWait(Allocation allocation, long now)
+    private bool MustYield(Allocation allocation, long now)
     {
         if (now - _lastWaitAt >= priorityPeriod)
             return false;
@@ -182,7 +182,7 @@ internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, F
 
     private void Increment(Allocation allocation)
     {
-        if (allocation.Count < allocation.Guaranteed)
+        if (allocation.Count < allocation.GuaranteedCount)
             _guaranteedInUse++;
         allocation.Count++;
     }
@@ -190,7 +190,7 @@ internal sealed class FairSlots<T>(ConnectionLimit total, long priorityPeriod, F
     private Allocation GetOrAdd(T owner)
     {
         if (!_allocations.TryGetValue(owner, out var allocation))
-            _allocations[owner] = allocation = new Allocation { Guaranteed = GetGuaranteed(owner) };
+            _allocations[owner] = allocation = new Allocation { GuaranteedCount = GetGuaranteedCount(owner) };
         return allocation;
     }
 

@@ -5,10 +5,10 @@ namespace Dcp.Server.Pools;
 
 /// <summary>
 /// The connections to one database server, shared by all databases that lead to it (max_host_connections): see
-/// <see cref="FairSlots{T}"/>. If none is free, a database that needs one gets one that another database does not
-/// use. If all are in use, it gets one from the database with the most, as soon as a transaction there has ended. Pools
-/// without a server wait in the <see cref="SharedLimitQueue"/>. All hosts share one lock, which is held when a server
-/// is opened or closed, and for a transaction only while such a pool waits. Any thread.
+/// <see cref="FairSlots{T}"/>. If no slot is free, a database takes one from another database's idle server. If none is
+/// idle, it gets one from the database with the most slots when a transaction there ends. Pools without a server wait
+/// in the <see cref="SharedLimitQueue"/>. All hosts share one lock, which is held when a server is opened or closed,
+/// and for a transaction only while such a pool waits. Any thread.
 /// </summary>
 internal sealed class HostLimit
 {
@@ -18,7 +18,7 @@ internal sealed class HostLimit
     /// </summary>
     private static readonly TimeSpan s_priorityPeriod = TimeSpan.FromSeconds(1);
 
-    private static readonly Lock s_gate = new();
+    private static readonly Lock s_lock = new();
 
     private readonly FairSlots<Database> _slots;
 
@@ -47,11 +47,11 @@ internal sealed class HostLimit
     {
         get
         {
-            lock (s_gate)
+            lock (s_lock)
                 return
                 [
                     .. _slots.Owners.Select(database =>
-                        (database.Name, _slots.GetCount(database), _slots.GetGuaranteed(database))
+                        (database.Name, _slots.GetCount(database), _slots.GetGuaranteedCount(database))
                     ),
                 ];
         }
@@ -62,7 +62,7 @@ internal sealed class HostLimit
     {
         get
         {
-            lock (s_gate)
+            lock (s_lock)
                 return _slots.FreeCount <= 0;
         }
     }
@@ -71,7 +71,7 @@ internal sealed class HostLimit
     {
         get
         {
-            lock (s_gate)
+            lock (s_lock)
                 return [.. _slots.Owners];
         }
     }
@@ -86,12 +86,12 @@ internal sealed class HostLimit
         // The cluster changes a limit that is already shared.
         if (!isClusterWide || !wasClusterWide)
             TotalLimit.Max = isClusterWide ? ClusterLimit.Guaranteed : limit;
-        var guaranteed = isClusterWide ? ClusterLimit.Guaranteed : limit;
+        var localLimit = isClusterWide ? ClusterLimit.Guaranteed : limit;
         var ownerCount = group.Entries.Count(entry => !WildcardEntry.IsWildcard(entry.Name));
-        lock (s_gate)
+        lock (s_lock)
             _slots.Configure(
                 ownerCount,
-                FairSlots<Database>.ComputeGuarantee(guaranteed, config.Pooler.HostGuaranteedPercent, ownerCount)
+                FairSlots<Database>.ComputeGuarantee(localLimit, config.Pooler.HostGuaranteedPercent, ownerCount)
             );
     }
 
@@ -107,25 +107,25 @@ internal sealed class HostLimit
             if (excess < 0)
                 pool.GrowForWaiters();
             for (
-                var idleCount = excess > 0 ? pool.Snapshot().Idle : 0;
+                var idleCount = excess > 0 ? pool.Snapshot().IdleCount : 0;
                 idleCount > 0 && excess > 0;
                 idleCount--, excess--
             )
-                pool.TryEvictOldestIdle(CloseReason.AboveShare);
+                pool.TryEvictOldestIdle(CloseReason.AboveLimitShare);
         }
     }
 
     /// <summary>Moves a database's slots to another host limit; null means unlimited.</summary>
-    internal static void Assign(Database database, HostLimit? host)
+    internal static void Assign(Database database, HostLimit? hostLimit)
     {
-        lock (s_gate)
+        lock (s_lock)
         {
-            if (ReferenceEquals(database.SharedHostLimit, host))
+            if (ReferenceEquals(database.SharedHostLimit, hostLimit))
                 return;
             for (var i = 0; i < database.HostSlotCount; i++)
                 database.SharedHostLimit?._slots.Release(database);
-            host?._slots.ForceAcquire(database, database.HostSlotCount);
-            database.SharedHostLimit = host;
+            hostLimit?._slots.ForceAcquire(database, database.HostSlotCount);
+            database.SharedHostLimit = hostLimit;
         }
     }
 
@@ -137,15 +137,15 @@ internal sealed class HostLimit
     {
         var database = pool.Database;
         var reserved = database.SharedHostLimit is { } hostLimit
-            ? pool.Set.LimitQueue.CountReservedAhead(pool, kind, priority, hostLimit.TotalLimit, now)
+            ? pool.PoolSet.LimitQueue.CountReservedAhead(pool, kind, priority, hostLimit.TotalLimit, now)
             : default;
         HostLimit host;
-        lock (s_gate)
+        lock (s_lock)
         {
             if (
                 database.SharedHostLimit?._slots.TryAcquire(
                     database,
-                    GetTimeSpanTicks(pool),
+                    GetNowTicks(pool),
                     reserved,
                     priority == SlotPriority.FirstServer
                 ) != false
@@ -167,15 +167,15 @@ internal sealed class HostLimit
     /// <summary>The database has more connections to its host than it is guaranteed.</summary>
     internal static bool IsAboveGuarantee(Database database)
     {
-        lock (s_gate)
+        lock (s_lock)
             return database.SharedHostLimit?._slots is { } slots
-                && slots.GetCount(database) > slots.GetGuaranteed(database);
+                && slots.GetCount(database) > slots.GetGuaranteedCount(database);
     }
 
     /// <summary>Acquires a slot regardless of the limit, because the server is already open.</summary>
     internal static void ForceAcquire(Database database)
     {
-        lock (s_gate)
+        lock (s_lock)
         {
             database.SharedHostLimit?._slots.ForceAcquire(database, 1);
             database.HostSlotCount++;
@@ -187,19 +187,19 @@ internal sealed class HostLimit
     /// </summary>
     internal static void Release(Pool pool)
     {
-        IReadOnlyList<Database> waiting = [];
-        lock (s_gate)
+        IReadOnlyList<Database> waitingDatabases = [];
+        lock (s_lock)
         {
             pool.Database.HostSlotCount--;
-            if (pool.Database.SharedHostLimit is { } host)
+            if (pool.Database.SharedHostLimit is { } hostLimit)
             {
-                host._slots.Release(pool.Database);
-                waiting = host._slots.FindWaiting(GetTimeSpanTicks(pool));
+                hostLimit._slots.Release(pool.Database);
+                waitingDatabases = hostLimit._slots.FindWaitingOwners(GetNowTicks(pool));
             }
         }
 
-        if (waiting.Count > 0)
-            pool.Reactors[0].Post(() => Grow(waiting));
+        if (waitingDatabases.Count > 0)
+            pool.Reactors[0].Post(() => GrowWaitingPools(waitingDatabases));
     }
 
     /// <summary>
@@ -208,11 +208,11 @@ internal sealed class HostLimit
     /// </summary>
     internal static SizeBounds ClampBounds(Pool pool, SizeBounds bounds)
     {
-        if (pool.Database.SharedHostLimit is not { } host)
+        if (pool.Database.SharedHostLimit is not { } hostLimit)
             return bounds;
         int max;
-        lock (s_gate)
-            max = host._slots.GetMax(pool.Database);
+        lock (s_lock)
+            max = hostLimit._slots.GetMax(pool.Database);
         return bounds with { Max = Math.Max(bounds.Min, Math.Min(bounds.Max, max)) };
     }
 
@@ -223,7 +223,7 @@ internal sealed class HostLimit
     /// </summary>
     private void ReclaimSlot(Pool requester, ServerKind kind, SlotPriority priority)
     {
-        var queue = requester.Set.LimitQueue;
+        var queue = requester.PoolSet.LimitQueue;
         var claimedAt = queue.GetClaimedAt(requester, kind);
         if (
             (kind == ServerKind.Shared && !requester.HasWaiters)
@@ -232,12 +232,12 @@ internal sealed class HostLimit
             return;
         if (priority == SlotPriority.Background)
         {
-            FindEvictionCandidates(requester).PoolWithUnused?.TryEvictOldestIdle(TotalLimit.EvictionReason);
+            FindEvictionCandidates(requester).PoolWithUnusedServer?.TryEvictOldestIdle(TotalLimit.EvictionReason);
             return;
         }
 
-        var now = GetTimeSpanTicks(requester);
-        lock (s_gate)
+        var now = GetNowTicks(requester);
+        lock (s_lock)
             _slots.MarkWaiting(requester.Database, now);
         var candidates = FindEvictionCandidates(requester);
         var canEvictAny =
@@ -246,7 +246,7 @@ internal sealed class HostLimit
                 !candidates.HasMultiServerPool
                 || requester.Reactors[0].Clock.GetTimestamp() - claimedAt >= queue.GracePeriod
             );
-        if ((candidates.PoolWithSpare ?? (canEvictAny ? candidates.AnyIdlePool : null)) is { } idlePool)
+        if ((candidates.PoolWithSpareServer ?? (canEvictAny ? candidates.AnyIdlePool : null)) is { } idlePool)
         {
             idlePool.TryEvictOldestIdle(TotalLimit.EvictionReason);
             return;
@@ -256,37 +256,37 @@ internal sealed class HostLimit
         if (priority == SlotPriority.FirstServer || !requester.DemandHistory.IsStarved)
             return;
         Database? victim;
-        lock (s_gate)
+        lock (s_lock)
         {
             if (!_slots.TryFindVictim(requester.Database, now, out victim))
                 return;
         }
 
-        foreach (var pool in victim.ActivePools.GetActive().OrderByDescending(pool => pool.Demand))
+        foreach (var pool in victim.ActivePools.GetActive().OrderByDescending(pool => pool.ServerDemand))
         {
             if (pool.WithLock(TryMarkForClose))
                 return;
         }
     }
 
-    private static void Grow(IReadOnlyList<Database> waiting)
+    private static void GrowWaitingPools(IReadOnlyList<Database> waitingDatabases)
     {
-        foreach (var pool in waiting.SelectMany(database => database.ActivePools.GetActive()))
+        foreach (var pool in waitingDatabases.SelectMany(database => database.ActivePools.GetActive()))
             pool.GrowForWaiters();
     }
 
     /// <summary>Finds idle servers in the pool's own database, and in those with more than their guarantee.</summary>
     private EvictionCandidates FindEvictionCandidates(Pool requester)
     {
-        Database[] candidates;
-        lock (s_gate)
-            candidates =
+        Database[] databases;
+        lock (s_lock)
+            databases =
             [
                 .. _slots.Owners.Where(database =>
-                    database == requester.Database || _slots.GetCount(database) > _slots.GetGuaranteed(database)
+                    database == requester.Database || _slots.GetCount(database) > _slots.GetGuaranteedCount(database)
                 ),
             ];
-        return new EvictionCandidates(candidates.SelectMany(database => database.ActivePools.GetActive()), requester);
+        return new EvictionCandidates(databases.SelectMany(database => database.ActivePools.GetActive()), requester);
     }
 
     /// <summary>
@@ -299,10 +299,10 @@ internal sealed class HostLimit
         var server = scheduler.Servers.FirstOrDefault(server =>
             server is { State: ServerState.Active, Kind: ServerKind.Shared, CloseReason: null }
         );
-        server?.MarkForClose(CloseReason.Yielded);
+        server?.MarkForClose(CloseReason.YieldedToOtherDatabase);
         return server is not null;
     }
 
     /// <summary>The time in ticks of a TimeSpan, whatever unit the clock uses.</summary>
-    private static long GetTimeSpanTicks(Pool pool) => pool.Reactors[0].Clock.GetElapsedTime(0).Ticks;
+    private static long GetNowTicks(Pool pool) => pool.Reactors[0].Clock.GetElapsedTime(0).Ticks;
 }

@@ -5,7 +5,7 @@ namespace Dcp.Server.Pools;
 /// <summary>The database servers with a limit on their connections, by their hosts. Any thread.</summary>
 internal sealed class HostLimits
 {
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private volatile Dictionary<Target, HostLimit> _byTarget = [];
     private DcpConfig? _config;
     private int _peerCount = 1;
@@ -15,7 +15,7 @@ internal sealed class HostLimits
     /// <summary>Applies the configuration. Servers that are still listed keep their count.</summary>
     internal void Configure(DcpConfig config)
     {
-        lock (_gate)
+        lock (_lock)
             Apply(_config = config);
     }
 
@@ -25,7 +25,7 @@ internal sealed class HostLimits
     /// </summary>
     internal void DivideAmongPeers(int peerCount)
     {
-        lock (_gate)
+        lock (_lock)
         {
             var previousCount = Interlocked.Exchange(ref _peerCount, peerCount);
             if (_config is not { Pooler.PeerDivideLimit: true })
@@ -43,7 +43,7 @@ internal sealed class HostLimits
         Dictionary<Target, HostLimit> byTarget = [];
         foreach (var group in HostGroup.CreateAll(config))
         {
-            var limit = group.GetLimit(config.Pooler);
+            var limit = group.GetHostLimit(config.Pooler);
             if (limit == 0)
                 continue;
             var name = group.Name;

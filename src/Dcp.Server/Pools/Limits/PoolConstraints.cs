@@ -57,7 +57,7 @@ internal readonly record struct SlotRejection(ConnectionLimit? Limit, TimeSpan R
 internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
 {
     /// <summary>The pool's recent demand for slots under shared limits.</summary>
-    internal SlotDemandHistory DemandHistory { get; } = new(pool.Set.LimitQueue);
+    internal SlotDemandHistory DemandHistory { get; } = new(pool.PoolSet.LimitQueue);
 
     /// <summary>The number of servers allowed beyond the pool's size (pinned_overflow). On the first reactor.</summary>
     internal int OverflowCount
@@ -66,10 +66,10 @@ internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
         set;
     }
 
-    public bool IsPaused => pool.Database.IsPaused || pool.Set.IsAllPaused;
+    public bool IsPaused => pool.Database.IsPaused || pool.PoolSet.IsAllPaused;
 
     public int MinServers =>
-        pool.Set.IsHandingOver ? 0
+        pool.PoolSet.IsHandingOver ? 0
         : pool.HasForcedUser || pool.ClientCount > 0 ? pool.Settings.MinServers
         : 0;
 
@@ -82,7 +82,7 @@ internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
         MarkActive();
         if (priority == SlotPriority.Additional && pool.IsBackground)
             priority = SlotPriority.Background;
-        var (queue, now) = (pool.Set.LimitQueue, pool.Reactors[0].Clock.GetTimestamp());
+        var (limitQueue, now) = (pool.PoolSet.LimitQueue, pool.Reactors[0].Clock.GetTimestamp());
         var rejection = TryAcquireLocal(kind, priority, now);
         if (rejection is null && HostLimit.TryAcquire(pool, kind, priority, now) is { } hostLimit)
         {
@@ -93,7 +93,7 @@ internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
         var sharedLimit = rejection?.Limit == pool.ClusterShare ? null : rejection?.Limit;
         if (priority >= SlotPriority.Additional && sharedLimit is not null)
         {
-            sharedLimit.MarkContended(until: now + queue.TimeSlice);
+            sharedLimit.MarkContended(until: now + limitQueue.TimeSlice);
             DemandHistory.OnRejected(now);
         }
 
@@ -101,14 +101,14 @@ internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
             return rejection;
         DemandHistory.OnFirstServerNeeded(now);
         if (rejection is null)
-            queue.Remove(pool, kind);
+            limitQueue.Remove(pool, kind);
         else
-            queue.AddOrRenew(pool, kind, sharedLimit, now);
+            limitQueue.AddOrRenew(pool, kind, sharedLimit, now);
         return rejection;
     }
 
     public ConnectionLimit? TryYield(PooledServer server, bool isOnlyServer, bool hasWaiters, long now) =>
-        (pool.Set.LimitQueue.HasClaims ? YieldToClaim(server, isOnlyServer, hasWaiters, now) : null)
+        (pool.PoolSet.LimitQueue.HasClaims ? YieldToClaim(server, isOnlyServer, hasWaiters, now) : null)
         ?? (pool.IsBackground && !isOnlyServer ? YieldToForeground(now) : null);
 
     /// <summary>
@@ -132,10 +132,13 @@ internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
             return new SlotRejection(pool.User.ServerLimit, TimeSpan.Zero);
         }
 
-        if (pool.Database.ConnectRate.TryAcquire(pool.Settings.ServerConnectRate, pool.Reactors[0]) is not { } pause)
+        if (
+            pool.Database.ConnectRateLimiter.TryAcquire(pool.Settings.ServerConnectRate, pool.Reactors[0])
+            is not { } retryDelay
+        )
             return null;
         ReleaseLocal(kind);
-        return new SlotRejection(null, pause);
+        return new SlotRejection(null, retryDelay);
     }
 
     public PooledServer CreateServer(int reactorIndex, Waiter? client) =>
@@ -175,16 +178,16 @@ internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
     /// <summary>Kept apart from <see cref="TryYield"/>, which every transaction calls.</summary>
     private ConnectionLimit? YieldToClaim(PooledServer server, bool isOnlyServer, bool hasWaiters, long now)
     {
-        var (queue, database) = (pool.Set.LimitQueue, pool.Database);
+        var (limitQueue, database) = (pool.PoolSet.LimitQueue, pool.Database);
         if (!IsAnyLimitContended(now))
             return null;
-        var isNew = now - server.ConnectedAt < queue.TimeSlice;
-        if (isNew && (!server.HasServed || (isOnlyServer && (hasWaiters || DemandHistory.IsBusy))))
+        var isInTimeSlice = now - server.ConnectedAt < limitQueue.TimeSlice;
+        if (isInTimeSlice && (!server.HasServed || (isOnlyServer && (hasWaiters || DemandHistory.IsBusy))))
             return null;
-        return queue.TryYieldToClaim(
+        return limitQueue.TryYieldToClaim(
             pool,
             HostLimit.IsAboveGuarantee(database),
-            claimedBefore: isOnlyServer ? now - queue.GracePeriod : long.MaxValue
+            claimedBefore: isOnlyServer ? now - limitQueue.GracePeriod : long.MaxValue
         );
     }
 
@@ -209,8 +212,8 @@ internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
     private bool TryAcquire(ConnectionLimit limit, ServerKind kind, SlotPriority priority, long now)
     {
         var max = limit.Max;
-        var (reserved, _) = pool.Set.LimitQueue.CountReservedAhead(pool, kind, priority, limit, now);
-        return reserved == 0 ? limit.TryAcquire() : reserved < max && limit.TryAcquire(max - reserved);
+        var (reservedCount, _) = pool.PoolSet.LimitQueue.CountReservedAhead(pool, kind, priority, limit, now);
+        return reservedCount == 0 ? limit.TryAcquire() : reservedCount < max && limit.TryAcquire(max - reservedCount);
     }
 
     private void ReleaseLocal(ServerKind kind)

@@ -18,16 +18,16 @@ internal sealed class SharedLimitQueue(PoolTime time)
         internal long RenewedAt { get; set; }
 
         /// <summary>The limit that has rejected the pool last.</summary>
-        internal ConnectionLimit? Limit { get; set; }
+        internal ConnectionLimit? RejectingLimit { get; set; }
 
         /// <summary>Each limit that has rejected the pool, with the last time.</summary>
-        internal Dictionary<ConnectionLimit, long> Rejections { get; } = [];
+        internal Dictionary<ConnectionLimit, long> RejectionTimes { get; } = [];
 
         /// <summary>A server is being closed for this claim.</summary>
         internal bool HasPendingEviction { get; set; }
     }
 
-    private readonly Lock _gate = new();
+    private readonly Lock _lock = new();
     private readonly OrderedDictionary<(Pool Pool, ServerKind Kind), Claim> _claims = [];
     private volatile bool _hasClaims;
 
@@ -41,7 +41,7 @@ internal sealed class SharedLimitQueue(PoolTime time)
     internal long GracePeriod => TimeSlice / 4;
 
     /// <summary>Time after which an idle server counts as unused.</summary>
-    internal long UnusedAfter => 5 * TimeSlice;
+    internal long UnusedThreshold => 5 * TimeSlice;
 
     internal bool HasClaims => _hasClaims;
 
@@ -49,7 +49,7 @@ internal sealed class SharedLimitQueue(PoolTime time)
     /// <param name="limit">Null if the obstacle is not shared with other pools.</param>
     internal void AddOrRenew(Pool pool, ServerKind kind, ConnectionLimit? limit, long now)
     {
-        lock (_gate)
+        lock (_lock)
         {
             if (!_claims.TryGetValue((pool, kind), out var claim))
             {
@@ -59,9 +59,9 @@ internal sealed class SharedLimitQueue(PoolTime time)
                 _hasClaims = true;
             }
 
-            (claim.RenewedAt, claim.Limit, claim.HasPendingEviction) = (now, limit, false);
+            (claim.RenewedAt, claim.RejectingLimit, claim.HasPendingEviction) = (now, limit, false);
             if (limit is not null)
-                claim.Rejections[limit] = now;
+                claim.RejectionTimes[limit] = now;
         }
     }
 
@@ -70,7 +70,7 @@ internal sealed class SharedLimitQueue(PoolTime time)
     {
         if (!_hasClaims)
             return;
-        lock (_gate)
+        lock (_lock)
         {
             _claims.Remove((pool, kind));
             _hasClaims = _claims.Count > 0;
@@ -80,7 +80,7 @@ internal sealed class SharedLimitQueue(PoolTime time)
     /// <summary>The time since which a pool has its claim; null if it has none.</summary>
     internal long? GetClaimedAt(Pool pool, ServerKind kind)
     {
-        lock (_gate)
+        lock (_lock)
             return _claims.GetValueOrDefault((pool, kind))?.ClaimedAt;
     }
 
@@ -99,23 +99,26 @@ internal sealed class SharedLimitQueue(PoolTime time)
         if (limit.Max == 0 || limit.Count >= limit.Max)
             return default;
         // Otherwise min_pool_size or background pools would take back each slot that was freed for waiting clients.
-        var (all, sameDatabase) = (priority < SlotPriority.Additional && limit.IsContended(now) ? limit.Max : 0, 0);
+        var (totalCount, sameDatabaseCount) = (
+            priority < SlotPriority.Additional && limit.IsContended(now) ? limit.Max : 0,
+            0
+        );
         if (!_hasClaims)
-            return (all, sameDatabase);
-        lock (_gate)
+            return (totalCount, sameDatabaseCount);
+        lock (_lock)
         {
             foreach (var (key, claim) in _claims)
             {
                 if (priority == SlotPriority.FirstServer && key == (pool, kind))
                     break;
-                if (!claim.Rejections.TryGetValue(limit, out var rejectedAt) || now - rejectedAt >= UnusedAfter)
+                if (!claim.RejectionTimes.TryGetValue(limit, out var rejectedAt) || now - rejectedAt >= UnusedThreshold)
                     continue;
-                all++;
-                sameDatabase += claim.Database == pool.Database ? 1 : 0;
+                totalCount++;
+                sameDatabaseCount += claim.Database == pool.Database ? 1 : 0;
             }
         }
 
-        return (all, sameDatabase);
+        return (totalCount, sameDatabaseCount);
     }
 
     /// <summary>
@@ -128,13 +131,13 @@ internal sealed class SharedLimitQueue(PoolTime time)
     internal ConnectionLimit? TryYieldToClaim(Pool pool, bool isAboveHostGuarantee, long claimedBefore)
     {
         var database = pool.Database;
-        lock (_gate)
+        lock (_lock)
         {
             foreach (var (_, claim) in _claims)
             {
                 if (claim.ClaimedAt > claimedBefore)
                     break;
-                if (claim is not { HasPendingEviction: false, Limit: { } limit })
+                if (claim is not { HasPendingEviction: false, RejectingLimit: { } limit })
                     continue;
                 claim.HasPendingEviction =
                     limit == database.ServerLimit
@@ -154,7 +157,7 @@ internal sealed class SharedLimitQueue(PoolTime time)
     /// <summary>Ends the claims of pools that no longer ask. Called a few times a second.</summary>
     internal void OnHeartbeat(long now)
     {
-        lock (_gate)
+        lock (_lock)
         {
             for (var i = _claims.Count - 1; i >= 0; i--)
             {

@@ -16,14 +16,14 @@ internal sealed class OverloadController(WaitQueue queue, PoolTime time)
     internal bool CanShed { get; set; }
 
     /// <summary>The pool sheds load, and clients are waiting now.</summary>
-    internal bool IsShedding => queue is { OverloadOrder: not null, Count: > 0 };
+    internal bool IsShedding => queue is { OverloadOrder: not null, SharedCount: > 0 };
 
     /// <summary>The requests that were given up so far because of the queue, or rejected after queue_timeout.</summary>
-    internal AbandonedRequests Abandoned { get; private set; }
+    internal AbandonedRequests AbandonedRequests { get; private set; }
 
     /// <summary>Records that a server has come back while clients are waiting.</summary>
     /// <param name="serverCount">The number of the pool's servers.</param>
-    internal void OnReturned(PooledServer server, int serverCount, long now)
+    internal void OnServerReturned(PooledServer server, int serverCount, long now)
     {
         if (server.LeasedAt is not { } leasedAt)
             return;
@@ -59,14 +59,14 @@ internal sealed class OverloadController(WaitQueue queue, PoolTime time)
         if (server.LeasedAt is not { } leasedAt)
             return;
         server.OnAbandoned();
-        var (waited, duration) = (leasedAt - client.WaitingSince, Math.Max(0, now - leasedAt));
-        if (waited > duration)
+        var (waitTime, duration) = (leasedAt - client.WaitingSince, Math.Max(0, now - leasedAt));
+        if (waitTime > duration)
             RecordAbandoned(client, now);
-        if (queue.Count == 0)
+        if (queue.SharedCount == 0)
             return;
-        _wasteDetector.AddAbandoned(waited, duration);
+        _wasteDetector.AddAbandoned(waitTime, duration);
         // The short time of a transaction that was served too late says nothing about its duration.
-        if (waited <= duration)
+        if (waitTime <= duration)
             _evaluator?.AddServed(duration, isSuccess: false);
         Evaluate(serverCount, now);
     }
@@ -87,7 +87,7 @@ internal sealed class OverloadController(WaitQueue queue, PoolTime time)
     internal void OnHeartbeat(long now)
     {
         if (CanShed && _clientTimeout.HasRecentTimeouts(now))
-            _evaluator?.Update(period: _clientTimeout.Value, queue.Count, now);
+            _evaluator?.Update(period: _clientTimeout.Value, queue.SharedCount, now);
         else
             _evaluator = null;
         ApplyOrder(now);
@@ -95,9 +95,9 @@ internal sealed class OverloadController(WaitQueue queue, PoolTime time)
 
     private void RecordAbandoned(Waiter client, long now)
     {
-        Abandoned = new AbandonedRequests(
-            Abandoned.Count + 1,
-            Abandoned.TotalWait + now - client.WaitingSince,
+        AbandonedRequests = new AbandonedRequests(
+            AbandonedRequests.Count + 1,
+            AbandonedRequests.TotalWait + now - client.WaitingSince,
             client.Application
         );
         if (_evaluator is not null)
@@ -109,7 +109,7 @@ internal sealed class OverloadController(WaitQueue queue, PoolTime time)
         if (_wasteDetector.Evaluate(serverCount, now) is not { } timeout || !CanShed)
             return;
         _clientTimeout.Set(timeout, now);
-        _evaluator ??= new SheddingEvaluator(queue.Count, now);
+        _evaluator ??= new SheddingEvaluator(queue.SharedCount, now);
         ApplyOrder(now);
     }
 

@@ -17,7 +17,7 @@ namespace Dcp.Server.Pools;
 /// </remarks>
 internal sealed class OverloadOrder(
     OverloadTimeout timeoutEstimate,
-    WastedWorkDetector waste,
+    WastedWorkDetector wasteDetector,
     PoolTime time,
     long since
 )
@@ -26,7 +26,7 @@ internal sealed class OverloadOrder(
     private const int MaxSearchDistance = 16;
 
     private readonly long _measurePeriod = time.ToTicks(TimeSpan.FromMilliseconds(250));
-    private readonly Dictionary<(string? Name, bool IsBackground), ApplicationQueue> _queues = [];
+    private readonly Dictionary<(string? Name, bool IsBackground), ApplicationQueue> _queuesByApplication = [];
 
     /// <summary>The applications with a client that can still be served in time. The first one is next.</summary>
     private readonly IntrusiveList<ApplicationQueue> _foregroundRotation = new();
@@ -41,18 +41,18 @@ internal sealed class OverloadOrder(
     private long _transactionTime;
 
     /// <summary>Adds a client behind the others of its application, or in front of them.</summary>
-    internal void Add(Waiter client, bool isFirst = false)
+    internal void Add(Waiter client, bool atFront = false)
     {
         var key = (client.Application, client.IsBackground);
-        if (!_queues.TryGetValue(key, out var queue))
-            _queues[key] = queue = new ApplicationQueue(client.IsBackground);
+        if (!_queuesByApplication.TryGetValue(key, out var queue))
+            _queuesByApplication[key] = queue = new ApplicationQueue(client.IsBackground);
         var node = client.OverloadNode ??= new ApplicationQueueNode(client);
         node.Queue = queue;
-        if (isFirst)
+        if (atFront)
             queue.Nodes.AddFirst(node);
         else
             queue.Nodes.AddLast(node);
-        if (isFirst || queue.FirstViable is null)
+        if (atFront || queue.FirstViable is null)
             SetFirstViable(queue, node);
     }
 
@@ -71,7 +71,7 @@ internal sealed class OverloadOrder(
     /// <param name="serverCount">The number of the pool's servers.</param>
     internal Waiter Choose(WaitQueue waitQueue, int reactorIndex, int serverCount, long now)
     {
-        Measure(serverCount, now);
+        MeasureServiceRate(serverCount, now);
         var timeout = timeoutEstimate.Value;
         var oldest = waitQueue.First(ServerKind.Shared)!;
         if (oldest.IsFinishingLogin || now - oldest.WaitingSince > timeoutEstimate.LongWaitThreshold)
@@ -80,7 +80,7 @@ internal sealed class OverloadOrder(
         // A client needs time for its transaction too.
         var maxWait = timeout - (timeout / 10) - _transactionTime;
         var isQueueShort =
-            _serviceInterval > 0 && waitQueue.Count * _serviceInterval < timeout && maxWait > timeout / 4;
+            _serviceInterval > 0 && waitQueue.SharedCount * _serviceInterval < timeout && maxWait > timeout / 4;
         while ((_foregroundRotation.First ?? _backgroundRotation.First) is { } queue)
         {
             var node = isQueueShort
@@ -96,7 +96,7 @@ internal sealed class OverloadOrder(
         return waitQueue.Newest!;
     }
 
-    /// <summary>The oldest client of an application that has asked at this time or later, or null.</summary>
+    /// <summary>The oldest client of an application that began to wait at this time or later, or null.</summary>
     private ApplicationQueueNode? FindOldestSince(ApplicationQueue queue, long since)
     {
         var node = queue.FirstViable;
@@ -106,7 +106,7 @@ internal sealed class OverloadOrder(
         return node;
     }
 
-    /// <summary>The newest client of an application if it has asked at this time or later, or null.</summary>
+    /// <summary>The newest client of an application if it began to wait at this time or later, or null.</summary>
     private ApplicationQueueNode? FindNewestSince(ApplicationQueue queue, long since)
     {
         if (queue.Nodes.Last!.Client.WaitingSince >= since)
@@ -142,18 +142,18 @@ internal sealed class OverloadOrder(
     /// Counts a served client, and measures the service interval a few times a second. Clients that were too late by
     /// the old statistics are then judged again.
     /// </summary>
-    private void Measure(int serverCount, long now)
+    private void MeasureServiceRate(int serverCount, long now)
     {
         if (++_servedCount < serverCount || now - _measuredAt < _measurePeriod)
             return;
         _serviceInterval = Math.Max(1, (now - _measuredAt) / _servedCount);
-        _transactionTime = Math.Max(2 * serverCount * _serviceInterval, waste.MaxUsualDuration ?? 0);
+        _transactionTime = Math.Max(2 * serverCount * _serviceInterval, wasteDetector.MaxUsualDuration ?? 0);
         (_measuredAt, _servedCount) = (now, 0);
-        foreach (var (key, queue) in _queues)
+        foreach (var (key, queue) in _queuesByApplication)
         {
             SetFirstViable(queue, queue.Nodes.First);
             if (queue.Nodes.Count == 0)
-                _queues.Remove(key);
+                _queuesByApplication.Remove(key);
         }
     }
 

@@ -18,7 +18,7 @@ internal sealed class OverloadTimeout
     private int _timeoutCount;
 
     /// <summary>The number of those that have given up much sooner, and the sum of their waits.</summary>
-    private (int Count, long Waited) _earlyAbandons;
+    private (int Count, long TotalWait) _earlyAbandons;
 
     internal long Value { get; private set; }
 
@@ -29,17 +29,17 @@ internal sealed class OverloadTimeout
     internal bool HasRecentTimeouts(long now) => now - _lastTimeoutAt < 2 * Value;
 
     /// <summary>Records that a client has given up this long after its request.</summary>
-    internal void OnAbandoned(long waited, long now)
+    internal void OnAbandoned(long waitTime, long now)
     {
-        if (waited < Value - (Value / 4))
+        if (waitTime < Value - (Value / 4))
         {
-            _earlyAbandons = (_earlyAbandons.Count + 1, _earlyAbandons.Waited + waited);
+            _earlyAbandons = (_earlyAbandons.Count + 1, _earlyAbandons.TotalWait + waitTime);
             return;
         }
 
         (_lastTimeoutAt, _timeoutCount) = (now, _timeoutCount + 1);
         if (now - _setAt >= 3 * Value)
-            Set(_earlyAbandons.Count > _timeoutCount ? _earlyAbandons.Waited / _earlyAbandons.Count : Value, now);
+            Set(_earlyAbandons.Count > _timeoutCount ? _earlyAbandons.TotalWait / _earlyAbandons.Count : Value, now);
     }
 
     internal void Set(long value, long now) =>

@@ -23,7 +23,7 @@ internal static class PoolWaitExtensions
     {
         // A claim for shared servers expires later, so that clients that retry keep their pool's queue position.
         if (waiter.Kind != ServerKind.Shared)
-            pool.Set.LimitQueue.Remove(pool, waiter.Kind);
+            pool.PoolSet.LimitQueue.Remove(pool, waiter.Kind);
         // Another reactor may assign a server at any moment, so only the lock can tell whether that has happened.
         if (pool.WithLock(scheduler => scheduler.RemoveWaiter(waiter)))
             return true;

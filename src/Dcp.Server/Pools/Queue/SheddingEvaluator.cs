@@ -9,16 +9,16 @@ namespace Dcp.Server.Pools;
 /// <remarks>
 /// In the order of arrival, the queue grows until each transaction has only a little time left on its server. If all
 /// are alike, none finishes. But if a few slow ones cause the overload, only those fail, whereas shedding fails fast
-/// and slow ones alike. Shedding shows the full durations, from which that outcome can be predicted. Once the order of
-/// arrival is chosen, it has to keep answering more than shedding did.
+/// and slow ones alike. Shedding shows the full durations, from which that outcome can be predicted. Once FIFO order is
+/// chosen, it has to keep completing more transactions than shedding did.
 /// </remarks>
 internal sealed class SheddingEvaluator(int waitingAtStart, long since)
 {
     /// <summary>The factor by which the prediction has to exceed shedding, because it is only a rough one.</summary>
-    private const double MinGain = 1.125;
+    private const double MinFifoAdvantage = 1.125;
 
     /// <summary>Number of periods for which no prediction is made after a wrong one.</summary>
-    private const int PausedPeriods = 16;
+    private const int PredictionPausePeriods = 16;
 
     /// <summary>The period's transactions and their total duration, by the binary logarithm of the duration.</summary>
     private readonly (int Count, long Time)[] _servedByDuration = new (int, long)[64];
@@ -55,11 +55,11 @@ internal sealed class SheddingEvaluator(int waitingAtStart, long since)
             _sheddingRate = rate;
             PrefersFifo =
                 now >= _nextPredictionAt
-                && PredictFifoSuccesses(_unservedCount + waitingCount) > _successCount * MinGain;
+                && PredictFifoSuccesses(_unservedCount + waitingCount) > _successCount * MinFifoAdvantage;
         }
         else if (rate <= _sheddingRate)
         {
-            (PrefersFifo, _nextPredictionAt) = (false, now + (PausedPeriods * period));
+            (PrefersFifo, _nextPredictionAt) = (false, now + (PredictionPausePeriods * period));
         }
 
         Array.Clear(_servedByDuration);
@@ -70,24 +70,24 @@ internal sealed class SheddingEvaluator(int waitingAtStart, long since)
     /// The number of successes if every request had been served, and cut off after the time that the servers can afford
     /// for each.
     /// </summary>
-    private double PredictFifoSuccesses(int unserved)
+    private double PredictFifoSuccesses(int unservedCount)
     {
-        var (count, time) = (
+        var (count, totalTime) = (
             _servedByDuration.Sum(bucket => bucket.Count),
             _servedByDuration.Sum(bucket => bucket.Time)
         );
-        if (count == 0 || unserved <= 0)
+        if (count == 0 || unservedCount <= 0)
             return 0;
-        var demandRatio = (double)(count + unserved) / count;
-        var (finished, spent) = (0, 0L);
+        var demandRatio = (double)(count + unservedCount) / count;
+        var (finishedCount, spentTime) = (0, 0L);
         foreach (var bucket in _servedByDuration.Where(bucket => bucket.Count > 0))
         {
             var cutOff = (double)bucket.Time / bucket.Count;
-            if ((spent + (cutOff * (count - finished))) * demandRatio > time)
+            if ((spentTime + (cutOff * (count - finishedCount))) * demandRatio > totalTime)
                 break;
-            (finished, spent) = (finished + bucket.Count, spent + bucket.Time);
+            (finishedCount, spentTime) = (finishedCount + bucket.Count, spentTime + bucket.Time);
         }
 
-        return finished * demandRatio;
+        return finishedCount * demandRatio;
     }
 }

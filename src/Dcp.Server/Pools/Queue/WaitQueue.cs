@@ -9,10 +9,12 @@ namespace Dcp.Server.Pools;
 internal sealed class WaitQueue
 {
     private readonly IntrusiveList<Waiter>[] _queuesByReactor;
-    private readonly IntrusiveList<Waiter> _dedicated = new();
-    private readonly IntrusiveList<Waiter> _listening = new();
+    private readonly IntrusiveList<Waiter> _dedicatedWaiters = new();
+    private readonly IntrusiveList<Waiter> _listeningWaiters = new();
 
-    /// <summary>For each queue, the number of the first client; <see cref="long.MaxValue"/> if it is empty.</summary>
+    /// <summary>
+    /// For each queue, the sequence number of the first client; <see cref="long.MaxValue"/> if it is empty.
+    /// </summary>
     private readonly long[] _headSequences;
 
     /// <summary>The number of clients that wait for a dedicated or a listening server.</summary>
@@ -28,10 +30,10 @@ internal sealed class WaitQueue
     }
 
     /// <summary>The number of clients that can use any server.</summary>
-    internal int Count { get; private set; }
+    internal int SharedCount { get; private set; }
 
     /// <summary>The number of clients that want a server of their own.</summary>
-    internal int DedicatedCount => _dedicated.Count;
+    internal int DedicatedCount => _dedicatedWaiters.Count;
 
     /// <summary>
     /// The order that <see cref="OverloadController"/> sets during an overload; null for first come, first served.
@@ -64,24 +66,24 @@ internal sealed class WaitQueue
     internal Waiter? First(ServerKind kind) =>
         kind switch
         {
-            ServerKind.Shared => Count == 0 ? null : _queuesByReactor[FindOldestQueueIndex()].First,
-            ServerKind.Dedicated => _dedicated.First,
-            _ => _listening.First,
+            ServerKind.Shared => SharedCount == 0 ? null : _queuesByReactor[FindOldestQueueIndex()].First,
+            ServerKind.Dedicated => _dedicatedWaiters.First,
+            _ => _listeningWaiters.First,
         };
 
     /// <summary>
     /// The first client of each kind, in the order of arrival. Call it with null first, then with the last result,
     /// until it returns null.
     /// </summary>
-    internal Waiter? FirstAfter(Waiter? last)
+    internal Waiter? NextHeadAfter(Waiter? last)
     {
-        var after = last?.Sequence ?? long.MinValue;
+        var afterSequence = last?.Sequence ?? long.MinValue;
         Waiter? found = null;
         for (var kind = ServerKind.Shared; kind <= ServerKind.Listening; kind++)
         {
             if (
                 First(kind) is { } first
-                && first.Sequence > after
+                && first.Sequence > afterSequence
                 && (found is null || first.Sequence < found.Sequence)
             )
                 found = first;
@@ -96,7 +98,7 @@ internal sealed class WaitQueue
         client.Sequence = _nextSequence++;
         var queue = GetQueue(client);
         queue.AddLast(client);
-        OnAdded(client, queue, isFirst: false);
+        OnAdded(client, queue, atFront: false);
     }
 
     /// <summary>Adds a client in front of all others.</summary>
@@ -111,7 +113,7 @@ internal sealed class WaitQueue
     {
         var queue = GetQueue(client);
         queue.AddFirst(client);
-        OnAdded(client, queue, isFirst: true);
+        OnAdded(client, queue, atFront: true);
     }
 
     /// <summary>Removes a client. False if it was not waiting.</summary>
@@ -127,7 +129,7 @@ internal sealed class WaitQueue
         }
 
         _headSequences[client.ReactorIndex] = queue.First?.Sequence ?? long.MaxValue;
-        Count--;
+        SharedCount--;
         OverloadOrder?.Remove(client);
         return true;
     }
@@ -147,7 +149,7 @@ internal sealed class WaitQueue
     /// </summary>
     internal Waiter? ChooseFor(int reactorIndex, int maxOvertake)
     {
-        if (Count == 0)
+        if (SharedCount == 0)
             return null;
         var oldestIndex = FindOldestQueueIndex();
         return _queuesByReactor[
@@ -155,7 +157,7 @@ internal sealed class WaitQueue
         ].First;
     }
 
-    private void OnAdded(Waiter client, IntrusiveList<Waiter> queue, bool isFirst)
+    private void OnAdded(Waiter client, IntrusiveList<Waiter> queue, bool atFront)
     {
         if (client.Kind != ServerKind.Shared)
         {
@@ -164,16 +166,16 @@ internal sealed class WaitQueue
         }
 
         _headSequences[client.ReactorIndex] = queue.First!.Sequence;
-        Count++;
-        OverloadOrder?.Add(client, isFirst);
+        SharedCount++;
+        OverloadOrder?.Add(client, atFront);
     }
 
     private IntrusiveList<Waiter> GetQueue(Waiter client) =>
         client.Kind switch
         {
             ServerKind.Shared => _queuesByReactor[client.ReactorIndex],
-            ServerKind.Dedicated => _dedicated,
-            _ => _listening,
+            ServerKind.Dedicated => _dedicatedWaiters,
+            _ => _listeningWaiters,
         };
 
     private int FindOldestQueueIndex()

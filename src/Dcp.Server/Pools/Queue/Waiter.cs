@@ -12,8 +12,8 @@ internal sealed class Waiter(Signal signal) : IntrusiveNode<Waiter>
     /// <summary>Maximum number of servers that are replaced without a pause, if they are lost on their way.</summary>
     private const int MaxLostServers = 5;
 
-    private long _lostWaitSince;
-    private int _lostCount;
+    private long _lostServerWaitSince;
+    private int _lostServerCount;
 
     /// <summary>Set together with <see cref="Server"/> or <see cref="Failure"/>.</summary>
     internal Signal Signal => signal;
@@ -91,28 +91,31 @@ internal sealed class Waiter(Signal signal) : IntrusiveNode<Waiter>
     internal bool MayHaveShortTimeout { get; set; } = true;
 
     /// <summary>The timer for the last part of a time limit, which the heartbeat would miss.</summary>
-    internal ReactorTimer? Timer { get; set; }
+    internal ReactorTimer? TimeoutTimer { get; set; }
 
     /// <summary>A cancel request came while the client waited.</summary>
     internal bool IsCancelRequested { get; set; }
 
     /// <summary>The client has waited longer than queue_timeout.</summary>
-    internal bool IsOverdue { get; set; }
+    internal bool HasQueueTimedOut { get; set; }
 
     /// <summary>
     /// Counts a server that was lost during its handoff. True once this wait has reached the maximum.
     /// </summary>
     internal bool RecordLostServer()
     {
-        (_lostWaitSince, _lostCount) = (WaitingSince, _lostWaitSince == WaitingSince ? _lostCount + 1 : 1);
-        return _lostCount >= MaxLostServers;
+        (_lostServerWaitSince, _lostServerCount) = (
+            WaitingSince,
+            _lostServerWaitSince == WaitingSince ? _lostServerCount + 1 : 1
+        );
+        return _lostServerCount >= MaxLostServers;
     }
 
     /// <summary>Begins a wait, and clears the results of earlier ones.</summary>
-    internal void Begin(long now)
+    internal void BeginWait(long now)
     {
         WaitingSince = now;
         Failure = null;
-        IsAbandoned = IsCancelRequested = IsOverdue = false;
+        IsAbandoned = IsCancelRequested = HasQueueTimedOut = false;
     }
 }

@@ -3,13 +3,13 @@ using System.Numerics;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Detects that a pool's servers work for clients that time out because of the queue. Only then can another order of
-/// the queue gain anything. Times are in ticks of the clock. Under the pool's lock.
+/// Detects that a pool's servers work for clients that time out because of the queue. Only then does reordering the
+/// queue help. Times are in ticks of the clock. Under the pool's lock.
 /// </summary>
 /// <remarks>
 /// A transaction is wasted if its client gave up after spending most of its time in the queue, and if it could have
-/// finished without that wait. A transaction that has already run longer than nearly all successful ones, as behind a
-/// lock, could not. Serving such clients sooner would only let each hold a server for its whole timeout.
+/// finished without that wait. One that has run longer than nearly all successful ones, such as one blocked by a lock,
+/// is stuck instead. Serving stuck clients sooner would only let each hold a server for its whole timeout.
 /// </remarks>
 internal sealed class WastedWorkDetector(PoolTime time)
 {
@@ -22,7 +22,7 @@ internal sealed class WastedWorkDetector(PoolTime time)
     private readonly long _minWindow = time.ToTicks(TimeSpan.FromMilliseconds(250));
 
     /// <summary>For each wasted transaction of the window, the time after which its client gave up.</summary>
-    private readonly List<long> _timeouts = [];
+    private readonly List<long> _wastedTimeouts = [];
 
     /// <summary>
     /// The number of successful transactions by the binary logarithm of their duration. Each window halves it.
@@ -42,10 +42,10 @@ internal sealed class WastedWorkDetector(PoolTime time)
     {
         get
         {
-            var (all, longer) = (_durationHistogram.Sum(), 0f);
-            for (var i = _durationHistogram.Length - 1; i >= 0 && all >= 1; i--)
+            var (totalCount, longerCount) = (_durationHistogram.Sum(), 0f);
+            for (var i = _durationHistogram.Length - 1; i >= 0 && totalCount >= 1; i--)
             {
-                if ((longer += _durationHistogram[i]) * UsualOneIn >= all)
+                if ((longerCount += _durationHistogram[i]) * UsualOneIn >= totalCount)
                     return 2L << i;
             }
 
@@ -57,14 +57,14 @@ internal sealed class WastedWorkDetector(PoolTime time)
     internal void AddSuccess(long duration) => _durationHistogram[BitOperations.Log2((ulong)duration)]++;
 
     /// <summary>Counts a transaction that its client has given up.</summary>
-    /// <param name="waited">The time in the queue.</param>
+    /// <param name="waitTime">The time in the queue.</param>
     /// <param name="duration">The time on the server.</param>
-    internal void AddAbandoned(long waited, long duration)
+    internal void AddAbandoned(long waitTime, long duration)
     {
         if (duration > MaxUsualDuration)
             _stuckCount++;
-        else if (waited > duration)
-            _timeouts.Add(waited + duration);
+        else if (waitTime > duration)
+            _wastedTimeouts.Add(waitTime + duration);
     }
 
     /// <summary>
@@ -79,15 +79,16 @@ internal sealed class WastedWorkDetector(PoolTime time)
         if (now - _windowStart < _minWindow)
             return null;
         var isOverload =
-            _timeouts.Count > Math.Max(serverCount, _stuckCount) && _timeouts.Count * WastedOneIn >= _endedCount;
+            _wastedTimeouts.Count > Math.Max(serverCount, _stuckCount)
+            && _wastedTimeouts.Count * WastedOneIn >= _endedCount;
         return isOverload || _endedCount > serverCount * WastedOneIn ? EndWindow(isOverload) : null;
     }
 
     private long? EndWindow(bool isOverload)
     {
-        _timeouts.Sort();
-        long? median = isOverload ? _timeouts[_timeouts.Count / 2] : null;
-        _timeouts.Clear();
+        _wastedTimeouts.Sort();
+        long? median = isOverload ? _wastedTimeouts[_wastedTimeouts.Count / 2] : null;
+        _wastedTimeouts.Clear();
         _endedCount = _stuckCount = 0;
         foreach (ref var count in _durationHistogram.AsSpan())
             count /= 2;

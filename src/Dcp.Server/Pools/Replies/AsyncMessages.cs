@@ -41,7 +41,7 @@ internal static class AsyncMessages
         catch (Exception exception)
         {
             // An error in dcp closes this server, and does not affect the caller.
-            server.Pool.Set.Log.InternalError(exception, server.LogName);
+            server.Pool.PoolSet.Log.InternalError(exception, server.LogName);
             server.Connection!.MarkBroken();
             return CloseReason.InternalError;
         }

@@ -3,9 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// The position of the last request of each kind in a <see cref="ReplyQueue"/>. A position need not be removed when its
-/// request is answered, because it is then before the oldest unanswered one. So no check of the queue has to walk
-/// through it.
+/// The position of the last request of each kind in a <see cref="ReplyQueue"/>. Positions are never cleared: one below
+/// the oldest unanswered position counts as answered. So no check has to scan the queue.
 /// </summary>
 internal struct PendingPositions()
 {
@@ -16,14 +15,16 @@ internal struct PendingPositions()
     private long _lastBatchMessage = None;
     private long _lastExecute = None;
     private long _lastCopyEnd = None;
-    private long _lastUnnamed = None;
+    private long _lastUnnamedRequest = None;
 
     internal long LastSync { get; private set; } = None;
 
     /// <summary>The last request that adds or removes a named statement.</summary>
     internal long LastStatementChange { get; private set; } = None;
 
-    /// <summary>The last such request before a Sync. It succeeds or fails independently of later requests.</summary>
+    /// <summary>
+    /// The last statement change before a Sync. It succeeds or fails independently of later requests.
+    /// </summary>
     internal long StatementChangeBeforeSync { get; private set; } = None;
 
     internal long LastDeallocation { get; private set; } = None;
@@ -36,7 +37,7 @@ internal struct PendingPositions()
     internal long LastInternalDescribe { get; private set; } = None;
 
     /// <summary>The last request about the unnamed statement.</summary>
-    internal readonly long LastUnnamedUse => Math.Max(_lastUnnamed, _lastQuery);
+    internal readonly long LastUnnamedUse => Math.Max(_lastUnnamedRequest, _lastQuery);
 
     /// <summary>The last request or Sync of a batch of the extended protocol.</summary>
     internal readonly long LastBatchMessageOrSync => Math.Max(_lastBatchMessage, LastSync);
@@ -56,26 +57,26 @@ internal struct PendingPositions()
     /// Records a request. Where the kind of request is a constant, the compiler reduces this to a single store.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal void Record(Request request, long position)
+    internal void Record(RequestKind request, long position)
     {
         switch (request)
         {
-            case Request.Query:
+            case RequestKind.Query:
                 _lastQuery = position;
                 break;
-            case Request.FunctionCall:
+            case RequestKind.FunctionCall:
                 _lastFunctionCall = position;
                 break;
-            case Request.Sync:
+            case RequestKind.Sync:
                 LastSync = position;
                 StatementChangeBeforeSync = LastStatementChange;
                 break;
-            case Request.CopyEnd:
+            case RequestKind.CopyEnd:
                 _lastCopyEnd = position;
                 break;
             default:
                 _lastBatchMessage = position;
-                if (request == Request.Execute)
+                if (request == RequestKind.Execute)
                     _lastExecute = position;
                 break;
         }
@@ -94,14 +95,14 @@ internal struct PendingPositions()
         if (request.ChangesStatement)
             LastStatementChange = position;
         if (request.UnnamedOwner is not null)
-            _lastUnnamed = position;
+            _lastUnnamedRequest = position;
         if (request.MayDeallocate)
             LastDeallocation = position;
         if (request.ResponseRewriter is not null)
             LastRewritten = position;
         if (request.IsSynthetic)
             LastSynthetic = position;
-        if (request is { Request: Request.Describe, IsInternal: true })
+        if (request is { Kind: RequestKind.Describe, IsInternal: true })
             LastInternalDescribe = position;
     }
 }

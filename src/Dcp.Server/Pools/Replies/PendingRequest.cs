@@ -4,12 +4,12 @@ using Dcp.Wire;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// A request that a server has not answered yet, with its effects on prepared statements. They are undone if the server
-/// rejects or skips the request.
+/// A request that a server has not answered yet, with its effects on prepared statements. The effects are undone if the
+/// server rejects or skips the request.
 /// </summary>
 internal record struct PendingRequest
 {
-    internal Request Request { readonly get; set; }
+    internal RequestKind Kind { readonly get; set; }
 
     /// <summary>The request is dcp's own, so the client does not see the reply.</summary>
     internal bool IsInternal { get; init; }
@@ -48,8 +48,8 @@ internal record struct PendingRequest
     internal bool MayDeallocate { get; init; }
 
     /// <summary>
-    /// The request is a DEALLOCATE of <see cref="ClientStatement"/>, sent as one of <see cref="Statement"/>. Both are
-    /// gone when it succeeds.
+    /// The request is a DEALLOCATE of <see cref="ClientStatement"/>, rewritten to name <see cref="Statement"/>. Both
+    /// statements are removed when it succeeds.
     /// </summary>
     internal bool IsDeallocation { get; init; }
 
@@ -66,7 +66,7 @@ internal record struct PendingRequest
     /// The request adds or removes a named statement, which may have to be undone until it is answered.
     /// </summary>
     internal readonly bool ChangesStatement =>
-        Request is Request.Parse or Request.Close && (ClientStatement is not null || Statement is not null);
+        Kind is RequestKind.Parse or RequestKind.Close && (ClientStatement is not null || Statement is not null);
 
     /// <summary>
     /// Undoes the effects of a request that failed, or was skipped after an earlier failure. Call this for the last
@@ -74,22 +74,22 @@ internal record struct PendingRequest
     /// </summary>
     internal readonly void Undo(ServerStatements serverStatements)
     {
-        switch (Request)
+        switch (Kind)
         {
-            case Request.Parse when UnnamedOwner is not null:
+            case RequestKind.Parse when UnnamedOwner is not null:
                 serverStatements.InvalidateUnnamed(UnnamedOwner, UnnamedVersion);
                 if (!IsInternal)
                     UnnamedOwner.ClearUnnamed(UnnamedVersion);
                 break;
-            case Request.Parse when !IsDuplicate:
+            case RequestKind.Parse when !IsDuplicate:
                 ClientStatement?.Owner.Remove(ClientStatement);
                 if (Statement is not null && !IsSynthetic)
                     serverStatements.Remove(Statement);
                 break;
-            case Request.Query:
+            case RequestKind.Query:
                 serverStatements.OnUnnamedCloseFailed();
                 break;
-            case Request.Close:
+            case RequestKind.Close:
                 if (UnnamedOwner is not null)
                     serverStatements.OnUnnamedCloseFailed();
                 if (ClientStatement is { IsDeallocated: false })
@@ -105,9 +105,9 @@ internal record struct PendingRequest
     /// </summary>
     internal readonly void Redo(ServerStatements serverStatements)
     {
-        switch (Request)
+        switch (Kind)
         {
-            case Request.Parse when !IsDuplicate:
+            case RequestKind.Parse when !IsDuplicate:
                 if (Statement is not null && !IsSynthetic)
                     serverStatements.Add(Statement);
                 if (ClientStatement is null)
@@ -115,7 +115,7 @@ internal record struct PendingRequest
                 ClientStatement.IsDeallocated = false;
                 ClientStatement.Owner.Add(ClientStatement);
                 break;
-            case Request.Close:
+            case RequestKind.Close:
                 if (Statement is not null)
                     serverStatements.Remove(Statement);
                 ClientStatement?.Owner.Remove(ClientStatement);
@@ -125,5 +125,5 @@ internal record struct PendingRequest
 
     /// <summary>The reply that dcp gives itself.</summary>
     internal readonly BackendCode SyntheticReply =>
-        Request == Request.Parse ? BackendCode.ParseComplete : BackendCode.CloseComplete;
+        Kind == RequestKind.Parse ? BackendCode.ParseComplete : BackendCode.CloseComplete;
 }

@@ -20,39 +20,39 @@ internal sealed partial class ReplyQueue
         {
             case BackendCode.ParseComplete:
                 if (
-                    FirstRequest == Request.Parse
+                    OldestKind == RequestKind.Parse
                     && Oldest is { IsDuplicate: true, ClientStatement: { } clientStatement }
                 )
                     OnDuplicateAccepted(clientStatement);
-                return TryDequeue(Request.Parse);
+                return TryDequeue(RequestKind.Parse);
             case BackendCode.BindComplete:
-                return TryDequeue(Request.Bind);
+                return TryDequeue(RequestKind.Bind);
             case BackendCode.CloseComplete:
                 if (IsResynchronizing)
-                    (NeedsResync, _syncsInCopy) = (false, 0);
-                return TryDequeue(Request.Close);
+                    (NeedsResync, _syncsInCopyCount) = (false, 0);
+                return TryDequeue(RequestKind.Close);
             case BackendCode.NoData:
-                return TryDequeue(Request.Describe);
+                return TryDequeue(RequestKind.Describe);
             case BackendCode.RowDescription:
-                return FirstRequest == Request.Query || TryDequeue(Request.Describe);
+                return OldestKind == RequestKind.Query || TryDequeue(RequestKind.Describe);
             case BackendCode.PortalSuspended:
-                return TryDequeue(Request.Execute);
+                return TryDequeue(RequestKind.Execute);
             case BackendCode.CommandComplete or BackendCode.EmptyQueryResponse:
                 if (!NeedsResync && !_isInCopyIn)
-                    _syncsInCopy = 0;
-                _awaitsOnlyReady = true;
-                return FirstRequest == Request.Query || TryDequeue(Request.Execute);
+                    _syncsInCopyCount = 0;
+                _awaitsOnlyReadyForQuery = true;
+                return OldestKind == RequestKind.Query || TryDequeue(RequestKind.Execute);
             case BackendCode.ParameterDescription:
                 WasReplyInternal = Oldest.IsInternal;
-                return FirstRequest == Request.Describe;
+                return OldestKind == RequestKind.Describe;
             case BackendCode.DataRow or BackendCode.CopyOutResponse or BackendCode.CopyData or BackendCode.CopyDone:
                 WasReplyInternal = Oldest.IsInternal;
-                return FirstRequest is Request.Query or Request.Execute;
+                return OldestKind is RequestKind.Query or RequestKind.Execute;
             case BackendCode.FunctionCallResponse:
-                _awaitsOnlyReady = true;
-                return FirstRequest == Request.FunctionCall;
+                _awaitsOnlyReadyForQuery = true;
+                return OldestKind == RequestKind.FunctionCall;
             case BackendCode.CopyInResponse or BackendCode.CopyBothResponse:
-                if (FirstRequest is not (Request.Query or Request.Execute))
+                if (OldestKind is not (RequestKind.Query or RequestKind.Execute))
                     return false;
                 BeginCopyIn();
                 return true;
@@ -61,7 +61,7 @@ internal sealed partial class ReplyQueue
                 return true;
             case BackendCode.NoticeResponse:
                 // The client has had the notices of its own Parse already.
-                WasReplyInternal = Oldest is { Request: Request.Parse, IsInternal: true };
+                WasReplyInternal = Oldest is { Kind: RequestKind.Parse, IsInternal: true };
                 return true;
             case BackendCode.ParameterStatus or BackendCode.NotificationResponse:
                 return true;
@@ -75,20 +75,20 @@ internal sealed partial class ReplyQueue
     {
         SkipRequestsWithoutReply();
         WasReplyInternal = false;
-        if (FirstRequest is not (Request.Query or Request.Sync or Request.FunctionCall))
+        if (OldestKind is not (RequestKind.Query or RequestKind.Sync or RequestKind.FunctionCall))
         {
             // The server has answered a Sync that the COPY was thought to have ignored.
             if (!NeedsResync || (_endPosition > _firstPosition && !IsResynchronizing))
                 return false;
-            NeedsResync = --_syncsInCopy > 0;
+            NeedsResync = --_syncsInCopyCount > 0;
             Status = status;
             (_isSkippingUntilSync, HasUnsyncedBatch) = (false, IsResynchronizing);
             return true;
         }
 
-        // A ReadyForQuery before any other reply belongs to something else. The next client would get the wrong
-        // response.
-        if (FirstRequest != Request.Sync && !_awaitsOnlyReady)
+        // A ReadyForQuery before the request's other replies means the connection is out of step. The next client would
+        // get the wrong response.
+        if (OldestKind != RequestKind.Sync && !_awaitsOnlyReadyForQuery)
             return false;
         WasReplyInternal = Oldest.IsInternal;
         // A query ends a batch, as Sync does.
@@ -121,17 +121,17 @@ internal sealed partial class ReplyQueue
         for (; position < _endPosition && _isInCopyIn; position++)
         {
             ref var request = ref ScanAt(position);
-            if (request.Request == Request.CopyEnd)
+            if (request.Kind == RequestKind.CopyEnd)
                 _isInCopyIn = false;
-            if (request.Request != Request.Sync)
+            if (request.Kind != RequestKind.Sync)
                 continue;
-            request.Request = Request.IgnoredSync;
-            _syncsInCopy++;
+            request.Kind = RequestKind.IgnoredSync;
+            _syncsInCopyCount++;
             _ignoredSyncCount++;
         }
 
         _positions.ClearSyncBefore(position);
-        while (ScanAt(_endPosition - 1).Request == Request.IgnoredSync)
+        while (ScanAt(_endPosition - 1).Kind == RequestKind.IgnoredSync)
         {
             ScanAt(--_endPosition) = default;
             _ignoredSyncCount--;
@@ -140,19 +140,19 @@ internal sealed partial class ReplyQueue
 
     private void OnError()
     {
-        var first = FirstRequest;
-        if (first is Request.Query or Request.FunctionCall or Request.None)
+        var oldestKind = OldestKind;
+        if (oldestKind is RequestKind.Query or RequestKind.FunctionCall or RequestKind.None)
         {
             _isInCopyIn = false;
-            _awaitsOnlyReady = first != Request.None;
+            _awaitsOnlyReadyForQuery = oldestKind != RequestKind.None;
             return;
         }
 
-        if (_syncsInCopy > 0)
+        if (_syncsInCopyCount > 0)
             NeedsResync = true;
         _isInCopyIn = false;
         var syncPosition = _firstPosition;
-        while (syncPosition < _endPosition && ScanAt(syncPosition).Request is not Request.Sync)
+        while (syncPosition < _endPosition && ScanAt(syncPosition).Kind is not RequestKind.Sync)
             syncPosition++;
         for (var position = syncPosition - 1; position >= _firstPosition; position--)
             ScanAt(position).Undo(Statements);
@@ -163,22 +163,22 @@ internal sealed partial class ReplyQueue
     }
 
     /// <summary>
-    /// Removes requests without a reply of their own, which have the highest values of <see cref="Request"/>.
+    /// Removes requests without a reply of their own, which have the highest values of <see cref="RequestKind"/>.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void SkipRequestsWithoutReply()
     {
-        while (FirstRequest >= Request.CopyEnd)
+        while (OldestKind >= RequestKind.CopyEnd)
         {
-            if (FirstRequest == Request.IgnoredSync)
+            if (OldestKind == RequestKind.IgnoredSync)
                 _ignoredSyncCount--;
             Dequeue();
         }
     }
 
-    private bool TryDequeue(Request expected)
+    private bool TryDequeue(RequestKind expected)
     {
-        if (FirstRequest != expected)
+        if (OldestKind != expected)
             return false;
         WasReplyInternal = Oldest.IsInternal;
         Dequeue();
@@ -188,7 +188,7 @@ internal sealed partial class ReplyQueue
     private void Dequeue()
     {
         Oldest = default;
-        _awaitsOnlyReady = false;
+        _awaitsOnlyReadyForQuery = false;
         _firstPosition++;
     }
 }

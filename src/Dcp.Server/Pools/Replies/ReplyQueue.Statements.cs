@@ -11,8 +11,8 @@ namespace Dcp.Server.Pools;
 internal sealed partial class ReplyQueue
 {
     /// <summary>
-    /// Maximum number of requests that are compared in search of one about a statement. If there are more, the result
-    /// is that there may be one, and the client waits until some are answered.
+    /// Maximum number of requests scanned for a change to a statement. With more pending, a change is assumed, and the
+    /// client waits until some are answered.
     /// </summary>
     internal const int MaxScanLength = 256;
 
@@ -48,7 +48,7 @@ internal sealed partial class ReplyQueue
     internal bool HasSyntheticReply => _positions.LastSynthetic >= _firstPosition;
 
     /// <summary>Translates the response to the oldest unanswered request; null if it needs no change.</summary>
-    internal ResponseRewriter? FirstRewriter => Oldest.ResponseRewriter;
+    internal ResponseRewriter? OldestRewriter => Oldest.ResponseRewriter;
 
     /// <summary>Requests from before the current batch are unanswered.</summary>
     internal bool HasEarlierBatch => _positions.LastBatchEnd >= _firstPosition;
@@ -91,8 +91,8 @@ internal sealed partial class ReplyQueue
         if (code == BackendCode.ParameterDescription)
         {
             _parameterShape = ResultShape.FromParameters(body);
-            if (Oldest.ServerStatement is { } described && !body.SequenceEqual(described.ParameterTypes))
-                described.ParameterTypes = body.ToArray();
+            if (Oldest.ServerStatement is { } serverCopy && !body.SequenceEqual(serverCopy.ParameterTypes))
+                serverCopy.ParameterTypes = body.ToArray();
             return;
         }
 
@@ -144,7 +144,7 @@ internal sealed partial class ReplyQueue
     /// </summary>
     private void OnDuplicateAccepted(ClientStatement clientStatement)
     {
-        Statements.Add(Statement.Duplicate);
+        Statements.Add(Statement.DuplicatePlaceholder);
         clientStatement.Owner.Add(clientStatement);
     }
 

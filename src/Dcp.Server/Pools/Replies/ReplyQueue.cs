@@ -6,7 +6,7 @@ using Dcp.Wire;
 namespace Dcp.Server.Pools;
 
 /// <summary>The kinds of requests that a server owes a reply for.</summary>
-internal enum Request : byte
+internal enum RequestKind : byte
 {
     None = 0,
     Query = (byte)'Q',
@@ -35,25 +35,25 @@ internal enum Request : byte
 /// </summary>
 internal sealed partial class ReplyQueue
 {
-    /// <summary>Unused positions are empty, so their request is <see cref="Request.None"/>.</summary>
+    /// <summary>Unused positions are empty, so their request is <see cref="RequestKind.None"/>.</summary>
     private PendingRequest[] _ring = new PendingRequest[8];
 
     /// <summary>
     /// The number of the oldest position. Positions are numbered for the whole life of the connection, and stored in
-    /// the ring modulo its length. <see cref="PendingPositions"/> has the last position of each kind of request: if it
-    /// is not before this one, the request is unanswered.
+    /// the ring modulo its length. <see cref="PendingPositions"/> has the last position of each kind of request. A
+    /// request at or after this position is unanswered.
     /// </summary>
     private long _firstPosition;
     private long _endPosition;
     private bool _isSkippingUntilSync;
     private bool _isInCopyIn;
-    private int _syncsInCopy;
+    private int _syncsInCopyCount;
 
-    /// <summary>The number of positions with an <see cref="Request.IgnoredSync"/>.</summary>
+    /// <summary>The number of positions with an <see cref="RequestKind.IgnoredSync"/>.</summary>
     private int _ignoredSyncCount;
 
     /// <summary>The oldest request is a query or a function call for which only ReadyForQuery is missing.</summary>
-    private bool _awaitsOnlyReady;
+    private bool _awaitsOnlyReadyForQuery;
 
     /// <summary>The transaction status of the last ReadyForQuery.</summary>
     internal TransactionStatus Status { get; private set; } = TransactionStatus.Idle;
@@ -94,17 +94,17 @@ internal sealed partial class ReplyQueue
     internal bool WasReplyInternal { get; private set; }
 
     /// <summary>The oldest unanswered request.</summary>
-    internal Request FirstRequest
+    internal RequestKind OldestKind
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
-        get => Oldest.Request;
+        get => Oldest.Kind;
     }
 
     /// <summary>The oldest unanswered request, with its effects.</summary>
-    internal PendingRequest FirstPending => Oldest;
+    internal PendingRequest OldestRequest => Oldest;
 
     /// <summary>
-    /// The number of requests read in the middle of the queue. Code that does so for each message takes quadratic time
+    /// The number of requests read in the middle of the queue. Scanning the queue for each message takes quadratic time
     /// in a long pipeline, and delays the reactor's other clients.
     /// </summary>
     internal long ScanCount { get; private set; }
@@ -122,19 +122,19 @@ internal sealed partial class ReplyQueue
     internal bool IsCompleted(long position) => position < _firstPosition;
 
     /// <summary>Records that a request has been sent.</summary>
-    internal void OnSent(Request request)
+    internal void OnSent(RequestKind request)
     {
-        if (TrackRequest(request, invalidatesUnnamed: request == Request.Parse))
-            Enqueue().Request = request;
+        if (TrackRequest(request, invalidatesUnnamed: request == RequestKind.Parse))
+            Enqueue().Kind = request;
     }
 
-    /// <inheritdoc cref="OnSent(Request)"/>
+    /// <inheritdoc cref="OnSent(RequestKind)"/>
     internal void OnSent(in PendingRequest request)
     {
         if (
             !TrackRequest(
-                request.Request,
-                request is { Request: Request.Parse, ChangesStatement: false, IsInternal: false, UnnamedOwner: null }
+                request.Kind,
+                request is { Kind: RequestKind.Parse, ChangesStatement: false, IsInternal: false, UnnamedOwner: null }
             )
         )
             return;
@@ -143,38 +143,38 @@ internal sealed partial class ReplyQueue
     }
 
     /// <summary>Marks the position of a request. False if the server will not answer it.</summary>
-    private bool TrackRequest(Request request, bool invalidatesUnnamed)
+    private bool TrackRequest(RequestKind request, bool invalidatesUnnamed)
     {
         switch (request)
         {
-            case Request.Sync:
+            case RequestKind.Sync:
                 if (_isInCopyIn)
                 {
                     // During COPY FROM STDIN, a server ignores Sync.
-                    _syncsInCopy++;
+                    _syncsInCopyCount++;
                     return false;
                 }
 
                 _isSkippingUntilSync = false;
-                _positions.Record(Request.Sync, _endPosition);
+                _positions.Record(RequestKind.Sync, _endPosition);
                 return true;
-            case Request.Query:
+            case RequestKind.Query:
                 if (_isSkippingUntilSync)
                     return false;
                 Statements.ClearUnnamed();
-                _positions.Record(Request.Query, _endPosition);
+                _positions.Record(RequestKind.Query, _endPosition);
                 return true;
-            case Request.FunctionCall:
+            case RequestKind.FunctionCall:
                 if (_isSkippingUntilSync)
                     return false;
-                _positions.Record(Request.FunctionCall, _endPosition);
+                _positions.Record(RequestKind.FunctionCall, _endPosition);
                 return true;
-            case Request.CopyEnd:
+            case RequestKind.CopyEnd:
                 var wasInCopyIn = _isInCopyIn;
                 _isInCopyIn = false;
                 if (wasInCopyIn || _endPosition == _firstPosition)
                     return false;
-                _positions.Record(Request.CopyEnd, _endPosition);
+                _positions.Record(RequestKind.CopyEnd, _endPosition);
                 return true;
             default:
                 HasUnsyncedBatch = true;
@@ -192,14 +192,14 @@ internal sealed partial class ReplyQueue
     internal void CompleteQuery(TransactionStatus status)
     {
         Debug.Assert(
-            FirstRequest == Request.Query && _endPosition == _firstPosition + 1,
+            OldestKind == RequestKind.Query && _endPosition == _firstPosition + 1,
             "only one query may be unanswered"
         );
         // A simple query sets no other field, so only the kind is cleared.
-        Oldest.Request = Request.None;
+        Oldest.Kind = RequestKind.None;
         _firstPosition++;
-        WasReplyInternal = _awaitsOnlyReady = false;
-        _syncsInCopy = 0;
+        WasReplyInternal = _awaitsOnlyReadyForQuery = false;
+        _syncsInCopyCount = 0;
         Status = status;
     }
 
@@ -209,8 +209,8 @@ internal sealed partial class ReplyQueue
         while (_firstPosition < _endPosition)
             SlotAt(_firstPosition++) = default;
 
-        WasReplyInternal = _awaitsOnlyReady = HasUnsyncedBatch = false;
-        _syncsInCopy = 0;
+        WasReplyInternal = _awaitsOnlyReadyForQuery = HasUnsyncedBatch = false;
+        _syncsInCopyCount = 0;
         Status = status;
     }
 
@@ -222,18 +222,18 @@ internal sealed partial class ReplyQueue
     {
         Debug.Assert(NeedsResync && !IsBusy, "only a doubt about the end of a COPY may be left");
         IsResynchronizing = true;
-        OnSent(new PendingRequest { Request = Request.Close, IsInternal = true });
-        OnSent(new PendingRequest { Request = Request.Sync, IsInternal = true });
+        OnSent(new PendingRequest { Kind = RequestKind.Close, IsInternal = true });
+        OnSent(new PendingRequest { Kind = RequestKind.Sync, IsInternal = true });
     }
 
     internal void Reset()
     {
         Array.Clear(_ring);
         _firstPosition = _endPosition;
-        _syncsInCopy = _ignoredSyncCount = 0;
+        _syncsInCopyCount = _ignoredSyncCount = 0;
         _isSkippingUntilSync =
             _isInCopyIn =
-            _awaitsOnlyReady =
+            _awaitsOnlyReadyForQuery =
             HasUnsyncedBatch =
             NeedsResync =
             IsResynchronizing =
@@ -255,10 +255,10 @@ internal sealed partial class ReplyQueue
     {
         if (_endPosition - _firstPosition == _ring.Length)
         {
-            var larger = new PendingRequest[_ring.Length * 2];
+            var largerRing = new PendingRequest[_ring.Length * 2];
             for (var position = _firstPosition; position < _endPosition; position++)
-                larger[(int)position & (larger.Length - 1)] = SlotAt(position);
-            _ring = larger;
+                largerRing[(int)position & (largerRing.Length - 1)] = SlotAt(position);
+            _ring = largerRing;
         }
 
         return ref SlotAt(_endPosition++);

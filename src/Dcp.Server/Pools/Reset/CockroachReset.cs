@@ -13,7 +13,7 @@ internal static class CockroachReset
     /// Sent one by one, because CockroachDB runs several statements in one query as a transaction, and not all of these
     /// may be in one.
     /// </summary>
-    private static readonly string[] s_statements = ["RESET ROLE", "RESET ALL", "CLOSE ALL", "DEALLOCATE ALL"];
+    private static readonly string[] s_resetStatements = ["RESET ROLE", "RESET ALL", "CLOSE ALL", "DEALLOCATE ALL"];
 
     /// <summary>Resets the server. Returns an error if that has failed; otherwise null.</summary>
     internal static async Task<ErrorFields?> RunAsync(ServerConnection server)
@@ -26,7 +26,7 @@ internal static class CockroachReset
         // A version that does not know the setting has nothing to reset.
         if (error?.SqlState == SqlState.UndefinedObject)
             error = null;
-        foreach (var statement in s_statements)
+        foreach (var statement in s_resetStatements)
             error ??= await ServerQuery.RunAsync(server, statement);
         // The schema is looked up in the session's current database, which is the right one again by now.
         error ??= await CheckTemporaryTablesAsync(server);

@@ -30,7 +30,7 @@ internal static class ServerReset
     /// that were prepared by SQL could only be removed after a response, so the last statement deliberately fails if
     /// any exist.
     /// </summary>
-    internal static readonly string[] CrossUserStatements =
+    internal static readonly string[] CrossUserResetStatements =
     [
         "RESET SESSION AUTHORIZATION",
         "RESET ROLE",
@@ -42,8 +42,8 @@ internal static class ServerReset
     ];
 
     /// <summary>Resets the server. Returns an error if it can no longer be used; otherwise null.</summary>
-    /// <param name="keepSequences">The last client is still connected, and may ask for the sequence value that it has
-    /// just taken. <see cref="ResidualState.SequenceOwnerId"/> keeps the value from other clients.</param>
+    /// <param name="keepSequences">The last client is still connected, and may still call currval or lastval. <see
+    /// cref="ResidualState.SequenceOwnerId"/> keeps the value from other clients.</param>
     internal static async Task<ErrorFields?> RunAsync(ServerConnection server, bool keepSequences = false)
     {
         var error = server.Dialect.CanPipelineReset
@@ -90,7 +90,7 @@ internal static class ServerReset
     /// <param name="shouldRefreshSchema">The catalog is due to be read.</param>
     internal static async Task ReturnAsync(
         ServerConnection server,
-        string query,
+        string resetQuery,
         bool needsReset = true,
         bool shouldRefreshSchema = false
     )
@@ -98,7 +98,7 @@ internal static class ServerReset
         var pool = server.Pool;
 
         // In session pooling, an empty query leaves the state to the next client, as in PgBouncer.
-        if (query.Length == 0 && pool.Settings.PoolMode == PoolMode.Session)
+        if (resetQuery.Length == 0 && pool.Settings.PoolMode == PoolMode.Session)
         {
             pool.Return(server);
             return;
@@ -106,7 +106,7 @@ internal static class ServerReset
 
         pool.MarkTesting(server);
         var error =
-            query.Length > 0 ? await RunResetQueryAsync(server, query, needsReset)
+            resetQuery.Length > 0 ? await RunResetQueryAsync(server, resetQuery, needsReset)
             : needsReset ? await RunAsync(server)
             : null;
         if (error is not null)
@@ -117,7 +117,9 @@ internal static class ServerReset
             pool.Return(server);
     }
 
-    /// <summary>Returns these settings to their values after the login. The next client gets its own again.</summary>
+    /// <summary>
+    /// Returns these settings to their values after the login. The next client's settings are applied again later.
+    /// </summary>
     internal static async Task<ErrorFields?> ResetSettingsAsync(ServerConnection server, string[] names)
     {
         var desired = server.Overrides;
@@ -141,7 +143,7 @@ internal static class ServerReset
     /// <summary>
     /// A new seed for random(), so that the next client's numbers do not follow from another's setseed().
     /// </summary>
-    internal static string NewSeed() => $"{RandomNumberGenerator.GetInt32(1_000_000) / 1_000_000.0:F6}";
+    internal static string GenerateSeed() => $"{RandomNumberGenerator.GetInt32(1_000_000) / 1_000_000.0:F6}";
 
     /// <summary>Applies the settings of connect_query again after a reset.</summary>
     private static async Task<ErrorFields?> RestoreLoginSettingsAsync(ServerConnection server)
@@ -153,10 +155,14 @@ internal static class ServerReset
         return null;
     }
 
-    private static async Task<ErrorFields?> RunResetQueryAsync(ServerConnection server, string query, bool needsReset)
+    private static async Task<ErrorFields?> RunResetQueryAsync(
+        ServerConnection server,
+        string resetQuery,
+        bool needsReset
+    )
     {
         var analysis = SqlAnalysis.Analyze(
-            Encoding.UTF8.GetBytes(query),
+            Encoding.UTF8.GetBytes(resetQuery),
             server.Reported.Rules,
             server.Pool.Database.Schema.Effects
         );
@@ -165,7 +171,7 @@ internal static class ServerReset
         if (discardsAll && !server.Dialect.HasFastDiscardAll)
             return await RunAsync(server);
 
-        if (await ServerQuery.RunAsync(server, query) is { } error)
+        if (await ServerQuery.RunAsync(server, resetQuery) is { } error)
             return error;
 
         if (discardsAll)
@@ -174,7 +180,7 @@ internal static class ServerReset
             return await RestoreLoginSettingsAsync(server);
         }
 
-        // dcp's record of the server is only still right if the query cannot have changed anything in it.
+        // The tracked state of the server stays valid only if the query cannot have changed any of it.
         var harmlessEffects = StateEffects.ReleasesState | StateEffects.Transient;
         if (server is { Overrides.Count: 0, SqlPrepared.Count: 0, Channels.IsEmpty: true })
             harmlessEffects |= StateEffects.Resets | StateEffects.Deallocates | StateEffects.Unlistens;
@@ -187,7 +193,8 @@ internal static class ServerReset
     private static async Task<ErrorFields?> RunOnPostgresAsync(ServerConnection server, bool keepSequences)
     {
         var discardSequencesSql = keepSequences ? "" : "DISCARD SEQUENCES;";
-        var sql = $"{ResetSessionSql}{discardSequencesSql}SELECT pg_catalog.setseed({NewSeed()});{ListPreparedSql}";
+        var sql =
+            $"{ResetSessionSql}{discardSequencesSql}SELECT pg_catalog.setseed({GenerateSeed()});{ListPreparedSql}";
         var result = await ServerQuery.QueryAsync(server, sql);
         if (!keepSequences)
             server.Residue.OnSequencesDiscarded();

@@ -8,7 +8,7 @@ namespace Dcp.Server.Pools;
 
 /// <summary>
 /// Asks a server that counts as clean for its whole session state, once in each server_audit_delay. State that dcp did
-/// not know of is reset and reported, so that a gap in its rules does not stay silent. On the server's reactor.
+/// not know of is reset and reported, so that a gap in state tracking is noticed. On the server's reactor.
 /// </summary>
 internal static class SessionAudit
 {
@@ -31,13 +31,13 @@ internal static class SessionAudit
         && (server.Pool.NextAuditAt == 0 || !server.Pool.HasWaiters);
 
     /// <summary>
-    /// Audits a server that is in sync and the caller's. Returns an error if it can no longer be used.
+    /// Audits an in-sync server that the caller owns. Returns an error if it can no longer be used.
     /// </summary>
     internal static async Task<ErrorFields?> RunAsync(ServerConnection server)
     {
         var pool = server.Pool;
-        pool.NextAuditAt = GetNextAuditAt(server.Reactor, pool.Settings, pool.Set.Count);
-        var (findings, values) = await FindUntrackedStateAsync(server);
+        pool.NextAuditAt = GetNextAuditAt(server.Reactor, pool.Settings, pool.PoolSet.Count);
+        var (findings, settingValues) = await FindUntrackedStateAsync(server);
         var poolName = $"{pool.Database.Name}/{pool.User.Name}";
         if (findings.Count > 0 && server.IsUsable)
         {
@@ -50,25 +50,25 @@ internal static class SessionAudit
             findings.ExceptWith(baseline);
 
             // After RESET and SET LOCAL in one transaction, PostgreSQL lists a default as the session's own.
-            var afterReset = await ProbeAsync(server, StateEffects.None, [.. values.Keys]);
+            var afterReset = await ProbeAsync(server, StateEffects.None, [.. settingValues.Keys]);
             findings.ExceptWith(
                 from setting in afterReset.Settings
-                where values.GetValueOrDefault(setting.Key) == setting.Value
+                where settingValues.GetValueOrDefault(setting.Key) == setting.Value
                 select $"setting {setting.Key}"
             );
         }
 
         if (findings.Count == 0)
         {
-            pool.Set.Log.Problems.Resolve(ProblemKind.Audit, poolName);
+            pool.PoolSet.Log.Problems.Resolve(ProblemKind.Audit, poolName);
         }
         else
         {
-            var text =
+            var message =
                 $"{poolName}: the audit found state that dcp had not tracked, and reset it: {string.Join(", ", findings)}. "
                 + "Check harmless_functions and any functions recently changed outside dcp.";
-            pool.Set.Log.Problems.Add(ProblemKind.Audit, poolName, text);
-            pool.Set.Log.Warn(text);
+            pool.PoolSet.Log.Problems.Add(ProblemKind.Audit, poolName, message);
+            pool.PoolSet.Log.Warn(message);
         }
 
         return server.IsUsable ? null : server.ConnectionLostError;
@@ -77,10 +77,10 @@ internal static class SessionAudit
     private static async Task<StateProbeResult> ProbeAsync(
         ServerConnection server,
         StateEffects effects,
-        IReadOnlyList<string> names
+        IReadOnlyList<string> settingNames
     )
     {
-        var result = await ServerQuery.QueryAsync(server, StateProbeSql.Build(effects, names, server.Dialect));
+        var result = await ServerQuery.QueryAsync(server, StateProbeSql.Build(effects, settingNames, server.Dialect));
         return new StateProbeResult(result.Error is null ? result.Rows : []);
     }
 
@@ -94,12 +94,12 @@ internal static class SessionAudit
     {
         var database = server.Pool.Database;
         var result = await ProbeAsync(server, StateEffects.AllSessionState, database.Schema.CustomSettings.All);
-        List<string> untracked =
+        List<string> untrackedNames =
         [
             .. result.Settings.Keys.Except(result.PrivilegedAtDefault).Where(name => server.Overrides[name] is null),
         ];
         foreach (
-            var name in untracked.Where(name =>
+            var name in untrackedNames.Where(name =>
                 SettingNames.IsUnlisted(name) && !server.Defaults.IsDefault(name, result.Settings[name])
             )
         )
@@ -107,9 +107,9 @@ internal static class SessionAudit
 
         SortedSet<string> findings =
         [
-            .. from name in untracked
+            .. from name in untrackedNames
             where !SettingNames.IsUnlisted(name) || !server.Defaults.IsDefault(name, result.Settings[name])
-            where !SettingNames.AreEqual(name, database.Config.Identity.Setting ?? "")
+            where !SettingNames.AreEqual(name, database.Config.Identity.SettingName ?? "")
             select $"setting {name}",
         ];
         if (result.FoundState != StateEffects.None)

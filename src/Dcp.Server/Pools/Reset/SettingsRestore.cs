@@ -24,7 +24,7 @@ internal readonly record struct RestoreStep(
 /// </summary>
 internal static class SettingsRestore
 {
-    internal const string ResetAll = "RESET ALL";
+    internal const string ResetAllSql = "RESET ALL";
 
     /// <summary>The value may be long, so it is not returned.</summary>
     internal const string SetConfigSql = "SELECT pg_catalog.set_config($1,$2,false) IS NULL";
@@ -43,28 +43,28 @@ internal static class SettingsRestore
         new("set", null, 0, [.. Encoding.ASCII.GetBytes(SetConfigSql), 0, 0, 0]);
 
     /// <summary>Lists the statements that turn <paramref name="current"/> into <paramref name="desired"/>.</summary>
-    /// <param name="recheck">Also sets equal values again if they depend on privileges or objects.</param>
+    /// <param name="recheckPrivileges">Also sets equal values again if they depend on privileges or objects.</param>
     /// <param name="resetAll">The server may have settings that <paramref name="current"/> lacks.</param>
-    internal static void Plan(
+    internal static void AddSteps(
         SchemaEffects effects,
         ParameterValues current,
         ParameterValues desired,
         List<RestoreStep> steps,
-        bool recheck = false,
+        bool recheckPrivileges = false,
         bool resetAll = false
     )
     {
-        var changesRole = recheck;
+        var changesRole = recheckPrivileges;
         foreach (var (name, _) in current.Items)
         {
             // RESET needs the same privilege as SET, but RESET ALL needs none.
-            if (desired[name] is null && !ParameterValues.IsRole(name))
+            if (desired[name] is null && !ParameterValues.IsRoleSetting(name))
                 resetAll |= effects.NeedsPrivilege(name);
         }
 
         var firstIndex = steps.Count;
         if (resetAll)
-            steps.Add(new(ResetAll));
+            steps.Add(new(ResetAllSql));
 
         changesRole |= resetAll;
         foreach (var (name, _) in current.Items)
@@ -72,7 +72,7 @@ internal static class SettingsRestore
             if (desired[name] is not null)
                 continue;
 
-            if (ParameterValues.IsRole(name))
+            if (ParameterValues.IsRoleSetting(name))
                 changesRole = true;
             else if (!resetAll)
                 steps.Add(new($"RESET {Quote.Identifier(name)}", name));
@@ -81,19 +81,22 @@ internal static class SettingsRestore
         var firstSetIndex = steps.Count;
         foreach (var (name, value) in desired.Items)
         {
-            var isRole = ParameterValues.IsRole(name);
-            if (current.Has(name, value) && (isRole || !(resetAll || (recheck && effects.IsCheckedPerSession(name)))))
+            var isRole = ParameterValues.IsRoleSetting(name);
+            if (
+                current.Has(name, value)
+                && (isRole || !(resetAll || (recheckPrivileges && effects.IsCheckedPerSession(name))))
+            )
                 continue;
 
-            changesRole |= (current.HasRole || isRole) && effects.IsCheckedPerSession(name);
+            changesRole |= (current.HasRoleSetting || isRole) && effects.IsCheckedPerSession(name);
 
             // PostgreSQL checks startup parameters before it applies the login's default role.
             if (effects.NeedsPrivilege(name) && !steps.Contains(s_useLoginRoleStep))
                 steps.Add(s_useLoginRoleStep);
 
-            // The database reads each value in the encoding of the moment, and dcp writes UTF8.
+            // The database reads each value in the current client_encoding, and dcp writes UTF8.
             var isUtf8 =
-                SettingNames.AreEqual(name, SettingNames.Encoding) && (desired.Rules & LexerRules.NonUtf8) == 0;
+                SettingNames.AreEqual(name, SettingNames.ClientEncoding) && (desired.Rules & LexerRules.NonUtf8) == 0;
             if (!isRole)
                 steps.Insert(isUtf8 ? firstSetIndex : steps.Count, new(null, name, value));
         }
@@ -104,24 +107,25 @@ internal static class SettingsRestore
 
     /// <summary>Writes a step without a Sync.</summary>
     /// <param name="canCacheStatement">The server may keep <see cref="SetConfigStatement"/> prepared.</param>
-    internal static void Write(ServerConnection server, in RestoreStep step, bool canCacheStatement = false)
+    internal static void WriteStep(ServerConnection server, in RestoreStep step, bool canCacheStatement = false)
     {
         var output = server.Connection!;
-        var name = step is { Sql: null, IsLocal: false } && canCacheStatement ? SetConfigStatement.ServerName : [];
-        if (name.Length == 0)
+        var statementName =
+            step is { Sql: null, IsLocal: false } && canCacheStatement ? SetConfigStatement.ServerName : [];
+        if (statementName.Length == 0)
         {
             FrontendMessages.WriteParse(output, "", step.Sql ?? (step.IsLocal ? SetLocalSql : SetConfigSql));
         }
         else if (!server.Statements.TryTouch(SetConfigStatement))
         {
-            // The server may still have a copy that is in doubt.
+            // The server may still have an invalidated copy.
             server.Statements.Add(SetConfigStatement);
-            FrontendMessages.WriteClose(output, ObjectKind.Statement, name);
-            FrontendMessages.WriteParse(output, name, SetConfigStatement.Body);
+            FrontendMessages.WriteClose(output, ObjectKind.Statement, statementName);
+            FrontendMessages.WriteParse(output, statementName, SetConfigStatement.Body);
         }
 
         if (step.Sql is null)
-            WriteBind(output, name, step.Name!, step.Value!);
+            WriteBind(output, statementName, step.Name!, step.Value!);
         else
             FrontendMessages.WriteBind(output, ""u8, ""u8, [0, 0, 0, 0, 0, 0]);
 
@@ -132,29 +136,29 @@ internal static class SettingsRestore
     /// Changes the settings of a server without pending replies, and updates its record. Returns the error, and the
     /// step that has failed if that is known.
     /// </summary>
-    /// <inheritdoc cref="Plan"/>
+    /// <inheritdoc cref="AddSteps"/>
     internal static async Task<(ErrorFields? Error, RestoreStep? Failed)> RunAsync(
         ServerConnection server,
         ParameterValues desired,
-        bool recheck = false
+        bool recheckPrivileges = false
     )
     {
         List<RestoreStep> steps = [];
-        Plan(server.Pool.Database.Schema.Effects, server.Overrides, desired, steps, recheck);
-        var (error, failed) = await RunAsync(server, steps);
+        AddSteps(server.Pool.Database.Schema.Effects, server.Overrides, desired, steps, recheckPrivileges);
+        var (error, failedStep) = await RunAsync(server, steps);
         if (error is null)
             server.OnSettingsRestored(server.WithReportedSpelling(desired, steps), steps);
         else if (!server.Dialect.HasTransactionalSet)
             server.InvalidateOverrides(steps.Select(step => step.Name).OfType<string>());
 
-        return (error, failed);
+        return (error, failedStep);
     }
 
     /// <summary>Sets these values within the server's current transaction, if it has one.</summary>
     internal static async Task<ErrorFields?> SetAsync(ServerConnection server, ParameterValues values)
     {
         List<RestoreStep> steps = [];
-        Plan(server.Pool.Database.Schema.Effects, ParameterValues.Empty, values, steps);
+        AddSteps(server.Pool.Database.Schema.Effects, ParameterValues.Empty, values, steps);
         return (await RunAsync(server, steps)).Error;
     }
 
@@ -169,14 +173,14 @@ internal static class SettingsRestore
     )
     {
         List<RestoreStep> steps = [];
-        Plan(server.Pool.Database.Schema.Effects, ParameterValues.Empty, values, steps);
-        if (steps.Contains(s_useLoginRoleStep) && !values.HasRole)
+        AddSteps(server.Pool.Database.Schema.Effects, ParameterValues.Empty, values, steps);
+        if (steps.Contains(s_useLoginRoleStep) && !values.HasRoleSetting)
         {
-            var role = await ServerQuery.QueryAsync(server, "SELECT pg_catalog.current_setting('role')");
-            if (role.FirstValue is null)
-                return role.Error ?? server.ConnectionLostError;
+            var roleResult = await ServerQuery.QueryAsync(server, "SELECT pg_catalog.current_setting('role')");
+            if (roleResult.FirstValue is null)
+                return roleResult.Error ?? server.ConnectionLostError;
 
-            steps.Add(new(null, SettingNames.Role, role.FirstValue, IsLocal: true));
+            steps.Add(new(null, SettingNames.Role, roleResult.FirstValue, IsLocal: true));
         }
 
         return (
@@ -199,13 +203,15 @@ internal static class SettingsRestore
 
         // A standby rejects a default isolation level of serializable.
         var needsTransaction = server is { InRecovery: true, Replies.Status: TransactionStatus.Idle };
-        RestoreStep[] all = needsTransaction ? [new(TargetRole.BeginOnStandby), .. steps, new("COMMIT")] : [.. steps];
-        foreach (var step in all)
+        RestoreStep[] allSteps = needsTransaction
+            ? [new(TargetRole.BeginOnStandby), .. steps, new("COMMIT")]
+            : [.. steps];
+        foreach (var step in allSteps)
         {
-            Write(server, step);
-            server.Replies.OnSent(Request.Parse);
-            server.Replies.OnSent(Request.Bind);
-            server.Replies.OnSent(Request.Execute);
+            WriteStep(server, step);
+            server.Replies.OnSent(RequestKind.Parse);
+            server.Replies.OnSent(RequestKind.Bind);
+            server.Replies.OnSent(RequestKind.Execute);
         }
 
         var result = await ServerQuery.FinishBatchAsync(server);
@@ -214,7 +220,7 @@ internal static class SettingsRestore
 
         return (
             result.Error,
-            result.Error is not null && result.CompletedCount < all.Length ? all[result.CompletedCount] : null
+            result.Error is not null && result.CompletedCount < allSteps.Length ? allSteps[result.CompletedCount] : null
         );
     }
 
@@ -226,11 +232,11 @@ internal static class SettingsRestore
         int firstIndex
     )
     {
-        if (current.HasRole)
+        if (current.HasRoleSetting)
             steps.Insert(firstIndex, new("RESET ROLE", SettingNames.Role));
 
-        if (current[SettingNames.SessionUser] is not null)
-            steps.Insert(firstIndex, new("RESET SESSION AUTHORIZATION", SettingNames.SessionUser));
+        if (current[SettingNames.SessionAuthorization] is not null)
+            steps.Insert(firstIndex, new("RESET SESSION AUTHORIZATION", SettingNames.SessionAuthorization));
 
         foreach (var name in SettingNames.RoleSettings)
         {
@@ -239,7 +245,12 @@ internal static class SettingsRestore
         }
     }
 
-    private static void WriteBind(IBufferWriter<byte> output, ReadOnlySpan<byte> statement, string name, string value)
+    private static void WriteBind(
+        IBufferWriter<byte> output,
+        ReadOnlySpan<byte> statementName,
+        string name,
+        string value
+    )
     {
         var buffer = ArrayPool<byte>.Shared.Rent(Encoding.UTF8.GetMaxByteCount(name.Length + value.Length) + 16);
 
@@ -254,7 +265,7 @@ internal static class SettingsRestore
         }
 
         BinaryPrimitives.WriteInt16BigEndian(buffer.AsSpan(offset), 0);
-        FrontendMessages.WriteBind(output, ""u8, statement, buffer.AsSpan(0, offset + sizeof(short)));
+        FrontendMessages.WriteBind(output, ""u8, statementName, buffer.AsSpan(0, offset + sizeof(short)));
         ArrayPool<byte>.Shared.Return(buffer);
     }
 }

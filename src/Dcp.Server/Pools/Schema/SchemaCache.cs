@@ -37,11 +37,11 @@ internal sealed class SchemaCache
 
     /// <summary>Unknown names that clients have called since the last refresh began.</summary>
     private HashSet<ulong> _unknownCalls = [];
-    private HashSet<ulong> _nonFunctions = [];
+    private HashSet<ulong> _nonFunctionNames = [];
 
     private volatile SchemaEffects _effects;
     private volatile bool _isStale = true;
-    private volatile bool _hasFunctionSettings;
+    private volatile bool _hasScannedFunctionSettings;
     private long _refreshCount;
     private long _nextRefreshAt;
     private long _earliestRefreshAt;
@@ -57,13 +57,13 @@ internal sealed class SchemaCache
     /// <summary>
     /// <see cref="CustomSettings"/> includes the settings named in functions, from at least one scan.
     /// </summary>
-    internal bool HasFunctionSettings => _hasFunctionSettings;
+    internal bool HasScannedFunctionSettings => _hasScannedFunctionSettings;
 
     /// <summary>No refresh has started yet.</summary>
     internal bool NeedsFirstLoad => Volatile.Read(ref _refreshCount) == 0;
 
     /// <summary>Records a change that a client is about to make.</summary>
-    /// <param name="changes">The changes of its lease so far; null if there were none.</param>
+    /// <param name="changes">The earlier changes in the client's lease; null if there were none.</param>
     internal SchemaChanges RecordChange(SchemaChanges? changes, SchemaChange change)
     {
         lock (_gate)
@@ -111,7 +111,7 @@ internal sealed class SchemaCache
 
     /// <summary>
     /// Looks for custom settings in functions that no refresh has seen. No query lists these settings, so a client
-    /// would lose one whose name is unknown. The server is in sync and the caller's.
+    /// would lose one whose name is unknown. The caller owns the server, which is in sync.
     /// </summary>
     internal async Task ScanFunctionSettingsAsync(ServerConnection server)
     {
@@ -122,7 +122,7 @@ internal sealed class SchemaCache
                 CustomSettings.TryAdd(name);
         }
 
-        _hasFunctionSettings |= server.IsUsable;
+        _hasScannedFunctionSettings |= server.IsUsable;
     }
 
     /// <summary>Makes the next refresh due as soon as the pause after the last one allows.</summary>
@@ -133,8 +133,8 @@ internal sealed class SchemaCache
     }
 
     /// <summary>
-    /// A refresh is due, on a server that is about to return to this pool. If clients are waiting for it, only after a
-    /// longer delay.
+    /// A refresh is due, on a server that is about to return to this pool. While clients wait for a server, a routine
+    /// refresh is deferred.
     /// </summary>
     internal bool IsRefreshDue(Pool pool, long now)
     {
@@ -150,7 +150,7 @@ internal sealed class SchemaCache
     }
 
     /// <summary>
-    /// Reads the catalog on this server, which is in sync and the caller's. False if the server can no longer be
+    /// Reads the catalog on an in-sync server that the caller owns. False if the server can no longer be
     /// used.
     /// </summary>
     /// <param name="isClientWaiting">A client waits for the server, so a large catalog is left for later.</param>
@@ -175,16 +175,19 @@ internal sealed class SchemaCache
             var now = reactor.Clock.GetTimestamp();
             var pause = (now - startedAt) * (isDone ? _loader.PauseFactor : 1);
             var retryAt = now + reactor.ToTicks(_loader.Backoff);
-            var routineAt = Math.Max(Math.Max(startedAt + reactor.ToTicks(s_refreshInterval), now + pause), retryAt);
+            var routineRefreshAt = Math.Max(
+                Math.Max(startedAt + reactor.ToTicks(s_refreshInterval), now + pause),
+                retryAt
+            );
 
             // The duration of a refresh on a lost server is meaningless.
-            var earliestAt =
-                !server.IsUsable ? routineAt
+            var earliestRefreshAt =
+                !server.IsUsable ? routineRefreshAt
                 : isDone ? Math.Max(now + ((now - startedAt) * MinPauseFactor), retryAt)
                 : retryAt;
-            Volatile.Write(ref _earliestRefreshAt, Math.Min(earliestAt, routineAt));
+            Volatile.Write(ref _earliestRefreshAt, Math.Min(earliestRefreshAt, routineRefreshAt));
             _isStale |= !isDone && server.IsUsable;
-            Volatile.Write(ref _nextRefreshAt, _isStale ? _earliestRefreshAt : routineAt);
+            Volatile.Write(ref _nextRefreshAt, _isStale ? _earliestRefreshAt : routineRefreshAt);
             Volatile.Write(ref _isRefreshing, 0);
         }
     }
@@ -215,7 +218,7 @@ internal sealed class SchemaCache
             (isRoutine, _isStale) = (!_isStale, false);
         }
 
-        var standbys = declarations.RoutesReads ? ReadStandbys.GetOrCreate(database, server.Pool.Set) : null;
+        var standbys = declarations.RoutesReads ? ReadStandbys.GetOrCreate(database, server.Pool.PoolSet) : null;
         if (standbys is not null && server.Dialect.HasFollowerReads)
             await standbys.RefreshFollowerAgeAsync(server);
 
@@ -243,18 +246,18 @@ internal sealed class SchemaCache
             if (!snapshot.HasChanged && completedCount == 0 && unknownCalls.Count == 0)
                 return;
 
-            _nonFunctions =
+            _nonFunctionNames =
             [
-                .. _nonFunctions.Count < MaxNonFunctions ? _nonFunctions : [],
+                .. _nonFunctionNames.Count < MaxNonFunctions ? _nonFunctionNames : [],
                 .. isOnPrimary ? unknownCalls : [],
             ];
             _harmlessChangeTargets.Clear();
-            var effects = snapshot.CreateEffects(_nonFunctions, CustomSettings);
+            var effects = snapshot.CreateEffects(_nonFunctionNames, CustomSettings);
             foreach (var change in _pendingChanges.SelectMany(changes => changes.All))
                 effects = ApplyChange(effects, change);
 
             _effects = effects;
-            _hasFunctionSettings = true;
+            _hasScannedFunctionSettings = true;
         }
     }
 
@@ -267,7 +270,7 @@ internal sealed class SchemaCache
         if ((inheritedEffects & StateEffects.Unknown) != 0)
             _harmlessChangeTargets.Clear();
         else
-            _harmlessChangeTargets.UnionWith(change.Targets);
+            _harmlessChangeTargets.UnionWith(change.TargetKeys);
 
         return effects.With(change);
     }

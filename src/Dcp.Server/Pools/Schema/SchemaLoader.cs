@@ -25,7 +25,7 @@ internal sealed class SchemaLoader
     private const long MaxXidDistance = 1_000_000_000;
 
     /// <summary>With these settings, CockroachDB shows the catalog of another database or of the past.</summary>
-    private static readonly string[] s_redirectingSettings = ["database", FollowerReads.SettingName];
+    private static readonly string[] s_catalogRedirectSettings = ["database", FollowerReads.SettingName];
 
     private SchemaRows _rows = new();
 
@@ -52,13 +52,13 @@ internal sealed class SchemaLoader
     internal TimeSpan Backoff =>
         _failureCount < 2 ? TimeSpan.Zero : TimeSpan.FromSeconds(1 << Math.Min(_failureCount - 2, 6));
 
-    /// <summary>The last result, if the database confirms it. That is much cheaper than a refresh.</summary>
+    /// <summary>The last snapshot, if the catalog is unchanged. Checking that is much cheaper than a refresh.</summary>
     internal async Task<SchemaSnapshot?> TryRevalidateAsync(
         ServerConnection server,
         FunctionDeclarations declarations
     ) =>
         _version is not null && _lastSnapshot?.Declarations == declarations && await _version.IsCurrentAsync(server)
-            ? Store(_lastSnapshot)
+            ? StoreSnapshot(_lastSnapshot)
             : null;
 
     /// <summary>Reads what has changed. Null after a failure that is retried, or if the refresh is put off.</summary>
@@ -76,45 +76,48 @@ internal sealed class SchemaLoader
         if (!server.Dialect.HasNativeCatalog || _fullLoadHash is not null)
             return await LoadAllAsync(server, declarations, isClientWaiting);
 
-        // These classes of errors say that the query is not supported or not allowed, so they will come again.
+        // These classes of errors say that the query is not supported or not allowed, so a retry would fail too.
         var summary = await QueryAsync(server, CatalogQueries.SelectChangeSummary(_sinceXid));
         if (summary.Error?.SqlState is ['4', '2', ..] or ['0', 'A', ..] && server.IsUsable)
             return await LoadAllAsync(server, declarations, isClientWaiting);
 
         if (
             summary
-            is not { Error: null, Rows: [[_, { } oldestXid, var primaryId, var version, var snapshot], .. var counts] }
+            is not {
+                Error: null,
+                Rows: [[_, { } oldestXid, var primaryId, var versionVariant, var transactionSnapshot], .. var countRows]
+            }
         )
             return HandleFailure(server, summary.Error, declarations);
 
         var xmin = CatalogQueries.ParseNumber(oldestXid);
         if (xmin < _sinceXid && server.Pool.Database.Parent is not null)
-            return _lastSnapshot is null ? null : Store(_lastSnapshot);
+            return _lastSnapshot is null ? null : StoreSnapshot(_lastSnapshot);
 
         var needsFullReload =
             xmin < _sinceXid
             || xmin - _sinceXid > MaxXidDistance
             || (primaryId is not null && _primaryId is not null && primaryId != _primaryId);
-        var parts = CatalogQueries.Parts.Select(part => GetRowCounts(part, counts)).ToArray();
-        if (isClientWaiting && parts.Sum(part => part.All) > MaxInlineRows)
+        var partCounts = CatalogQueries.Parts.Select(part => GetRowCounts(part, countRows)).ToArray();
+        if (isClientWaiting && partCounts.Sum(part => part.All) > MaxInlineRows)
             return null;
 
         if (needsFullReload)
             (_rows, _sinceXid) = (new SchemaRows(), null);
 
-        var (builtIns, builtInsError) = await LoadBuiltInsAsync(server, version);
+        var (builtIns, builtInsError) = await LoadBuiltInsAsync(server, versionVariant);
         if (builtIns is null)
             return HandleFailure(server, builtInsError, declarations);
 
-        var (hasChanged, error) = await UpdateAsync(server, parts);
+        var (hasChanged, error) = await UpdateAsync(server, partCounts);
         if (error is not null)
             return HandleFailure(server, error, declarations);
 
         (_sinceXid, _primaryId) = (xmin, primaryId ?? _primaryId);
-        if (Array.TrueForAll(parts, entry => _rows.CountRows(entry.Part.Kind) <= entry.All))
+        if (Array.TrueForAll(partCounts, entry => _rows.CountRows(entry.Part.Kind) <= entry.All))
         {
-            var checksum = counts.Sum(row => CatalogQueries.ParseNumber(row[^1]));
-            _version = new SchemaVersion(server, snapshot, checksum);
+            var checksum = countRows.Sum(row => CatalogQueries.ParseNumber(row[^1]));
+            _version = new SchemaVersion(server, transactionSnapshot, checksum);
         }
 
         if (
@@ -123,10 +126,10 @@ internal sealed class SchemaLoader
             && _lastSnapshot is { Graph: not null }
             && _lastSnapshot.Declarations == declarations
         )
-            return Store(_lastSnapshot);
+            return StoreSnapshot(_lastSnapshot);
 
         var graph = await ComputeAsync(_rows.Count, () => new SchemaGraph(_rows, builtIns, declarations));
-        return Store(new SchemaSnapshot(graph, builtIns, declarations));
+        return StoreSnapshot(new SchemaSnapshot(graph, builtIns, declarations));
     }
 
     /// <summary>
@@ -155,7 +158,7 @@ internal sealed class SchemaLoader
         return result;
     }
 
-    private static bool HasSqlBodies(ServerConnection server) =>
+    private static bool SupportsSqlBodies(ServerConnection server) =>
         ParseMajorVersion(server.GetLoginParameter("server_version") ?? "") >= 14;
 
     /// <param name="variant">Tells databases apart that report the same version.</param>
@@ -165,15 +168,15 @@ internal sealed class SchemaLoader
     )
     {
         var version = $"{server.GetLoginParameter("server_version")} {variant}";
-        var versions = server.Pool.Set.BuiltInsByVersion;
-        if (versions.TryGetValue(version, out var cached))
+        var builtInsByVersion = server.Pool.PoolSet.BuiltInsByVersion;
+        if (builtInsByVersion.TryGetValue(version, out var cached))
             return (cached, null);
 
         var result = await QueryAsync(
             server,
             server.Dialect.HasNativeCatalog ? CatalogQueries.SelectBuiltIns : CockroachCatalogQueries.SelectBuiltIns
         );
-        return (result.Error is null ? versions[version] = new BuiltIns(result.Rows) : null, result.Error);
+        return (result.Error is null ? builtInsByVersion[version] = new BuiltIns(result.Rows) : null, result.Error);
     }
 
     /// <summary>A hash of these rows in any order.</summary>
@@ -198,9 +201,9 @@ internal sealed class SchemaLoader
 
     private static (CatalogQueries.Part Part, int All, int Changed) GetRowCounts(
         CatalogQueries.Part part,
-        List<string?[]> counts
+        List<string?[]> countRows
     ) =>
-        counts.Find(row => row is [[var kind], ..] && kind == part.Kind) is [_, var all, var changed, _]
+        countRows.Find(row => row is [[var kind], ..] && kind == part.Kind) is [_, var all, var changed, _]
             ? (part, (int)CatalogQueries.ParseNumber(all), (int)CatalogQueries.ParseNumber(changed))
             : (part, 0, 0);
 
@@ -212,7 +215,7 @@ internal sealed class SchemaLoader
     )
     {
         var isEmulated = !server.Dialect.HasNativeCatalog;
-        if (isEmulated && await ServerReset.ResetSettingsAsync(server, s_redirectingSettings) is { } error)
+        if (isEmulated && await ServerReset.ResetSettingsAsync(server, s_catalogRedirectSettings) is { } error)
             return HandleFailure(server, error, declarations);
 
         var countResult = isClientWaiting
@@ -233,61 +236,64 @@ internal sealed class SchemaLoader
             server,
             isEmulated
                 ? CockroachCatalogQueries.SelectAll
-                : CatalogQueries.SelectRows(CatalogQueries.Parts, null, HasSqlBodies(server))
+                : CatalogQueries.SelectRows(CatalogQueries.Parts, null, SupportsSqlBodies(server))
         );
         if (result.Error is not null)
             return HandleFailure(server, result.Error, declarations);
 
-        var weight = result.Rows.Count + (result.ByteCount >> 8);
+        var rowEquivalents = result.Rows.Count + (result.ByteCount >> 8);
         var previousHash = _fullLoadHash;
-        (_fullLoadHash, _rows) = (await ComputeAsync(weight, () => HashRows(result.Rows)), new SchemaRows());
+        (_fullLoadHash, _rows) = (await ComputeAsync(rowEquivalents, () => HashRows(result.Rows)), new SchemaRows());
         if (
             _fullLoadHash == previousHash
             && _lastSnapshot is { Graph: not null }
             && _lastSnapshot.Declarations == declarations
         )
-            return Store(_lastSnapshot with { BuiltIns = builtIns });
+            return StoreSnapshot(_lastSnapshot with { BuiltIns = builtIns });
 
-        var graph = await ComputeAsync(weight, () =>
+        var graph = await ComputeAsync(rowEquivalents, () =>
         {
             SchemaRows rows = new();
             rows.Add(isEmulated ? CockroachCatalogQueries.Translate(result.Rows) : result.Rows);
             return new SchemaGraph(rows, builtIns, declarations);
         });
-        return Store(new SchemaSnapshot(graph, builtIns, declarations));
+        return StoreSnapshot(new SchemaSnapshot(graph, builtIns, declarations));
     }
 
     /// <summary>Fetches the changed rows, and drops those that are gone.</summary>
     private async Task<(bool HasChanged, ErrorFields? Error)> UpdateAsync(
         ServerConnection server,
-        (CatalogQueries.Part Part, int All, int Changed)[] parts
+        (CatalogQueries.Part Part, int All, int Changed)[] partCounts
     )
     {
-        CatalogQueries.Part[] changed =
+        CatalogQueries.Part[] changedParts =
         [
-            .. from entry in parts where (_sinceXid is null ? entry.All : entry.Changed) > 0 select entry.Part,
+            .. from entry in partCounts where (_sinceXid is null ? entry.All : entry.Changed) > 0 select entry.Part,
         ];
-        if (changed.Length > 0)
+        if (changedParts.Length > 0)
         {
-            var result = await QueryAsync(server, CatalogQueries.SelectRows(changed, _sinceXid, HasSqlBodies(server)));
+            var result = await QueryAsync(
+                server,
+                CatalogQueries.SelectRows(changedParts, _sinceXid, SupportsSqlBodies(server))
+            );
             if (result.Error is not null)
                 return (false, result.Error);
 
             await ComputeAsync(result.Rows.Count + (result.ByteCount >> 8), () => _rows.Add(result.Rows));
         }
 
-        CatalogQueries.Part[] shrunk =
+        CatalogQueries.Part[] shrunkParts =
         [
-            .. from entry in parts where HasShrunk(entry.Part, entry.All, entry.Changed) select entry.Part,
+            .. from entry in partCounts where HasShrunk(entry.Part, entry.All, entry.Changed) select entry.Part,
         ];
-        if (shrunk.Length == 0)
-            return (changed.Length > 0, null);
+        if (shrunkParts.Length == 0)
+            return (changedParts.Length > 0, null);
 
-        var ids = await QueryAsync(server, CatalogQueries.SelectIds(shrunk));
-        if (ids.Error is null)
-            await ComputeAsync(_rows.Count, () => _rows.Retain(shrunk, ids.Rows));
+        var idResult = await QueryAsync(server, CatalogQueries.SelectIds(shrunkParts));
+        if (idResult.Error is null)
+            await ComputeAsync(_rows.Count, () => _rows.RemoveMissing(shrunkParts, idResult.Rows));
 
-        return (true, ids.Error);
+        return (true, idResult.Error);
     }
 
     /// <summary>
@@ -317,12 +323,12 @@ internal sealed class SchemaLoader
             return null;
 
         if (_lastSnapshot is null or { Graph: not null })
-            server.Pool.Set.Log.SchemaLoadFailed(server.LogName, error?.Message ?? "unexpected response");
+            server.Pool.PoolSet.Log.SchemaLoadFailed(server.LogName, error?.Message ?? "unexpected response");
 
-        return Store(new SchemaSnapshot(null, null, declarations));
+        return StoreSnapshot(new SchemaSnapshot(null, null, declarations));
     }
 
-    private SchemaSnapshot Store(SchemaSnapshot snapshot)
+    private SchemaSnapshot StoreSnapshot(SchemaSnapshot snapshot)
     {
         var hasChanged = snapshot != _lastSnapshot;
         _lastSnapshot = snapshot;
@@ -343,7 +349,7 @@ internal sealed record SchemaSnapshot(SchemaGraph? Graph, BuiltIns? BuiltIns, Fu
     /// <summary>The result differs from the one before.</summary>
     internal bool HasChanged { get; init; }
 
-    /// <param name="nonFunctions">Names that clients have called before this refresh, and that may be no
+    /// <param name="nonFunctions">Names that clients have called before this refresh, and that may not be
     /// functions.</param>
     internal SchemaEffects CreateEffects(IReadOnlySet<ulong> nonFunctions, CustomSettingNames customSettings) =>
         Graph is not null

@@ -9,10 +9,10 @@ namespace Dcp.Server.Pools;
 /// The state of the catalog that a copy was made from. Validating the copy costs a fifth as much as querying for
 /// changes, or a thirtieth if nothing was written on the host. On the server's reactor.
 /// </summary>
-/// <param name="source">The server that the copy was read on.</param>
+/// <param name="sourceServer">The server that the copy was read on.</param>
 /// <param name="snapshot">The response to <see cref="CatalogQueries.SelectSnapshot"/>.</param>
 /// <param name="checksum">The checksum in the response to <see cref="CatalogQueries.SelectChecksum"/>.</param>
-internal sealed class SchemaVersion(ServerConnection source, string? snapshot, long checksum)
+internal sealed class SchemaVersion(ServerConnection sourceServer, string? snapshot, long checksum)
 {
     /// <summary>Planning the query takes twice as long as running it, so servers keep it prepared.</summary>
     private static readonly Statement s_checksumStatement = new(
@@ -26,14 +26,16 @@ internal sealed class SchemaVersion(ServerConnection source, string? snapshot, l
         $"EXECUTE {Quote.Identifier(Encoding.ASCII.GetString(s_checksumStatement.ServerName))}";
 
     /// <summary>The copy includes the built-in functions of this version.</summary>
-    private readonly string? _serverVersion = source.GetLoginParameter("server_version");
+    private readonly string? _serverVersion = sourceServer.GetLoginParameter("server_version");
 
     /// <summary>A snapshot is only compared on its own server. Another server's host may have restarted.</summary>
-    private long _serverId = source.Id;
+    private long _serverId = sourceServer.Id;
     private string? _transactionSnapshot = snapshot;
 
-    /// <summary>The snapshot had changed the last time, so it is not worth a query of its own.</summary>
-    private bool _isHostBusy;
+    /// <summary>
+    /// The transaction snapshot had changed at the last check, so querying it separately is unlikely to help.
+    /// </summary>
+    private bool _hadSnapshotChanged;
 
     /// <summary>False if the catalog has changed, or if the server does not report it.</summary>
     internal async Task<bool> IsCurrentAsync(ServerConnection server)
@@ -41,7 +43,7 @@ internal sealed class SchemaVersion(ServerConnection source, string? snapshot, l
         if (server.GetLoginParameter("server_version") != _serverVersion)
             return false;
 
-        var mayBeUnchanged = _transactionSnapshot is not null && !_isHostBusy && server.Id == _serverId;
+        var mayBeUnchanged = _transactionSnapshot is not null && !_hadSnapshotChanged && server.Id == _serverId;
         if (
             mayBeUnchanged
             && (await ServerQuery.QueryAsync(server, CatalogQueries.SelectSnapshot)).FirstValue == _transactionSnapshot
@@ -60,12 +62,12 @@ internal sealed class SchemaVersion(ServerConnection source, string? snapshot, l
             server.Statements.Remove(s_checksumStatement);
 
         if (
-            result is not { Error: null, Rows: [[var currentSnapshot, var sum]] }
-            || CatalogQueries.ParseNumber(sum) != checksum
+            result is not { Error: null, Rows: [[var currentSnapshot, var currentChecksum]] }
+            || CatalogQueries.ParseNumber(currentChecksum) != checksum
         )
             return false;
 
-        (_isHostBusy, _transactionSnapshot, _serverId) = (
+        (_hadSnapshotChanged, _transactionSnapshot, _serverId) = (
             currentSnapshot != _transactionSnapshot,
             currentSnapshot,
             server.Id

@@ -12,7 +12,7 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal static class ExpiringPasswordLogin
 {
-    private static readonly BlockingCallRunner s_fileThreads = new("dcp-passwords", 4);
+    private static readonly BlockingCallRunner s_fileReadRunner = new("dcp-passwords", 4);
 
     /// <summary>Runs the login. Returns null on success.</summary>
     /// <param name="logIn">Connects and logs in with these credentials.</param>
@@ -23,16 +23,16 @@ internal static class ExpiringPasswordLogin
     )
     {
         var user = server.Pool.User.Name;
-        var passwordTask = GetPasswordAsync(server.Pool.Set, server.Pool.Database, user, target);
+        var passwordTask = GetPasswordAsync(server.Pool.PoolSet, server.Pool.Database, user, target);
         var mayBeStale = passwordTask.IsCompleted || server.Pool.Database.Config.PasswordSource.File is not null;
         var result = await passwordTask;
         if (result.Password is not { } password)
         {
-            var reason = $"no password for user \"{user}\": {result.Problem}";
+            var reason = $"no password for user \"{user}\": {result.ClientMessage}";
             return ServerLogin.Rejected(
                 server,
                 new PoolError(SqlState.ProtocolViolation, $"server login failed: {reason}"),
-                $"no password: {result.Detail}"
+                $"no password: {result.LogMessage}"
             );
         }
 
@@ -40,14 +40,14 @@ internal static class ExpiringPasswordLogin
         if (!mayBeStale || !IsPasswordRejection(failure))
             return failure;
         // The password may have been rotated early, so a new one is fetched.
-        var next = await GetPasswordAsync(
-            server.Pool.Set,
+        var retryResult = await GetPasswordAsync(
+            server.Pool.PoolSet,
             server.Pool.Database,
             user,
             target,
             rejectedPassword: password
         );
-        return next.Password is { } newPassword && newPassword != password
+        return retryResult.Password is { } newPassword && newPassword != password
             ? await logIn(ServerCredentials.FromPassword(user, newPassword))
             : failure;
     }
@@ -72,14 +72,14 @@ internal static class ExpiringPasswordLogin
         var source = entry.PasswordSource;
         if (source.File is { } file)
             return UserFile.Resolve(file, user) is { } userFile
-                ? s_fileThreads.RunAsync(() => ReadPasswordFile(userFile))
+                ? s_fileReadRunner.RunAsync(() => ReadPasswordFile(userFile))
                 : Task.FromResult(PasswordResult.Failed("the user name is not valid in a file name"));
         return CommandTemplate.Expand(source.Command!, target, entry.DbName, user) is { } arguments
             ? pools.Passwords.GetAsync(source, arguments, $"{database.Name}/{user}", rejectedPassword)
             : Task.FromResult(
                 PasswordResult.Failed(
                     "the user name is not valid in password_command",
-                    $"allowed characters are {CommandTemplate.AllowedInUser}"
+                    $"allowed characters are {CommandTemplate.UserNameRule}"
                 )
             );
     }
@@ -91,8 +91,8 @@ internal static class ExpiringPasswordLogin
         {
             // Reading stops just beyond the maximum password length.
             using StreamReader reader = new(file);
-            var text = new char[UserList.MaxSecretLength + 2];
-            var password = new string(text, 0, reader.ReadBlock(text)).TrimEnd('\n', '\r');
+            var buffer = new char[UserList.MaxSecretLength + 2];
+            var password = new string(buffer, 0, reader.ReadBlock(buffer)).TrimEnd('\n', '\r');
             return password.Length is 0 or > UserList.MaxSecretLength || password.AsSpan().ContainsAny('\n', '\r', '\0')
                 ? PasswordResult.Failed("password_file must contain one line with a password", file)
                 : new PasswordResult(password);

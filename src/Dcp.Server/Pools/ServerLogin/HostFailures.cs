@@ -10,7 +10,7 @@ internal sealed class HostFailures(TargetSet targets)
 {
     private const int MaxListedHosts = 3;
 
-    private readonly Dictionary<TargetState, string> _reasons = [];
+    private readonly Dictionary<TargetState, string> _connectErrors = [];
     private bool _anyHostReached;
 
     /// <summary>The response of a host that accepts no further connections.</summary>
@@ -28,9 +28,9 @@ internal sealed class HostFailures(TargetSet targets)
             return;
         }
 
-        _reasons[target] = reason;
-        // A probe's verdict stays until the next probe, because it decides about running requests.
-        if (!target.IsSilent)
+        _connectErrors[target] = reason;
+        // Only the next probe may change a silent host's state, because running requests depend on that state.
+        if (!target.IsNotResponding)
             target.SetUnreachable(reason);
     }
 
@@ -38,11 +38,11 @@ internal sealed class HostFailures(TargetSet targets)
     /// Combines the results of all hosts with the last failure. "Too many connections" takes precedence over a wrong
     /// role.
     /// </summary>
-    internal ServerLoginFailure Summarize(ServerLoginFailure last) =>
-        (last.IsWrongRole ? _tooManyConnectionsFailure ?? last : last) with
+    internal ServerLoginFailure Summarize(ServerLoginFailure lastFailure) =>
+        (lastFailure.IsWrongRole ? _tooManyConnectionsFailure ?? lastFailure : lastFailure) with
         {
             AnyHostReached = _anyHostReached,
-            HostErrors = _anyHostReached ? null : Describe(targets, target => _reasons.GetValueOrDefault(target)),
+            HostErrors = _anyHostReached ? null : Describe(targets, target => _connectErrors.GetValueOrDefault(target)),
         };
 
     /// <summary>
@@ -69,9 +69,9 @@ internal sealed class HostFailures(TargetSet targets)
     }
 
     private static string? GetCheckError(TargetState target) =>
-        target.Health?.Report is { IsUp: false, LastResult: { Passed: false } last }
-            ? last.Info.Length > 0
-                ? last.Info
-                : last.Code
+        target.Health?.Report is { IsUp: false, LastResult: { Passed: false } lastCheck }
+            ? lastCheck.Info.Length > 0
+                ? lastCheck.Info
+                : lastCheck.Code
             : null;
 }

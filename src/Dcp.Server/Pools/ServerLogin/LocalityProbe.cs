@@ -13,7 +13,7 @@ internal static class LocalityProbe
 
     internal static async Task RunAsync(ServerConnection server, TargetState target, TimeSpan timeout)
     {
-        var targets = server.Pool.Set.GetTargets(server.Pool.Database);
+        var targets = server.Pool.PoolSet.GetTargets(server.Pool.Database);
         if (
             targets.PreferredLocality is null
             || target.Locality is not null

@@ -21,7 +21,7 @@ internal sealed class LoginBackoff(PoolTime time)
     private bool _hasSucceeded;
 
     /// <summary>The error of the last login; null if it succeeded, or if it says nothing about the next one.</summary>
-    internal PoolError? Failure { get; private set; }
+    internal PoolError? LastError { get; private set; }
 
     /// <summary>
     /// The database was unreachable, starting or full. That may have changed, so the next client does not get this
@@ -29,11 +29,11 @@ internal sealed class LoginBackoff(PoolTime time)
     /// </summary>
     internal bool IsUnavailable { get; private set; }
 
-    internal bool IsBackingOff(long now) => Failure is not null && now < _retryAt;
+    internal bool IsBackingOff(long now) => LastError is not null && now < _retryAt;
 
     internal bool CanStartLogin(int pendingLogins, long now) =>
         pendingLogins < (_hasSucceeded ? MaxConcurrentLogins : 1)
-        && (Failure is null || (pendingLogins == 0 && now >= _retryAt));
+        && (LastError is null || (pendingLogins == 0 && now >= _retryAt));
 
     internal void OnSuccess()
     {
@@ -56,17 +56,17 @@ internal sealed class LoginBackoff(PoolTime time)
                 _retryAt = Math.Min(_retryAt, now + TimeUntilRegularAttempt(time.ToTicks(maxDelay), now));
         }
 
-        Failure = failure.ClientError;
+        LastError = failure.ClientError;
         IsUnavailable = failure.IsUnreachable || failure.Error.IsTransient || failure.HostErrors is not null;
         _hasSucceeded = false;
         return time.ToTimeSpan(_retryAt - now);
     }
 
     /// <summary>
-    /// Decides whether waiting clients get this error. They get a transient one only after each full interval, so that
-    /// they can wait for it to pass, however often dcp retries meanwhile.
+    /// Decides whether waiting clients get this error, and records when they do. A transient error is reported once per
+    /// full interval, however often dcp retries, so that clients can wait it out.
     /// </summary>
-    internal bool TryReport(ServerLoginFailure failure, TimeSpan interval, long now)
+    internal bool TryReportToWaiters(ServerLoginFailure failure, TimeSpan interval, long now)
     {
         if (failure.Error.IsTransient && now - (_reportedAt ??= now) < time.ToTicks(interval))
             return false;
@@ -77,7 +77,7 @@ internal sealed class LoginBackoff(PoolTime time)
     /// <summary>Forgets failures, because the host or login has changed.</summary>
     internal void Reset()
     {
-        (Failure, _failingSince, _reportedAt) = (null, null, null);
+        (LastError, _failingSince, _reportedAt) = (null, null, null);
         _delay = TimeSpan.Zero;
     }
 

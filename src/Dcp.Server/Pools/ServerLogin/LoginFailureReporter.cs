@@ -38,11 +38,11 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
         }
 
         // An outage and a failing password_command are problems of their own. A wrong name is the client's mistake.
-        var (error, name) = (failure.Error, pool.GetName());
+        var (error, poolName) = (failure.Error, pool.GetName());
         if (
             (!failure.IsRejected && error.SqlState != SqlState.TooManyConnections)
             || (error.SqlState == SqlState.InvalidCatalogName && pool.Database.Config.IsAutoCreated)
-            || problems.IsActive(ProblemKind.Password, name)
+            || problems.IsActive(ProblemKind.Password, poolName)
         )
             return;
         var advice = error.SqlState switch
@@ -53,7 +53,7 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
             SqlState.InvalidPassword => "Check the user's password in auth_file or in the entry.",
             _ => error.Detail ?? "Check the user's password or certificate, and the database's pg_hba.conf.",
         };
-        AddProblem(name, $"{name}: dcp cannot log in to the database: {error.Message}.", advice);
+        AddProblem(poolName, $"{poolName}: dcp cannot log in to the database: {error.Message}.", advice);
     }
 
     /// <summary>Records the result of auth_query; <paramref name="problem"/> is null for a success.</summary>
@@ -73,8 +73,8 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
     }
 
     /// <summary>Records a client that dcp itself has rejected.</summary>
-    /// <param name="client">The client's database, user and address.</param>
-    internal void RecordClientRejection(string client, ErrorFields error)
+    /// <param name="clientLogName">The client's database, user and address.</param>
+    internal void RecordClientRejection(string clientLogName, ErrorFields error)
     {
         // These errors are reported as other problems, or come from a shutdown.
         if (error.SqlState is SqlState.ConfigurationFileError or ['5', '7', ..])
@@ -89,7 +89,7 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
 
         AddProblem(
             ClientsSubject,
-            $"clients cannot log in: {error.Message}. The most recent was {client}.",
+            $"clients cannot log in: {error.Message}. The most recent was {clientLogName}.",
             error.SqlState is ['2', '8', ..] ? "Check the client's user name and password." : "See 'dcp help messages'."
         );
     }

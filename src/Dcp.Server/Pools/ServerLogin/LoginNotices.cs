@@ -9,7 +9,7 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class LoginNotices
 {
-    private readonly ConcurrentDictionary<string, string> _lastByUser = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, string> _lastNoticeByUser = new(StringComparer.Ordinal);
 
     internal void LogIfChanged(ServerConnection server, IReadOnlyList<ErrorFields> notices)
     {
@@ -17,9 +17,9 @@ internal sealed class LoginNotices
             return;
         var text = string.Join("; ", notices.Select(notice => $"{notice.Severity} {notice.Message}"));
         var user = server.Pool.User.Name;
-        if (_lastByUser.TryGetValue(user, out var previousText) && previousText == text)
+        if (_lastNoticeByUser.TryGetValue(user, out var previousText) && previousText == text)
             return;
-        _lastByUser[user] = text;
-        server.Pool.Set.Log.ServerNotice(server.LogName, text);
+        _lastNoticeByUser[user] = text;
+        server.Pool.PoolSet.Log.ServerNotice(server.LogName, text);
     }
 }

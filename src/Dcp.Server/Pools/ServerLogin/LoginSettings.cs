@@ -9,17 +9,18 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal static class LoginSettings
 {
-    private const int FirstVersionWithTriggers = 17;
+    private const int MinLoginTriggerVersion = 17;
 
     private const string LoginTriggerSql =
         "SELECT dathasloginevt FROM pg_catalog.pg_database WHERE datname OPERATOR(pg_catalog.=) pg_catalog.current_database()";
 
     /// <summary>The server's login may have made settings.</summary>
     internal static bool MayExist(ServerConnection server) =>
-        server.Pool.Database.Config.ConnectQuery is { Length: > 0 } || SupportsTriggers(server);
+        server.Pool.Database.Config.ConnectQuery is { Length: > 0 } || SupportsLoginTriggers(server);
 
-    internal static async Task<bool> HasTriggerAsync(ServerConnection server, TimeSpan timeout) =>
-        SupportsTriggers(server) && (await ServerQuery.QueryAsync(server, LoginTriggerSql, timeout)).FirstValue == "t";
+    internal static async Task<bool> HasLoginTriggerAsync(ServerConnection server, TimeSpan timeout) =>
+        SupportsLoginTriggers(server)
+        && (await ServerQuery.QueryAsync(server, LoginTriggerSql, timeout)).FirstValue == "t";
 
     /// <summary>
     /// Runs connect_query, and records the session's settings. If the query fails, this is only logged. False if the
@@ -31,20 +32,20 @@ internal static class LoginSettings
             return true;
 
         SharedDeadline deadline = new(server.Reactor.Clock, timeout);
-        var (schema, query) = (server.Pool.Database.Schema, server.Pool.Database.Config.ConnectQuery);
-        if (await HasTriggerAsync(server, timeout))
+        var (schema, connectQuery) = (server.Pool.Database.Schema, server.Pool.Database.Config.ConnectQuery);
+        if (await HasLoginTriggerAsync(server, timeout))
             await schema.ScanFunctionSettingsAsync(server);
-        else if (string.IsNullOrEmpty(query))
+        else if (string.IsNullOrEmpty(connectQuery))
             return server.IsUsable;
 
-        if (!string.IsNullOrEmpty(query) && server.IsUsable)
+        if (!string.IsNullOrEmpty(connectQuery) && server.IsUsable)
         {
-            if (await ServerQuery.RunAsync(server, query, deadline.Remaining) is { } error)
-                server.Pool.Set.Log.ConnectQueryFailed(server.LogName, error.Message);
+            if (await ServerQuery.RunAsync(server, connectQuery, deadline.Remaining) is { } error)
+                server.Pool.PoolSet.Log.ConnectQueryFailed(server.LogName, error.Message);
 
-            // Reading the text adds the custom settings that it names.
+            // Analyzing connect_query registers the custom settings that it names.
             var schemaEffects = SchemaEffects.CreateEmpty(schema.CustomSettings, routesReads: false);
-            SqlAnalysis.Analyze(Encoding.UTF8.GetBytes(query), LexerRules.Standard, schemaEffects);
+            SqlAnalysis.Analyze(Encoding.UTF8.GetBytes(connectQuery), LexerRules.Standard, schemaEffects);
         }
 
         var probeSql = StateProbeSql.Build(StateEffects.Settings, schema.CustomSettings.All, server.Dialect);
@@ -65,7 +66,7 @@ internal static class LoginSettings
         return server.IsUsable && result.Error?.IsFatal != true;
     }
 
-    private static bool SupportsTriggers(ServerConnection server) =>
+    private static bool SupportsLoginTriggers(ServerConnection server) =>
         server.Dialect.HasLoginTriggers
-        && SchemaLoader.ParseMajorVersion(server.GetLoginParameter("server_version") ?? "") >= FirstVersionWithTriggers;
+        && SchemaLoader.ParseMajorVersion(server.GetLoginParameter("server_version") ?? "") >= MinLoginTriggerVersion;
 }

@@ -7,11 +7,11 @@ namespace Dcp.Server.Pools;
 /// Passwords that programs have printed, kept until they expire. One run serves all logins that wait for it. The next
 /// password is requested before the old one expires, so that no login waits. Any thread; never blocks.
 /// </summary>
-/// <param name="run">Runs a program with a time limit (<see cref="PasswordCommand.RunAsync"/>).</param>
+/// <param name="runCommand">Runs a program with a time limit (<see cref="PasswordCommand.RunAsync"/>).</param>
 internal sealed class PasswordCache(
     TimeProvider clock,
     PoolerLog log,
-    Func<IReadOnlyList<string>, TimeSpan, Task<PasswordResult>> run
+    Func<IReadOnlyList<string>, TimeSpan, Task<PasswordResult>> runCommand
 )
 {
     /// <summary>The part of its lifetime after which a password is renewed.</summary>
@@ -52,10 +52,10 @@ internal sealed class PasswordCache(
             var needsRenewal =
                 age >= source.Lifetime * RenewalFraction
                 && (cached.FailedAt is not { } failedAt || clock.GetElapsedTime(failedAt, now) >= s_retryDelay);
-            // On another thread, because Renewal must be assigned before the finished task clears it.
+            // On another thread, because RenewalTask must be assigned before the finished task clears it.
             if (!isValid || needsRenewal)
-                cached.Renewal ??= Task.Run(() => RenewAsync(cached, command, source.Timeout, subject));
-            return isValid ? Task.FromResult(cached.Result!) : cached.Renewal!;
+                cached.RenewalTask ??= Task.Run(() => RenewAsync(cached, command, source.Timeout, subject));
+            return isValid ? Task.FromResult(cached.Result!) : cached.RenewalTask!;
         }
     }
 
@@ -69,7 +69,7 @@ internal sealed class PasswordCache(
         var result = await RunCommandAsync(command, timeout).ConfigureAwait(false);
         lock (_gate)
         {
-            cached.Renewal = null;
+            cached.RenewalTask = null;
             var now = clock.GetTimestamp();
             cached.FailedAt = result.Password is null ? now : null;
             if (result.Password is not null)
@@ -78,7 +78,7 @@ internal sealed class PasswordCache(
 
         if (result.Password is null)
         {
-            var text = $"could not refresh the password for {subject}: {result.Detail}";
+            var text = $"could not refresh the password for {subject}: {result.LogMessage}";
             if (log.Problems.Add(ProblemKind.Password, subject, text))
                 log.Warn(text);
         }
@@ -95,7 +95,7 @@ internal sealed class PasswordCache(
     {
         try
         {
-            return await run(command, timeout).ConfigureAwait(false);
+            return await runCommand(command, timeout).ConfigureAwait(false);
         }
         catch (Exception exception)
         {
@@ -109,7 +109,7 @@ internal sealed class PasswordCache(
         if (_entries.Count < MaxEntries)
             return;
         var oldest = _entries
-            .Where(entry => entry.Value.Renewal is null)
+            .Where(entry => entry.Value.RenewalTask is null)
             .OrderBy(entry => entry.Value.FetchedAt)
             .Take(MaxEntries / 10)
             .Select(entry => entry.Key);
@@ -127,6 +127,6 @@ internal sealed class PasswordCache(
         /// <summary>The time of the last run, if it failed.</summary>
         internal long? FailedAt { get; set; }
 
-        internal Task<PasswordResult>? Renewal { get; set; }
+        internal Task<PasswordResult>? RenewalTask { get; set; }
     }
 }

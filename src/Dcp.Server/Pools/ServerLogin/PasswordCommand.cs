@@ -24,7 +24,7 @@ internal static partial class PasswordCommand
     internal static async Task<PasswordResult> RunAsync(IReadOnlyList<string> command, TimeSpan timeout)
     {
         var programName = Path.GetFileName(command[0]);
-        ProcessStartInfo info = new(command[0], command.Skip(1))
+        ProcessStartInfo startInfo = new(command[0], command.Skip(1))
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
@@ -32,23 +32,23 @@ internal static partial class PasswordCommand
         };
         try
         {
-            using var process = Process.Start(info)!;
+            using var process = Process.Start(startInfo)!;
             using CancellationTokenSource timeoutSource = new(timeout);
             try
             {
                 process.StandardInput.Close();
-                var output = ReadAsync(
+                var stdoutTask = ReadAsync(
                     process.StandardOutput.BaseStream,
                     UserList.MaxSecretLength + 2,
                     timeoutSource.Token
                 );
-                var stderr = ReadAsync(process.StandardError.BaseStream, MaxStderrBytes, timeoutSource.Token);
+                var stderrTask = ReadAsync(process.StandardError.BaseStream, MaxStderrBytes, timeoutSource.Token);
                 await process.WaitForExitAsync(timeoutSource.Token).ConfigureAwait(false);
                 return ToResult(
                     programName,
                     process.ExitCode,
-                    await output.ConfigureAwait(false),
-                    await stderr.ConfigureAwait(false)
+                    await stdoutTask.ConfigureAwait(false),
+                    await stderrTask.ConfigureAwait(false)
                 );
             }
             catch (OperationCanceledException)
@@ -68,17 +68,17 @@ internal static partial class PasswordCommand
     /// <summary>Reads to the end, so that the program never waits, and keeps the beginning.</summary>
     private static async Task<string> ReadAsync(Stream stream, int maxBytes, CancellationToken cancellation)
     {
-        var kept = new byte[maxBytes];
+        var buffer = new byte[maxBytes];
         var discardBuffer = new byte[1024];
         var length = 0;
         while (true)
         {
             var hasSpace = length < maxBytes;
             var count = await stream
-                .ReadAsync(hasSpace ? kept.AsMemory(length) : discardBuffer, cancellation)
+                .ReadAsync(hasSpace ? buffer.AsMemory(length) : discardBuffer, cancellation)
                 .ConfigureAwait(false);
             if (count == 0)
-                return Encoding.UTF8.GetString(kept, 0, length);
+                return Encoding.UTF8.GetString(buffer, 0, length);
             if (hasSpace)
                 length += count;
         }
@@ -124,10 +124,10 @@ internal static partial class PasswordCommand
                 line = line.Replace(word, "\0", StringComparison.Ordinal);
         }
 
-        return PossibleSecret().Replace(line, Redacted);
+        return PossibleSecretRegex().Replace(line, Redacted);
     }
 
     /// <summary>Cleared characters, and long words with a digit, which look like tokens.</summary>
     [GeneratedRegex(@"\x00+|(?=[\w+%-]*[0-9])[\w+%-]{20,}")]
-    private static partial Regex PossibleSecret();
+    private static partial Regex PossibleSecretRegex();
 }

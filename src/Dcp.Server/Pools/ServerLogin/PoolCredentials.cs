@@ -14,9 +14,9 @@ internal static class PoolCredentials
     internal static ServerCredentials Resolve(DcpConfig config, Database database, string user, ScramKeys? keys)
     {
         var entry = database.Config;
-        var configured = (entry.User == user ? entry.Password : null) ?? config.Secrets.Find(user);
-        var secret = configured is not null
-            ? ToUserSecret(configured)
+        var configuredSecret = (entry.User == user ? entry.Password : null) ?? config.Secrets.Find(user);
+        var secret = configuredSecret is not null
+            ? ToUserSecret(configuredSecret)
             : database.FindCachedSecret(user) ?? UserSecret.NoPassword;
         return new ServerCredentials(user, secret, keys);
     }

@@ -22,11 +22,11 @@ internal static class RoleCheck
     {
         RoleProbe probe = new(query => QueryAsync(server, query, deadline.Remaining));
         var shouldQueryTimeline = !target.HidesTimeline && targets.Members.Count > 1 && server.Dialect.HasStandbys;
-        if (await probe.RunAsync(server.LoginParameters, queryRole: true, shouldQueryTimeline) is not { } info)
+        if (await probe.RunAsync(server.LoginParameters, queryRole: true, shouldQueryTimeline) is not { } hostInfo)
             return CloseAndFail(server, CloseReason.RoleUnknown);
         target.HidesTimeline |= probe.HidesTimeline;
-        var role = info.Role;
-        DatabaseTargets.ApplyHostInfo(server.Pool.Set, server.Pool.Database, target, info);
+        var role = hostInfo.Role;
+        DatabaseTargets.ApplyHostInfo(server.Pool.PoolSet, server.Pool.Database, target, hostInfo);
         if (target.Successor is { } successor)
             return CloseAndFail(server, CloseReason.PrimaryReplaced.Format(successor.Name), isWrongRole: true);
         var hasRequiredRole =

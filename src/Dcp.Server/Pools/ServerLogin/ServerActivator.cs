@@ -12,7 +12,7 @@ namespace Dcp.Server.Pools;
 internal static class ServerActivator
 {
     /// <summary>
-    /// Maximum number of attempts to get a slot for a connection that listens. Before each, another server is closed.
+    /// Maximum number of attempts to get a slot for a LISTEN connection. Each attempt first closes another server.
     /// </summary>
     private const int MaxSlotAttempts = 20;
 
@@ -21,11 +21,11 @@ internal static class ServerActivator
 
     /// <summary>Begins the login. Any thread.</summary>
     /// <param name="owner">The only client of this server, or null.</param>
-    internal static void Open(ServerConnection server, Waiter? owner) =>
+    internal static void BeginOpen(ServerConnection server, Waiter? owner) =>
         RunOnReactor(server, () => owner is null ? OpenAsync(server) : OpenAsync(server, owner));
 
     /// <summary>Starts the check query (server_check_query). Any thread.</summary>
-    internal static void Check(ServerConnection server) => RunOnReactor(server, () => CheckAsync(server));
+    internal static void BeginCheck(ServerConnection server) => RunOnReactor(server, () => CheckAsync(server));
 
     /// <summary>
     /// Opens a connection for listening at this address. Null if that fails or the limits do not allow it; the log has
@@ -45,7 +45,7 @@ internal static class ServerActivator
             // This name tells the database's operator the purpose of the connection.
             DedicatedStartupParameters = [new("client_encoding", encoding), new("application_name", "dcp listens")],
         };
-        var pause = pool.Settings.ServerConnectRate is > 0 and var rate
+        var connectInterval = pool.Settings.ServerConnectRate is > 0 and var rate
             ? TimeSpan.FromSeconds(1) / rate
             : TimeSpan.Zero;
         pool.RentDedicated(waiter);
@@ -54,7 +54,7 @@ internal static class ServerActivator
             if (attempt >= MaxSlotAttempts && pool.TryCancelWait(waiter))
                 return null;
 
-            using Deadline deadline = new(signal, waiter.IsAssigned ? null : pause + s_slotRetryDelay);
+            using Deadline deadline = new(signal, waiter.IsAssigned ? null : connectInterval + s_slotRetryDelay);
             await signal.WaitAsync();
             if (deadline.IsExpired)
                 pool.GrowForWaiters();
@@ -66,7 +66,7 @@ internal static class ServerActivator
     private static void RunOnReactor(ServerConnection server, Func<Task> work)
     {
         if (server.Reactor.IsCurrent)
-            _ = server.Pool.Set.Log.WatchAsync(work(), server.LogName);
+            _ = server.Pool.PoolSet.Log.WatchAsync(work(), server.LogName);
         else
             server.Reactor.Post(() => RunOnReactor(server, work));
     }
@@ -128,12 +128,12 @@ internal static class ServerActivator
         ServerLoginFailure? failure;
         try
         {
-            failure = await ServerLogin.RunAsync(server, server.Pool.Settings.ConnectTimeout);
+            failure = await ServerLogin.RunAsync(server, server.Pool.Settings.EffectiveConnectTimeout);
         }
         catch (Exception exception)
         {
             // An error in dcp. The caller closes the server, and its slot in the pool is free again.
-            server.Pool.Set.Log.InternalError(exception, server.LogName);
+            server.Pool.PoolSet.Log.InternalError(exception, server.LogName);
             failure = new ServerLoginFailure(
                 new PoolError(SqlState.InternalError, CloseReason.InternalError),
                 IsRejected: false
@@ -142,7 +142,7 @@ internal static class ServerActivator
 
         if (failure is null)
             server.Pool.OnServerLoggedIn(server);
-        server.Pool.Set.LoginFailureReporter.RecordServerLogin(server.Pool, failure);
+        server.Pool.PoolSet.LoginFailureReporter.RecordServerLogin(server.Pool, failure);
         return UpdateOutage(server, failure);
     }
 
@@ -152,7 +152,7 @@ internal static class ServerActivator
     /// </summary>
     private static ServerLoginFailure? UpdateOutage(ServerConnection server, ServerLoginFailure? failure)
     {
-        var (pools, database) = (server.Pool.Set, server.Pool.Database);
+        var (pools, database) = (server.Pool.PoolSet, server.Pool.Database);
         if (server.Pool.IsRemoved)
             return failure;
         if (failure?.HostErrors is { } hostErrors)
@@ -196,22 +196,22 @@ internal static class ServerActivator
 
     /// <summary>
     /// The longest pause before the next attempt. An unreachable host may be back at any moment, and one of several may
-    /// be promoted, so clients must not wait long until that is noticed.
+    /// be promoted, so the retry delay is short then.
     /// </summary>
     private static TimeSpan GetMaxRetryDelay(Pool pool, ServerLoginFailure failure)
     {
         var maxDelay = pool.Settings.ServerLoginRetry;
-        var mayRecoverSoon = failure.HostErrors is not null || pool.Set.GetTargets(pool.Database).Members.Count > 1;
+        var mayRecoverSoon = failure.HostErrors is not null || pool.PoolSet.GetTargets(pool.Database).Members.Count > 1;
         return mayRecoverSoon && maxDelay > s_maxUnreachableDelay ? s_maxUnreachableDelay : maxDelay;
     }
 
     /// <summary>
-    /// Time limit for the check query. A host that is down may be frozen, so its servers get only as much time as its
-    /// checks.
+    /// Time limit for the check query. A host that is down may be frozen, so its servers get the shorter timeout of its
+    /// health checks.
     /// </summary>
     private static TimeSpan GetCheckTimeout(ServerConnection server)
     {
-        var timeout = server.Pool.Settings.ConnectTimeout;
+        var timeout = server.Pool.Settings.EffectiveConnectTimeout;
         return
             server.TargetState is { IsHealthy: false, Entry.Check.EffectiveTimeout: var healthCheckTimeout }
             && healthCheckTimeout < timeout
@@ -224,7 +224,7 @@ internal static class ServerActivator
         var settings = server.Pool.Settings;
         // Messages that the server sent while idle are read first, because one may be a fatal error.
         var problem = (server.Connection!.IsAlive ? AsyncMessages.Drain(server) : CloseReason.ServerLost)?.Text;
-        if (problem is null && settings.CheckQuery is { } query)
+        if (problem is null && settings.EffectiveCheckQuery is { } query)
         {
             var error = await ServerQuery.RunAsync(server, query, GetCheckTimeout(server));
             problem = error?.Message ?? (server.IsUsable ? null : "not in sync");

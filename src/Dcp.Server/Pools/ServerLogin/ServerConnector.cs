@@ -13,7 +13,7 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal static class ServerConnector
 {
-    private const char NoResponse = '\uffff';
+    private const char SslResponseTimedOut = '\uffff';
 
     /// <summary>The error for clients. The log has the details of the certificate.</summary>
     private static readonly PoolError s_wrongCertificateError = new(
@@ -27,7 +27,7 @@ internal static class ServerConnector
     /// </summary>
     /// <param name="user">The user whose certificate is sent, if each user has one.</param>
     /// <param name="encryption">One of the encryptions from <see cref="ServerTls.GetEncryptionAttempts"/>.</param>
-    /// <param name="socket">Null for the settings that begin with tcp_.</param>
+    /// <param name="socketSettings">Null to use the tcp_* settings.</param>
     internal static async Task<ServerConnectResult> OpenAsync(
         DatabaseRegistry registry,
         Reactor reactor,
@@ -36,7 +36,7 @@ internal static class ServerConnector
         string user,
         Encryption encryption,
         TimeSpan timeout,
-        SocketSettings? socket = null
+        SocketSettings? socketSettings = null
     )
     {
         SharedDeadline deadline = new(reactor.Clock, timeout);
@@ -44,13 +44,17 @@ internal static class ServerConnector
         TlsClient? tlsClient = null;
         if (encryption != Encryption.None && tls.Mode != SslMode.Disable)
         {
-            var loaded = await tls.GetForUserAsync(user, reactor);
-            tlsClient = loaded.Value;
+            var tlsLoadResult = await tls.GetForUserAsync(user, reactor);
+            tlsClient = tlsLoadResult.Value;
             if (tlsClient is null)
-                return NoCertificate(user, loaded.Problems);
+                return NoCertificate(user, tlsLoadResult.Problems);
         }
 
-        var result = await reactor.ConnectAsync(endPoint, socket ?? SocketOptions.From(registry.Settings), timeout);
+        var result = await reactor.ConnectAsync(
+            endPoint,
+            socketSettings ?? SocketOptions.From(registry.Settings),
+            timeout
+        );
         if (result.Connection is not { } connection)
         {
             var reason = ConnectError.Describe(result.Error, endPoint);
@@ -63,7 +67,7 @@ internal static class ServerConnector
 
         if (tlsClient is null)
             return new ServerConnectResult(connection, "");
-        return tls.IsDirect
+        return tls.UsesDirectTls
             ? await HandshakeAsync(connection, tlsClient, target, user, isDirect: true, deadline.Remaining)
             : await EncryptAsync(connection, tlsClient, encryption, target, user, deadline);
     }
@@ -85,7 +89,7 @@ internal static class ServerConnector
         if (response == 'N' && encryption == Encryption.IfOffered)
             return new ServerConnectResult(connection, "");
         connection.Abort();
-        if (response == NoResponse)
+        if (response == SslResponseTimedOut)
             return Failed(CloseReason.ConnectTimeout) with { IsUnreachable = true };
         return Failed(response == 'N' ? CloseReason.TlsUnsupported : CloseReason.NoSslResponse);
     }
@@ -101,12 +105,12 @@ internal static class ServerConnector
     {
         TlsTarget tlsTarget = new(tlsClient, target.Host, isDirect ? TlsSetup.AlpnProtocol : null);
         var handshake = await TlsConnection.ConnectAsync(connection, tlsTarget, timeout);
-        if (handshake.Connection is { } encrypted)
+        if (handshake.Connection is { } tlsConnection)
         {
             // A server that accepts TLS without confirming the protocol's name may not be PostgreSQL.
-            if (!isDirect || encrypted.ApplicationProtocol == TlsSetup.AlpnProtocol)
-                return new ServerConnectResult(encrypted, TlsNames.Describe(encrypted));
-            encrypted.Abort();
+            if (!isDirect || tlsConnection.ApplicationProtocol == TlsSetup.AlpnProtocol)
+                return new ServerConnectResult(tlsConnection, TlsNames.Describe(tlsConnection));
+            tlsConnection.Abort();
             return Failed(CloseReason.NoAlpn);
         }
 
@@ -132,8 +136,8 @@ internal static class ServerConnector
     }
 
     /// <summary>
-    /// The byte that answers SSLRequest; 0 if none arrived, or <see cref="NoResponse"/> if there was no response in
-    /// time.
+    /// The byte that answers SSLRequest; 0 if none arrived, or <see cref="SslResponseTimedOut"/> if there was no
+    /// response in time.
     /// </summary>
     private static async Task<char> ReadSslResponseAsync(Connection connection, TimeSpan timeout)
     {
@@ -148,7 +152,7 @@ internal static class ServerConnector
         connection.Owner = null;
 
         if (connection.Input.IsEmpty && connection.IsAlive)
-            return NoResponse;
+            return SslResponseTimedOut;
 
         // More than one byte would be unencrypted text that an attacker could have inserted.
         if (connection.Input.Length != 1)

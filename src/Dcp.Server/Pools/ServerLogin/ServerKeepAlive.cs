@@ -11,9 +11,9 @@ namespace Dcp.Server.Pools;
 /// </summary>
 /// <remarks>
 /// The settings go in the startup packet. That needs no privilege, RESET returns to them, and the state probe does not
-/// list them. Keepalives do not fire while a response is unacknowledged, so tcp_user_timeout is needed too. It also
-/// ends a connection whose peer does not read, which <c>ServerLiveness</c> prevents. It cannot do so through a proxy's
-/// buffers, so by default only a direct connection gets that setting.
+/// list them. Keepalives do not fire while a response is unacknowledged, so tcp_user_timeout is needed too. That
+/// timeout also ends a connection whose peer does not read. <c>ServerLiveness</c> prevents this, but not through a
+/// proxy's buffers, so by default only a direct connection gets tcp_user_timeout.
 /// </remarks>
 internal sealed class ServerKeepAlive(ServerConnection server)
 {
@@ -22,36 +22,38 @@ internal sealed class ServerKeepAlive(ServerConnection server)
 
     private static readonly TimeSpan s_defaultTimeout = TimeSpan.FromSeconds(45);
 
-    /// <summary>The clients of a dead node are back on another one in seconds, and need their rows.</summary>
+    /// <summary>
+    /// The clients of a dead node are back on another one in seconds, and need the old row locks released.
+    /// </summary>
     private static readonly TimeSpan s_clusterTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>The timeout must be long enough for its probes, and short enough for the kernel's idle time.</summary>
-    private const int MinSeconds = ProbeCount + 1,
-        MaxSeconds = short.MaxValue;
+    private const int MinTimeoutSeconds = ProbeCount + 1,
+        MaxTimeoutSeconds = short.MaxValue;
 
     /// <summary>The TCP settings of the server's login; null if another process has logged in.</summary>
     private (KeepAliveLevel Level, TimeSpan Timeout)? _settings;
 
     /// <summary>The time after which the database is to give up on dcp; zero to leave that to the database.</summary>
     internal static TimeSpan GetDatabaseTimeout(Pool pool, EndPoint? endPoint) =>
-        GetTimeout(pool, endPoint, pool.Set.Registry.Config.ClusterSize > 1 ? s_clusterTimeout : s_defaultTimeout);
+        GetTimeout(pool, endPoint, pool.PoolSet.Registry.Config.ClusterSize > 1 ? s_clusterTimeout : s_defaultTimeout);
 
     /// <summary>The time after which dcp gives up on the database's host; zero to leave that to the kernel.</summary>
-    internal static TimeSpan GetOwnTimeout(Pool pool, EndPoint? endPoint) =>
+    internal static TimeSpan GetLocalTimeout(Pool pool, EndPoint? endPoint) =>
         GetTimeout(pool, endPoint, s_defaultTimeout);
 
     /// <summary>The options of dcp's own socket. The settings that begin with tcp_ take precedence.</summary>
     internal static SocketSettings GetSocketSettings(Pool pool, EndPoint endPoint)
     {
-        var configured = SocketOptions.From(pool.Set.Registry.Settings);
-        var timeout = GetOwnTimeout(pool, endPoint);
+        var configured = SocketOptions.From(pool.PoolSet.Registry.Settings);
+        var timeout = GetLocalTimeout(pool, endPoint);
         if (
             timeout == TimeSpan.Zero
             || configured.KeepAliveCount > 0
             || configured.KeepAliveIdle + configured.KeepAliveInterval > TimeSpan.Zero
         )
             return configured;
-        var (idle, interval) = Split(timeout);
+        var (idle, interval) = GetProbeTiming(timeout);
         return configured with
         {
             KeepAliveIdle = TimeSpan.FromSeconds(idle),
@@ -64,7 +66,7 @@ internal sealed class ServerKeepAlive(ServerConnection server)
     /// Logs in with as many of the settings as the host is known to support. If it turns out to support fewer, logs in
     /// again.
     /// </summary>
-    /// <param name="logIn">Connects, and logs in with <see cref="GetParameters"/>.</param>
+    /// <param name="logIn">Connects, and logs in with <see cref="GetStartupParameters"/>.</param>
     internal async Task<ServerLoginFailure?> LogInAsync(
         TargetState target,
         SharedDeadline deadline,
@@ -74,7 +76,7 @@ internal sealed class ServerKeepAlive(ServerConnection server)
         var timeout = GetDatabaseTimeout(server.Pool, target.EndPoint);
         var isAuto = server.Pool.Settings.ServerKeepAliveTimeout is null;
         var level =
-            timeout == TimeSpan.Zero || !IsWanted ? KeepAliveLevel.None
+            timeout == TimeSpan.Zero || !ShouldSendSettings ? KeepAliveLevel.None
             : target.KeepAliveLevel is KeepAliveLevel.Probes && !isAuto ? KeepAliveLevel.Full
             : target.KeepAliveLevel ?? KeepAliveLevel.Full;
         _settings = (level, timeout);
@@ -87,7 +89,7 @@ internal sealed class ServerKeepAlive(ServerConnection server)
             _settings = (KeepAliveLevel.None, timeout);
             var retryFailure = await logIn();
             if (retryFailure is null)
-                Limit(target, KeepAliveLevel.None, $"it rejects the settings ({failure.Error.Message})");
+                DowngradeLevel(target, KeepAliveLevel.None, $"it rejects the settings ({failure.Error.Message})");
             return retryFailure;
         }
 
@@ -95,8 +97,8 @@ internal sealed class ServerKeepAlive(ServerConnection server)
             target.KeepAliveLevel = KeepAliveLevel.None;
         if (!isAuto || target.KeepAliveLevel is not null)
             return null;
-        var port = await ServerQuery.QueryAsync(server, PortQuery, deadline.Remaining);
-        if (server.IsUsable && port.FirstValue == $"{(server.Connection!.LocalEndPoint as IPEndPoint)?.Port}")
+        var portResult = await ServerQuery.QueryAsync(server, PortQuery, deadline.Remaining);
+        if (server.IsUsable && portResult.FirstValue == $"{(server.Connection!.LocalEndPoint as IPEndPoint)?.Port}")
         {
             target.KeepAliveLevel = KeepAliveLevel.Full;
             return null;
@@ -104,7 +106,7 @@ internal sealed class ServerKeepAlive(ServerConnection server)
 
         if (server.IsUsable)
         {
-            Limit(target, KeepAliveLevel.Probes, "it is behind a proxy or NAT, so it only gets keepalives");
+            DowngradeLevel(target, KeepAliveLevel.Probes, "it is behind a proxy or NAT, so it only gets keepalives");
             FrontendMessages.WriteTerminate(server.Connection!);
         }
 
@@ -114,11 +116,11 @@ internal sealed class ServerKeepAlive(ServerConnection server)
     }
 
     /// <summary>The startup parameters for the server's login.</summary>
-    internal IEnumerable<KeyValuePair<string, string>> GetParameters()
+    internal IEnumerable<KeyValuePair<string, string>> GetStartupParameters()
     {
         if (_settings is not (var level, var timeout) || level == KeepAliveLevel.None)
             yield break;
-        var (idle, interval) = Split(timeout);
+        var (idle, interval) = GetProbeTiming(timeout);
         yield return new("tcp_keepalives_idle", $"{idle}");
         yield return new("tcp_keepalives_interval", $"{interval}");
         yield return new("tcp_keepalives_count", $"{ProbeCount}");
@@ -137,12 +139,12 @@ internal sealed class ServerKeepAlive(ServerConnection server)
         };
 
     /// <summary>A database on a loopback address dies with dcp, or is behind a local proxy.</summary>
-    private static TimeSpan GetTimeout(Pool pool, EndPoint? endPoint, TimeSpan auto) =>
+    private static TimeSpan GetTimeout(Pool pool, EndPoint? endPoint, TimeSpan autoTimeout) =>
         (endPoint, pool.Settings.ServerKeepAliveTimeout) switch
         {
-            (IPEndPoint ip, null) when !IPAddress.IsLoopback(ip.Address) => auto,
+            (IPEndPoint ip, null) when !IPAddress.IsLoopback(ip.Address) => autoTimeout,
             (IPEndPoint, { Ticks: > 0 } timeout) => TimeSpan.FromSeconds(
-                Math.Clamp(timeout.TotalSeconds, MinSeconds, MaxSeconds)
+                Math.Clamp(timeout.TotalSeconds, MinTimeoutSeconds, MaxTimeoutSeconds)
             ),
             _ => TimeSpan.Zero,
         };
@@ -151,7 +153,7 @@ internal sealed class ServerKeepAlive(ServerConnection server)
     /// Replication has wal_sender_timeout, and a listening server holds no locks. Startup parameters would override
     /// the entry's own options.
     /// </summary>
-    private bool IsWanted =>
+    private bool ShouldSendSettings =>
         server is { DedicatedStartupParameters: null, Dialect.NeedsKeepAliveSettings: true }
         && server.Pool.Database.Config.Options?.Contains("tcp_", StringComparison.OrdinalIgnoreCase) != true;
 
@@ -160,17 +162,17 @@ internal sealed class ServerKeepAlive(ServerConnection server)
         failure is { IsRejected: true, IsFromServer: true }
         && failure.Error.SqlState is not (['2', '8', ..] or SqlState.InvalidCatalogName);
 
-    private void Limit(TargetState target, KeepAliveLevel level, string reason)
+    private void DowngradeLevel(TargetState target, KeepAliveLevel level, string reason)
     {
         if (target.KeepAliveLevel != level)
-            server.Pool.Set.Log.Note(
+            server.Pool.PoolSet.Log.Note(
                 $"{target.Entry.Target} may keep locks beyond server_keepalive_timeout if dcp's host dies: {reason}"
             );
         target.KeepAliveLevel = level;
     }
 
     /// <summary>The idle time and the interval, in seconds, with which the last probe fails at the timeout.</summary>
-    private static (int Idle, int Interval) Split(TimeSpan timeout)
+    private static (int Idle, int Interval) GetProbeTiming(TimeSpan timeout)
     {
         var seconds = (int)timeout.TotalSeconds;
         var interval = Math.Max(1, seconds / (ProbeCount + 2));

@@ -17,51 +17,51 @@ internal static partial class ServerLogin
     internal static async Task<ServerLoginFailure?> RunAsync(ServerConnection server, TimeSpan timeout)
     {
         SharedDeadline deadline = new(server.Reactor.Clock, timeout);
-        var targets = server.Pool.Set.GetTargets(server.Pool.Database);
+        var targets = server.Pool.PoolSet.GetTargets(server.Pool.Database);
         var requiredRole = server.DedicatedStartupParameters is null
             ? server.Pool.Database.Config.SessionAttrs
             : SessionAttrs.Any;
-        await targets.RefreshAsync();
-        List<TargetState> tried = [.. targets.Members.Where(target => !IsEligible(server, target))];
+        await targets.RefreshAddressesAsync();
+        List<TargetState> triedTargets = [.. targets.Members.Where(target => !IsEligible(server, target))];
         HostFailures failures = new(targets);
-        List<TargetState>? fallbacks = null;
+        List<TargetState>? fallbackTargets = null;
         ServerLoginFailure? failure = null;
-        TargetState? previous = null;
+        TargetState? previousTarget = null;
         while (true)
         {
             BalanceRequest request = new(
                 RequiredRole: requiredRole,
-                TriedTargets: tried,
+                TriedTargets: triedTargets,
                 PreferLeastLoaded: targets.NeedsRebalance
             );
             var target = targets.Acquire(request, out _);
-            if (target is null && fallbacks is not null)
+            if (target is null && fallbackTargets is not null)
             {
                 // No standby is available, so hosts that were skipped are used now.
-                tried.RemoveAll(fallbacks.Contains);
-                (fallbacks, requiredRole) = (null, SessionAttrs.Any);
+                triedTargets.RemoveAll(fallbackTargets.Contains);
+                (fallbackTargets, requiredRole) = (null, SessionAttrs.Any);
                 continue;
             }
 
             if (target is null)
                 return failures.Summarize(failure ?? Unavailable(CloseReason.NoTarget));
-            if (failure is not null && !ReferenceEquals(previous?.Entry, target.Entry))
+            if (failure is not null && !ReferenceEquals(previousTarget?.Entry, target.Entry))
                 LogFailedAttempt(server, failure);
-            previous = target;
-            tried.Add(target);
+            previousTarget = target;
+            triedTargets.Add(target);
             if (deadline.IsExpired)
             {
                 target.Release();
                 return failures.Summarize(failure ?? Unavailable(CloseReason.ConnectTimeout));
             }
 
-            var hostTimeout = GetHostTimeout(deadline.Remaining, timeout, targets.Members.Count - tried.Count);
+            var hostTimeout = GetHostTimeout(deadline.Remaining, timeout, targets.Members.Count - triedTargets.Count);
             failure = await TryHostAsync(server, target, hostTimeout);
             if (failure is null && requiredRole != SessionAttrs.Any)
             {
                 failure = await RoleCheck.RunAsync(server, targets, target, requiredRole, deadline);
                 if (failure is not null && requiredRole == SessionAttrs.PreferStandby)
-                    (fallbacks ??= []).Add(target);
+                    (fallbackTargets ??= []).Add(target);
             }
 
             if (failure is null)
@@ -119,7 +119,7 @@ internal static partial class ServerLogin
         }
         catch (Exception exception)
         {
-            server.Pool.Set.Log.InternalError(exception, server.LogName);
+            server.Pool.PoolSet.Log.InternalError(exception, server.LogName);
             server.Connection?.Abort();
             return ConnectionFailed(CloseReason.FromMessage($"cannot log in to the database: {exception.Message}"));
         }

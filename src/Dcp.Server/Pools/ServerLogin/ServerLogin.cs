@@ -11,7 +11,7 @@ using Dcp.Wire.Authentication;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Opens a new server, from nothing to its first ReadyForQuery: target, address, connection, encryption, password,
+/// Opens a new server, up to its first ReadyForQuery: target, address, connection, encryption, password,
 /// connect_query. server_connect_timeout is the limit for all of it. <c>ServerLogin.Targets.cs</c> chooses the target.
 /// </summary>
 internal static partial class ServerLogin
@@ -20,7 +20,7 @@ internal static partial class ServerLogin
     /// Logs the failure of one target before the next is tried, because no other place would show it.
     /// </summary>
     private static void LogFailedAttempt(ServerConnection server, ServerLoginFailure failure) =>
-        server.Pool.Set.Log.ServerClosed(
+        server.Pool.PoolSet.Log.ServerClosed(
             server.LogName,
             failure.Error.Reason,
             (long)server.Reactor.Elapsed(server.StartedAt, server.Reactor.Now).TotalSeconds
@@ -59,10 +59,10 @@ internal static partial class ServerLogin
         TimeSpan timeout
     )
     {
-        if (server.Pool.Set.Log.IsVerbose)
-            server.Pool.Set.Log.ServerConnecting(server.LogName, endPoint);
+        if (server.Pool.PoolSet.Log.IsVerbose)
+            server.Pool.PoolSet.Log.ServerConnecting(server.LogName, endPoint);
         SharedDeadline deadline = new(server.Reactor.Clock, timeout);
-        var (firstEncryption, secondEncryption) = server.Pool.Set.Registry.ServerTls.GetEncryptionAttempts(
+        var (firstEncryption, secondEncryption) = server.Pool.PoolSet.Registry.ServerTls.GetEncryptionAttempts(
             targetState.Entry.Target
         );
         var failure = await ConnectAsync(server, targetState, endPoint, credentials, firstEncryption, deadline);
@@ -119,7 +119,7 @@ internal static partial class ServerLogin
     {
         var target = targetState.Entry.Target;
         var result = await ServerConnector.OpenAsync(
-            server.Pool.Set.Registry,
+            server.Pool.PoolSet.Registry,
             server.Reactor,
             target,
             endPoint,
@@ -146,7 +146,7 @@ internal static partial class ServerLogin
         if (failure is not null)
             connection.Abort();
 
-        // If the host did not support the requested encryption, it was already tried without.
+        // If the host offered no TLS, this attempt was already unencrypted.
         return
             failure is { MayDependOnEncryption: true }
             && encryption == Encryption.IfOffered
@@ -171,7 +171,7 @@ internal static partial class ServerLogin
         using DatabaseLogin login = new(
             connection,
             credentials,
-            server.Pool.Set.ScramKeys,
+            server.Pool.PoolSet.ScramKeys,
             server.Pool.Database.Config.AuthPolicy
         );
         var hasResponse = false;
@@ -186,12 +186,12 @@ internal static partial class ServerLogin
                 if (step == LoginStep.Done)
                 {
                     server.OnLoggedIn(state.Parameters, state.ProcessId, state.CancelKey);
-                    server.Pool.Set.LoginNotices.LogIfChanged(server, state.Notices);
+                    server.Pool.PoolSet.LoginNotices.LogIfChanged(server, state.Notices);
                     return await DrainAfterLoginAsync(server, signal, deadline);
                 }
 
                 if (step == LoginStep.Failed)
-                    return FromLoginFailure(server, state.Failure!);
+                    return ToServerLoginFailure(server, state.Failure!);
                 if (step is not null)
                     continue;
                 if (deadline.IsExpired)
@@ -212,7 +212,7 @@ internal static partial class ServerLogin
         }
     }
 
-    /// <summary>Reads the messages that follow the login directly, including one that has only begun.</summary>
+    /// <summary>Reads the messages that follow the login directly, and waits for an incomplete one.</summary>
     private static async Task<ServerLoginFailure?> DrainAfterLoginAsync(
         ServerConnection server,
         Signal signal,
@@ -243,7 +243,7 @@ internal static partial class ServerLogin
                 new("user", server.Pool.User.Name),
                 new("database", server.Pool.Database.Config.DbName),
                 .. server.DedicatedStartupParameters ?? GetStartupParameters(server.Pool),
-                .. server.KeepAlive.GetParameters(),
+                .. server.KeepAlive.GetStartupParameters(),
             ]
         );
         server.Connection!.Flush();
@@ -262,8 +262,8 @@ internal static partial class ServerLogin
             parameters.Add(new("datestyle", dateStyle));
         if (entry.TimeZone is { } timeZone)
             parameters.Add(new("timezone", timeZone));
-        if (entry.ApplicationName is { } name)
-            parameters.Add(new("application_name", name));
+        if (entry.ApplicationName is { } applicationName)
+            parameters.Add(new("application_name", applicationName));
         if (FollowerReads.AppliesToAllServers(entry))
             parameters.Add(new(FollowerReads.SettingName, "on"));
         var quality = pool.Settings.QualityOfService;
@@ -273,8 +273,8 @@ internal static partial class ServerLogin
     }
 
     /// <summary>
-    /// Asks the first server of a database for the functions and views that may change a session, if the response is
-    /// quick. Otherwise dcp asks when a client releases a server.
+    /// Loads the schema on a database's first server, if the catalog is small. A larger one is loaded when a client
+    /// releases a server.
     /// </summary>
     private static async Task<ServerLoginFailure?> LoadSchemaAsync(ServerConnection server)
     {
@@ -286,7 +286,7 @@ internal static partial class ServerLogin
         )
             return null;
 
-        // The next server need not ask again, so clients do not see this error.
+        // The next server skips the schema load, so clients do not see this error.
         return Unavailable(CloseReason.NotReadyAfterLogin);
     }
 
@@ -297,7 +297,7 @@ internal static partial class ServerLogin
         connection is TlsConnection { IsAlive: false } tls ? TlsAlert.FindCertificateAlert(tls.Problem) : null;
 
     private static bool SentUserCertificate(ServerConnection server) =>
-        server.Connection is TlsConnection && server.Pool.Set.Registry.ServerTls.UserCertificates is not null;
+        server.Connection is TlsConnection && server.Pool.PoolSet.Registry.ServerTls.UserCertificates is not null;
 
     /// <summary>
     /// The error if the host has twice closed the connection without a response after it received this user's
@@ -315,7 +315,7 @@ internal static partial class ServerLogin
 
     internal static ServerLoginFailure Rejected(ServerConnection server, PoolError error, string detail)
     {
-        server.Pool.Set.Log.ServerLoginFailed(server.LogName, detail);
+        server.Pool.PoolSet.Log.ServerLoginFailed(server.LogName, detail);
         return new ServerLoginFailure(error, IsRejected: true);
     }
 
@@ -353,17 +353,17 @@ internal static partial class ServerLogin
         )
             return null;
         var text = $"No password for user \"{pool.User.Name}\": add it to auth_file.";
-        pool.Set.Log.ServerLoginFailed(server.LogName, text);
+        pool.PoolSet.Log.ServerLoginFailed(server.LogName, text);
         return text;
     }
 
     /// <summary>
     /// A server that is starting, stopping or full may accept a login later. Any other rejection is permanent.
     /// </summary>
-    private static ServerLoginFailure FromLoginFailure(ServerConnection server, LoginFailure failure)
+    private static ServerLoginFailure ToServerLoginFailure(ServerConnection server, LoginFailure failure)
     {
         if (failure.ServerError is { } serverError)
-            server.Pool.Set.Log.ServerLoginFailed(server.LogName, $"{serverError.Severity} {serverError.Message}");
+            server.Pool.PoolSet.Log.ServerLoginFailed(server.LogName, $"{serverError.Severity} {serverError.Message}");
         var isTransient =
             failure.ServerError?.SqlState
             is SqlState.CannotConnectNow

@@ -15,7 +15,7 @@ internal sealed record ServerTls(SslMode Mode, TlsClient? Client, string Setting
     /// TLS begins without a request (server_tls_sslnegotiation). As in libpq, only if the mode allows no unencrypted
     /// connection.
     /// </summary>
-    internal bool IsDirect { get; private init; }
+    internal bool UsesDirectTls { get; private init; }
 
     /// <summary>
     /// The first encryption to try for a host, and the second if the first is rejected. As in libpq, <c>allow</c>
@@ -52,7 +52,7 @@ internal sealed record ServerTls(SslMode Mode, TlsClient? Client, string Setting
     /// The TLS settings for a check with this user. Without a certificate, the check can still find out whether the
     /// host answers.
     /// </summary>
-    internal TlsClient? GetForCheck(string user, DateTimeOffset now) =>
+    internal TlsClient? GetForHealthCheck(string user, DateTimeOffset now) =>
         UserCertificates is null
             ? Client
             : UserCertificates.Find(user, now) ?? UserCertificates.Load(user, now).Value ?? Client;
@@ -63,14 +63,14 @@ internal sealed record ServerTls(SslMode Mode, TlsClient? Client, string Setting
     internal static ServerTls? Load(PoolerSettings settings, List<string> problems)
     {
         var mode = settings.ServerTlsSslMode;
-        var settingsKey = FormatSettings(settings);
+        var settingsKey = BuildSettingsKey(settings);
         if (mode == SslMode.Disable)
             return new ServerTls(mode, null, settingsKey);
         if (TlsSetup.LoadForServers(settings, problems) is not { } client)
             return null;
         return new ServerTls(mode, client, settingsKey)
         {
-            IsDirect = settings.ServerTlsSslNegotiation == SslNegotiation.Direct && mode >= SslMode.Require,
+            UsesDirectTls = settings.ServerTlsSslNegotiation == SslNegotiation.Direct && mode >= SslMode.Require,
             UserCertificates = UserFile.IsPerUser(settings.ServerTlsCertFile)
                 ? new UserCertificates(
                     client,
@@ -81,7 +81,7 @@ internal sealed record ServerTls(SslMode Mode, TlsClient? Client, string Setting
         };
     }
 
-    private static string FormatSettings(PoolerSettings settings) =>
+    private static string BuildSettingsKey(PoolerSettings settings) =>
         string.Join(
             '\n',
             settings.ServerTlsSslMode,

@@ -28,25 +28,25 @@ internal sealed class UserCertificates(TlsClient baseClient, string certificateP
     /// <summary>Reads the files. Blocks.</summary>
     internal TlsLoadResult<TlsClient> Load(string user, DateTimeOffset now)
     {
-        if (UserFile.Resolve(certificatePath, user) is not { } file)
+        if (UserFile.Resolve(certificatePath, user) is not { } certificateFile)
             return Invalid(
-                $"the user name is not valid in a file name: allowed characters are {UserFile.AllowedUserNames}"
+                $"the user name is not valid in a file name: allowed characters are {UserFile.UserNameRule}"
             );
         var keyFile = keyPath is null ? null : UserFile.Resolve(keyPath, user);
-        if (KeyFile.CheckPermissions(keyFile ?? file) is { } problem)
+        if (KeyFile.CheckPermissions(keyFile ?? certificateFile) is { } problem)
             return Invalid(problem);
-        var loaded = baseClient.WithCertificate(file, keyFile);
-        if (loaded.Value is not { Validity: { } validity } client)
-            return loaded;
+        var loadResult = baseClient.WithCertificate(certificateFile, keyFile);
+        if (loadResult.Value is not { Validity: { } validity } client)
+            return loadResult;
         if (now < validity.From)
-            return Invalid($"{file}: not valid before {Format(validity.From)}");
+            return Invalid($"{certificateFile}: not valid before {FormatTime(validity.From)}");
         if (now >= validity.To)
-            return Invalid($"{file}: expired at {Format(validity.To)}");
+            return Invalid($"{certificateFile}: expired at {FormatTime(validity.To)}");
         _tlsClientsByUser[user] = client;
-        return loaded;
+        return loadResult;
     }
 
-    private static string Format(DateTimeOffset time) =>
+    private static string FormatTime(DateTimeOffset time) =>
         time.ToUniversalTime().ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
     private static TlsLoadResult<TlsClient> Invalid(string problem) => new(null, [problem]);

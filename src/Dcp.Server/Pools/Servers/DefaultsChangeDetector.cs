@@ -18,22 +18,25 @@ internal sealed class DefaultsChangeDetector
     /// <summary>Compares a server that has just logged in with the one before it.</summary>
     internal void Check(ServerConnection server, TargetState target)
     {
-        var (last, reactor, defaults) = (_lastObserved, server.Reactor, server.Defaults.Reported);
-        if (last is null || last.Target != target || server.Pool.Settings.PoolMode == PoolMode.Session)
+        var (previous, reactor, defaults) = (_lastObserved, server.Reactor, server.Defaults.Reported);
+        if (previous is null || previous.Target != target || server.Pool.Settings.PoolMode == PoolMode.Session)
         {
             _lastObserved = new ObservedDefaults(target, defaults, null);
             return;
         }
 
         if (
-            last.Defaults.Matches(defaults)
-            || (last.ReplacedAt is { } replacedAt && reactor.Elapsed(replacedAt, reactor.Now) < s_minReconnectInterval)
+            previous.Defaults.Matches(defaults)
+            || (
+                previous.ReplacedAt is { } replacedAt
+                && reactor.Elapsed(replacedAt, reactor.Now) < s_minReconnectInterval
+            )
         )
             return;
 
         _lastObserved = new ObservedDefaults(target, defaults, reactor.Now);
-        server.Pool.DrainTarget(target, CloseReason.ConfigurationChanged, abort: false);
-        _ = server.Unmark(CloseReason.ConfigurationChanged);
+        server.Pool.DrainTarget(target, CloseReason.ConfigurationChanged, abortsBusy: false);
+        _ = server.UnmarkForClose(CloseReason.ConfigurationChanged);
     }
 
     private sealed record ObservedDefaults(TargetState Target, ParameterValues Defaults, long? ReplacedAt);

@@ -9,8 +9,8 @@ internal static class Demotion
     /// <summary>
     /// True if the body of an ErrorResponse rejects a write (25006), and no host of the database would accept it.
     /// </summary>
-    internal static bool IsIndicatedBy(ServerConnection server, ReadOnlySpan<byte> body) =>
-        body.IndexOf("\0C25006\0"u8) >= 0
+    internal static bool IsIndicatedBy(ServerConnection server, ReadOnlySpan<byte> errorBody) =>
+        errorBody.IndexOf("\0C25006\0"u8) >= 0
         && server.Pool.Database.Targets is { } targets
         && targets.Members.All(target => target.Role is { InRecovery: true });
 }

@@ -9,12 +9,13 @@ namespace Dcp.Server.Pools;
 internal static class FinalMessages
 {
     /// <summary>Records the message in <see cref="ServerConnection.FinalMessage"/>, if it is a final one.</summary>
-    /// <param name="isDrained">The node has closed the connection. Its shutdown error is not marked as fatal.</param>
+    /// <param name="closedByDrain">The node has closed the connection. Its shutdown error is not marked as
+    /// fatal.</param>
     internal static bool TryRecord(
         ServerConnection server,
         BackendCode code,
         ReadOnlySpan<byte> body,
-        bool isDrained = false
+        bool closedByDrain = false
     )
     {
         // Text searches come first, because errors and notices may be frequent.
@@ -26,7 +27,7 @@ internal static class FinalMessages
                     && (isShutdown || body.IndexOf("FATAL\0"u8) >= 0 || body.IndexOf("PANIC\0"u8) >= 0);
         if (!isCandidate || !ErrorFields.TryParse(body, out var message))
             return false;
-        if (code == BackendCode.ErrorResponse && !message!.IsFatal && !(isShutdown && isDrained))
+        if (code == BackendCode.ErrorResponse && !message!.IsFatal && !(isShutdown && closedByDrain))
             return false;
 
         server.OnError(isShutdown);
@@ -38,7 +39,7 @@ internal static class FinalMessages
     /// The server is lost, and its input has no further ReadyForQuery. Consumes nothing. The input must begin with a
     /// message.
     /// </summary>
-    internal static bool IsLost(ServerConnection server)
+    internal static bool IsServerLost(ServerConnection server)
     {
         for (
             MessageCursor messages = new(server.Connection!.Input);
@@ -48,7 +49,7 @@ internal static class FinalMessages
         {
             if (code == BackendCode.ReadyForQuery)
                 return false;
-            if (TryRecord(server, code, body, isDrained: !server.Connection.IsAlive && server.Dialect.DrainsNodes))
+            if (TryRecord(server, code, body, closedByDrain: !server.Connection.IsAlive && server.Dialect.DrainsNodes))
                 return true;
         }
 

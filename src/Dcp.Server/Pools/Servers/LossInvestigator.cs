@@ -12,7 +12,7 @@ namespace Dcp.Server.Pools;
 /// <summary>
 /// Finds the <see cref="LossCause"/> of a server. PostgreSQL sends the same error for a shutdown as for
 /// pg_terminate_backend, and a crash looks like a broken connection. So dcp asks the host whether it accepts
-/// connections, as pg_isready does. One for each host, which shares the evidence among its servers. Any thread.
+/// connections, as pg_isready does. Each host has one instance, whose evidence its servers share. Any thread.
 /// </summary>
 internal sealed class LossInvestigator
 {
@@ -21,7 +21,7 @@ internal sealed class LossInvestigator
     /// <summary>The time within which the servers of a failing host are lost.</summary>
     private static readonly TimeSpan s_evidenceLifetime = TimeSpan.FromSeconds(5);
 
-    private static readonly ConditionalWeakTable<TargetState, LossInvestigator> s_byHost = [];
+    private static readonly ConditionalWeakTable<TargetState, LossInvestigator> s_investigatorsByHost = [];
 
     /// <summary>The last times at which the host rejected a probe, and was known to shut down.</summary>
     private long _downAt = long.MinValue;
@@ -29,7 +29,9 @@ internal sealed class LossInvestigator
 
     /// <summary>On the server's reactor. Takes at most a probe's time.</summary>
     internal static Task<LossCause> FindCauseAsync(ServerConnection server) =>
-        (server.TargetState is { } host ? s_byHost.GetOrCreateValue(host) : new()).InvestigateAsync(server);
+        (server.TargetState is { } host ? s_investigatorsByHost.GetOrCreateValue(host) : new()).InvestigateAsync(
+            server
+        );
 
     private async Task<LossCause> InvestigateAsync(ServerConnection server)
     {
@@ -42,7 +44,7 @@ internal sealed class LossInvestigator
         if (message.SqlState != SqlState.AdminShutdown)
             return LossCause.Terminated;
 
-        // An overloaded host may not answer, and that is just when queries are terminated.
+        // An overloaded host may not answer, and overload is a common reason to terminate queries.
         if (message.IsFatal && !server.Dialect.DrainsNodes && await IsHostUpAsync(server) != false)
             return LossCause.Terminated;
         Volatile.Write(ref _shutdownAt, server.Reactor.Now);
@@ -62,17 +64,17 @@ internal sealed class LossInvestigator
 
         // A process that is interrupted while it sends has no final message.
         return isUp == true ? LossCause.Network
-            : AppliesTo(server, Volatile.Read(ref _shutdownAt)) ? LossCause.HostStopped
+            : IsEvidenceFresh(server, Volatile.Read(ref _shutdownAt)) ? LossCause.HostStopped
             : LossCause.Crash;
     }
 
-    private static bool AppliesTo(ServerConnection server, long evidenceAt) =>
+    private static bool IsEvidenceFresh(ServerConnection server, long evidenceAt) =>
         evidenceAt > server.ConnectedAt && server.Reactor.Elapsed(evidenceAt, server.Reactor.Now) < s_evidenceLifetime;
 
     /// <summary>Null if the host does not answer.</summary>
     private async Task<bool?> IsHostUpAsync(ServerConnection server)
     {
-        if (AppliesTo(server, Volatile.Read(ref _downAt)))
+        if (IsEvidenceFresh(server, Volatile.Read(ref _downAt)))
             return false;
         var isUp = await ProbeAsync(server);
         if (isUp == false)
@@ -85,7 +87,7 @@ internal sealed class LossInvestigator
         var (pool, target, endPoint) = (server.Pool, server.Target!, server.EndPoint!);
         SharedDeadline deadline = new(server.Reactor.Clock, s_probeTimeout);
         var result = await ServerConnector.OpenAsync(
-            pool.Set.Registry,
+            pool.PoolSet.Registry,
             server.Reactor,
             target,
             endPoint,
@@ -112,14 +114,14 @@ internal sealed class LossInvestigator
         connection.Flush();
         using Deadline timeout = new(signal, deadline.Remaining);
         bool? isUp;
-        while ((isUp = ReadResponse(connection)) is null && !timeout.IsExpired)
+        while ((isUp = ReadIsUp(connection)) is null && !timeout.IsExpired)
             await signal.WaitAsync();
         connection.Close();
         return isUp;
     }
 
     /// <summary>Any response but "cannot connect now" comes from a host that is up. Null before it arrives.</summary>
-    private static bool? ReadResponse(Connection connection)
+    private static bool? ReadIsUp(Connection connection)
     {
         if (!new MessageCursor(connection.Input).TryReadResponse(out var code, out var body))
             return connection.IsAlive ? null : false;

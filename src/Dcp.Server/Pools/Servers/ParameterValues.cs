@@ -11,7 +11,7 @@ internal sealed class ParameterValues
 {
     internal static readonly ParameterValues Empty = new([]);
 
-    internal const string SuperuserName = "is_superuser";
+    internal const string SuperuserParameter = "is_superuser";
 
     /// <summary>The value of a setting that a server may or may not have. No client's value equals it.</summary>
     private const string UnknownValue = "\0";
@@ -20,9 +20,9 @@ internal sealed class ParameterValues
     /// Parameters in which PgBouncer describes itself at a login. A client of dcp gets dcp's own values, even if the
     /// server is a PgBouncer.
     /// </summary>
-    internal const string PoolerVersionName = "pgbouncer.version",
-        PoolerModeName = "pgbouncer.pool_mode",
-        PoolerMaxStatementsName = "pgbouncer.max_prepared_statements";
+    internal const string PoolerVersionParameter = "pgbouncer.version",
+        PoolerModeParameter = "pgbouncer.pool_mode",
+        PoolerMaxStatementsParameter = "pgbouncer.max_prepared_statements";
 
     /// <summary>
     /// Parameters that servers report, but that are read-only. They are never set and never compared.
@@ -31,15 +31,15 @@ internal sealed class ParameterValues
     [
         "server_version",
         "server_encoding",
-        SuperuserName,
+        SuperuserParameter,
         "session_authorization",
         "in_hot_standby",
         "integer_datetimes",
         "crdb_version",
         "scram_iterations",
-        PoolerVersionName,
-        PoolerModeName,
-        PoolerMaxStatementsName,
+        PoolerVersionParameter,
+        PoolerModeParameter,
+        PoolerMaxStatementsParameter,
     ];
 
     /// <summary>Parameters whose values are not case-sensitive.</summary>
@@ -52,14 +52,14 @@ internal sealed class ParameterValues
         "IntervalStyle",
     ];
 
-    private static long s_nextSequence;
+    private static long s_lastCreationOrder;
 
     private readonly KeyValuePair<string, string>[] _items;
 
     /// <summary>
     /// The position of this set in the order of creation. Of two sets, the older one has the smaller number.
     /// </summary>
-    private readonly long _sequence = Interlocked.Increment(ref s_nextSequence);
+    private readonly long _creationOrder = Interlocked.Increment(ref s_lastCreationOrder);
 
     /// <summary>
     /// Uncertain until first computed. Not nullable, because another reactor could see a torn write.
@@ -101,7 +101,7 @@ internal sealed class ParameterValues
         items.Aggregate(Empty, (values, item) => values.With(item.Key, item.Value));
 
     internal static bool IsReadOnly(string name) =>
-        Array.Exists(s_readOnlyNames, readOnly => NamesEqual(readOnly, name));
+        Array.Exists(s_readOnlyNames, readOnlyName => NamesEqual(readOnlyName, name));
 
     /// <summary>The set with one changed value; the same object if it already has that value.</summary>
     internal ParameterValues With(string name, string value)
@@ -135,8 +135,8 @@ internal sealed class ParameterValues
     /// <summary>Separate from <see cref="WithAll"/>, which would allocate the closure at every call.</summary>
     private ParameterValues Merge(ParameterValues other)
     {
-        KeyValuePair<string, string>[] all = [.. other._items, .. _items.Where(item => other[item.Key] is null)];
-        return all.Length == other.Count ? other : new ParameterValues(all);
+        KeyValuePair<string, string>[] merged = [.. other._items, .. _items.Where(item => other[item.Key] is null)];
+        return merged.Length == other.Count ? other : new ParameterValues(merged);
     }
 
     /// <summary>The set with settings that have to be set or reset, whatever the next client wants.</summary>
@@ -173,8 +173,8 @@ internal sealed class ParameterValues
 
     internal bool Has(string name, string value) => this[name] is { } current && ValuesEqual(name, current, value);
 
-    /// <param name="indexHint">The likely position: sets are made from each other, and share their order and their
-    /// texts.</param>
+    /// <param name="indexHint">The likely position: sets derive from each other, so they share their order and string
+    /// instances.</param>
     private bool Has(KeyValuePair<string, string> item, int indexHint)
     {
         var value =
@@ -186,7 +186,7 @@ internal sealed class ParameterValues
 
     private LexerRules ComputeRules() =>
         (this[SettingNames.StandardStrings] is "off" ? LexerRules.BackslashEscapes : LexerRules.Standard)
-        | this[SettingNames.Encoding]?.ToUpperInvariant() switch
+        | this[SettingNames.ClientEncoding]?.ToUpperInvariant() switch
         {
             null or "UTF8" or "UTF-8" or "UNICODE" => LexerRules.Standard,
             "SJIS" or "SHIFT_JIS_2004" => LexerRules.NonUtf8 | LexerRules.AsciiUnsafe | LexerRules.ShiftJis,
@@ -200,7 +200,7 @@ internal sealed class ParameterValues
     /// the database's spelling.
     /// </summary>
     internal static ParameterValues Canonicalize(ParameterValues first, ParameterValues second) =>
-        first._sequence < second._sequence && first.EqualsExactly(second) ? first : second;
+        first._creationOrder < second._creationOrder && first.EqualsExactly(second) ? first : second;
 
     private bool EqualsExactly(ParameterValues other)
     {
@@ -214,11 +214,12 @@ internal sealed class ParameterValues
     }
 
     /// <summary>The set contains SET SESSION AUTHORIZATION or SET ROLE.</summary>
-    internal bool HasRole => this[SettingNames.SessionUser] is not null || this[SettingNames.Role] is not null;
+    internal bool HasRoleSetting =>
+        this[SettingNames.SessionAuthorization] is not null || this[SettingNames.Role] is not null;
 
     /// <summary>The parameter is the session's user or its role.</summary>
-    internal static bool IsRole(string name) =>
-        NamesEqual(name, SettingNames.SessionUser) || NamesEqual(name, SettingNames.Role);
+    internal static bool IsRoleSetting(string name) =>
+        NamesEqual(name, SettingNames.SessionAuthorization) || NamesEqual(name, SettingNames.Role);
 
     private static bool NamesEqual(string a, string b) => string.Equals(a, b, StringComparison.OrdinalIgnoreCase);
 

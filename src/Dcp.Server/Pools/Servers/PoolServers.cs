@@ -3,17 +3,17 @@ namespace Dcp.Server.Pools;
 /// <summary>A pool's servers by <see cref="ServerKind"/>. Under the pool's lock.</summary>
 internal readonly struct PoolServers(int reactorCount)
 {
-    private readonly ServerLists _dedicated = new(0);
-    private readonly ServerLists _inherited = new(0);
-    private readonly ServerLists _listening = new(0);
+    private readonly ServerLists _dedicatedServers = new(0);
+    private readonly ServerLists _inheritedServers = new(0);
+    private readonly ServerLists _listeningServers = new(0);
 
     internal ServerLists Shared { get; } = new(reactorCount);
 
     /// <summary>All servers except those that listen: first the shared ones, in the order of opening.</summary>
-    internal IEnumerable<PooledServer> All => Shared.All.Concat(_dedicated.All).Concat(_inherited.All);
+    internal IEnumerable<PooledServer> All => Shared.All.Concat(_dedicatedServers.All).Concat(_inheritedServers.All);
 
     /// <summary>The number of servers that the pool's size counts.</summary>
-    internal int OpenCount => Shared.Count + _dedicated.Count;
+    internal int OpenCount => Shared.Count + _dedicatedServers.Count;
 
     /// <summary>
     /// There is a server for waiting clients, which is neither one client's own nor about to be closed.
@@ -28,14 +28,14 @@ internal readonly struct PoolServers(int reactorCount)
         kind switch
         {
             ServerKind.Shared => Shared,
-            ServerKind.Dedicated => _dedicated,
-            ServerKind.Listening => _listening,
-            _ => _inherited,
+            ServerKind.Dedicated => _dedicatedServers,
+            ServerKind.Listening => _listeningServers,
+            _ => _inheritedServers,
         };
 
     /// <summary>The number of <see cref="All"/> in this state.</summary>
     internal int CountInState(ServerState state) =>
-        Shared.CountInState(state) + _dedicated.CountInState(state) + _inherited.CountInState(state);
+        Shared.CountInState(state) + _dedicatedServers.CountInState(state) + _inheritedServers.CountInState(state);
 
     internal int CountBeingChecked() =>
         Shared.CountInState(ServerState.Tested) == 0 ? 0 : Shared.TestedServers.Count(server => server.IsBeingChecked);

@@ -18,7 +18,7 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     /// </summary>
     internal IReadOnlyList<KeyValuePair<string, string>>? DedicatedStartupParameters { get; init; }
 
-    /// <summary>Shared without <see cref="DedicatedStartupParameters"/>, whatever it was created with.</summary>
+    /// <summary>The server's kind. Always shared if <see cref="DedicatedStartupParameters"/> is null.</summary>
     internal ServerKind Kind
     {
         get => DedicatedStartupParameters is null ? ServerKind.Shared : field;
@@ -81,7 +81,7 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     /// <summary>The number of cancel requests for this server that are still on their way.</summary>
     internal int PendingCancelCount { get; private set; }
 
-    /// <summary>For <see cref="ServerLists.Move"/>. A step that is not in the table is a bug and fatal.</summary>
+    /// <summary>For <see cref="ServerLists.Move"/>. An invalid transition is a bug, and throws.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void ChangeState(ServerState to)
     {
@@ -142,8 +142,9 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
             CloseReason = reason;
     }
 
-    /// <summary>Keeps a server that is marked for this reason. Returns any other reason to close it.</summary>
-    internal CloseReason? Unmark(CloseReason reason) => CloseReason == reason ? CloseReason = null : CloseReason;
+    /// <summary>Clears the close mark if it has this reason. Returns any other reason to close it.</summary>
+    internal CloseReason? UnmarkForClose(CloseReason reason) =>
+        CloseReason == reason ? CloseReason = null : CloseReason;
 
     /// <summary>The server could run a request of a client with these parameters as it is.</summary>
     internal virtual bool MatchesParameters(ParameterValues parameters) => true;
@@ -174,8 +175,8 @@ internal enum ServerKind
     Shared,
 
     /// <summary>
-    /// For one client from its login to its end (replication), whose stream no other client can continue. Counts like
-    /// any other.
+    /// For one client from its login to its end (replication), whose stream no other client can continue. The pool's
+    /// size counts it.
     /// </summary>
     Dedicated,
 

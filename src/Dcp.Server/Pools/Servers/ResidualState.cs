@@ -4,7 +4,7 @@ namespace Dcp.Server.Pools;
 internal struct ResidualState
 {
     /// <summary>The value of <see cref="SequenceOwnerId"/> after several clients, or unknown ones.</summary>
-    private const long SeveralClients = -1;
+    private const long SeveralClientsId = -1;
 
     /// <summary>The login and the id of the last client that has run a request here; null before the first.</summary>
     private string? _lastLogin;
@@ -31,7 +31,7 @@ internal struct ResidualState
     /// </summary>
     /// <param name="resetsBetweenClients">Resets between any two clients, even of one login
     /// (server_clean_always).</param>
-    internal void OnLogin(string login, long clientId, bool resetsBetweenClients)
+    internal void OnNextClient(string login, long clientId, bool resetsBetweenClients)
     {
         var isOtherLogin = _lastLogin != login;
         if (_lastLogin is not null && (isOtherLogin || (resetsBetweenClients && _lastClientId != clientId)))
@@ -49,7 +49,7 @@ internal struct ResidualState
     internal void OnLinked(long clientId)
     {
         if (SequenceOwnerId != clientId)
-            SequenceOwnerId = SequenceOwnerId == 0 ? clientId : SeveralClients;
+            SequenceOwnerId = SequenceOwnerId == 0 ? clientId : SeveralClientsId;
     }
 
     internal void MarkDirty(DirtyState state) => Dirty |= state;
@@ -66,5 +66,5 @@ internal struct ResidualState
     internal void OnSequencesDiscarded(long clientId = 0) => SequenceOwnerId = clientId;
 
     /// <summary>No client may read the session's sequence values any more.</summary>
-    internal void DisownSequences() => SequenceOwnerId = SeveralClients;
+    internal void DisownSequences() => SequenceOwnerId = SeveralClientsId;
 }

@@ -6,14 +6,14 @@ namespace Dcp.Server.Pools;
 
 /// <summary>
 /// Translates a server's response, because the server received a different text than the client sent. Belongs to one
-/// request, or to several that were sent for one.
+/// client request, which may have become several server requests.
 /// </summary>
 internal abstract class ResponseRewriter
 {
     /// <summary>Sends an error to the client. False if the client must not see it.</summary>
     /// <param name="failedRequest">The request that the error answers.</param>
     /// <param name="body">The server's error, as on the wire.</param>
-    internal abstract bool WriteError(Connection client, Request failedRequest, ReadOnlySpan<byte> body);
+    internal abstract bool WriteError(Connection client, RequestKind failedRequest, ReadOnlySpan<byte> body);
 
     /// <summary>
     /// True if another message of the server is not for the client, because it answers one of dcp's own statements.
@@ -24,11 +24,11 @@ internal abstract class ResponseRewriter
     /// <summary>Sends the error unchanged.</summary>
     protected static bool ForwardError(Connection client, ReadOnlySpan<byte> body)
     {
-        Write(client, BackendCode.ErrorResponse, body);
+        WriteMessage(client, BackendCode.ErrorResponse, body);
         return true;
     }
 
-    protected static void Write(Connection client, BackendCode code, ReadOnlySpan<byte> body)
+    protected static void WriteMessage(Connection client, BackendCode code, ReadOnlySpan<byte> body)
     {
         Span<byte> header = stackalloc byte[MessageScanner.HeaderSize];
         header[0] = (byte)code;

@@ -34,7 +34,7 @@ internal sealed partial class ServerConnection
     internal ulong DefinedCustomSettings { get; private set; }
 
     /// <summary>The <see cref="LogicalClock"/> when the database last checked the session's role.</summary>
-    internal long RoleSetAt { get; private set; }
+    internal long RoleVerifiedAt { get; private set; }
 
     internal void OnLoggedIn(
         IReadOnlyList<KeyValuePair<string, string>> loginParameters,
@@ -47,8 +47,10 @@ internal sealed partial class ServerConnection
         ProcessId = processId;
         CancelKey = cancelKey;
         ConnectedAt = Reactor.Now;
-        ReportedSuperuser = GetLoginParameter(ParameterValues.SuperuserName);
-        InRecovery = GetLoginParameter(TargetRole.HotStandbyParameter) is { } recovery ? recovery == "on" : null;
+        ReportedSuperuser = GetLoginParameter(ParameterValues.SuperuserParameter);
+        InRecovery = GetLoginParameter(TargetRole.HotStandbyParameter) is { } hotStandbyValue
+            ? hotStandbyValue == "on"
+            : null;
         Reported = Defaults.Reported = ParameterValues
             .From(loginParameters)
             .Where(name => !ParameterValues.IsReadOnly(name) && Dialect.ReportsChangesOf(name));
@@ -84,8 +86,8 @@ internal sealed partial class ServerConnection
     internal void OnSettingsRestored(ParameterValues overrides, List<RestoreStep> steps)
     {
         Overrides = overrides;
-        if (steps is [.., { Sql: null, Name: { } last }] && ParameterValues.IsRole(last))
-            OnRoleChecked();
+        if (steps is [.., { Sql: null, Name: { } lastSettingName }] && ParameterValues.IsRoleSetting(lastSettingName))
+            OnRoleVerified();
     }
 
     /// <summary>Records the settings that connect_query and login triggers have made.</summary>
@@ -103,17 +105,17 @@ internal sealed partial class ServerConnection
     internal void ReplaceOverrides(ParameterValues overrides) => Overrides = overrides;
 
     /// <summary>Returns one object for the reported values and a client's equal ones, to compare them faster.</summary>
-    internal ParameterValues ShareReported(ParameterValues clientValues) =>
+    internal ParameterValues CanonicalizeReported(ParameterValues clientValues) =>
         Reported = ParameterValues.Canonicalize(clientValues, Reported);
 
     /// <summary>Records that the server has received a client's whole session from another server.</summary>
     internal void OnSessionImported(ParameterValues overrides, ParameterValues reported, SqlPreparedStatements prepared)
     {
         (Overrides, Reported, SqlPrepared) = (overrides, reported, prepared);
-        OnRoleChecked();
+        OnRoleVerified();
     }
 
-    internal void OnRoleChecked() => RoleSetAt = LogicalClock.Next();
+    internal void OnRoleVerified() => RoleVerifiedAt = LogicalClock.Next();
 
     internal void OnSqlPrepared(SqlPreparedStatements statements) => SqlPrepared = statements;
 
@@ -127,7 +129,7 @@ internal sealed partial class ServerConnection
     internal bool TryReconcileReports() => !(HasNewReports = !MatchesReported(Overrides));
 
     /// <summary>
-    /// Counts every changed report as an override, here and in a client's overrides, which it returns.
+    /// Adopts each changed reported value as an override of the server and the client. Returns the client's overrides.
     /// </summary>
     internal ParameterValues AdoptReports(ParameterValues clientOverrides)
     {
@@ -146,7 +148,7 @@ internal sealed partial class ServerConnection
     }
 
     /// <summary>
-    /// Holds back the reports until the next ReadyForQuery, so that the client only learns the result.
+    /// Holds back ParameterStatus messages until the next ReadyForQuery, so that the client only learns the result.
     /// </summary>
     internal void HoldReports() => AwaitsParameterStatus = true;
 
@@ -178,8 +180,8 @@ internal sealed partial class ServerConnection
     }
 
     /// <summary>
-    /// Records that the overrides are certainly complete. Any other reported value is a default, which a reload of the
-    /// database's configuration may have changed.
+    /// Updates the defaults once the overrides are known to be complete. Any other reported value is a default, which a
+    /// reload of the database's configuration may have changed.
     /// </summary>
     private void UpdateDefaultsFromReports()
     {
@@ -225,7 +227,7 @@ internal sealed partial class ServerConnection
     /// <summary>Records a parameter that the server has reported.</summary>
     internal void OnParameterStatus(string name, string value)
     {
-        if (name == ParameterValues.SuperuserName)
+        if (name == ParameterValues.SuperuserParameter)
             ReportedSuperuser = value;
         if (name == TargetRole.HotStandbyParameter)
         {
@@ -239,7 +241,8 @@ internal sealed partial class ServerConnection
     }
 
     /// <summary>Records a RESET. Overrides that the server does not report may or may not be left.</summary>
-    internal void InvalidateUnreported() => InvalidateOverrides(Overrides.Names.Where(name => !IsReported(name)));
+    internal void InvalidateUnreportedOverrides() =>
+        InvalidateOverrides(Overrides.Names.Where(name => !IsReported(name)));
 
     /// <summary>Records that these settings may or may not have changed.</summary>
     internal void InvalidateOverrides(IEnumerable<string> names) => Overrides = Overrides.WithUnknown(names);
@@ -287,7 +290,7 @@ internal sealed partial class ServerConnection
         Replies.OnSent(
             new PendingRequest
             {
-                Request = Request.Close,
+                Kind = RequestKind.Close,
                 IsInternal = true,
                 Statement = statement,
             }

@@ -16,16 +16,16 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
 {
-    private readonly Reactor _firstReactor;
+    private readonly Reactor _initialReactor;
     private byte[] _requestBuffer = [];
 
     internal ServerConnection(Pool pool, Reactor reactor)
     {
         Pool = pool;
-        _firstReactor = reactor;
+        _initialReactor = reactor;
         ReactorIndex = reactor.Index;
         StartedAt = ConnectedAt = reactor.Now;
-        Id = pool.Set.ConnectionIds.Next();
+        Id = pool.PoolSet.ConnectionIds.Next();
         Defaults = new SettingDefaults(this);
         KeepAlive = new ServerKeepAlive(this);
     }
@@ -35,7 +35,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     /// <summary>The only address that it may connect to; null for any of its database's.</summary>
     internal EndPoint? RequiredEndPoint { get; init; }
 
-    internal Reactor Reactor => Connection?.Reactor ?? _firstReactor;
+    internal Reactor Reactor => Connection?.Reactor ?? _initialReactor;
 
     /// <summary>The network connection; null until connected.</summary>
     internal Connection? Connection { get; private set; }
@@ -50,7 +50,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
 
     internal ServerKeepAlive KeepAlive { get; }
 
-    /// <summary>Its standby has reported a position since the login, so it has not restarted unnoticed.</summary>
+    /// <summary>The standby has reported a WAL position since this login, so it has not restarted unnoticed.</summary>
     internal bool IsLagVerified { get; private set; }
 
     internal ReplyQueue Replies { get; } = new();
@@ -134,7 +134,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
         && CloseReason is null
         && PendingCancelCount == 0
         && Connection is { UnsentBytes: 0 } connection
-        && Pool.Set.CanTransfer(connection);
+        && Pool.PoolSet.CanTransfer(connection);
 
     /// <summary>Records the client that uses the server from now on, and the time of its request.</summary>
     internal void Link(long clientId, long requestedAt)
@@ -190,11 +190,11 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
         $"S-0x{Id:x}: {Pool.Database.Name}/{Pool.User.Name}@{AddressFormatter.Format(EndPoint, ProcessId, Target?.Port ?? 0)}";
 
     /// <summary>Records the new network connection. The login follows.</summary>
-    internal void OnConnected(Connection connection, Target target, EndPoint endPoint, string tls)
+    internal void OnConnected(Connection connection, Target target, EndPoint endPoint, string tlsDescription)
     {
         Connection = connection;
         Replies.Reset();
-        TlsDescription = tls;
+        TlsDescription = tlsDescription;
         Target = target;
         EndPoint = endPoint;
     }
@@ -214,7 +214,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
         Statements.InvalidateUnnamed();
     }
 
-    /// <summary>Makes the server its own owner while it is idle, so that its end is noticed at once.</summary>
+    /// <summary>Handles the connection's events while the server is idle, so that a close is noticed at once.</summary>
     internal void WatchWhileIdle() => Connection!.Owner = this;
 
     /// <summary>
@@ -234,7 +234,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     /// <summary>Closes the connection, with a Terminate message where possible. The pool calls this.</summary>
     internal void Close(CloseReason reason)
     {
-        Pool.Set.Log.ServerClosed(LogName, reason, (long)Reactor.Elapsed(StartedAt, Reactor.Now).TotalSeconds);
+        Pool.PoolSet.Log.ServerClosed(LogName, reason, (long)Reactor.Elapsed(StartedAt, Reactor.Now).TotalSeconds);
         ReleaseTarget();
         if (Connection is null)
             return;

@@ -7,12 +7,12 @@ namespace Dcp.Server.Pools;
 
 /// <summary>
 /// Runs dcp's own SQL on a server that the caller owns and that has no pending replies, such as resets and probes. No
-/// client sees the response. The connection's owner is not called meanwhile, and is the same afterwards. On the
+/// client sees the response. The connection's owner is replaced meanwhile, and restored afterwards. On the
 /// server's reactor.
 /// </summary>
 /// <remarks>
-/// All members return an error if the server has sent one, or cannot be used for another query. Their time limit is
-/// server_connect_timeout, unless the caller sets another one; zero is none.
+/// All members return an error if the server has sent one, or cannot be used for another query. The default timeout is
+/// server_connect_timeout; zero means no limit.
 /// </remarks>
 internal static class ServerQuery
 {
@@ -21,14 +21,14 @@ internal static class ServerQuery
     /// <summary>Runs SQL without reading its rows. Null if it has succeeded.</summary>
     internal static Task<ErrorFields?> RunAsync(ServerConnection server, string sql, TimeSpan? timeout = null)
     {
-        Send(server, sql);
+        SendQuery(server, sql);
         return ReadResponseAsync(server, null, timeout);
     }
 
     /// <summary>Runs SQL, and returns its rows.</summary>
     internal static Task<ServerQueryResult> QueryAsync(ServerConnection server, string sql, TimeSpan? timeout = null)
     {
-        Send(server, sql);
+        SendQuery(server, sql);
         return ReadRowsAsync(server, timeout);
     }
 
@@ -47,15 +47,15 @@ internal static class ServerQuery
         FrontendMessages.WriteExecute(connection, ""u8);
         FrontendMessages.WriteSync(connection);
         foreach (
-            var request in (ReadOnlySpan<Request>)
-                [Request.Parse, Request.Bind, Request.Describe, Request.Execute, Request.Sync]
+            var request in (ReadOnlySpan<RequestKind>)
+                [RequestKind.Parse, RequestKind.Bind, RequestKind.Describe, RequestKind.Execute, RequestKind.Sync]
         )
             server.Replies.OnSent(request);
         return ReadRowsAsync(server, timeout);
     }
 
     /// <summary>Runs a statement without parameters that stays prepared on the server, and returns its rows.</summary>
-    /// <param name="isSent">The caller has sent it already, with <see cref="WriteExecution"/>.</param>
+    /// <param name="isSent">The caller has sent it already, with <see cref="WriteBindExecuteSync"/>.</param>
     internal static Task<ServerQueryResult> QueryAsync(ServerConnection server, Statement statement, bool isSent)
     {
         if (!isSent && !server.Statements.TryTouch(statement))
@@ -65,9 +65,9 @@ internal static class ServerQuery
         }
 
         if (!isSent)
-            WriteExecution(server, statement);
+            WriteBindExecuteSync(server, statement);
 
-        ExpectExecution(server);
+        ExpectBindExecuteSync(server);
         return ReadRowsAsync(server, null);
     }
 
@@ -79,19 +79,19 @@ internal static class ServerQuery
     }
 
     /// <summary>Sends a statement that the server has prepared. The queue of replies does not know of it yet.</summary>
-    internal static void WriteExecution(ServerConnection server, Statement statement)
+    internal static void WriteBindExecuteSync(ServerConnection server, Statement statement)
     {
         FrontendMessages.WriteBind(server.Connection!, ""u8, statement.ServerName, [0, 0, 0, 0, 0, 0]);
         FrontendMessages.WriteExecute(server.Connection!, ""u8);
         FrontendMessages.WriteSync(server.Connection!);
     }
 
-    /// <summary>Adds the messages of <see cref="WriteExecution"/> to the queue of replies.</summary>
-    internal static void ExpectExecution(ServerConnection server)
+    /// <summary>Adds the messages of <see cref="WriteBindExecuteSync"/> to the queue of replies.</summary>
+    internal static void ExpectBindExecuteSync(ServerConnection server)
     {
-        server.Replies.OnSent(Request.Bind);
-        server.Replies.OnSent(Request.Execute);
-        server.Replies.OnSent(Request.Sync);
+        server.Replies.OnSent(RequestKind.Bind);
+        server.Replies.OnSent(RequestKind.Execute);
+        server.Replies.OnSent(RequestKind.Sync);
     }
 
     /// <summary>Ends a batch of messages that the caller has written, and waits for their replies.</summary>
@@ -102,7 +102,7 @@ internal static class ServerQuery
     internal static Task<ServerQueryResult> FinishBatchAsync(ServerConnection server)
     {
         FrontendMessages.WriteSync(server.Connection!);
-        server.Replies.OnSent(Request.Sync);
+        server.Replies.OnSent(RequestKind.Sync);
         return ReadRowsAsync(server, null);
     }
 
@@ -117,17 +117,17 @@ internal static class ServerQuery
         server.Replies.OnSent(
             new PendingRequest
             {
-                Request = Request.Parse,
+                Kind = RequestKind.Parse,
                 IsInternal = true,
                 Statement = statement,
             }
         );
     }
 
-    private static void Send(ServerConnection server, string sql)
+    private static void SendQuery(ServerConnection server, string sql)
     {
         FrontendMessages.WriteQuery(server.Connection!, sql);
-        server.Replies.OnSent(Request.Query);
+        server.Replies.OnSent(RequestKind.Query);
     }
 
     private static async Task<ServerQueryResult> ReadRowsAsync(ServerConnection server, TimeSpan? timeout)
@@ -147,7 +147,7 @@ internal static class ServerQuery
         var previousOwner = connection.Owner;
         Signal signal = new(server.Reactor);
         connection.Owner = signal;
-        var effectiveTimeout = timeout ?? server.Pool.Settings.ConnectTimeout;
+        var effectiveTimeout = timeout ?? server.Pool.Settings.EffectiveConnectTimeout;
         using Deadline deadline = new(signal, effectiveTimeout > TimeSpan.Zero ? effectiveTimeout : null);
         using MessageAssembler assembler = new(MaxMessageLength);
         try
@@ -177,7 +177,7 @@ internal static class ServerQuery
         catch (Exception exception)
         {
             // An error in dcp. The server is closed, and the caller frees its slot.
-            server.Pool.Set.Log.InternalError(exception, server.LogName);
+            server.Pool.PoolSet.Log.InternalError(exception, server.LogName);
             connection.MarkBroken();
             return ConnectionError("internal error");
         }

@@ -21,7 +21,8 @@ internal sealed class SettingDefaults(ServerConnection server)
 
     /// <summary>The default; null if the server does not report it, or has not been asked.</summary>
     internal string? this[string name] =>
-        SettingNames.AreEqual(name, SettingNames.SessionUser) ? server.GetLoginParameter(name) ?? server.Pool.User.Name
+        SettingNames.AreEqual(name, SettingNames.SessionAuthorization)
+            ? server.GetLoginParameter(name) ?? server.Pool.User.Name
         : !server.Dialect.CanQueryDefaults && SettingNames.AreEqual(name, SettingNames.Role) ? SettingNames.NoRole
         : Reported[name] ?? _queriedDefaults?.GetValueOrDefault(name);
 
@@ -40,8 +41,7 @@ internal sealed class SettingDefaults(ServerConnection server)
     }
 
     /// <summary>
-    /// Makes current_setting return a custom setting's default instead of an error, as in any session that has used
-    /// the name.
+    /// Defines a custom setting, so that current_setting returns its default instead of an error.
     /// </summary>
     internal async Task DefineAsync(string name)
     {
@@ -64,6 +64,6 @@ internal sealed class SettingDefaults(ServerConnection server)
     private bool CanQuery(string name) =>
         server.Dialect.CanQueryDefaults
         && Reported[name] is null
-        && !SettingNames.AreEqual(name, SettingNames.SessionUser)
+        && !SettingNames.AreEqual(name, SettingNames.SessionAuthorization)
         && !server.Pool.Database.Schema.Effects.NeedsPrivilege(name);
 }

@@ -49,21 +49,27 @@ internal static class SideConnection
             limit => limit is { Max: > 0 } && limit.Count >= limit.Max
         );
 
-    internal static string Describe(CheckResult failure) => failure.Info.Length > 0 ? failure.Info : failure.Code;
+    internal static string DescribeFailure(CheckResult failure) =>
+        failure.Info.Length > 0 ? failure.Info : failure.Code;
 
     private static async Task<CheckAccess> GetAccessAsync(Pool pool, TargetState host)
     {
-        var (entry, tls) = (pool.Database.Config, pool.Set.Registry.ServerTls);
+        var (entry, tls) = (pool.Database.Config, pool.PoolSet.Registry.ServerTls);
         var credentials =
             entry.PasswordSource.IsSet
-            && await ExpiringPasswordLogin.GetPasswordAsync(pool.Set, pool.Database, pool.User.Name, host.Entry.Target)
+            && await ExpiringPasswordLogin.GetPasswordAsync(
+                pool.PoolSet,
+                pool.Database,
+                pool.User.Name,
+                host.Entry.Target
+            )
                 is { Password: { } password }
                 ? ServerCredentials.FromPassword(pool.User.Name, password)
                 : pool.Credentials;
         return new CheckAccess(
             credentials,
             entry.DbName,
-            tls.GetForCheck(pool.User.Name, pool.Reactors[0].Clock.GetUtcNow()),
+            tls.GetForHealthCheck(pool.User.Name, pool.Reactors[0].Clock.GetUtcNow()),
             tls.Mode is not (SslMode.Allow or SslMode.Prefer)
         )
         {

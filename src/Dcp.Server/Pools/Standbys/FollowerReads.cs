@@ -23,8 +23,8 @@ internal static class FollowerReads
         entry.FollowerReads && entry.Reads.Mode == ReadsMode.Off;
 
     /// <summary>
-    /// Asks for the age of the data that follower reads see, with any node's clock; null if the cluster does not report
-    /// it.
+    /// Queries the age of the data that follower reads see, plus the maximum clock offset; null if the cluster does not
+    /// report it.
     /// </summary>
     internal static async Task<TimeSpan?> QueryAgeAsync(ServerConnection server)
     {

@@ -9,7 +9,7 @@ internal sealed class PoolReadRouting(Pool pool)
     private const int ReasonCount = (int)RouteReason.Write + 1;
 
     /// <summary>Each reactor has its own part, so that no lock is needed.</summary>
-    private readonly long[] _counts = new long[ReasonCount * pool.Reactors.Count];
+    private readonly long[] _countsByReactorAndReason = new long[ReasonCount * pool.Reactors.Count];
 
     internal Pool Pool => pool;
 
@@ -18,21 +18,21 @@ internal sealed class PoolReadRouting(Pool pool)
 
     /// <summary>Counts a request. Called on the reactor with this index.</summary>
     internal void Record(int reactorIndex, RouteReason reason, int count = 1) =>
-        _counts[(reactorIndex * ReasonCount) + (int)reason] += count;
+        _countsByReactorAndReason[(reactorIndex * ReasonCount) + (int)reason] += count;
 
     internal long GetCount(RouteReason reason)
     {
         long sum = 0;
-        for (var i = (int)reason; i < _counts.Length; i += ReasonCount)
-            sum += Volatile.Read(ref _counts[i]);
+        for (var i = (int)reason; i < _countsByReactorAndReason.Length; i += ReasonCount)
+            sum += Volatile.Read(ref _countsByReactorAndReason[i]);
         return sum;
     }
 
     /// <summary>Acquires a slot for a read on the primary. False if the limit is reached.</summary>
     internal bool TryAcquirePrimarySlot()
     {
-        var size = pool.Size == 0 ? int.MaxValue : pool.Size;
-        var max = pool.Database.Config.Reads.MaxServersOnPrimary ?? Math.Max(1, size / 2);
-        return max > 0 && PrimaryReadLimit.TryAcquire(max);
+        var poolSize = pool.Size == 0 ? int.MaxValue : pool.Size;
+        var maxServers = pool.Database.Config.Reads.MaxServersOnPrimary ?? Math.Max(1, poolSize / 2);
+        return maxServers > 0 && PrimaryReadLimit.TryAcquire(maxServers);
     }
 }

@@ -11,7 +11,7 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal sealed class ReadStandbys(PoolSet pools, Database parent)
 {
-    private readonly ConcurrentDictionary<TargetState, Database> _standbys = new();
+    private readonly ConcurrentDictionary<TargetState, Database> _databasesByStandby = new();
     private readonly ConcurrentDictionary<Pool, PoolReadRouting> _routingByPool = new();
 
     /// <summary>Negative if unknown. Not nullable, because another reactor could see half of a change.</summary>
@@ -27,7 +27,7 @@ internal sealed class ReadStandbys(PoolSet pools, Database parent)
         Volatile.Read(ref _followerAgeTicks) is >= 0 and var ticks ? new TimeSpan(ticks) : null;
 
     /// <summary>
-    /// Asks CockroachDB for the age of its follower reads, on a server that is in sync and the caller's.
+    /// Asks CockroachDB for the age of its follower reads, on an in-sync server that the caller owns.
     /// </summary>
     internal async Task RefreshFollowerAgeAsync(ServerConnection server)
     {
@@ -39,10 +39,10 @@ internal sealed class ReadStandbys(PoolSet pools, Database parent)
     }
 
     /// <summary>The statistics of all pools whose clients use standbys, in no order.</summary>
-    internal IEnumerable<PoolReadRouting> Routings => _routingByPool.Values;
+    internal IEnumerable<PoolReadRouting> PoolRoutings => _routingByPool.Values;
 
     /// <summary>The databases of the standbys.</summary>
-    internal IEnumerable<Database> Databases => _standbys.Values;
+    internal IEnumerable<Database> Databases => _databasesByStandby.Values;
 
     /// <summary>Returns a database's standbys; created at the first use.</summary>
     internal static ReadStandbys GetOrCreate(Database database, PoolSet pools)
@@ -70,7 +70,7 @@ internal sealed class ReadStandbys(PoolSet pools, Database parent)
     /// Returns a standby's pool for the clients of one of the database's pools. The client is counted there until
     /// <see cref="Pool.OnClientLeft"/>.
     /// </summary>
-    internal Pool Join(Pool pool, TargetState target)
+    internal Pool JoinStandbyPool(Pool pool, TargetState target)
     {
         var standby = GetOrCreateDatabase(target);
         var user = pool.User.Name;
@@ -84,7 +84,7 @@ internal sealed class ReadStandbys(PoolSet pools, Database parent)
     /// <summary>Applies the database's entry to its standbys, after a reload.</summary>
     internal void Configure()
     {
-        foreach (var (target, standby) in _standbys)
+        foreach (var (target, standby) in _databasesByStandby)
         {
             var previousConfig = standby.Config;
             standby.Config = CreateConfig(target);
@@ -98,16 +98,16 @@ internal sealed class ReadStandbys(PoolSet pools, Database parent)
 
     private Database GetOrCreateDatabase(TargetState target)
     {
-        if (_standbys.TryGetValue(target, out var existing))
+        if (_databasesByStandby.TryGetValue(target, out var existing))
             return existing;
-        foreach (var (oldTarget, standby) in _standbys)
+        foreach (var (oldTarget, standby) in _databasesByStandby)
         {
-            if (parent.Targets?.Members.Contains(oldTarget) != true && _standbys.TryRemove(oldTarget, out _))
+            if (parent.Targets?.Members.Contains(oldTarget) != true && _databasesByStandby.TryRemove(oldTarget, out _))
                 pools.RemovePools(standby);
         }
 
         var config = CreateConfig(target);
-        return _standbys.GetOrAdd(target, key => new Database(config.Name, config, parent.ServerLimit)
+        return _databasesByStandby.GetOrAdd(target, key => new Database(config.Name, config, parent.ServerLimit)
         {
             Outage = new Outage(),
             Parent = parent,
@@ -116,7 +116,7 @@ internal sealed class ReadStandbys(PoolSet pools, Database parent)
             Schema = parent.Schema,
             StateCosts = parent.StateCosts,
             ActivePools = parent.ActivePools,
-            ConnectRate = parent.ConnectRate,
+            ConnectRateLimiter = parent.ConnectRateLimiter,
             SharedHostLimit = parent.SharedHostLimit,
         });
     }

@@ -9,7 +9,7 @@ namespace Dcp.Server.Session;
 /// Rewrites the process ids of clients in calls of pg_terminate_backend and pg_cancel_backend.
 /// The database knows a client only by its server, so dcp puts the server's process id in the request, and no other
 /// client gets that server until the request is answered. A client without a server is given one for this time: the
-/// database decides who may end whom, and if it ends that server, dcp ends the client.
+/// database checks the caller's permission, and if it terminates that server, dcp disconnects the client.
 /// </summary>
 internal sealed class BackendPidRewriter : IAsyncDisposable
 {
@@ -17,11 +17,11 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
     private static readonly TimeSpan s_acquireTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Limit of checks of a server that is being reset, and the pause between them.</summary>
-    private const int MaxPolls = 200;
-    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(5);
+    private const int MaxResetPolls = 200;
+    private static readonly TimeSpan s_resetPollInterval = TimeSpan.FromMilliseconds(5);
 
     private readonly ClientSession _session;
-    private readonly List<(ClientSession Client, ServerConnection Server, bool IsBorrowed)> _reserved = [];
+    private readonly List<(ClientSession Client, ServerConnection Server, bool IsBorrowed)> _reservations = [];
     private bool _mustCloseUnnamed;
 
     private BackendPidRewriter(ClientSession session) => _session = session;
@@ -60,7 +60,7 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var (client, server, isBorrowed) in _reserved)
+        foreach (var (client, server, isBorrowed) in _reservations)
         {
             if (isBorrowed)
             {
@@ -69,11 +69,11 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
             }
 
             // The target client must be stopped before the caller learns the result.
-            TaskCompletionSource released = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            TaskCompletionSource releaseCompletion = new(TaskCreationOptions.RunContinuationsAsynchronously);
             server.Reactor.Post(() =>
-                _ = client.Host.Log.WatchAsync(ReleaseAsync(client, server, released), client.LogName)
+                _ = client.Host.Log.WatchAsync(ReleaseAsync(client, server, releaseCompletion), client.LogName)
             );
-            await released.Task;
+            await releaseCompletion.Task;
         }
 
         if (!_mustCloseUnnamed || _session.Lease.Server is not { CanRunQuery: true } ownServer)
@@ -92,19 +92,19 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
         TaskCompletionSource<ServerConnection?> completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
         client.Reactor.Post(() =>
         {
-            var current = client.Lease.Server is { Connection.IsAlive: true } server ? server : null;
-            current?.BeginCancel();
-            completion.SetResult(current);
+            var leasedServer = client.Lease.Server is { Connection.IsAlive: true } server ? server : null;
+            leasedServer?.BeginCancel();
+            completion.SetResult(leasedServer);
         });
-        var reserved = await completion.Task;
-        if (reserved is not null)
-            _reserved.Add((client, reserved, false));
+        var reservedServer = await completion.Task;
+        if (reservedServer is not null)
+            _reservations.Add((client, reservedServer, false));
         else if (await BorrowServerAsync(client) is { } borrowed)
-            _reserved.Add((client, reserved = borrowed, true));
-        return reserved;
+            _reservations.Add((client, reservedServer = borrowed, true));
+        return reservedServer;
     }
 
-    /// <summary>Takes a server of the client's pool, on the reactor of the client that asks.</summary>
+    /// <summary>Takes a server of the client's pool, on the calling client's reactor.</summary>
     private async Task<ServerConnection?> BorrowServerAsync(ClientSession client)
     {
         if (client.Pool is not { } pool)
@@ -144,15 +144,19 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
     /// Releases a server that its client had when the request named it. A client that still holds the server notices
     /// the termination itself. On the server's reactor.
     /// </summary>
-    private static async Task ReleaseAsync(ClientSession client, ServerConnection server, TaskCompletionSource released)
+    private static async Task ReleaseAsync(
+        ClientSession client,
+        ServerConnection server,
+        TaskCompletionSource releaseCompletion
+    )
     {
         try
         {
             // The server may still be being reset after this client.
             Signal signal = new(server.Reactor);
-            for (var i = 0; i < MaxPolls && IsBeingReturned(client, server); i++)
+            for (var i = 0; i < MaxResetPolls && IsBeingReturned(client, server); i++)
             {
-                using Deadline pause = new(signal, s_pollInterval);
+                using Deadline pause = new(signal, s_resetPollInterval);
                 await signal.WaitAsync();
             }
 
@@ -162,7 +166,7 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
         finally
         {
             server.Pool.OnCancelCompleted(server);
-            released.SetResult();
+            releaseCompletion.SetResult();
         }
     }
 

@@ -13,19 +13,19 @@ namespace Dcp.Server.Session;
 /// first eight bytes are used to find the client and to pass requests on, and the remaining bytes must match too. Any
 /// thread.
 /// </summary>
-internal sealed class CancelKeys(Func<int> peerId)
+internal sealed class CancelKeys(Func<int> getPeerId)
 {
     internal const int MaxHops = 3;
 
     /// <summary>Position of the hop count in a request's secret, whatever the secret's length.</summary>
     internal const int HopCountOffset = sizeof(uint) - 1;
 
-    private const int BaseLength = 8;
+    private const int ShortKeyLength = 8;
 
     /// <summary>The length that makes the whole secret 32 bytes long, as in PostgreSQL 18.</summary>
     private const int LongTailLength = 32 - sizeof(uint);
 
-    private readonly ConcurrentDictionary<ulong, ClientSession> _sessions = new();
+    private readonly ConcurrentDictionary<ulong, ClientSession> _sessionsByKey = new();
 
     /// <summary>
     /// Gives the session a key, and sends it to the client. The upper half is the process id. Its sign bit is clear, as
@@ -35,17 +35,17 @@ internal sealed class CancelKeys(Func<int> peerId)
     /// database's own views show; 0 if it has none. Not used with peers, which need these bits.</param>
     internal void Issue(ClientSession session, int serverPid = 0)
     {
-        Span<byte> bytes = stackalloc byte[BaseLength + LongTailLength];
-        var peer = peerId();
+        Span<byte> bytes = stackalloc byte[ShortKeyLength + LongTailLength];
+        var peerId = getPeerId();
         ulong key;
         do
         {
             RandomBuffer.Fill(bytes);
             bytes[0] = (byte)((bytes[0] & 0x3F) | 0x40);
-            if (peer > 0)
+            if (peerId > 0)
             {
-                BinaryPrimitives.WriteUInt16LittleEndian(bytes[1..], (ushort)peer);
-                bytes[BaseLength - 1] |= MaxHops;
+                BinaryPrimitives.WriteUInt16LittleEndian(bytes[1..], (ushort)peerId);
+                bytes[ShortKeyLength - 1] |= MaxHops;
             }
             else if (serverPid > 0)
             {
@@ -53,13 +53,15 @@ internal sealed class CancelKeys(Func<int> peerId)
             }
 
             key = BinaryPrimitives.ReadUInt64BigEndian(bytes);
-            session.AssignCancelKey(new(key, session.Identity.HasLongCancelKey ? bytes[BaseLength..].ToArray() : []));
-        } while (!_sessions.TryAdd(key, session));
+            session.AssignCancelKey(
+                new(key, session.Identity.HasLongCancelKey ? bytes[ShortKeyLength..].ToArray() : [])
+            );
+        } while (!_sessionsByKey.TryAdd(key, session));
 
         BackendMessages.WriteBackendKeyData(
             session.Connection,
             BinaryPrimitives.ReadInt32BigEndian(bytes),
-            bytes[sizeof(int)..(BaseLength + session.CancelKey.Tail.Length)]
+            bytes[sizeof(int)..(ShortKeyLength + session.CancelKey.Tail.Length)]
         );
     }
 
@@ -67,13 +69,13 @@ internal sealed class CancelKeys(Func<int> peerId)
     internal void Restore(ClientSession session, ulong key, byte[] tail)
     {
         session.AssignCancelKey(new(key, tail));
-        _sessions[key] = session;
+        _sessionsByKey[key] = session;
     }
 
     internal void Remove(ClientSession session)
     {
         if (session.CancelKey.Value != 0)
-            _sessions.TryRemove(session.CancelKey.Value, out _);
+            _sessionsByKey.TryRemove(session.CancelKey.Value, out _);
     }
 
     /// <summary>Finds the client that has the key in a request, whatever the remaining hop count.</summary>
@@ -82,10 +84,10 @@ internal sealed class CancelKeys(Func<int> peerId)
         if (secret.Length < sizeof(uint))
             return null;
         var key = ((ulong)(uint)processId << 32) | BinaryPrimitives.ReadUInt32BigEndian(secret);
-        if (peerId() > 0)
+        if (getPeerId() > 0)
             key |= MaxHops;
         return
-            _sessions.TryGetValue(key, out var session)
+            _sessionsByKey.TryGetValue(key, out var session)
             && CryptographicOperations.FixedTimeEquals(secret[sizeof(uint)..], session.CancelKey.Tail)
             ? session
             : null;
@@ -95,7 +97,7 @@ internal sealed class CancelKeys(Func<int> peerId)
     internal ClientSession? Find(int processId)
     {
         ClientSession? found = null;
-        foreach (var (key, session) in _sessions)
+        foreach (var (key, session) in _sessionsByKey)
         {
             if (key >> 32 != (uint)processId)
                 continue;
@@ -110,7 +112,7 @@ internal sealed class CancelKeys(Func<int> peerId)
     /// <summary>The peer that issued the key; 0 without peers.</summary>
     internal int GetPeerId(int processId)
     {
-        if (peerId() == 0)
+        if (getPeerId() == 0)
             return 0;
         Span<byte> bytes = stackalloc byte[sizeof(int)];
         BinaryPrimitives.WriteInt32BigEndian(bytes, processId);

@@ -39,7 +39,10 @@ internal static class CancelRequest
         var isForwarded = TryForwardToTakeover(session.Host, packet.ProcessId, secret);
         var isFound =
             isForwarded
-            || (session.Host.CancelOnOtherNodes is { } cancelRemote && await cancelRemote(packet.ProcessId, secret));
+            || (
+                session.Host.CancelOnOtherNodes is { } cancelOnOtherNodes
+                && await cancelOnOtherNodes(packet.ProcessId, secret)
+            );
         session.Finish(isFound ? CloseReason.CancelSucceeded : CloseReason.CancelFailed);
     }
 
@@ -65,23 +68,26 @@ internal static class CancelRequest
     /// thread.
     /// </summary>
     internal static async Task<bool?> RunLocalAsync(SessionHost host, int processId, byte[] secret) =>
-        host.CancelKeys.Find(processId, secret) is { } target ? await CancelAsync(host, target) : null;
+        host.CancelKeys.Find(processId, secret) is { } targetClient ? await CancelAsync(host, targetClient) : null;
 
     /// <summary>
     /// Cancels the client's query. True if the database has confirmed it, or if there was nothing to cancel. Any
     /// thread.
     /// </summary>
-    internal static Task<bool> CancelAsync(SessionHost host, ClientSession target)
+    internal static Task<bool> CancelAsync(SessionHost host, ClientSession targetClient)
     {
         TaskCompletionSource<bool> completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        target.Reactor.Post(() =>
-            _ = host.Log.WatchAsync(ForwardAsync(target, host.Settings.CancelWaitTimeout, completion), target.LogName)
+        targetClient.Reactor.Post(() =>
+            _ = host.Log.WatchAsync(
+                ForwardAsync(targetClient, host.Settings.CancelWaitTimeout, completion),
+                targetClient.LogName
+            )
         );
         return completion.Task;
     }
 
     private static async Task ForwardAsync(
-        ClientSession target,
+        ClientSession targetClient,
         TimeSpan timeout,
         TaskCompletionSource<bool> completion
     )
@@ -89,7 +95,7 @@ internal static class CancelRequest
         var isConfirmed = false;
         try
         {
-            isConfirmed = await ForwardAsync(target, timeout);
+            isConfirmed = await ForwardAsync(targetClient, timeout);
         }
         finally
         {
@@ -98,28 +104,28 @@ internal static class CancelRequest
         }
     }
 
-    private static async Task<bool> ForwardAsync(ClientSession target, TimeSpan timeout)
+    private static async Task<bool> ForwardAsync(ClientSession targetClient, TimeSpan timeout)
     {
         // The query was sent before the cancel, on another connection. Yielding once lets the reactor read it.
-        if (IsIdle(target))
+        if (IsIdle(targetClient))
             await Task.Yield();
         // A statement without its Sync would be running on a direct connection, so it has to start first.
-        if (IsIdle(target) && target.ToServer.Wait.TryEnd(target))
+        if (IsIdle(targetClient) && targetClient.ToServer.RequestWait.TryEnd(targetClient))
             await Task.Yield();
-        target.CancelCallback?.Invoke();
-        if (!IsIdle(target))
-            AbandonmentTracker.RecordAbandoned(target);
+        targetClient.CancelCallback?.Invoke();
+        if (!IsIdle(targetClient))
+            AbandonmentTracker.RecordAbandoned(targetClient);
         if (
-            target.State == ClientState.Waiting
-            || target.Retry is { IsBackingOff: true }
-            || target.ReadRouter is { IsInGuard: true }
+            targetClient.State == ClientState.Waiting
+            || targetClient.Retry is { IsBackingOff: true }
+            || targetClient.ReadRouter is { IsWaitingInGuard: true }
         )
         {
-            target.Waiter.IsCancelRequested = true;
-            target.Signal.Set();
+            targetClient.Waiter.IsCancelRequested = true;
+            targetClient.Signal.Set();
         }
 
-        if (IsIdle(target) || target.Lease.Server is not { PendingCancelCount: < MaxInFlight } server)
+        if (IsIdle(targetClient) || targetClient.Lease.Server is not { PendingCancelCount: < MaxInFlight } server)
             return true;
         server.BeginCancel();
         var outcome = Outcome.Unconfirmed;
@@ -147,7 +153,7 @@ internal static class CancelRequest
     /// server's reactor.
     /// </summary>
     internal static async Task<bool> SendAsync(ServerConnection server) =>
-        await SendAsync(server, server.Pool.Set.Registry.Settings.CancelWaitTimeout) == Outcome.Confirmed;
+        await SendAsync(server, server.Pool.PoolSet.Registry.Settings.CancelWaitTimeout) == Outcome.Confirmed;
 
     private enum Outcome
     {
@@ -161,15 +167,15 @@ internal static class CancelRequest
     private static async Task<Outcome> SendAsync(ServerConnection server, TimeSpan timeout)
     {
         var reactor = server.Reactor;
-        var registry = server.Pool.Set.Registry;
-        var connectTimeout = timeout > TimeSpan.Zero ? timeout : registry.Settings.ConnectTimeout;
-        var route = CancelRoute.GetHosts(server);
+        var registry = server.Pool.PoolSet.Registry;
+        var connectTimeout = timeout > TimeSpan.Zero ? timeout : registry.Settings.EffectiveConnectTimeout;
+        var hosts = CancelRoute.GetHosts(server);
         // The cancel connection is encrypted if the connection that the key belongs to is.
         var encryption = server.Connection is TlsConnection ? Encryption.Required : Encryption.None;
         Connection? connection = null;
-        foreach (var (target, endPoint) in route)
+        foreach (var (target, endPoint) in hosts)
         {
-            var hostTimeout = CancelRoute.GetHostTimeout(connectTimeout, route.Count);
+            var hostTimeout = CancelRoute.GetHostTimeout(connectTimeout, hosts.Count);
             connection = (
                 await ServerConnector.OpenAsync(
                     registry,

@@ -24,20 +24,20 @@ internal static class CancelRoute
         if (!server.Dialect.ForwardsCancelRequests)
             return [serverHost];
         var isServerHostAvailable = server.TargetState is { IsAvailable: true };
-        List<(Target, EndPoint)> route = isServerHostAvailable ? [serverHost] : [];
+        List<(Target, EndPoint)> hosts = isServerHostAvailable ? [serverHost] : [];
         foreach (
             var targetState in server
-                .Pool.Set.GetTargets(server.Pool.Database)
-                .Members.OrderBy(targetState => targetState.ActiveCount)
+                .Pool.PoolSet.GetTargets(server.Pool.Database)
+                .Members.OrderBy(targetState => targetState.ConnectionCount)
         )
         {
             if (targetState is { IsAvailable: true, EndPoint: { } endPoint } && !endPoint.Equals(server.EndPoint))
-                route.Add((targetState.Entry.Target, endPoint));
+                hosts.Add((targetState.Entry.Target, endPoint));
         }
 
         if (!isServerHostAvailable)
-            route.Add(serverHost);
-        return route;
+            hosts.Add(serverHost);
+        return hosts;
     }
 
     internal static TimeSpan GetHostTimeout(TimeSpan timeout, int hostCount) =>

@@ -9,7 +9,7 @@ namespace Dcp.Server.Session;
 /// <summary>
 /// Finds the positions in a request that may contain the process id that a client was given at its login. These ids
 /// have bit 30 set, which no process of a database has. So they have ten decimal digits, and the id of a server fits in
-/// their place. Bytes as on the wire.
+/// their place. Works on wire-format bytes.
 /// </summary>
 internal sealed class ClientPidScanner
 {
@@ -21,7 +21,7 @@ internal sealed class ClientPidScanner
     private ClientPidScanner(byte[] messages) => _messages = messages;
 
     /// <summary>The id is a client's: no process of a database has it.</summary>
-    internal static bool IsClientPid(long id) => id is >= 1 << 30 and <= int.MaxValue;
+    internal static bool IsClientPid(long pid) => pid is >= 1 << 30 and <= int.MaxValue;
 
     /// <summary>The ids found, each once.</summary>
     internal IEnumerable<int> Pids => _matches.Select(match => match.Id).Distinct();
@@ -41,17 +41,17 @@ internal sealed class ClientPidScanner
             hasExecute |= type == FrontendCode.Execute;
 
         ClientPidScanner scanner = new(request[..^messages.Remaining.Length].ToArray());
-        for (MessageCursor copy = new(scanner.Messages); copy.TryRead(out var type, out var body); )
-            scanner.ScanMessage(type, body, scanner.Messages.Length - copy.Remaining.Length, hasExecute);
+        for (MessageCursor cursor = new(scanner.Messages); cursor.TryRead(out var type, out var body); )
+            scanner.ScanMessage(type, body, scanner.Messages.Length - cursor.Remaining.Length, hasExecute);
         return scanner;
     }
 
     /// <summary>Replaces the id of a client with that of a server.</summary>
     internal void Replace(int clientPid, int serverPid)
     {
-        foreach (var (offset, length, id) in _matches)
+        foreach (var (offset, length, pid) in _matches)
         {
-            if (id != clientPid)
+            if (pid != clientPid)
                 continue;
             var span = _messages.AsSpan(offset, length);
             switch (length)
@@ -100,11 +100,11 @@ internal sealed class ClientPidScanner
                 offset++;
             if (
                 offset - wordStart == PidDigits
-                && Utf8Parser.TryParse(_messages.AsSpan(wordStart, PidDigits), out long id, out var bytesRead)
+                && Utf8Parser.TryParse(_messages.AsSpan(wordStart, PidDigits), out long pid, out var bytesRead)
                 && bytesRead == PidDigits
-                && IsClientPid(id)
+                && IsClientPid(pid)
             )
-                _matches.Add((wordStart, PidDigits, (int)id));
+                _matches.Add((wordStart, PidDigits, (int)pid));
         }
     }
 
@@ -129,12 +129,12 @@ internal sealed class ClientPidScanner
     private void ScanBinaryValue(int offset, int length)
     {
         var value = _messages.AsSpan(offset, length);
-        var id =
+        var pid =
             length == sizeof(int)
                 ? BinaryPrimitives.ReadInt32BigEndian(value)
                 : BinaryPrimitives.ReadInt64BigEndian(value);
-        if (IsClientPid(id))
-            _matches.Add((offset, length, (int)id));
+        if (IsClientPid(pid))
+            _matches.Add((offset, length, (int)pid));
     }
 
     private static bool IsWordByte(byte value) =>

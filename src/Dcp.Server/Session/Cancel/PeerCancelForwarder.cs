@@ -16,7 +16,7 @@ internal sealed class PeerCancelForwarder
     /// <summary>
     /// Limits of simultaneous requests to each peer. A reload that changes the limit creates new entries.
     /// </summary>
-    private readonly ConcurrentDictionary<(int Peer, int Size), SemaphoreSlim> _slots = new();
+    private readonly ConcurrentDictionary<(int Peer, int Size), SemaphoreSlim> _semaphoresByPeer = new();
 
     /// <summary>The number of requests that are being passed on to a peer.</summary>
     internal int GetInFlightCount(int peerId) => _inFlightByPeer.GetValueOrDefault(peerId);
@@ -31,7 +31,7 @@ internal sealed class PeerCancelForwarder
     }
 
     /// <summary>
-    /// Passes the request on. True if the peer has confirmed it. On the reactor of the client that asked.
+    /// Passes the request on. True if the peer has confirmed it. On the reactor of the canceling connection.
     /// </summary>
     internal async Task<bool> ForwardAsync(ClientSession session, PeerConfig peer, StartupPacket packet)
     {
@@ -39,10 +39,13 @@ internal sealed class PeerCancelForwarder
         if ((secret[CancelKeys.HopCountOffset] & CancelKeys.MaxHops) == 0)
             return false;
         secret[CancelKeys.HopCountOffset]--;
-        var size = peer.PoolSize ?? session.Host.Settings.DefaultPoolSize;
-        var slots = size > 0 ? _slots.GetOrAdd((peer.Id, size), static key => new SemaphoreSlim(key.Size)) : null;
-        if (slots is not null)
-            await slots.WaitAsync();
+        var maxInFlight = peer.PoolSize ?? session.Host.Settings.DefaultPoolSize;
+        var semaphore =
+            maxInFlight > 0
+                ? _semaphoresByPeer.GetOrAdd((peer.Id, maxInFlight), static key => new SemaphoreSlim(key.Size))
+                : null;
+        if (semaphore is not null)
+            await semaphore.WaitAsync();
         _inFlightByPeer.AddOrUpdate(peer.Id, 1, (_, count) => count + 1);
         try
         {
@@ -51,14 +54,15 @@ internal sealed class PeerCancelForwarder
         finally
         {
             _inFlightByPeer.AddOrUpdate(peer.Id, 0, (_, count) => count - 1);
-            slots?.Release();
+            semaphore?.Release();
         }
     }
 
     private static async Task<bool> SendAsync(ClientSession session, PeerConfig peer, int processId, byte[] secret)
     {
         var settings = session.Host.Settings;
-        var timeout = settings.CancelWaitTimeout > TimeSpan.Zero ? settings.CancelWaitTimeout : settings.ConnectTimeout;
+        var timeout =
+            settings.CancelWaitTimeout > TimeSpan.Zero ? settings.CancelWaitTimeout : settings.EffectiveConnectTimeout;
         foreach (var endPoint in await session.Host.Pools.Resolver.ResolveAsync(peer.Target))
         {
             var result = await session.Reactor.ConnectAsync(endPoint, SocketOptions.From(settings), timeout);

@@ -41,24 +41,24 @@ internal sealed class ClientRequest(ClientSession session)
     private SchemaEffects? _schema;
 
     private SqlAnalysis _analysis;
-    private int _bodyLength;
+    private int _firstBodyLength;
     private int _bindLength;
-    private int _nameLength;
-    private int _length;
+    private int _statementNameLength;
+    private int _requestLength;
 
     internal RequestShape Shape { get; private set; }
 
     /// <summary>The type of the first message.</summary>
-    internal FrontendCode Type { get; private set; }
+    internal FrontendCode FirstMessageType { get; private set; }
 
     /// <summary>The analysis of the first statement; the default if that is unknown.</summary>
     internal ref readonly SqlAnalysis Analysis => ref _analysis;
 
     /// <summary>The request is one statement, and has arrived whole.</summary>
-    internal bool IsSimple => Shape >= RequestShape.Query;
+    internal bool IsSingleStatement => Shape >= RequestShape.Query;
 
     /// <summary>There is a request, and dcp does not wait for more of it.</summary>
-    internal bool CanPlan => Shape != RequestShape.None && !session.ToServer.Wait.IsNeeded(session);
+    internal bool CanPlan => Shape != RequestShape.None && !session.ToServer.RequestWait.IsNeeded(session);
 
     /// <summary>A <see cref="RequestShape.SingleStatement"/> describes its portal.</summary>
     internal bool HasDescribe { get; private set; }
@@ -69,16 +69,17 @@ internal sealed class ClientRequest(ClientSession session)
     internal MessageCursor Messages => new(Input);
 
     /// <summary>The number of bytes in the request; 0 if its end has not arrived.</summary>
-    internal int Length => IsSimple ? _length : MeasureBatch();
+    internal int Length => IsSingleStatement ? _requestLength : MeasureBatch();
 
     /// <summary>The request has arrived whole, and nothing after it.</summary>
     internal bool IsOnlyInput => Length == _inputLength;
 
     /// <summary>The body of the first message; empty if it has not arrived whole.</summary>
-    internal ReadOnlySpan<byte> Body => _bodyLength == 0 ? default : Input.Slice(HeaderSize, _bodyLength);
+    internal ReadOnlySpan<byte> FirstBody =>
+        _firstBodyLength == 0 ? default : Input.Slice(HeaderSize, _firstBodyLength);
 
     /// <summary>The text of the first statement, as in <see cref="RequestSql.Get"/>.</summary>
-    internal ReadOnlySpan<byte> Sql => RequestSql.Get(session, Type, Body);
+    internal ReadOnlySpan<byte> Sql => RequestSql.Get(session, FirstMessageType, FirstBody);
 
     /// <summary>The first statement is a ROLLBACK of the whole transaction block.</summary>
     internal bool IsRollback => _analysis.Steps is [{ Kind: StepKind.End }] && TransactionStart.IsRollback(Sql);
@@ -89,10 +90,14 @@ internal sealed class ClientRequest(ClientSession session)
 
     /// <summary>The body of a single statement's Bind.</summary>
     internal ReadOnlySpan<byte> BindBody =>
-        Input.Slice(Type == FrontendCode.Bind ? HeaderSize : (2 * HeaderSize) + _bodyLength, _bindLength);
+        Input.Slice(
+            FirstMessageType == FrontendCode.Bind ? HeaderSize : (2 * HeaderSize) + _firstBodyLength,
+            _bindLength
+        );
 
     /// <summary>The name of the statement that a single statement binds.</summary>
-    internal ReadOnlySpan<byte> StatementName => _nameLength == 0 ? default : BindBody.Slice(1, _nameLength);
+    internal ReadOnlySpan<byte> StatementName =>
+        _statementNameLength == 0 ? default : BindBody.Slice(1, _statementNameLength);
 
     private static ReadOnlySpan<byte> DescribeBytes =>
         [(byte)FrontendCode.Describe, 0, 0, 0, 6, (byte)ObjectKind.Portal, 0];
@@ -132,13 +137,17 @@ internal sealed class ClientRequest(ClientSession session)
     /// <summary>Records that the start of the input has changed, or may mean something else.</summary>
     internal void Invalidate() => (_inputLength, _schema) = (-1, null);
 
-    /// <summary>Analyzes any SQL text of the request. That of a first Query, Parse or Bind is cached.</summary>
+    /// <summary>
+    /// Analyzes any SQL text of the request. The analysis of a leading Query, Parse or Bind is cached.
+    /// </summary>
     internal SqlAnalysis Analyze(ReadOnlySpan<byte> sql) =>
-        Type is FrontendCode.Query or FrontendCode.Parse or FrontendCode.Bind && sql.Overlaps(Sql)
+        FirstMessageType is FrontendCode.Query or FrontendCode.Parse or FrontendCode.Bind && sql.Overlaps(Sql)
             ? _analysis
             : session.Analyze(sql);
 
-    /// <summary>The number of requests that have begun; null if the input ends within a message.</summary>
+    /// <summary>
+    /// The number of requests in the input, including an unfinished one; null if the input ends within a message.
+    /// </summary>
     internal int? CountPipelined()
     {
         var (count, isMidRequest) = (0, false);
@@ -158,8 +167,8 @@ internal sealed class ClientRequest(ClientSession session)
     private void Parse(ReadOnlySpan<byte> input)
     {
         (_inputLength, _rules, _schema) = (input.Length, session.LexerRules, session.SchemaEffects);
-        (Shape, _bodyLength) = (RequestShape.None, 0);
-        Type = input.IsEmpty ? default : (FrontendCode)input[0];
+        (Shape, _firstBodyLength) = (RequestShape.None, 0);
+        FirstMessageType = input.IsEmpty ? default : (FrontendCode)input[0];
         MessageCursor messages = new(input);
         var maxLength = session.ToServer.MaxLength;
         if (!messages.TryRead(out _, out var body) || body.Length > maxLength - 4)
@@ -168,18 +177,18 @@ internal sealed class ClientRequest(ClientSession session)
             return;
         }
 
-        _bodyLength = body.Length;
-        if (Type == FrontendCode.Query && !body.IsEmpty && !session.ToServer.RejectsQueries)
-            (Shape, _length) = (RequestShape.Query, HeaderSize + body.Length);
+        _firstBodyLength = body.Length;
+        if (FirstMessageType == FrontendCode.Query && !body.IsEmpty && !session.ToServer.RejectsQueries)
+            (Shape, _requestLength) = (RequestShape.Query, HeaderSize + body.Length);
         else if (CanBeginWith(input[0]))
             Shape = TryParseSingleStatement(body, messages, maxLength)
                 ? RequestShape.SingleStatement
                 : RequestShape.Batch;
 
         _analysis =
-            Type == FrontendCode.Bind ? AnalyzeBound(body)
+            FirstMessageType == FrontendCode.Bind ? AnalyzeBind(body)
             : Shape == RequestShape.Query ? SqlAnalysis.Analyze(body, _rules, _schema!)
-            : Type == FrontendCode.Parse && Sql is [_, ..] sql ? SqlAnalysis.Analyze(sql, _rules, _schema!)
+            : FirstMessageType == FrontendCode.Parse && Sql is [_, ..] sql ? SqlAnalysis.Analyze(sql, _rules, _schema!)
             : default;
     }
 
@@ -192,32 +201,32 @@ internal sealed class ClientRequest(ClientSession session)
         Shape = RequestShape.Partial;
 
         // A Bind names its statement at the beginning, however long it is.
-        if (Type == FrontendCode.Bind)
-            _analysis = AnalyzeBound(input[HeaderSize..]);
+        if (FirstMessageType == FrontendCode.Bind)
+            _analysis = AnalyzeBind(input[HeaderSize..]);
     }
 
-    private SqlAnalysis AnalyzeBound(ReadOnlySpan<byte> bind) =>
-        !StatementHeader.TryRead(FrontendCode.Bind, bind, out var header) ? default
+    private SqlAnalysis AnalyzeBind(ReadOnlySpan<byte> bindBody) =>
+        !StatementHeader.TryRead(FrontendCode.Bind, bindBody, out var header) ? default
         : session.TrackedStatements is { } statements ? statements.GetAnalysis(header.Name)
         : session.UntrackedStatements?.Find(header.Name) ?? default;
 
     /// <param name="messages">A cursor positioned after the first message.</param>
     private bool TryParseSingleStatement(ReadOnlySpan<byte> firstBody, MessageCursor messages, int maxLength)
     {
-        var (type, startsWithParse) = (Type, Type == FrontendCode.Parse);
-        var bind = firstBody;
-        if (startsWithParse && (firstBody is not [0, _, ..] || !messages.TryRead(out type, out bind)))
+        var (type, startsWithParse) = (FirstMessageType, FirstMessageType == FrontendCode.Parse);
+        var bindBody = firstBody;
+        if (startsWithParse && (firstBody is not [0, _, ..] || !messages.TryRead(out type, out bindBody)))
             return false;
-        if (type != FrontendCode.Bind || bind is not [0, .. var afterPortal] || bind.Length > maxLength - 4)
+        if (type != FrontendCode.Bind || bindBody is not [0, .. var afterPortal] || bindBody.Length > maxLength - 4)
             return false;
 
-        (_bindLength, _nameLength) = (bind.Length, afterPortal.IndexOf((byte)0));
+        (_bindLength, _statementNameLength) = (bindBody.Length, afterPortal.IndexOf((byte)0));
         var rest = messages.Remaining;
         HasDescribe = rest.StartsWith(DescribeBytes);
         rest = HasDescribe ? rest[DescribeBytes.Length..] : rest;
         var syncOffset = ExecutePrefix.Length + sizeof(int);
-        _length = _inputLength - rest.Length + syncOffset + SyncBytes.Length;
-        return (startsWithParse ? _nameLength == 0 : _nameLength >= 0)
+        _requestLength = _inputLength - rest.Length + syncOffset + SyncBytes.Length;
+        return (startsWithParse ? _statementNameLength == 0 : _statementNameLength >= 0)
             && rest.Length >= syncOffset
             && rest.StartsWith(ExecutePrefix)
             && rest[syncOffset..].StartsWith(SyncBytes);

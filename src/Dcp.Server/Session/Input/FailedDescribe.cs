@@ -12,7 +12,7 @@ namespace Dcp.Server.Session;
 internal sealed class FailedDescribe(byte[] parameterTypes, ResponseRewriter? inner) : ResponseRewriter
 {
     /// <summary>Returns <paramref name="inner"/> for any other message, or if the parameters are unknown.</summary>
-    internal static ResponseRewriter? For(
+    internal static ResponseRewriter? WrapIfDescribe(
         FrontendCode type,
         ClientStatement? statement,
         ResponseRewriter? inner = null
@@ -21,10 +21,10 @@ internal sealed class FailedDescribe(byte[] parameterTypes, ResponseRewriter? in
             ? new FailedDescribe(types, inner)
             : inner;
 
-    internal override bool WriteError(Connection client, Request failedRequest, ReadOnlySpan<byte> body)
+    internal override bool WriteError(Connection client, RequestKind failedRequest, ReadOnlySpan<byte> body)
     {
         if (ErrorFields.TryParse(body, out var error) && error!.SqlState != SqlState.InFailedTransaction)
-            Write(client, BackendCode.ParameterDescription, parameterTypes);
+            WriteMessage(client, BackendCode.ParameterDescription, parameterTypes);
 
         return inner?.WriteError(client, failedRequest, body) ?? ForwardError(client, body);
     }

@@ -8,8 +8,8 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// A request that dcp refuses. The server receives one that fails instead, so that the transaction fails too. The
-/// client gets dcp's reason as the error.
+/// A request that dcp refuses. The server receives a failing request in its place, so that the transaction fails too.
+/// The client gets dcp's reason as the error.
 /// </summary>
 internal sealed class RejectedRequest : ResponseRewriter
 {
@@ -28,7 +28,7 @@ internal sealed class RejectedRequest : ResponseRewriter
     private static ReadOnlySpan<byte> FailingSql => "/* refused by the pooler: transaction_state = refuse */ refused"u8;
 
     /// <summary>The error for a text that may not be run on this server; null for all others.</summary>
-    internal static ErrorFields? GetError(
+    internal static ErrorFields? GetRejection(
         ClientSession session,
         ServerConnection server,
         ReadOnlySpan<byte> sql,
@@ -41,13 +41,13 @@ internal sealed class RejectedRequest : ResponseRewriter
     internal static void SendQuery(ServerConnection server, ErrorFields rejection)
     {
         FrontendMessages.WriteQuery(server.Connection!, FailingSql);
-        RecordSent(server, Request.Query, new RejectedRequest(rejection, SqlState.SyntaxError));
+        RecordSent(server, RequestKind.Query, new RejectedRequest(rejection, SqlState.SyntaxError));
     }
 
     internal static void SendParse(ServerConnection server, ErrorFields rejection)
     {
         FrontendMessages.WriteParse(server.Connection!, FailingStatementName, [.. FailingSql, 0, 0, 0]);
-        RecordSent(server, Request.Parse, new RejectedRequest(rejection, SqlState.SyntaxError));
+        RecordSent(server, RequestKind.Parse, new RejectedRequest(rejection, SqlState.SyntaxError));
     }
 
     /// <summary>Replaces a Bind or Describe with a Bind of a statement that no server has.</summary>
@@ -60,10 +60,10 @@ internal sealed class RejectedRequest : ResponseRewriter
     {
         FrontendMessages.WriteBind(server.Connection!, "", "PGBOUNCER_refused", [], [], []);
         RejectedRequest rewriter = new(rejection, SqlState.InvalidStatementName);
-        RecordSent(server, Request.Bind, FailedDescribe.For(type, statement, rewriter));
+        RecordSent(server, RequestKind.Bind, FailedDescribe.WrapIfDescribe(type, statement, rewriter));
     }
 
-    internal override bool WriteError(Connection client, Request failedRequest, ReadOnlySpan<byte> body)
+    internal override bool WriteError(Connection client, RequestKind failedRequest, ReadOnlySpan<byte> body)
     {
         // The error may have another cause, such as a cancel request or a shutdown.
         if (ErrorFields.TryParse(body, out var serverError) && serverError!.SqlState != _expectedSqlState)
@@ -89,9 +89,9 @@ internal sealed class RejectedRequest : ResponseRewriter
         var isMissing =
             server.SqlPrepared.Find(name) is null
             && ((session.StateTracker?.PendingEffects ?? 0) & StateEffects.Prepares) == 0;
-        return isMissing ? session.SqlPrepared.Find(name)?.Error : null;
+        return isMissing ? session.SqlPrepared.Find(name)?.PrepareError : null;
     }
 
-    private static void RecordSent(ServerConnection server, Request request, ResponseRewriter? rewriter) =>
-        server.Replies.OnSent(new PendingRequest { Request = request, ResponseRewriter = rewriter });
+    private static void RecordSent(ServerConnection server, RequestKind request, ResponseRewriter? rewriter) =>
+        server.Replies.OnSent(new PendingRequest { Kind = request, ResponseRewriter = rewriter });
 }

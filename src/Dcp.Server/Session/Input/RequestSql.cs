@@ -13,9 +13,9 @@ internal static class RequestSql
         type == FrontendCode.Query ? body
         : !StatementHeader.TryRead(type, body, out var header) ? default
         : type == FrontendCode.Parse ? body[header.NameEnd..]
-        : GetPrepared(session, header);
+        : GetPreparedSql(session, header);
 
-    private static ReadOnlySpan<byte> GetPrepared(ClientSession session, scoped in StatementHeader header) =>
+    private static ReadOnlySpan<byte> GetPreparedSql(ClientSession session, scoped in StatementHeader header) =>
         header.IsPortal || session.TrackedStatements is not { ClientStatements: var clientStatements } ? default
         : header.Name.IsEmpty
             ? clientStatements.HasUnnamedBody ? clientStatements.UnnamedBody

@@ -9,14 +9,14 @@ namespace Dcp.Server.Session;
 /// </summary>
 /// <remarks>
 /// A busy client does not get a timer for each request. A wait that begins while the timer of an earlier one is running
-/// gets its own afterwards, so it lasts up to two intervals.
+/// gets its own timer afterwards, so it lasts up to twice the timeout.
 /// </remarks>
 internal struct RequestWait
 {
-    internal static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
+    internal static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>The start of the timer's request, in <see cref="ClientSession.ConsumedBytes"/>.</summary>
-    private int _position;
+    /// <summary>The start of the request that the timer is for, in <see cref="ClientSession.ConsumedBytes"/>.</summary>
+    private int _requestPosition;
     private bool _hasExpired;
     private ReactorTimer? _timer;
 
@@ -48,7 +48,7 @@ internal struct RequestWait
     internal RelayResult Begin(ClientSession session, int offset)
     {
         if (_timer is null && !HasExpired(session, offset))
-            (_timer, _position, _hasExpired) = (Schedule(session), session.ConsumedBytes + offset, false);
+            (_timer, _requestPosition, _hasExpired) = (ScheduleTimer(session), session.ConsumedBytes + offset, false);
         return RelayResult.NeedInput;
     }
 
@@ -58,7 +58,7 @@ internal struct RequestWait
         if (session.HasNoInput || !session.ToServer.IsBetweenMessages || !IsNeeded(session))
             return false;
 
-        _position = session.ConsumedBytes;
+        _requestPosition = session.ConsumedBytes;
         Expire(session);
         return true;
     }
@@ -67,11 +67,11 @@ internal struct RequestWait
     internal readonly void CancelTimer() => _timer?.Cancel();
 
     /// <summary>A method of its own, so that only a new timer allocates the closure.</summary>
-    private static ReactorTimer Schedule(ClientSession session) =>
-        session.Reactor.Schedule(Interval, () => session.ToServer.Wait.Expire(session));
+    private static ReactorTimer ScheduleTimer(ClientSession session) =>
+        session.Reactor.Schedule(Timeout, () => session.ToServer.RequestWait.Expire(session));
 
     private readonly bool HasExpired(ClientSession session, int offset) =>
-        _hasExpired && _position == session.ConsumedBytes + offset;
+        _hasExpired && _requestPosition == session.ConsumedBytes + offset;
 
     private void Expire(ClientSession session)
     {

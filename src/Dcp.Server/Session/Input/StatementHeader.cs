@@ -57,28 +57,28 @@ internal readonly ref struct StatementHeader
     internal static bool TryRead(FrontendCode type, ReadOnlySpan<byte> body, out StatementHeader header)
     {
         header = default;
-        var start = 0;
+        var nameStart = 0;
         if (type == FrontendCode.Bind)
         {
-            start = FindNameEnd(body) + 1;
-            if (start == 0)
+            nameStart = FindNameEnd(body) + 1;
+            if (nameStart == 0)
                 return false;
         }
         else if (type is FrontendCode.Describe or FrontendCode.Close)
         {
             if (body.IsEmpty)
                 return false;
-            start = 1;
+            nameStart = 1;
         }
 
-        var length = FindNameEnd(body[start..]);
-        if (length < 0)
+        var nameLength = FindNameEnd(body[nameStart..]);
+        if (nameLength < 0)
             return false;
         header = new StatementHeader
         {
-            Name = body.Slice(start, length),
-            NameStart = start,
-            IsPortal = start == 1 && type != FrontendCode.Bind && body[0] != (byte)ObjectKind.Statement,
+            Name = body.Slice(nameStart, nameLength),
+            NameStart = nameStart,
+            IsPortal = nameStart == 1 && type != FrontendCode.Bind && body[0] != (byte)ObjectKind.Statement,
         };
         return true;
     }

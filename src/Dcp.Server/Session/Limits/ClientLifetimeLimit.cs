@@ -11,7 +11,9 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class ClientLifetimeLimit
 {
-    /// <summary>Part of the lifetime over which the ends of clients that have connected together are spread.</summary>
+    /// <summary>
+    /// Maximum fraction by which a lifetime is shortened, so that clients do not all expire together.
+    /// </summary>
     private const double JitterFraction = 0.2;
 
     /// <summary>Idle time after which a client is probably not in the middle of its work.</summary>
@@ -32,7 +34,7 @@ internal static class ClientLifetimeLimit
             return;
         var jitter = ConnectionIds.GetJitter(session.Id);
         var dueAt = long.MaxValue;
-        var stop = StopRequest.LifetimeExpired;
+        var stopRequest = StopRequest.LifetimeExpired;
         if (lifetime > TimeSpan.Zero)
             dueAt = session.ConnectedAt + (long)(session.Reactor.ToTicks(lifetime) * (1 - (JitterFraction * jitter)));
         if (
@@ -40,20 +42,19 @@ internal static class ClientLifetimeLimit
             && session.ConnectedAt <= reconnect.StartedAt
             && reconnect.StartedAt + (reconnect.Duration * jitter) < dueAt
         )
-            (dueAt, stop) = (reconnect.StartedAt + (long)(reconnect.Duration * jitter), StopRequest.Reconnect);
+            (dueAt, stopRequest) = (reconnect.StartedAt + (long)(reconnect.Duration * jitter), StopRequest.Reconnect);
         if (now < dueAt || !CanDisconnect(session, database))
             return;
         if (
             session.Reactor.Elapsed(session.ActivityStartedAt, now) >= s_minIdleTime
             || session.Reactor.Elapsed(dueAt, now) >= s_gracePeriod
         )
-            session.Stop(stop);
+            session.Stop(stopRequest);
     }
 
     /// <summary>
-    /// The client has no request, and would not lose any state that dcp knows of: one that keeps its server for its
-    /// session state stays. All clients stay while their database is paused or unavailable, because they could not log
-    /// in again.
+    /// The client has no request, and would not lose any state that dcp knows of: a pinned client stays. All clients
+    /// stay while their database is paused or unavailable, because they could not log in again.
     /// </summary>
     private static bool CanDisconnect(ClientSession session, Database database) =>
         session.Activity == Activity.Idle

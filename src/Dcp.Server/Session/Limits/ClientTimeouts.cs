@@ -12,7 +12,7 @@ internal enum Activity : byte
     /// <summary>The login, up to the first ReadyForQuery.</summary>
     Login,
 
-    /// <summary>A wait for a server. During the login, its limit applies too.</summary>
+    /// <summary>A wait for a server. During the login, client_login_timeout applies too.</summary>
     Queue,
 
     /// <summary>A query that the server has not answered.</summary>
@@ -32,11 +32,11 @@ internal enum Activity : byte
 internal static class ClientTimeouts
 {
     /// <summary>The reason to end the session, because its activity takes too long; null if it does not.</summary>
-    internal static StopRequest? FindExpired(ClientSession session, long now)
+    internal static StopRequest? GetStopRequestIfExpired(ClientSession session, long now)
     {
         var globalSettings = session.Host.Settings;
         var settings = session.Settings ?? globalSettings;
-        var since = session.ActivityStartedAt;
+        var activityStartedAt = session.ActivityStartedAt;
         switch (session.Activity)
         {
             case Activity.Login:
@@ -48,25 +48,27 @@ internal static class ClientTimeouts
                     return StopRequest.LoginTimeout;
                 if (session.Waiter.IsInLogin && GetErrorForPsql(session) is { } error)
                     return StopRequest.FromError(error);
-                var (timeout, stop) = GetQueueTimeout(settings);
-                return HasExpired(timeout, since) ? stop : null;
+                var (timeout, stopRequest) = GetQueueTimeout(settings);
+                return HasExpired(timeout, activityStartedAt) ? stopRequest : null;
             case Activity.Query:
-                return HasExpired(settings.QueryTimeout, since) ? StopRequest.QueryTimeout : null;
+                return HasExpired(settings.QueryTimeout, activityStartedAt) ? StopRequest.QueryTimeout : null;
             case Activity.InTransaction:
-                return HasExpired(settings.IdleTransactionTimeout, since) ? StopRequest.IdleTransactionTimeout : null;
+                return HasExpired(settings.IdleTransactionTimeout, activityStartedAt)
+                    ? StopRequest.IdleTransactionTimeout
+                    : null;
             case Activity.Idle:
-                if (HasExpired(settings.ClientIdleTimeout, since))
+                if (HasExpired(settings.ClientIdleTimeout, activityStartedAt))
                     return StopRequest.IdleTimeout;
                 var isPinned = session is { State: ClientState.Active, StateTracker.IsPinned: true };
-                return isPinned && HasExpired(globalSettings.PinnedIdleTimeout, since)
+                return isPinned && HasExpired(globalSettings.PinnedIdleTimeout, activityStartedAt)
                     ? StopRequest.PinnedIdleTimeout
                     : null;
             default:
                 return null;
         }
 
-        bool HasExpired(TimeSpan timeout, long from) =>
-            timeout > TimeSpan.Zero && session.Reactor.Elapsed(from, now) >= timeout;
+        bool HasExpired(TimeSpan timeout, long startedAt) =>
+            timeout > TimeSpan.Zero && session.Reactor.Elapsed(startedAt, now) >= timeout;
     }
 
     /// <summary>query_wait_timeout, or query_timeout if that is shorter.</summary>

@@ -30,13 +30,13 @@ internal sealed class PinnedOverflow(SessionHost host)
     private readonly Reactor _reactor = host.Reactors[0];
 
     /// <summary>The pools that were refused, with the time of their next query.</summary>
-    private readonly Dictionary<Pool, long> _retryAt = [];
+    private readonly Dictionary<Pool, long> _retryAtByPool = [];
 
     /// <summary>
     /// The leases at the last check, in pools that may need overflow. A pin counts only at the second check, because a
     /// shorter one, such as a lock around two transactions, is ordinary use of the pool.
     /// </summary>
-    private HashSet<(ServerConnection Server, long RequestedAt)> _leases = [];
+    private HashSet<(ServerConnection Server, long RequestedAt)> _lastSeenLeases = [];
     private Task _adjustTask = Task.CompletedTask;
 
     /// <summary>Called a few times a second.</summary>
@@ -52,7 +52,7 @@ internal sealed class PinnedOverflow(SessionHost host)
                 (busyPools ??= []).Add(pools[i]);
         }
 
-        if (busyPools is not null || _leases.Count + _retryAt.Count > 0)
+        if (busyPools is not null || _lastSeenLeases.Count + _retryAtByPool.Count > 0)
             _adjustTask = host.Log.WatchAsync(AdjustAsync(busyPools ?? []), "pinned_overflow");
     }
 
@@ -64,12 +64,17 @@ internal sealed class PinnedOverflow(SessionHost host)
 
     private async Task AdjustAsync(List<Pool> pools)
     {
-        foreach (var pool in _retryAt.Keys.Except(pools).Where(pool => _reactor.Now >= _retryAt[pool]).ToArray())
-            _retryAt.Remove(pool);
+        foreach (
+            var pool in _retryAtByPool.Keys.Except(pools).Where(pool => _reactor.Now >= _retryAtByPool[pool]).ToArray()
+        )
+            _retryAtByPool.Remove(pool);
 
-        var previousLeases = _leases;
-        _leases = [.. pools.SelectMany(pool => pool.Snapshot().Servers).Select(server => (server, server.RequestedAt))];
-        var heldServers = _leases.Intersect(previousLeases).Select(lease => lease.Server).ToHashSet();
+        var previousLeases = _lastSeenLeases;
+        _lastSeenLeases =
+        [
+            .. pools.SelectMany(pool => pool.Snapshot().Servers).Select(server => (server, server.RequestedAt)),
+        ];
+        var heldServers = _lastSeenLeases.Intersect(previousLeases).Select(lease => lease.Server).ToHashSet();
         // A pool that is only busy does not pay for a check of every session.
         if (heldServers.Count > 0)
             heldServers.IntersectWith((await host.CollectAsync(GetPinnedServer)).OfType<ServerConnection>());
@@ -89,7 +94,7 @@ internal sealed class PinnedOverflow(SessionHost host)
         );
         var overflow = Math.Clamp(openCount - pool.Size, 0, Math.Min(previousOverflow, pinned));
         if (pinned > overflow && openCount >= pool.Size + overflow && pool.HasWaiters)
-            overflow += await RequestHeadroomAsync(pool, pinned - overflow, isFirst: previousOverflow == 0);
+            overflow += await RequestHeadroomAsync(pool, pinned - overflow, isFirstOverflow: previousOverflow == 0);
         if (overflow == previousOverflow)
             return;
         pool.Constraints.OverflowCount = overflow;
@@ -97,21 +102,21 @@ internal sealed class PinnedOverflow(SessionHost host)
     }
 
     /// <summary>Returns how many of the wanted servers the database has room for.</summary>
-    private async Task<int> RequestHeadroomAsync(Pool pool, int requestedCount, bool isFirst)
+    private async Task<int> RequestHeadroomAsync(Pool pool, int requestedCount, bool isFirstOverflow)
     {
-        var wasDenied = _retryAt.TryGetValue(pool, out var retryAt);
+        var wasDenied = _retryAtByPool.TryGetValue(pool, out var retryAt);
         if (wasDenied && _reactor.Now < retryAt)
             return 0;
         var (headroom, denialReason) = await QueryHeadroomAsync(pool);
         if (headroom > 0)
         {
-            _retryAt.Remove(pool);
-            if (isFirst)
+            _retryAtByPool.Remove(pool);
+            if (isFirstOverflow)
                 Log(pool, "opening server connections beyond the pool size");
             return Math.Min(requestedCount, headroom);
         }
 
-        _retryAt[pool] = _reactor.Now + _reactor.ToTicks(s_retryDelay);
+        _retryAtByPool[pool] = _reactor.Now + _reactor.ToTicks(s_retryDelay);
         if (!wasDenied)
             Log(pool, $"cannot open more server connections: {denialReason}");
         return 0;
@@ -126,17 +131,17 @@ internal sealed class PinnedOverflow(SessionHost host)
     private static async Task<(int Headroom, string? DenialReason)> QueryHeadroomAsync(Pool pool)
     {
         var (target, servers) = SideConnection.ChooseHost(pool);
-        if (servers.FirstOrDefault(server => !server.Dialect.HasActivityViews) is { } unsupported)
-            return (0, $"this is not supported on {unsupported.Dialect.Name}");
+        if (servers.FirstOrDefault(server => !server.Dialect.HasActivityViews) is { } unsupportedServer)
+            return (0, $"this is not supported on {unsupportedServer.Dialect.Name}");
         var (session, connectError) = await SideConnection.OpenAsync(pool, target);
         if (session is null)
-            return (0, SideConnection.Describe(connectError!));
+            return (0, SideConnection.DescribeFailure(connectError!));
         using (session)
         {
             var (rows, failure) = await session.QueryAsync(HeadroomQuery);
             return failure is null && rows is [[var text]] && int.TryParse(text, out var headroom)
                 ? (headroom, "half of the database's connections are in use")
-                : (0, failure is null ? "unexpected response" : SideConnection.Describe(failure));
+                : (0, failure is null ? "unexpected response" : SideConnection.DescribeFailure(failure));
         }
     }
 }

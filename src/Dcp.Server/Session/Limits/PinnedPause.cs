@@ -35,16 +35,16 @@ internal static class PinnedPause
 
     /// <summary>Parks or releases the client's server. True if the client's next request has to wait.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal static bool Holds(ClientSession session, ServerConnection server) =>
-        session.StateTracker is { IsPinned: true } && HoldsPinned(session, server);
+    internal static bool TryHoldRequest(ClientSession session, ServerConnection server) =>
+        session.StateTracker is { IsPinned: true } && TryHoldPinned(session, server);
 
-    private static bool HoldsPinned(ClientSession session, ServerConnection server)
+    private static bool TryHoldPinned(ClientSession session, ServerConnection server)
     {
         if (!IsBetweenTransactions(session))
             return false;
-        if (session.Host.ShutdownRequest is { } shutdown)
-            return HoldForShutdown(session, server, shutdown);
-        if (server.Pool.Database.IsPaused || server.Pool.Set.IsAllPaused)
+        if (session.Host.ShutdownRequest is { } shutdownRequest)
+            return HoldForShutdown(session, server, shutdownRequest);
+        if (server.Pool.Database.IsPaused || server.Pool.PoolSet.IsAllPaused)
             return HoldForPause(session, server);
         return (server.IsParked || server.CloseReason == CloseReason.Paused) && !TryResume(session, server);
     }
@@ -55,7 +55,7 @@ internal static class PinnedPause
         if (session.Lease.Server is not { } server)
             return;
         var wasParked = server.IsParked;
-        if (Holds(session, server))
+        if (TryHoldRequest(session, server))
             return;
         server.SetParked(false);
         if (wasParked)
@@ -79,11 +79,13 @@ internal static class PinnedPause
         return isHeld;
     }
 
-    /// <summary>The client keeps its locks until the last transaction has ended, or it asks for another.</summary>
-    private static bool HoldForShutdown(ClientSession session, ServerConnection server, StopRequest shutdown)
+    /// <summary>
+    /// The client keeps its locks until the last transaction has ended, or until it sends another request.
+    /// </summary>
+    private static bool HoldForShutdown(ClientSession session, ServerConnection server, StopRequest shutdownRequest)
     {
         if (!session.HasNoInput)
-            session.Stop(shutdown);
+            session.Stop(shutdownRequest);
         server.SetParked(true);
         return true;
     }

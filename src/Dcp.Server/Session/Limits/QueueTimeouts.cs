@@ -26,26 +26,26 @@ internal static class QueueTimeouts
     {
         if (session.Settings is not { } settings)
             return;
-        var waited = session.Reactor.Elapsed(session.ActivityStartedAt, session.Reactor.Now);
+        var waitTime = session.Reactor.Elapsed(session.ActivityStartedAt, session.Reactor.Now);
         var (waiter, disconnectTimeout, rejectTimeout) = (
             session.Waiter,
             ClientTimeouts.GetQueueTimeout(settings).Timeout,
             settings.QueueTimeout
         );
         waiter.MayHaveShortTimeout = EndsBeforeHeartbeat(disconnectTimeout) || EndsBeforeHeartbeat(rejectTimeout);
-        if (rejectTimeout > TimeSpan.Zero && waited >= rejectTimeout && !waiter.IsInLogin)
+        if (rejectTimeout > TimeSpan.Zero && waitTime >= rejectTimeout && !waiter.IsInLogin)
         {
-            waiter.IsOverdue = true;
+            waiter.HasQueueTimedOut = true;
             session.Signal.Set();
         }
 
         var remaining =
             (
-                rejectTimeout > waited && (rejectTimeout < disconnectTimeout || disconnectTimeout == TimeSpan.Zero)
+                rejectTimeout > waitTime && (rejectTimeout < disconnectTimeout || disconnectTimeout == TimeSpan.Zero)
                     ? rejectTimeout
                     : disconnectTimeout
-            ) - waited;
-        if (EndsBeforeHeartbeat(remaining) && waiter.Timer is not { IsPending: true })
+            ) - waitTime;
+        if (EndsBeforeHeartbeat(remaining) && waiter.TimeoutTimer is not { IsPending: true })
             ScheduleCheck(session, remaining);
     }
 
@@ -61,9 +61,9 @@ internal static class QueueTimeouts
         // With its port in the name, each connection would count as an application.
         if (
             session.Host.Settings.ApplicationNameAddHost
-            && name.LastIndexOf(" - ", StringComparison.Ordinal) is > 0 and var end
+            && name.LastIndexOf(" - ", StringComparison.Ordinal) is > 0 and var addressStart
         )
-            name = name[..end];
+            name = name[..addressStart];
         var isBackground = session.Settings?.QualityOfService == QualityOfService.Background;
         session.ServerPool.WithLock(scheduler => scheduler.Overload.SetApplication(session.Waiter, name, isBackground));
     }
@@ -72,11 +72,11 @@ internal static class QueueTimeouts
         time > TimeSpan.Zero && time <= SessionSet.HeartbeatInterval;
 
     /// <summary>
-    /// Sets the timer. It is not cancelled when the wait ends, but serves the next ones. So a client with many short
+    /// Sets the timer. The timer outlives the wait and is reused for later waits. So a client with many short
     /// waits needs few timers.
     /// </summary>
-    private static void ScheduleCheck(ClientSession session, TimeSpan time) =>
-        session.Waiter.Timer = session.Reactor.Schedule(time, () =>
+    private static void ScheduleCheck(ClientSession session, TimeSpan delay) =>
+        session.Waiter.TimeoutTimer = session.Reactor.Schedule(delay, () =>
         {
             if (session.Activity == Activity.Queue)
                 SessionHeartbeat.Run(session);
@@ -86,18 +86,24 @@ internal static class QueueTimeouts
     /// Adds the cause to the timeout error, if it is known: clients that wait for an advisory lock have
     /// filled the pool, which is also logged, or the database refuses dcp's logins.
     /// </summary>
-    internal static StopRequest AddErrorDetail(ClientSession session, StopRequest stop)
+    internal static StopRequest AddErrorDetail(ClientSession session, StopRequest stopRequest)
     {
         if (session.Pool is not { } pool)
-            return stop;
-        if (AdvisoryLocks.Describe(pool) is not { } detail)
+            return stopRequest;
+        if (AdvisoryLocks.DescribeContention(pool) is not { } detail)
             return session.ServerPool.LoginFailure is { } failure
-                ? stop.WithDetail($"The pooler's last login to the database failed: {failure.Message}")
-                : stop;
+                ? stopRequest.WithDetail($"The pooler's last login to the database failed: {failure.Message}")
+                : stopRequest;
         session.Host.Log.Warn($"{session.LogName} no server connection became available: {detail}");
-        return stop with
+        return stopRequest with
         {
-            Error = ErrorFields.Create("FATAL", stop.Error!.SqlState, stop.Reason.Text, detail, AdvisoryLockHint),
+            Error = ErrorFields.Create(
+                "FATAL",
+                stopRequest.Error!.SqlState,
+                stopRequest.Reason.Text,
+                detail,
+                AdvisoryLockHint
+            ),
         };
     }
 }

@@ -11,7 +11,7 @@ namespace Dcp.Server.Session;
 internal static class ServerLiveness
 {
     /// <summary>The most that dcp buffers for a client that does not read.</summary>
-    private const int MaxReadAhead = 64 << 20;
+    private const int MaxReadAheadBytes = 64 << 20;
 
     /// <summary>Linux reopens a window when a sixteenth of the receive buffer (up to 32 MB) is free.</summary>
     private const int MaxBytesToOpenWindow = 3 << 20;
@@ -19,7 +19,7 @@ internal static class ServerLiveness
     /// <summary>Fewer retransmissions may be ordinary packet loss.</summary>
     private const int MinRetransmits = 3;
 
-    private static readonly CloseReason s_hostDead = CloseReason.FromMessage("server_keepalive_timeout");
+    private static readonly CloseReason s_hostDeadReason = CloseReason.FromMessage("server_keepalive_timeout");
 
     internal static void OnHeartbeat(ClientSession session, ServerConnection server)
     {
@@ -28,7 +28,7 @@ internal static class ServerLiveness
         if (connection.Input.Length >= Connection.MaxUnreadBytes / 2)
             KeepWindowOpen(server);
         else if (session.Activity == Activity.Query && IsHostDead(session, server))
-            server.Abort(s_hostDead);
+            server.Abort(s_hostDeadReason);
     }
 
     /// <summary>
@@ -40,16 +40,16 @@ internal static class ServerLiveness
         var (connection, timeout) = (server.Connection!, server.KeepAlive.UserTimeout);
         if (
             timeout > TimeSpan.Zero
-            && connection.Input.Length < MaxReadAhead
-            && connection.GetTcpStatus()?.SinceData >= timeout / 2
+            && connection.Input.Length < MaxReadAheadBytes
+            && connection.GetTcpStatus()?.TimeSinceData >= timeout / 2
         )
             connection.ReadAhead((int)(MaxBytesToOpenWindow * (SessionSet.HeartbeatInterval / (timeout * 0.4))));
     }
 
-    /// <summary>The host has not acknowledged a request. One that is only busy still does.</summary>
+    /// <summary>The host has not acknowledged a request at the TCP level, which even a busy host would.</summary>
     private static bool IsHostDead(ClientSession session, ServerConnection server) =>
-        ServerKeepAlive.GetOwnTimeout(server.Pool, server.EndPoint) is { Ticks: > 0 } timeout
+        ServerKeepAlive.GetLocalTimeout(server.Pool, server.EndPoint) is { Ticks: > 0 } timeout
         && session.Reactor.Elapsed(session.ActivityStartedAt, session.Reactor.Now) >= timeout
         && server.Connection!.GetTcpStatus() is { Retransmits: >= MinRetransmits } status
-        && status.SinceAck >= timeout;
+        && status.TimeSinceAck >= timeout;
 }

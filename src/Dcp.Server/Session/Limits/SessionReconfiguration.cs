@@ -14,6 +14,6 @@ internal static class SessionReconfiguration
         session.Reconfigure(session.Host.Registry.Config.GetSettings(pool.Database.Config, session.UserName));
         StatementTimer.Configure(session);
         if (session.State != ClientState.Login && !session.Waiter.IsInLogin)
-            session.EnsureReadRouter(isNew: false);
+            session.EnsureReadRouter(isNewClient: false);
     }
 }

@@ -14,7 +14,7 @@ internal sealed class AdminLoginReserve
     /// <summary>Limit of clients beyond max_client_conn that may log in as administrators at the same time.</summary>
     internal const int MaxPendingLogins = 10;
 
-    private static readonly StopRequest s_evictionStop = StopRequest.Fatal(
+    private static readonly StopRequest s_evictionStopRequest = StopRequest.Fatal(
         SqlState.TooManyConnections,
         "no more connections allowed (max_client_conn)"
     );
@@ -23,7 +23,7 @@ internal sealed class AdminLoginReserve
     private readonly List<ClientSession> _pendingLogins = [];
 
     /// <summary>Secrets from auth_query, of users that have logged in to the console with them.</summary>
-    private readonly ConcurrentDictionary<string, UserSecret> _secrets = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, UserSecret> _secretsByUser = new(StringComparer.Ordinal);
 
     /// <summary>
     /// Lets a client log in as an administrator although no slot is free. If there are too many, the one that has
@@ -43,7 +43,7 @@ internal sealed class AdminLoginReserve
             }
         }
 
-        oldest?.Stop(s_evictionStop);
+        oldest?.Stop(s_evictionStopRequest);
     }
 
     /// <summary>The client's login has succeeded or failed.</summary>
@@ -57,10 +57,10 @@ internal sealed class AdminLoginReserve
     internal void CacheSecret(ClientSession session)
     {
         if (session.Identity.Password is { } secret)
-            _secrets[session.UserName] = secret;
+            _secretsByUser[session.UserName] = secret;
     }
 
     /// <summary>The kept secret of a client that asks for the console; null if there is none.</summary>
     internal UserSecret? FindSecret(ClientSession session) =>
-        session.DatabaseName == DcpConfig.ConsoleDatabase ? _secrets.GetValueOrDefault(session.UserName) : null;
+        session.DatabaseName == DcpConfig.ConsoleDatabase ? _secretsByUser.GetValueOrDefault(session.UserName) : null;
 }

@@ -53,7 +53,7 @@ internal static class AuthQuery
 
         if (result.Secret.Kind != SecretKind.NoPassword)
             session.Host.LastSecretWasScram = result.Secret.Kind == SecretKind.Scram;
-        session.Identify(session.Identity with { User = result.UserName, Password = result.Secret });
+        session.SetIdentity(session.Identity with { User = result.UserName, Password = result.Secret });
         return result.Secret;
     }
 
@@ -81,7 +81,7 @@ internal static class AuthQuery
         try
         {
             // The query changes nothing, so it can run again on another server if one is lost.
-            for (var lostCount = 0; ; )
+            for (var lostServerCount = 0; ; )
             {
                 var (server, isDatabaseMissing) = await AcquireServerAsync(session, pool);
                 // A client that has not logged in must not learn which databases exist. In a missing database, every
@@ -89,7 +89,12 @@ internal static class AuthQuery
                 if (server is null)
                     return isDatabaseMissing ? new AuthQueryResult() : null;
                 if (
-                    await QueryServerAsync(session, server, query, canRetry: ++lostCount < Lease.MaxLostServers) is
+                    await QueryServerAsync(
+                        session,
+                        server,
+                        query,
+                        canRetry: ++lostServerCount < Lease.MaxLostServers
+                    ) is
                     { } result
                 )
                     return result;
@@ -118,15 +123,15 @@ internal static class AuthQuery
             return null;
         }
 
-        if (registry.FindOrCreate(name) is not { } found)
+        if (registry.FindOrCreate(name) is not { } database)
         {
             session.Host.Log.ClientProblem(session.LogName, $"authentication database \"{name}\" is not configured.");
             session.Fail(SqlState.ConfigurationFileError, ConfigErrorMessage);
             return null;
         }
 
-        if (!found.IsDisabled)
-            return found;
+        if (!database.IsDisabled)
+            return database;
         session.Fail(SqlState.ObjectNotInPrerequisiteState, $"authentication database \"{name}\" is disabled");
         return null;
     }
@@ -134,7 +139,7 @@ internal static class AuthQuery
     /// <summary>
     /// Takes a server for the query. Null if the database does not exist, or if the session has ended.
     /// </summary>
-    private static async Task<(ServerConnection? Server, bool IsNowhere)> AcquireServerAsync(
+    private static async Task<(ServerConnection? Server, bool IsDatabaseMissing)> AcquireServerAsync(
         ClientSession session,
         Pool pool
     )
@@ -154,7 +159,7 @@ internal static class AuthQuery
                 waiter.Failure = null;
                 session.Host.Log.ClientProblem(session.LogName, $"cannot run auth_query: {failure.Message}");
                 if (failure.SqlState == SqlState.InvalidCatalogName)
-                    return (null, IsNowhere: true);
+                    return (null, IsDatabaseMissing: true);
                 // The client has not logged in yet, so the error says nothing about the database or its host.
                 session.Fail(SqlState.CannotConnectNow, CloseReason.AuthUnavailable);
                 return default;
@@ -184,11 +189,11 @@ internal static class AuthQuery
             server.Overrides.Matches(server.ConnectQueryParameters) && server.Residue.Dirty == DirtyState.None
                 ? null
                 : await ServerReset.RunAsync(server);
-        var reply = error is null
+        var queryResult = error is null
             ? await ServerQuery.QueryAsync(server, query, session.UserName, session.Host.Settings.ClientLoginTimeout)
             : new ServerQueryResult { Error = error };
-        error = reply.Error;
-        var result = AuthQueryResult.Parse(reply);
+        error = queryResult.Error;
+        var result = AuthQueryResult.Parse(queryResult);
         server.Unlink();
         if (server.Connection!.IsAlive)
             session.Host.Pools.LoginFailureReporter.RecordAuthQuery(server.Pool, error?.Message ?? result.Problem);

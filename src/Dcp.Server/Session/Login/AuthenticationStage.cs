@@ -24,7 +24,7 @@ internal static class AuthenticationStage
             session.DatabaseName,
             session.UserName,
             session.Identity.TlsDescription is { Length: > 0 } tls ? tls : "no",
-            session.Identity.Replication.Parameter,
+            session.Identity.Replication.ParameterValue,
             ClusterMonitorLogin.Matches(session)
         );
         var isConsole = session.DatabaseName == DcpConfig.ConsoleDatabase;
@@ -40,8 +40,8 @@ internal static class AuthenticationStage
         if (ConsoleAccess.IsAdmin(session) || ConsoleAccess.IsStatsUser(session))
         {
             host.AdminReserve.CacheSecret(session);
-            session.Identify(session.Identity with { IsConsole = true });
-            return ConsoleAccess.TryEnter(session);
+            session.SetIdentity(session.Identity with { IsConsole = true });
+            return ConsoleAccess.TryAcquireSlot(session);
         }
 
         return session.Fail(SqlState.InvalidAuthorization, "not allowed");
@@ -112,8 +112,8 @@ internal static class AuthenticationStage
             return session.Fail(SqlState.InvalidAuthorization, CloseReason.NoForcedUser.Format(database.Name));
         if (!SignedIdentity.CheckLogin(session, entry))
             return false;
-        var limits = registry.Config.GetSettings(entry, session.UserName);
-        if (!ClientSlot.TryAcquire(session, database.ClientLimit, limits, isExempt: false))
+        var settings = registry.Config.GetSettings(entry, session.UserName);
+        if (!ClientSlot.TryAcquire(session, database.ClientLimit, settings, isExempt: false))
             return false;
         var hasPasswordChanged =
             session.Identity.Password is { } password && database.CacheSecret(session.UserName, password);

@@ -14,14 +14,14 @@ internal static class CertOrPeerLogin
 {
     private const string CommonNameOid = "2.5.4.3";
 
-    private static readonly BlockingCallRunner s_lookupThreads = new("dcp-users", 8);
+    private static readonly BlockingCallRunner s_userLookupRunner = new("dcp-users", 8);
 
     /// <summary>Checks the client's certificate. False if the session has ended.</summary>
     internal static bool CheckCertificate(ClientSession session, UserSecret secret, IdentMap? map)
     {
         if (GetCertificateError(session, map, out var name) is not { } reason)
         {
-            session.Identify(session.Identity with { CertificateName = name });
+            session.SetIdentity(session.Identity with { CertificateName = name });
             if (secret.Kind != SecretKind.UnknownUser)
                 return true;
         }
@@ -39,7 +39,7 @@ internal static class CertOrPeerLogin
         if (session.Connection.PeerUserId is { } userId && secret.Kind != SecretKind.UnknownUser)
         {
             // The operating system may have to ask a directory server.
-            var systemUser = await s_lookupThreads.RunAsync(() => SystemUsers.GetName(userId));
+            var systemUser = await s_userLookupRunner.RunAsync(() => SystemUsers.GetName(userId));
             if (
                 systemUser is not null
                 && (rule.Map is { } map ? map.Allows([systemUser], session.UserName) : systemUser == session.UserName)
@@ -63,7 +63,7 @@ internal static class CertOrPeerLogin
             return "TLS connection required";
         if (tls.PeerCertificate is not { } certificate)
             return "TLS client certificate required";
-        var names = GetNames(certificate);
+        var names = GetCertificateNames(certificate);
         var user = session.UserName;
         name = names.FirstOrDefault(candidate => map is null ? candidate == user : map.Allows([candidate], user));
         if (name is not null)
@@ -72,7 +72,7 @@ internal static class CertOrPeerLogin
     }
 
     /// <summary>The certificate's common name, if there is exactly one, and its alternative names.</summary>
-    private static HashSet<string> GetNames(X509Certificate2 certificate)
+    private static HashSet<string> GetCertificateNames(X509Certificate2 certificate)
     {
         HashSet<string> names = new(StringComparer.Ordinal);
         foreach (var extension in certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>())

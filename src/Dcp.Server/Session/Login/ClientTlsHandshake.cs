@@ -12,23 +12,27 @@ internal static class ClientTlsHandshake
     /// PostgreSQL's protocol (ALPN).</param>
     internal static async Task<bool> RunAsync(ClientSession session, TlsServer tlsServer, bool isDirect)
     {
-        var plain = session.Connection;
+        var plainConnection = session.Connection;
         if (!isDirect)
         {
-            plain.Write("S"u8);
-            plain.Flush();
+            plainConnection.Write("S"u8);
+            plainConnection.Flush();
         }
 
-        var result = await TlsConnection.AcceptAsync(plain, tlsServer, session.Host.Settings.ClientLoginTimeout);
-        if (result.Connection is not { } encrypted)
+        var result = await TlsConnection.AcceptAsync(
+            plainConnection,
+            tlsServer,
+            session.Host.Settings.ClientLoginTimeout
+        );
+        if (result.Connection is not { } tlsConnection)
         {
             session.Finish(CloseReason.TlsFailed.WithDetail(result.Error));
             return false;
         }
 
-        session.ReplaceConnection(encrypted);
-        session.Identify(session.Identity with { TlsDescription = TlsNames.Describe(encrypted) });
-        if (!isDirect || encrypted.ApplicationProtocol == TlsSetup.AlpnProtocol)
+        session.ReplaceConnection(tlsConnection);
+        session.SetIdentity(session.Identity with { TlsDescription = TlsNames.Describe(tlsConnection) });
+        if (!isDirect || tlsConnection.ApplicationProtocol == TlsSetup.AlpnProtocol)
             return true;
         session.Finish(CloseReason.DirectTlsWithoutAlpn);
         return false;

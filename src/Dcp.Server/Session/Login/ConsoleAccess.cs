@@ -23,11 +23,11 @@ internal static class ConsoleAccess
     /// <summary>
     /// Reserves the client's slot in the console. Administrators are accepted whatever the limits are.
     /// </summary>
-    internal static bool TryEnter(ClientSession session)
+    internal static bool TryAcquireSlot(ClientSession session)
     {
         var registry = session.Host.Registry;
-        var limits = registry.Config.GetSettings(null, session.UserName);
-        return ClientSlot.TryAcquire(session, registry.ConsoleClientLimit, limits, isExempt: IsAdmin(session));
+        var settings = registry.Config.GetSettings(null, session.UserName);
+        return ClientSlot.TryAcquire(session, registry.ConsoleClientLimit, settings, isExempt: IsAdmin(session));
     }
 
     /// <summary>

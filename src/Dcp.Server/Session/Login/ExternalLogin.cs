@@ -35,7 +35,7 @@ internal static class ExternalLogin
                 );
         if (failureReason is not null)
             return await PasswordLogin.RejectAsync(session, CreateFailure(failureReason));
-        session.Identify(session.Identity with { Password = UserSecret.Plain(password) });
+        session.SetIdentity(session.Identity with { Password = UserSecret.Plain(password) });
         return true;
     }
 

@@ -23,7 +23,7 @@ internal static class KerberosLogin
             if (await AuthResponseReader.ReadAsync(session) is not { } token)
                 return false;
             var (rejection, response) = await session.Reactor.OffloadAsync(() =>
-                (context.Accept(token, out var written), written)
+                (context.Accept(token, out var responseToken), responseToken)
             );
             if (rejection is not null)
                 return await RejectAsync(session, rejection);
@@ -34,7 +34,7 @@ internal static class KerberosLogin
 
         if (rule.Realm!.GetRejectionReason(context.Principal, session.UserName, rule.Map) is { } reason)
             return await RejectAsync(session, reason);
-        session.Identify(session.Identity with { Principal = context.Principal });
+        session.SetIdentity(session.Identity with { Principal = context.Principal });
         return true;
     }
 

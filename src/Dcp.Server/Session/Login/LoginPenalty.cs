@@ -18,17 +18,17 @@ internal sealed class LoginPenalty(TimeProvider clock)
     private static readonly TimeSpan s_initialDelay = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan s_maxDelay = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentDictionary<IPAddress, Failures> _failures = new();
+    private readonly ConcurrentDictionary<IPAddress, Failures> _failuresByAddress = new();
 
     /// <summary>Counts a failed login, and returns the delay of the response. The first failure has none.</summary>
     internal TimeSpan RecordFailure(IPAddress address)
     {
         var now = clock.GetTimestamp();
-        if (_failures.Count >= MaxAddresses)
+        if (_failuresByAddress.Count >= MaxAddresses)
             RemoveExpired(now);
-        if (_failures.Count >= MaxAddresses && !_failures.ContainsKey(address))
+        if (_failuresByAddress.Count >= MaxAddresses && !_failuresByAddress.ContainsKey(address))
             return s_maxDelay;
-        var failures = _failures.AddOrUpdate(
+        var failures = _failuresByAddress.AddOrUpdate(
             address,
             static (_, time) => new Failures(1, time),
             (_, previous, time) =>
@@ -43,10 +43,10 @@ internal sealed class LoginPenalty(TimeProvider clock)
 
     private void RemoveExpired(long now)
     {
-        foreach (var (address, failures) in _failures)
+        foreach (var (address, failures) in _failuresByAddress)
         {
             if (clock.GetElapsedTime(failures.LastAt, now) >= s_window)
-                _failures.TryRemove(address, out _);
+                _failuresByAddress.TryRemove(address, out _);
         }
     }
 

@@ -31,13 +31,13 @@ internal static class PasswordLogin
         );
         if (!await LogInAsync(session, login))
             return false;
-        session.Identify(session.Identity with { ScramKeys = login.Keys });
+        session.SetIdentity(session.Identity with { ScramKeys = login.Keys });
         return true;
     }
 
     /// <summary>
-    /// Answers a failed login, with a longer delay after repeated failures. Always returns false, for callers that pass
-    /// it on.
+    /// Answers a failed login, with a longer delay after repeated failures. Always returns false, for use in a return
+    /// statement.
     /// </summary>
     /// <param name="detail">The error detail for the client; null for the default of password logins.</param>
     internal static async Task<bool> RejectAsync(ClientSession session, LoginFailure failure, string? detail = null)

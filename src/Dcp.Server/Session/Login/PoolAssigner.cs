@@ -20,7 +20,7 @@ internal static class PoolAssigner
         var pool = session.Host.Pools.Join(database, account);
         pool.RefreshCredentials(entry.User is null ? session.Identity.ScramKeys : null);
         var user = account.Name == session.UserName ? account.Name : session.UserName;
-        session.Identify(session.Identity with { Database = database.Name, User = user });
+        session.SetIdentity(session.Identity with { Database = database.Name, User = user });
         session.AssignPool(pool, registry.Config.GetSettings(entry, user));
         StatementTimer.Configure(session);
     }

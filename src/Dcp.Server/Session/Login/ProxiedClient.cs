@@ -32,7 +32,7 @@ internal static class ProxiedClient
             {
                 if (ProxyHeader.HasSignature(connection.Input))
                     return Reject(session, CloseReason.ProxyHeaderInvalid);
-                session.Identify(session.Identity with { LacksProxyHeader = true });
+                session.SetIdentity(session.Identity with { LacksProxyHeader = true });
                 return true;
             }
 

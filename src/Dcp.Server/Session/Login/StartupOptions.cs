@@ -15,32 +15,32 @@ internal static class StartupOptions
     internal static bool TryRead(
         StartupParameters parameters,
         StartupRules rules,
-        out List<KeyValuePair<string, string>> requested,
+        out List<KeyValuePair<string, string>> sessionParameters,
         out string problem
     )
     {
-        requested = [];
+        sessionParameters = [];
         problem = "";
-        List<KeyValuePair<string, string>> parsed = [];
-        if (parameters.Options is { } options && !TryReadOptions(options, parsed))
+        List<KeyValuePair<string, string>> allParameters = [];
+        if (parameters.Options is { } options && !TryReadOptions(options, allParameters))
         {
             problem = "unsupported options startup parameter: only '-c config=val' and '--config=val' are allowed";
             return true;
         }
 
-        var optionCount = parsed.Count;
+        var optionCount = allParameters.Count;
         for (var i = 0; i < parameters.Count; i++)
         {
             var name = parameters[i].Key;
             if (!StartupParameters.IsReserved(name) && !StartupParameters.IsProtocolOption(name))
-                parsed.Add(parameters[i]);
+                allParameters.Add(parameters[i]);
         }
 
-        for (var i = 0; i < parsed.Count; i++)
+        for (var i = 0; i < allParameters.Count; i++)
         {
-            var (name, value) = parsed[i];
+            var (name, value) = allParameters[i];
             if (rules.Accepts(name, i < optionCount, out var rejection))
-                SetParameter(requested, name, value);
+                SetParameter(sessionParameters, name, value);
             if (rejection is null)
                 continue;
             problem = rejection;
@@ -51,18 +51,21 @@ internal static class StartupOptions
     }
 
     /// <summary>Appends the client's address to its application_name (application_name_add_host).</summary>
-    internal static void AddHost(List<KeyValuePair<string, string>> requested, string address)
+    internal static void AppendHostToApplicationName(
+        List<KeyValuePair<string, string>> sessionParameters,
+        string address
+    )
     {
         const string parameter = "application_name";
-        var applicationName = requested.Find(item => StartupParameters.IsSameName(item.Key, parameter)).Value;
+        var applicationName = sessionParameters.Find(item => StartupParameters.IsSameName(item.Key, parameter)).Value;
         SetParameter(
-            requested,
+            sessionParameters,
             parameter,
             $"{(string.IsNullOrEmpty(applicationName) ? "app" : applicationName)} - {address}"
         );
     }
 
-    private static bool TryReadOptions(string options, List<KeyValuePair<string, string>> requested)
+    private static bool TryReadOptions(string options, List<KeyValuePair<string, string>> sessionParameters)
     {
         var words = SplitWords(options);
         for (var i = 0; i < words.Count; i++)
@@ -83,7 +86,7 @@ internal static class StartupOptions
             {
                 setting = words[i][2..];
             }
-            else if (StartupSwitches.TryRead(words, ref i, requested))
+            else if (StartupSwitches.TryRead(words, ref i, sessionParameters))
             {
                 continue;
             }
@@ -96,7 +99,7 @@ internal static class StartupOptions
             if (equalsIndex <= 0)
                 return false;
             // As in PostgreSQL, a dash in an option's name stands for an underscore.
-            requested.Add(new(setting[..equalsIndex].Replace('-', '_'), setting[(equalsIndex + 1)..]));
+            sessionParameters.Add(new(setting[..equalsIndex].Replace('-', '_'), setting[(equalsIndex + 1)..]));
         }
 
         return true;
@@ -131,9 +134,9 @@ internal static class StartupOptions
     }
 
     /// <summary>Adds a parameter. If a name is repeated, the last value counts.</summary>
-    private static void SetParameter(List<KeyValuePair<string, string>> requested, string name, string value)
+    private static void SetParameter(List<KeyValuePair<string, string>> sessionParameters, string name, string value)
     {
-        requested.RemoveAll(item => StartupParameters.IsSameName(item.Key, name));
-        requested.Add(new(name, value));
+        sessionParameters.RemoveAll(item => StartupParameters.IsSameName(item.Key, name));
+        sessionParameters.Add(new(name, value));
     }
 }

@@ -8,7 +8,7 @@ namespace Dcp.Server.Session;
 /// it, PgBouncer's rule applies: the listed ones are ignored, and others must be among the usual ones or in
 /// track_extra_parameters. The word <c>options</c> in the list ignores unknown parameters within <c>options</c>.
 /// </summary>
-internal sealed class StartupRules(NameList ignored, NameList tracked)
+internal sealed class StartupRules(NameList ignoredParameters, NameList trackedParameters)
 {
     internal static readonly StartupRules None = new(NameList.Empty, NameList.Empty);
 
@@ -40,23 +40,27 @@ internal sealed class StartupRules(NameList ignored, NameList tracked)
     ];
 
     /// <summary>
-    /// True if the parameter is used for the session. False with a problem if the client is refused, and without one if
-    /// the parameter is dropped.
+    /// True if the parameter is used for the session. Otherwise the client is refused if <paramref name="problem"/> is
+    /// set, and the parameter is dropped if not.
     /// </summary>
     internal bool Accepts(string name, bool inOptions, out string? problem)
     {
         problem = null;
-        if (inOptions && AcceptsClusterOption && name == VirtualCluster.Option)
+        if (inOptions && AcceptsClusterOption && name == VirtualCluster.OptionName)
             return true;
         if (StartupParameters.IsSameName(LoginOnlySetting, name))
             return false;
-        if (ignored.Names.Count == 0 || Contains(s_standardNames, name) || Contains(tracked.Names, name))
+        if (
+            ignoredParameters.Names.Count == 0
+            || Contains(s_standardNames, name)
+            || Contains(trackedParameters.Names, name)
+        )
             return true;
-        if (Contains(ignored.Names, name))
+        if (Contains(ignoredParameters.Names, name))
             return false;
         if (Contains(s_reportedNames, name))
             return true;
-        if (inOptions && ignored.Contains("options"))
+        if (inOptions && ignoredParameters.Contains("options"))
             return false;
         problem = inOptions
             ? $"unsupported startup parameter in options: {name}"

@@ -66,7 +66,7 @@ internal static class StartupStage
                     await CancelRequest.RunAsync(session, packet);
                     return false;
                 case StartupKind.Startup:
-                    return Accept(session, packet, resolveEntry);
+                    return HandleStartupPacket(session, packet, resolveEntry);
                 default:
                     return session.Fail(SqlState.ProtocolViolation, "SSL requested twice");
             }
@@ -141,19 +141,26 @@ internal static class StartupStage
         return false;
     }
 
-    private static bool Accept(ClientSession session, StartupPacket packet, Func<string, string?>? resolveEntry)
+    private static bool HandleStartupPacket(
+        ClientSession session,
+        StartupPacket packet,
+        Func<string, string?>? resolveEntry
+    )
     {
         var parameters = packet.Parameters;
         if (parameters.User!.Length > MaxNameLength || parameters.Database!.Length > MaxNameLength)
             return session.Fail(SqlState.InvalidAuthorization, CloseReason.NameTooLong.Format(MaxNameLength));
-        var database = VirtualCluster.NormalizeName(session.Host.Registry.Config, parameters.Database);
-        var entry = resolveEntry is null || database == DcpConfig.ConsoleDatabase ? database : resolveEntry(database);
-        session.Identify(
+        var databaseName = VirtualCluster.NormalizeName(session.Host.Registry.Config, parameters.Database);
+        var entryName =
+            resolveEntry is null || databaseName == DcpConfig.ConsoleDatabase
+                ? databaseName
+                : resolveEntry(databaseName);
+        session.SetIdentity(
             session.Identity with
             {
                 User = parameters.User,
-                Database = entry ?? database,
-                IsWrongAddress = entry is null,
+                Database = entryName ?? databaseName,
+                IsWrongAddress = entryName is null,
             }
         );
         if (ProxiedClient.TryRejectMissingHeader(session))
@@ -178,7 +185,7 @@ internal static class StartupStage
             return session.Fail(SqlState.TooManyConnections, "no more connections allowed (open files)");
         if (ReplicationMode.Parse(parameters.Replication) is not { } replication)
             return session.Fail(SqlState.InvalidParameterValue, "invalid value for parameter \"replication\"");
-        session.Identify(session.Identity with { Replication = replication });
+        session.SetIdentity(session.Identity with { Replication = replication });
         return ReadParameters(session, packet);
     }
 
@@ -192,30 +199,31 @@ internal static class StartupStage
             {
                 AcceptsClusterOption = AcceptsClusterOption(session, parameters),
             };
-        if (!StartupOptions.TryRead(parameters, rules, out var requested, out var problem))
+        if (!StartupOptions.TryRead(parameters, rules, out var sessionParameters, out var problem))
             return session.Fail(SqlState.ProtocolViolation, problem);
         if (
-            rules.AcceptsClusterOption && requested.Find(item => item.Key == VirtualCluster.Option).Value is { } cluster
+            rules.AcceptsClusterOption
+            && sessionParameters.Find(item => item.Key == VirtualCluster.OptionName).Value is { } cluster
         )
         {
-            requested.RemoveAll(item => item.Key == VirtualCluster.Option);
+            sessionParameters.RemoveAll(item => item.Key == VirtualCluster.OptionName);
             var name = VirtualCluster.FormatName(cluster, session.DatabaseName);
-            session.Identify(session.Identity with { Database = name });
+            session.SetIdentity(session.Identity with { Database = name });
         }
 
-        RouteByApplication(session, requested);
+        RouteByApplication(session, sessionParameters);
         var connection = session.Connection;
         if (settings.ApplicationNameAddHost)
-            StartupOptions.AddHost(
-                requested,
+            StartupOptions.AppendHostToApplicationName(
+                sessionParameters,
                 AddressFormatter.Format(connection.RemoteEndPoint, connection.PeerProcessId, settings.ListenPort)
             );
-        session.Identify(
+        session.SetIdentity(
             session.Identity with
             {
                 StartupParameters = session.Identity.Replication.IsEnabled
                     ? ReplicationMode.GetStartupParameters(parameters)
-                    : requested,
+                    : sessionParameters,
                 DeferredError = problem.Length > 0 ? ErrorFields.Fatal(SqlState.SyntaxError, problem) : null,
                 HasLongCancelKey = packet.Version >= StartupCode.Protocol32,
             }
@@ -235,14 +243,16 @@ internal static class StartupStage
     /// <summary>
     /// Changes the database to the one that the entry names for the client's application_name, if there is one.
     /// </summary>
-    private static void RouteByApplication(ClientSession session, List<KeyValuePair<string, string>> requested)
+    private static void RouteByApplication(ClientSession session, List<KeyValuePair<string, string>> sessionParameters)
     {
         var entry = session.Host.Registry.Config.Databases.GetValueOrDefault(session.DatabaseName);
         if (entry is null || entry.ApplicationRoutes.Routes.Count == 0)
             return;
-        var application = requested.Find(item => StartupParameters.IsSameName(item.Key, "application_name")).Value;
+        var application = sessionParameters
+            .Find(item => StartupParameters.IsSameName(item.Key, "application_name"))
+            .Value;
         if (application is not null && entry.ApplicationRoutes.Find(application) is { } routedDatabase)
-            session.Identify(session.Identity with { Database = routedDatabase });
+            session.SetIdentity(session.Identity with { Database = routedDatabase });
     }
 
     /// <summary>

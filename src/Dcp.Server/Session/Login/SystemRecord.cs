@@ -13,7 +13,7 @@ internal static class SystemRecord
     private const int MaxBufferSize = 64 * 1024 * 1024;
 
     /// <summary>ERANGE: the texts need a larger buffer.</summary>
-    private const int BufferTooSmall = 34;
+    private const int BufferTooSmallErrno = 34;
 
     /// <summary>A function such as getpwnam_r, with its search key already bound.</summary>
     internal delegate int Lookup(nint record, nint buffer, nint length, out nint found);
@@ -27,7 +27,7 @@ internal static class SystemRecord
             fixed (byte* buffer = new byte[length])
             {
                 var error = lookup((nint)record, (nint)buffer, length, out var found);
-                if (error == BufferTooSmall && length < MaxBufferSize)
+                if (error == BufferTooSmallErrno && length < MaxBufferSize)
                     continue;
                 if (error != 0 || found == 0)
                     return false;

@@ -14,7 +14,7 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class WelcomeMessages
 {
-    private readonly EncodedMessages?[] _recent = new EncodedMessages?[8];
+    private readonly EncodedMessages?[] _recentEncodings = new EncodedMessages?[8];
     private int _lastWrittenIndex;
 
     internal void Write(ClientSession session, in WelcomeValues values)
@@ -22,43 +22,43 @@ internal sealed class WelcomeMessages
         var encoded = GetOrEncode(values);
         session.Connection.Write(encoded.Bytes.WrittenSpan);
         (session.ToClient.ReportedSuperuser, session.ToClient.IsReportedStandby) = (
-            encoded.Superuser,
+            encoded.SuperuserValue,
             encoded.IsStandby
         );
     }
 
     private EncodedMessages GetOrEncode(in WelcomeValues values)
     {
-        foreach (var cached in _recent)
+        foreach (var cached in _recentEncodings)
         {
             if (cached is not null && cached.Values.IsSameAs(values))
                 return cached;
         }
 
-        _lastWrittenIndex = (_lastWrittenIndex + 1) % _recent.Length;
-        var bytes = _recent[_lastWrittenIndex]?.Bytes ?? new ArrayBufferWriter<byte>();
+        _lastWrittenIndex = (_lastWrittenIndex + 1) % _recentEncodings.Length;
+        var bytes = _recentEncodings[_lastWrittenIndex]?.Bytes ?? new ArrayBufferWriter<byte>();
 
         // If a value cannot be encoded, no entry may be left with half of the messages.
-        _recent[_lastWrittenIndex] = null;
-        return _recent[_lastWrittenIndex] = Encode(values, bytes);
+        _recentEncodings[_lastWrittenIndex] = null;
+        return _recentEncodings[_lastWrittenIndex] = Encode(values, bytes);
     }
 
     private static EncodedMessages Encode(in WelcomeValues values, ArrayBufferWriter<byte> bytes)
     {
         bytes.ResetWrittenCount();
-        var (superuser, isStandby) = ((string?)null, false);
+        var (superuserValue, isStandby) = ((string?)null, false);
         foreach (var (name, defaultValue) in values.Reported)
         {
             if (
                 name
-                is ParameterValues.PoolerVersionName
-                    or ParameterValues.PoolerModeName
-                    or ParameterValues.PoolerMaxStatementsName
+                is ParameterValues.PoolerVersionParameter
+                    or ParameterValues.PoolerModeParameter
+                    or ParameterValues.PoolerMaxStatementsParameter
             )
                 continue;
             var value = name switch
             {
-                ParameterValues.SuperuserName => superuser = values.Superuser ?? defaultValue,
+                ParameterValues.SuperuserParameter => superuserValue = values.SuperuserValue ?? defaultValue,
                 TargetRole.HotStandbyParameter when values.InRecovery is { } inRecovery => inRecovery ? "on" : "off",
                 _ => values.Parameters[name] ?? defaultValue,
             };
@@ -68,20 +68,20 @@ internal sealed class WelcomeMessages
 
         // These tell drivers that there is a pooler, and which of their features it supports.
         var maxStatementsText = values.MaxStatements.ToString(CultureInfo.InvariantCulture);
-        BackendMessages.WriteParameterStatus(bytes, ParameterValues.PoolerVersionName, PgBouncerVersion.Number);
+        BackendMessages.WriteParameterStatus(bytes, ParameterValues.PoolerVersionParameter, PgBouncerVersion.Number);
         BackendMessages.WriteParameterStatus(
             bytes,
-            ParameterValues.PoolerModeName,
+            ParameterValues.PoolerModeParameter,
             ValueKinds.PoolMode.Format(values.Mode)
         );
-        BackendMessages.WriteParameterStatus(bytes, ParameterValues.PoolerMaxStatementsName, maxStatementsText);
-        return new EncodedMessages(values, bytes, superuser, isStandby);
+        BackendMessages.WriteParameterStatus(bytes, ParameterValues.PoolerMaxStatementsParameter, maxStatementsText);
+        return new EncodedMessages(values, bytes, superuserValue, isStandby);
     }
 
     private sealed record EncodedMessages(
         WelcomeValues Values,
         ArrayBufferWriter<byte> Bytes,
-        string? Superuser,
+        string? SuperuserValue,
         bool IsStandby
     );
 }
@@ -89,13 +89,13 @@ internal sealed class WelcomeMessages
 /// <summary>The values from which <see cref="WelcomeMessages"/> are made.</summary>
 /// <param name="Reported">The parameters that servers report, in their order. The list does not change.</param>
 /// <param name="Parameters">The client's own values, which take precedence.</param>
-/// <param name="Superuser">The value of is_superuser; null for the reported one.</param>
+/// <param name="SuperuserValue">The value of is_superuser; null for the reported one.</param>
 /// <param name="InRecovery">The value of in_hot_standby; null for the reported one.</param>
 /// <param name="MaxStatements">The value of max_prepared_statements.</param>
 internal readonly record struct WelcomeValues(
     IReadOnlyList<KeyValuePair<string, string>> Reported,
     ParameterValues Parameters,
-    string? Superuser,
+    string? SuperuserValue,
     bool? InRecovery,
     PoolMode Mode,
     int MaxStatements
@@ -104,6 +104,6 @@ internal readonly record struct WelcomeValues(
     internal bool IsSameAs(in WelcomeValues other) =>
         ReferenceEquals(Parameters, other.Parameters)
         && ReferenceEquals(Reported, other.Reported)
-        && (Superuser, InRecovery, Mode, MaxStatements)
-            == (other.Superuser, other.InRecovery, other.Mode, other.MaxStatements);
+        && (SuperuserValue, InRecovery, Mode, MaxStatements)
+            == (other.SuperuserValue, other.InRecovery, other.Mode, other.MaxStatements);
 }

@@ -21,18 +21,18 @@ internal static class WelcomeStage
             return false;
         }
 
-        // With max_lag alone, nothing checks a standby for each request.
+        // With only max_lag, standbys are not checked per request, so the login waits until the lag is measured.
         if (session.Pool!.Database is { Config.Reads.Lag: { CatchUpTimeout: null } } database)
-            await session.Host.Pools.GetTargets(database).Lag.WaitUntilMeasuredAsync(session.Signal);
+            await session.Host.Pools.GetTargets(database).LagSubscription.WaitUntilMeasuredAsync(session.Signal);
 
         if (await ResolveParametersAsync(session) is not { } reported)
             return false;
         session.Waiter.IsInLogin = false;
-        Write(
+        WriteWelcome(
             session,
             reported,
             session.Reported,
-            session.LoginValues.Superuser,
+            session.LoginValues.SuperuserValue,
             inRecovery: AdvertisedRole.IsStandby(session.Pool!.Database)
         );
         session.Counters.ClientLogins++;
@@ -53,7 +53,7 @@ internal static class WelcomeStage
         }
         catch (Exception exception)
         {
-            session.FailInternally(exception);
+            session.FailOnInternalError(exception);
         }
 
         if (hasParameters)
@@ -72,29 +72,29 @@ internal static class WelcomeStage
     {
         var pool = session.Pool!;
         var requested = session.Identity.StartupParameters;
-        var (reported, request, superuser) = (pool.LoginParameters, pool.FindStartup(requested), (string?)null);
-        if (reported.Count == 0 || request is null)
+        var (reported, startup, superuserValue) = (pool.LoginParameters, pool.FindStartup(requested), (string?)null);
+        if (reported.Count == 0 || startup is null)
         {
-            if (await TestParametersAsync(session, requested) is not { } server)
+            if (await ValidateOnServerAsync(session, requested) is not { } server)
                 return null;
 
-            request = new RequestedParameters(
+            startup = new RequestedParameters(
                 [.. requested],
                 WithoutDefaultEncoding(session.Overrides, server),
                 server.Defaults.Reported
             );
-            (reported, superuser) = (
+            (reported, superuserValue) = (
                 server.LoginParameters,
-                request.Overrides.HasRole ? server.ReportedSuperuser : null
+                startup.Overrides.HasRoleSetting ? server.ReportedSuperuser : null
             );
-            pool.CacheStartup(request);
+            pool.CacheStartup(startup);
             session.Lease.Return();
         }
 
-        session.Identify(session.Identity with { StartupParameters = request.Requested });
-        session.OnOverridesChanged(request.Overrides);
-        session.OnReported(request.Reported);
-        session.OnLoggedIn(new LoginValues(request.Overrides, request.Reported, superuser));
+        session.SetIdentity(session.Identity with { StartupParameters = startup.Requested });
+        session.OnOverridesChanged(startup.Overrides);
+        session.OnReported(startup.Reported);
+        session.OnLoggedIn(new LoginValues(startup.Overrides, startup.Reported, superuserValue));
         SessionStateTracker.RegisterInitialSettings(session);
         return reported;
     }
@@ -102,7 +102,7 @@ internal static class WelcomeStage
     /// <summary>
     /// Takes a server for a moment, to learn its parameters and to try the client's. Null if the session has ended.
     /// </summary>
-    private static async Task<ServerConnection?> TestParametersAsync(
+    private static async Task<ServerConnection?> ValidateOnServerAsync(
         ClientSession session,
         IReadOnlyList<KeyValuePair<string, string>> requested
     )
@@ -116,7 +116,7 @@ internal static class WelcomeStage
                 pool.LoginParameters.Count > 0 ? pool.ConnectQueryParameters : server.ConnectQueryParameters;
             session.OnOverridesChanged(
                 WithoutDefaultEncoding(connectQueryParameters.WithAll(ParameterValues.From(requested)), server),
-                choosesRole: requested.Any(item => ParameterValues.IsRole(item.Key))
+                choosesRole: requested.Any(item => ParameterValues.IsRoleSetting(item.Key))
             );
 
             var isAlive = requested.Count == 0 || await SessionSync.RunAsync(session);
@@ -156,22 +156,22 @@ internal static class WelcomeStage
     /// (<see cref="ReportedParameters.CompareWithServer"/>), so that needs no override.
     /// </summary>
     private static ParameterValues WithoutDefaultEncoding(ParameterValues overrides, ServerConnection server) =>
-        server.Defaults.Reported[SettingNames.Encoding] is { } defaultValue
-        && overrides.Has(SettingNames.Encoding, defaultValue)
-            ? overrides.Without(SettingNames.Encoding)
+        server.Defaults.Reported[SettingNames.ClientEncoding] is { } defaultValue
+        && overrides.Has(SettingNames.ClientEncoding, defaultValue)
+            ? overrides.Without(SettingNames.ClientEncoding)
             : overrides;
 
     /// <summary>Tells the client that its login has succeeded.</summary>
     /// <param name="reported">The parameters that servers report, in their order.</param>
     /// <param name="parameters">The client's own values, which take precedence.</param>
-    /// <param name="superuser">The value of is_superuser; null for the reported one.</param>
+    /// <param name="superuserValue">The value of is_superuser; null for the reported one.</param>
     /// <param name="processId">The process id of the client's server, if it keeps one for the whole session.</param>
     /// <param name="inRecovery">The value of in_hot_standby; null for the reported one.</param>
-    internal static void Write(
+    internal static void WriteWelcome(
         ClientSession session,
         IReadOnlyList<KeyValuePair<string, string>> reported,
         ParameterValues parameters,
-        string? superuser = null,
+        string? superuserValue = null,
         int processId = 0,
         bool? inRecovery = null
     )
@@ -179,7 +179,7 @@ internal static class WelcomeStage
         var client = session.Connection;
         BackendMessages.WriteAuthenticationOk(client);
         var maxStatements = session.Host.Settings.MaxPreparedStatements;
-        WelcomeValues values = new(reported, parameters, superuser, inRecovery, session.Mode, maxStatements);
+        WelcomeValues values = new(reported, parameters, superuserValue, inRecovery, session.Mode, maxStatements);
         session.Host.GetWelcomeMessages(session.Reactor).Write(session, values);
         session.Host.CancelKeys.Issue(session, processId);
         if (session.Host.Settings.LoginNotifyMessage is { Length: > 0 } message)

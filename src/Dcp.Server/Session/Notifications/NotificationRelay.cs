@@ -18,7 +18,7 @@ internal static class NotificationRelay
 {
     internal static readonly ErrorFields ListenerSilentError = ErrorFields.Fatal(
         SqlState.ConnectionFailure,
-        CloseReason.ListenerSilent.Text
+        CloseReason.ListenerNotResponding.Text
     );
 
     /// <summary>
@@ -43,11 +43,11 @@ internal static class NotificationRelay
         {
             ClientProcessId = session.ToClient.ClientProcessId,
             NeedsChannelCapture = () => session.StateTracker is { NeedsCapture: true },
-            OnEnded = (state, reason) => session.Stop(StopRequest.NotificationsEnded(state, reason)),
+            OnEnded = (sqlState, reason) => session.Stop(StopRequest.NotificationsEnded(sqlState, reason)),
         };
 
     /// <summary>
-    /// Sends the notifications of a server that relays for a listening client through the client's subscription.
+    /// Routes a server's notifications through the subscription of the listening client that holds it.
     /// </summary>
     internal static void Attach(ClientSession session, ServerConnection server)
     {
@@ -93,7 +93,7 @@ internal static class NotificationRelay
     /// </summary>
     internal static void DeliverQueued(ClientSession session)
     {
-        if (session.Subscription is not { HasQueued: true } subscription)
+        if (session.Subscription is not { HasQueuedNotifications: true } subscription)
             return;
         var client = session.Connection;
         if (session.Host.IsSuspended || !session.ToClient.CanInsertMessage || client.IsCongested || !client.IsAlive)
@@ -103,7 +103,7 @@ internal static class NotificationRelay
             && (!server.Replies.IsInSync || session.StateTracker is { NeedsCapture: true })
         )
             return;
-        while (!client.IsCongested && subscription.Next is { } notification)
+        while (!client.IsCongested && subscription.NextNotification is { } notification)
         {
             if (!notification.IsAscii && !HasSameEncoding(session.Parameters, subscription))
             {
@@ -130,14 +130,14 @@ internal static class NotificationRelay
         ChannelSet serverChannels
     )
     {
-        var removed = session.Channels.Without(serverChannels);
-        if (removed.Count > 0)
-            Unsubscribe(session.Subscription!, removed);
-        var added = serverChannels.Without(session.Channels);
-        var isDone = added.Count == 0;
+        var removedChannels = session.Channels.Without(serverChannels);
+        if (removedChannels.Count > 0)
+            Unsubscribe(session.Subscription!, removedChannels);
+        var addedChannels = serverChannels.Without(session.Channels);
+        var isDone = addedChannels.Count == 0;
         ErrorFields? error = null;
-        if (!isDone && CanUseHub(session, server, added))
-            (isDone, error) = await HandOverAsync(session, server, added);
+        if (!isDone && CanUseHub(session, server, addedChannels))
+            (isDone, error) = await HandOverAsync(session, server, addedChannels);
         session.Subscription?.AbortHandover();
         server.OnChannelsChanged(isDone ? session.Channels : serverChannels);
         UpdateCounters(session);
@@ -164,7 +164,7 @@ internal static class NotificationRelay
     {
         if (session.Subscription is not { } subscription)
             return;
-        session.Counters.Subscriptions += subscription.Channels.Count - subscription.ReportedChannelCount;
+        session.Counters.ChannelSubscriptions += subscription.Channels.Count - subscription.ReportedChannelCount;
         subscription.ReportedChannelCount = subscription.Channels.Count;
     }
 
@@ -177,22 +177,22 @@ internal static class NotificationRelay
         var entry = server.Pool.Database.Config;
         return server.Dialect.HasListen
             && (entry.Targets.Count == 1 || entry.SessionAttrs is SessionAttrs.ReadWrite or SessionAttrs.Primary)
-            && (GetEncoding(session.Parameters) == Utf8 || channels.Names.All(name => Ascii.IsValid(name)));
+            && (GetEncoding(session.Parameters) == Utf8EncodingName || channels.Names.All(name => Ascii.IsValid(name)));
     }
 
     /// <summary>The client's encoding is that of the notifications.</summary>
     internal static bool HasSameEncoding(ParameterValues clientParameters, Subscription subscription) =>
-        GetEncoding(clientParameters) == subscription.Hub?.Encoding;
+        GetEncoding(clientParameters) == subscription.Hub?.ClientEncoding;
 
-    private const string Utf8 = "UTF8";
+    private const string Utf8EncodingName = "UTF8";
 
     private static string GetEncoding(ParameterValues clientParameters) =>
-        clientParameters["client_encoding"]?.ToUpperInvariant() ?? Utf8;
+        clientParameters["client_encoding"]?.ToUpperInvariant() ?? Utf8EncodingName;
 
     private static async Task<(bool IsDone, ErrorFields? Error)> HandOverAsync(
         ClientSession session,
         ServerConnection server,
-        ChannelSet added
+        ChannelSet addedChannels
     )
     {
         var hub = session.Host.ListenHubs.GetOrCreate(server, GetEncoding(session.Parameters));
@@ -201,9 +201,9 @@ internal static class NotificationRelay
         if (subscription.Channels.Count > 0 && subscription.Hub != hub)
             return (false, null);
         subscription.Hub = hub;
-        ChannelHandover handover = new(subscription, added);
+        ChannelHandover handover = new(subscription, addedChannels);
         hub.Subscribe(handover, server.Pool);
-        if (!await WaitUntilAsync(handover, server, () => handover.IsReceiving))
+        if (!await WaitUntilAsync(handover, server, () => handover.IsHubReceiving))
         {
             hub.Cancel(handover);
             return (false, null);
@@ -213,7 +213,7 @@ internal static class NotificationRelay
         var markerChannel = Quote.Identifier(hub.MarkerChannel);
         var error = await ServerQuery.RunAsync(
             server,
-            $"LISTEN {markerChannel};NOTIFY {markerChannel},'{handover.Token}'"
+            $"LISTEN {markerChannel};NOTIFY {markerChannel},'{handover.MarkerToken}'"
         );
         if (!handover.HasServerReachedMarker)
         {
@@ -240,7 +240,7 @@ internal static class NotificationRelay
     /// <summary>Waits for a step of the handover. False if it has failed or takes too long.</summary>
     private static async Task<bool> WaitUntilAsync(ChannelHandover handover, ServerConnection server, Func<bool> isDone)
     {
-        using Deadline deadline = new(handover.Signal, server.Pool.Settings.ConnectTimeout);
+        using Deadline deadline = new(handover.Signal, server.Pool.Settings.EffectiveConnectTimeout);
         while (!isDone())
         {
             if (handover.HasFailed || deadline.IsExpired)

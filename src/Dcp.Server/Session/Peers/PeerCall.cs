@@ -51,8 +51,8 @@ internal sealed class PeerCall : IDisposable
     }
 
     /// <summary>Receives a request and answers it. False if the request was not sealed with the key.</summary>
-    /// <param name="cancel">Cancels by process id and secret, and returns whether the client is here.</param>
-    internal async Task<bool> HandleRequestAsync(SigningKey key, Func<int, byte[], Task<bool>> cancel)
+    /// <param name="cancelLocal">Cancels by process id and secret, and returns whether the client is here.</param>
+    internal async Task<bool> HandleRequestAsync(SigningKey key, Func<int, byte[], Task<bool>> cancelLocal)
     {
         byte[] greeting = [.. Magic, .. RandomNumberGenerator.GetBytes(PeerCipher.SaltLength)];
         Send(greeting);
@@ -62,7 +62,7 @@ internal sealed class PeerCall : IDisposable
         if (cipher.Open(PeerCipher.MessageKind.Request, message.AsSpan(PeerCipher.SaltLength)) is not { } request)
             return false;
         var secret = request.AsSpan(sizeof(int) + 1, Math.Min((int)request[sizeof(int)], MaxSecretLength)).ToArray();
-        var isFound = await cancel(BinaryPrimitives.ReadInt32BigEndian(request), secret);
+        var isFound = await cancelLocal(BinaryPrimitives.ReadInt32BigEndian(request), secret);
         Send(cipher.Seal(PeerCipher.MessageKind.Response, [isFound ? (byte)1 : (byte)0]));
         return true;
     }

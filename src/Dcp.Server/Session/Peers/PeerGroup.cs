@@ -21,8 +21,8 @@ internal sealed class PeerGroup(SessionHost host, Resolver resolver, Func<IPAddr
     private static readonly TimeSpan s_peerRetention = TimeSpan.FromSeconds(60);
 
     /// <summary>
-    /// The time for which readiness waits to be listed in DNS. Some platforms list only ready pods, so the wait must
-    /// end.
+    /// Maximum time that readiness waits for DNS to list this process. Some platforms list only ready pods, so the wait
+    /// must end.
     /// </summary>
     private static readonly TimeSpan s_maxUnlistedTime = TimeSpan.FromSeconds(30);
 
@@ -34,46 +34,46 @@ internal sealed class PeerGroup(SessionHost host, Resolver resolver, Func<IPAddr
     private readonly long _startedAt = host.Reactors[0].Clock.GetTimestamp();
 
     /// <summary>The other peers, with the time at which DNS last listed each.</summary>
-    private readonly Dictionary<IPEndPoint, long> _lastSeenAt = [];
+    private readonly Dictionary<IPEndPoint, long> _lastSeenAtByPeer = [];
     private volatile IPEndPoint[] _otherPeers = [];
-    private volatile bool _wasListed;
+    private volatile bool _wasListedInDns;
     private int _inFlightCount;
 
     /// <summary>The other peers that DNS lists now.</summary>
     internal IReadOnlyList<IPEndPoint> OtherPeers => _otherPeers;
 
     /// <summary>The peers cannot know this process yet, so cancel requests for its clients would be lost.</summary>
-    internal bool IsUnlisted => !_wasListed && _clock.GetElapsedTime(_startedAt) < s_maxUnlistedTime;
+    internal bool IsUnlisted => !_wasListedInDns && _clock.GetElapsedTime(_startedAt) < s_maxUnlistedTime;
 
-    /// <summary>Looks the name up, unless that has just happened. If DNS fails, its last response stays.</summary>
+    /// <summary>Looks the name up, unless that has just happened. If DNS fails, the last response is kept.</summary>
     internal async Task RefreshAsync()
     {
         var settings = host.Settings;
-        IPEndPoint[] all =
+        IPEndPoint[] resolvedPeers =
         [
             .. (await resolver.ResolveAsync(new Target(settings.PeerDnsName, settings.PeerPort))).Cast<IPEndPoint>(),
         ];
 
         // A pod with both kinds of address counts once.
-        var family = all.Any(peer => peer.AddressFamily == AddressFamily.InterNetwork)
+        var family = resolvedPeers.Any(peer => peer.AddressFamily == AddressFamily.InterNetwork)
             ? AddressFamily.InterNetwork
             : AddressFamily.InterNetworkV6;
-        IPEndPoint[] listed = [.. all.Where(peer => peer.AddressFamily == family).Distinct()];
-        var others = await Reactor.Current!.OffloadAsync(() =>
-            Array.FindAll(listed, peer => !isLocalAddress(peer.Address))
+        IPEndPoint[] listedPeers = [.. resolvedPeers.Where(peer => peer.AddressFamily == family).Distinct()];
+        var otherPeers = await Reactor.Current!.OffloadAsync(() =>
+            Array.FindAll(listedPeers, peer => !isLocalAddress(peer.Address))
         );
         lock (_lock)
         {
-            _otherPeers = others;
-            _wasListed |= others.Length < listed.Length;
-            foreach (var peer in others)
-                _lastSeenAt[peer] = _clock.GetTimestamp();
+            _otherPeers = otherPeers;
+            _wasListedInDns |= otherPeers.Length < listedPeers.Length;
+            foreach (var peer in otherPeers)
+                _lastSeenAtByPeer[peer] = _clock.GetTimestamp();
             foreach (
-                var (peer, _) in _lastSeenAt
+                var (peer, _) in _lastSeenAtByPeer
                     .Where(candidate => _clock.GetElapsedTime(candidate.Value) > s_peerRetention)
                     .ToArray()
             )
-                _lastSeenAt.Remove(peer);
+                _lastSeenAtByPeer.Remove(peer);
         }
     }
 
@@ -116,10 +116,10 @@ internal sealed class PeerGroup(SessionHost host, Resolver resolver, Func<IPAddr
     {
         while (calls.Count > 0)
         {
-            var first = await Task.WhenAny(calls);
-            if (await first)
+            var completedCall = await Task.WhenAny(calls);
+            if (await completedCall)
                 return true;
-            calls.Remove(first);
+            calls.Remove(completedCall);
         }
 
         return false;
@@ -128,6 +128,6 @@ internal sealed class PeerGroup(SessionHost host, Resolver resolver, Func<IPAddr
     private IPEndPoint[] GetKnownPeers()
     {
         lock (_lock)
-            return [.. _lastSeenAt.Keys];
+            return [.. _lastSeenAtByPeer.Keys];
     }
 }

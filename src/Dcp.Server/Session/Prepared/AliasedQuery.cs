@@ -12,11 +12,11 @@ internal sealed class AliasedQuery : ResponseRewriter
 {
     private byte[]? _parseError;
 
-    internal override bool WriteError(Connection client, Request failedRequest, ReadOnlySpan<byte> body)
+    internal override bool WriteError(Connection client, RequestKind failedRequest, ReadOnlySpan<byte> body)
     {
         if (!ErrorFields.TryParse(body, out var error))
             return ForwardError(client, body);
-        if (failedRequest == Request.Parse && !error!.IsFatal)
+        if (failedRequest == RequestKind.Parse && !error!.IsFatal)
         {
             _parseError = body.ToArray();
             return false;

@@ -12,14 +12,14 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class ParseSettingsOverride : ResponseRewriter
 {
-    private const string Name = "PGBOUNCER_settings";
+    private const string StatementName = "PGBOUNCER_settings";
 
     private readonly ServerConnection _server;
     private readonly int _settingCount;
 
     private ParseSettingsOverride(ServerConnection server, int count) => (_server, _settingCount) = (server, count);
 
-    private static ReadOnlySpan<byte> NameBytes => "PGBOUNCER_settings"u8;
+    private static ReadOnlySpan<byte> StatementNameBytes => "PGBOUNCER_settings"u8;
 
     /// <summary>Sets these values, where null is the default, until <see cref="End"/>.</summary>
     internal static ParseSettingsOverride Begin(ServerConnection server, (string Name, string? Value)[] settings)
@@ -36,17 +36,17 @@ internal sealed class ParseSettingsOverride : ResponseRewriter
         ParseSettingsOverride settingsOverride = new(server, settings.Length);
 
         // A canceled batch may have left the statement.
-        settingsOverride.Close(ObjectKind.Statement);
+        settingsOverride.SendClose(ObjectKind.Statement);
         FrontendMessages.WriteParse(
             server.Connection!,
-            Name,
+            StatementName,
             $"SELECT pg_catalog.set_config(n,v,true) FROM ROWS FROM(pg_catalog.unnest(ARRAY[{names},{names}]),"
                 + $"pg_catalog.unnest(ARRAY[{parseValues},{currentValues}])) s(n,v)"
         );
-        settingsOverride.RecordSent(Request.Parse);
-        FrontendMessages.WriteBind(server.Connection!, Name, Name, [], [], []);
-        settingsOverride.RecordSent(Request.Bind);
-        settingsOverride.Close(ObjectKind.Statement);
+        settingsOverride.RecordSent(RequestKind.Parse);
+        FrontendMessages.WriteBind(server.Connection!, StatementName, StatementName, [], [], []);
+        settingsOverride.RecordSent(RequestKind.Bind);
+        settingsOverride.SendClose(ObjectKind.Statement);
         settingsOverride.ApplyNextValues();
         return settingsOverride;
     }
@@ -55,31 +55,31 @@ internal sealed class ParseSettingsOverride : ResponseRewriter
     internal void End()
     {
         ApplyNextValues();
-        Close(ObjectKind.Portal);
+        SendClose(ObjectKind.Portal);
     }
 
-    internal override bool WriteError(Connection client, Request failedRequest, ReadOnlySpan<byte> body) =>
+    internal override bool WriteError(Connection client, RequestKind failedRequest, ReadOnlySpan<byte> body) =>
         ForwardError(client, body);
 
     internal override bool ShouldHide(BackendCode code, ReadOnlySpan<byte> body) => code == BackendCode.DataRow;
 
     private void ApplyNextValues()
     {
-        FrontendMessages.WriteExecute(_server.Connection!, NameBytes, _settingCount);
-        RecordSent(Request.Execute);
+        FrontendMessages.WriteExecute(_server.Connection!, StatementNameBytes, _settingCount);
+        RecordSent(RequestKind.Execute);
     }
 
-    private void Close(ObjectKind kind)
+    private void SendClose(ObjectKind kind)
     {
-        FrontendMessages.WriteClose(_server.Connection!, kind, NameBytes);
-        RecordSent(Request.Close);
+        FrontendMessages.WriteClose(_server.Connection!, kind, StatementNameBytes);
+        RecordSent(RequestKind.Close);
     }
 
-    private void RecordSent(Request request) =>
+    private void RecordSent(RequestKind request) =>
         _server.Replies.OnSent(
             new PendingRequest
             {
-                Request = request,
+                Kind = request,
                 IsInternal = true,
                 ResponseRewriter = this,
             }

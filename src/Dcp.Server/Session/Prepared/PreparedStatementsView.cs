@@ -33,17 +33,17 @@ internal static class PreparedStatementsView
         (analysis.AllEffects & StateEffects.ReadsPreparedList) != 0 && session.StateTracker is not null;
 
     /// <summary>Makes the server ready. False if the session has ended; the server is then closed.</summary>
-    internal static async Task<bool> PrepareAsync(ClientSession session, ServerConnection server)
+    internal static async Task<bool> SetUpAsync(ClientSession session, ServerConnection server)
     {
         var aliases = session.TrackedStatements!.EnsureAliases();
         CloseAll(server, aliases);
         var error = await ServerQuery.SyncAsync(server);
-        var aliased = error is null ? aliases.RegisterAll(server) : [];
-        if (error is null && await PrepareAliasesAsync(session, server, aliased) is not null)
+        var aliasedStatements = error is null ? aliases.RegisterAll(server) : [];
+        if (error is null && await PrepareAliasesAsync(session, server, aliasedStatements) is not null)
         {
             // A statement that can no longer be prepared, for example because its table is gone, must not hide the
             // others.
-            foreach (var statement in aliased)
+            foreach (var statement in aliasedStatements)
             {
                 if (server.CanRunQuery)
                     await PrepareAliasesAsync(session, server, [statement]);
@@ -60,7 +60,7 @@ internal static class PreparedStatementsView
     /// Makes the server ready in the middle of a batch, whose first statement did not read the view. dcp cannot wait
     /// for responses there, so the batch fails if one of the client's statements can no longer be prepared.
     /// </summary>
-    internal static void PrepareMidBatch(ClientSession session, ServerConnection server)
+    internal static void SetUpMidBatch(ClientSession session, ServerConnection server)
     {
         var aliases = session.Statements!.EnsureAliases();
         if (
@@ -70,7 +70,7 @@ internal static class PreparedStatementsView
         )
             return;
         CloseAll(server, aliases);
-        Prepare(session, server, aliases.RegisterAll(server));
+        SendAliasParses(session, server, aliases.RegisterAll(server));
         aliases.ViewState = StatementViewState.InUse;
     }
 
@@ -82,7 +82,11 @@ internal static class PreparedStatementsView
     }
 
     /// <summary>Prepares the statements under the client's names, up to the first that fails.</summary>
-    private static void Prepare(ClientSession session, ServerConnection server, IEnumerable<ClientStatement> statements)
+    private static void SendAliasParses(
+        ClientSession session,
+        ServerConnection server,
+        IEnumerable<ClientStatement> statements
+    )
     {
         foreach (var clientStatement in statements)
             session.Statements!.GetPreparer(server).ParseAlias(clientStatement);
@@ -98,7 +102,7 @@ internal static class PreparedStatementsView
         var isInBlock = server.Replies.Status != TransactionStatus.Idle;
         if (isInBlock && await ServerQuery.RunAsync(server, "SAVEPOINT dcp_view") is { } savepointError)
             return savepointError;
-        Prepare(session, server, statements);
+        SendAliasParses(session, server, statements);
         var error = await ServerQuery.SyncAsync(server);
         if (!isInBlock || !server.CanRunQuery)
             return error;

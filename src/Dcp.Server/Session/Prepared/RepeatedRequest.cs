@@ -26,7 +26,7 @@ internal static class RepeatedRequest
                 if (server is not null)
                     StatementAliases.SendClose(server, header.Name);
             }
-            else if (statements.ClientStatements.Find(header.Name) is { IsDuplicated: false } clientStatement)
+            else if (statements.ClientStatements.Find(header.Name) is { HasDuplicateParse: false } clientStatement)
             {
                 statements.ClientStatements.Remove(clientStatement);
             }

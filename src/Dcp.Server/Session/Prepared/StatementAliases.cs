@@ -80,11 +80,11 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
                 continue;
             }
 
-            StatementHeader.WriteParse(server.Connection!, reference.Name, Statement.Duplicate.Body);
+            StatementHeader.WriteParse(server.Connection!, reference.Name, Statement.DuplicatePlaceholder.Body);
             server.Replies.OnSent(
                 new PendingRequest
                 {
-                    Request = Request.Parse,
+                    Kind = RequestKind.Parse,
                     IsInternal = true,
                     ResponseRewriter = rewriter,
                 }
@@ -154,14 +154,14 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
     internal static void SendClose(ServerConnection server, ReadOnlySpan<byte> name)
     {
         FrontendMessages.WriteClose(server.Connection!, ObjectKind.Statement, name);
-        server.Replies.OnSent(new PendingRequest { Request = Request.Close, IsInternal = true });
+        server.Replies.OnSent(new PendingRequest { Kind = RequestKind.Close, IsInternal = true });
     }
 
     /// <summary>Sends a Sync, so that an earlier error does not make the server skip later messages.</summary>
     internal static void SendSync(ServerConnection server)
     {
         FrontendMessages.WriteSync(server.Connection!);
-        server.Replies.OnSent(new PendingRequest { Request = Request.Sync, IsInternal = true });
+        server.Replies.OnSent(new PendingRequest { Kind = RequestKind.Sync, IsInternal = true });
     }
 
     private bool IsAliased(ReadOnlySpan<byte> name) =>
@@ -170,18 +170,18 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
     /// <summary>Adds the names that these statements mention themselves.</summary>
     private List<StatementReference> ExpandReferences(StatementReference[] references)
     {
-        List<StatementReference> all = [.. references];
-        for (var i = 0; i < all.Count; i++)
+        List<StatementReference> expanded = [.. references];
+        for (var i = 0; i < expanded.Count; i++)
         {
-            if (all[i].IsPrepare || clientStatements.Find(all[i].Name) is not { } clientStatement)
+            if (expanded[i].IsPrepare || clientStatements.Find(expanded[i].Name) is not { } clientStatement)
                 continue;
             foreach (var reference in clientStatement.Statement.StatementReferences)
             {
-                if (!all.Exists(other => StatementName.Comparer.Equals(other.Name, reference.Name)))
-                    all.Add(reference);
+                if (!expanded.Exists(other => StatementName.Comparer.Equals(other.Name, reference.Name)))
+                    expanded.Add(reference);
             }
         }
 
-        return all;
+        return expanded;
     }
 }

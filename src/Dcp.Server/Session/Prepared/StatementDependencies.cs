@@ -5,8 +5,8 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Checks what a message with a statement name depends on before <see cref="StatementRelay"/> rewrites it: the replies
-/// to earlier requests, and the columns that the statement has on this server.
+/// Checks the dependencies of a message with a statement name before <see cref="StatementRelay"/> rewrites it: the
+/// replies to earlier requests, and the columns that the statement has on this server.
 /// </summary>
 internal readonly struct StatementDependencies(
     ClientSession session,
@@ -55,7 +55,7 @@ internal readonly struct StatementDependencies(
         if (!replies.HasEarlierBatch)
             return false;
         var clientStatement = type is FrontendCode.Bind or FrontendCode.Describe ? ClientStatements.Find(name) : null;
-        var isOnServer = clientStatement is not null && Preparer.FindOrUpdate(clientStatement) is not null;
+        var isOnServer = clientStatement is not null && Preparer.FindCopyOrSwitchStatement(clientStatement) is not null;
 
         // If the transaction has failed, the server could not replace its copy.
         if (clientStatement is not null && !isOnServer && server.Statements.Has(clientStatement.Statement))
@@ -92,7 +92,7 @@ internal readonly struct StatementDependencies(
             : clientStatement is not null
                 && statements.Aliases?.IsInView(name) != true
                 && Preparer.NeedsDescription(clientStatement);
-        if (!isNeeded || !ClientStatements.HasAll(statements.GetReferences(name)))
+        if (!isNeeded || !ClientStatements.HasAllReferenced(statements.GetReferences(name)))
             return false;
         if (!server.Replies.HasInternalDescribe)
         {
@@ -100,7 +100,7 @@ internal readonly struct StatementDependencies(
             if (clientStatement is null)
                 UnnamedStatement.Describe(server, ClientStatements);
             else
-                Preparer.RequestShape(clientStatement, FailedDescribe.For(type, clientStatement));
+                Preparer.RequestShape(clientStatement, FailedDescribe.WrapIfDescribe(type, clientStatement));
         }
 
         FrontendMessages.WriteFlush(server.Connection!);
@@ -119,9 +119,9 @@ internal readonly struct StatementDependencies(
             return !ResultShape.Matches(
                     ClientStatements.UnnamedShape,
                     UnnamedStatement.GetShape(server, ClientStatements)
-                ) && ClientStatements.HasAll(statements.GetReferences(name));
+                ) && ClientStatements.HasAllReferenced(statements.GetReferences(name));
         return ClientStatements.Find(name) is { } clientStatement
-            && ClientStatements.HasAll(clientStatement.Statement.StatementReferences)
+            && ClientStatements.HasAllReferenced(clientStatement.Statement.StatementReferences)
             && Preparer.HasShapeChanged(clientStatement);
     }
 }

@@ -6,12 +6,12 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Gives a server a copy of a client's named statement that means what the client prepared: parsed no earlier than the
+/// Gives a server an equivalent copy of a client's named statement: parsed no earlier than the
 /// client did, with the same settings, and with the same parameters and columns.
 /// </summary>
 internal readonly struct StatementPreparer(ClientSession session, StatementScope scope, ServerConnection server)
 {
-    /// <summary>Sends the client's own Parse, unless the server has a copy that will do.</summary>
+    /// <summary>Sends the client's own Parse, unless the server has a usable copy.</summary>
     internal void Parse(ClientStatement clientStatement)
     {
         // If a Parse might fail now, it must really be sent, so that the client gets that error.
@@ -21,7 +21,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
             server.Replies.OnSent(
                 new PendingRequest
                 {
-                    Request = Request.Parse,
+                    Kind = RequestKind.Parse,
                     IsSynthetic = true,
                     ClientStatement = clientStatement,
                 }
@@ -48,18 +48,18 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
     /// <summary>
     /// Finds a usable copy, if necessary after switching the client to a statement that fits its session.
     /// </summary>
-    internal ServerStatement? FindOrUpdate(ClientStatement clientStatement)
+    internal ServerStatement? FindCopyOrSwitchStatement(ClientStatement clientStatement)
     {
         if (FindUsableCopy(clientStatement) is { } copy)
             return copy;
-        scope.Update(clientStatement, clientStatement.Statement.Body);
+        scope.SwitchStatement(clientStatement, clientStatement.Statement.Body);
         return FindUsableCopy(clientStatement);
     }
 
     /// <summary>Makes sure that the server has the client's statement.</summary>
     internal ServerStatement EnsurePrepared(ClientStatement clientStatement, ResponseRewriter? rewriter = null)
     {
-        if (FindOrUpdate(clientStatement) is { } copy)
+        if (FindCopyOrSwitchStatement(clientStatement) is { } copy)
         {
             server.Statements.TryTouch(copy.Statement);
             return copy;
@@ -89,14 +89,15 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
     internal void ParseAlias(ClientStatement clientStatement, ResponseRewriter? rewriter = null)
     {
         var settingsOverride =
-            clientStatement.OriginalSettings is { } original && original.HasOtherSearchPath(scope.Current)
-                ? ApplyParseSettings(clientStatement, original, ParseDependencies.Names)
+            clientStatement.OriginalSettings is { } originalSettings
+            && originalSettings.HasOtherSearchPath(scope.CurrentSettings)
+                ? ApplyParseSettings(clientStatement, originalSettings, ParseDependencies.Names)
                 : ApplyParseSettings(clientStatement);
         StatementHeader.WriteParse(server.Connection!, clientStatement.Name, clientStatement.Statement.Body);
         server.Replies.OnSent(
             new PendingRequest
             {
-                Request = Request.Parse,
+                Kind = RequestKind.Parse,
                 IsInternal = true,
                 ResponseRewriter = rewriter,
             }
@@ -112,7 +113,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
     {
         if (clientStatement.Shape == ResultShape.Unknown || server.Replies.IsTransactionFailed)
             return false;
-        if (FindOrUpdate(clientStatement) is not { Shape: not ResultShape.Unknown } copy)
+        if (FindCopyOrSwitchStatement(clientStatement) is not { Shape: not ResultShape.Unknown } copy)
             return true;
         if (ResultShape.Matches(clientStatement.Shape, copy.Shape))
             return false;
@@ -120,10 +121,10 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
         // The types of parameters were fixed at the client's Parse, even if the columns' types have changed since.
         if (
             !clientStatement.ParameterTypes.AsSpan().SequenceEqual(copy.ParameterTypes)
-            && clientStatement.BuildTypedBody() is { } typedBody
+            && clientStatement.BuildBodyWithTypes() is { } typedBody
         )
         {
-            scope.Update(clientStatement, typedBody);
+            scope.SwitchStatement(clientStatement, typedBody);
             return NeedsDescription(clientStatement);
         }
 
@@ -158,19 +159,20 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
     /// ended; null if none is needed or possible.
     /// </summary>
     private ParseSettingsOverride? ApplyParseSettings(ClientStatement clientStatement) =>
-        clientStatement.ParseSettings?.AfterRunWith(scope.Current) is { } settings
+        clientStatement.ParseSettings?.AfterRunWith(scope.CurrentSettings) is { } settings
             ? ApplyParseSettings(clientStatement, settings, ParseDependencies.None)
             : null;
 
     private ParseSettingsOverride? ApplyParseSettings(
         ClientStatement clientStatement,
         ParseSettings settings,
-        ParseDependencies further
+        ParseDependencies extraDependencies
     )
     {
         var changedMask =
-            settings.GetDifferenceMask(scope.Current) & ParseSettings.GetMask(clientStatement.Dependencies | further);
-        if (!scope.IsCurrentKnown)
+            settings.GetDifferenceMask(scope.CurrentSettings)
+            & ParseSettings.GetMask(clientStatement.Dependencies | extraDependencies);
+        if (!scope.AreSettingsKnown)
             changedMask |= ParseSettings.GetMask(clientStatement.Dependencies);
 
         // A query would take the transaction's snapshot, which must not happen before a SET or LOCK.
@@ -187,7 +189,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
         server.Replies.OnSent(
             new PendingRequest
             {
-                Request = Request.Describe,
+                Kind = RequestKind.Describe,
                 IsInternal = true,
                 ServerStatement = copy,
                 ClientStatement = clientStatement,
@@ -212,7 +214,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
             server.Replies.OnSent(
                 new PendingRequest
                 {
-                    Request = Request.Close,
+                    Kind = RequestKind.Close,
                     IsInternal = true,
                     Statement = statement,
                     ServerStatement = oldCopy,
@@ -226,7 +228,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
         server.Replies.OnSent(
             new PendingRequest
             {
-                Request = Request.Parse,
+                Kind = RequestKind.Parse,
                 IsInternal = clientStatement is null,
                 Statement = statement,
                 ClientStatement = clientStatement,

@@ -9,9 +9,9 @@ namespace Dcp.Server.Session;
 /// <summary>
 /// Prepared statements of a client whose server changes. dcp replaces the client's name for a statement with the name
 /// that all servers use, and has a server prepare the statement first if needed. The client does not see the responses
-/// to that, and dcp itself answers requests that need no work on the server. <see cref="ReplyQueue"/> keeps all replies
-/// in order. A name that the client never prepared is sent unchanged, so that the error is PostgreSQL's own. One for
-/// each client.
+/// to these extra messages, and dcp itself answers requests that need no work on the server. <see cref="ReplyQueue"/>
+/// keeps all replies in order. A name that the client never prepared is sent unchanged, so that the error is
+/// PostgreSQL's own. One for each client.
 /// </summary>
 internal sealed class StatementRelay(ClientSession session)
 {
@@ -20,13 +20,13 @@ internal sealed class StatementRelay(ClientSession session)
     /// <summary>
     /// The statement that the unnamed statement deallocates; null if the unnamed statement is not a DEALLOCATE.
     /// </summary>
-    private ClientStatement? _deallocateTarget;
+    private ClientStatement? _unnamedDeallocateTarget;
 
     /// <summary>The last bound portal runs a statement that may deallocate all statements.</summary>
-    private bool _boundDeallocatesAll;
+    private bool _portalDeallocatesAll;
 
     /// <summary>The statement that the last bound portal deallocates.</summary>
-    private ClientStatement? _boundDeallocateTarget;
+    private ClientStatement? _portalDeallocateTarget;
 
     private ClientStatements? _clientStatements;
     private StatementScope? _scope;
@@ -48,11 +48,11 @@ internal sealed class StatementRelay(ClientSession session)
     internal void ClearUnnamed() => _clientStatements?.ClearUnnamed();
 
     /// <summary>Records a statement's effects on current and future prepared statements.</summary>
-    internal void RecordEffects(in SqlAnalysis analysis, ReadOnlySpan<byte> bind)
+    internal void RecordEffects(in SqlAnalysis analysis, ReadOnlySpan<byte> bindBody)
     {
         (analysis.HasAny(SqlTraits.Ordinary) && !analysis.HasAny(SqlTraits.Dml) ? _scope : Scope)?.OnStatement(
             analysis,
-            bind
+            bindBody
         );
 
         // No command tag confirms a DEALLOCATE ALL in a function, or one that ends a query whose commit fails.
@@ -92,9 +92,9 @@ internal sealed class StatementRelay(ClientSession session)
                     ? clientStatement.GetAnalysis(session.LexerRules, session.SchemaEffects)
                     : default
             )
-        : ClientStatements.HasUnnamedBody && _deallocateTarget is null
+        : ClientStatements.HasUnnamedBody && _unnamedDeallocateTarget is null
             ? _unnamedAnalysis.Get(ClientStatements.UnnamedBody, session.LexerRules, session.SchemaEffects)
-        : _unnamedAnalysis.Last;
+        : _unnamedAnalysis.LastAnalysis;
 
     /// <summary>The client has reached its limit for prepared statements.</summary>
     internal bool IsFull => ClientStatements.SizeInBytes >= StatementLimits.MaxTotalBytes;
@@ -121,7 +121,7 @@ internal sealed class StatementRelay(ClientSession session)
     /// <summary>Sends a Parse that fails instead, if dcp rejects the statement.</summary>
     internal bool TryRejectParse(ServerConnection server, ReadOnlySpan<byte> sql, in SqlAnalysis analysis)
     {
-        if (RejectedRequest.GetError(session, server, sql, analysis) is not { } rejection)
+        if (RejectedRequest.GetRejection(session, server, sql, analysis) is not { } rejection)
             return false;
 
         session.ReadRouter?.OnRejected(rejection);
@@ -137,9 +137,10 @@ internal sealed class StatementRelay(ClientSession session)
     {
         session.Counters.ClientParses++;
         var clientStatement = Scope.CreateStatement(ClientStatements, name, afterName);
-        if (ClientStatements.Find(name) is { } existing)
+        if (ClientStatements.Find(name) is { } existingStatement)
         {
-            existing.IsDuplicated |= existing.PreparedInRequest != clientStatement.PreparedInRequest;
+            existingStatement.HasDuplicateParse |=
+                existingStatement.PreparedInRequest != clientStatement.PreparedInRequest;
             HandleDuplicateParse(server, clientStatement, afterName);
             return;
         }
@@ -154,7 +155,7 @@ internal sealed class StatementRelay(ClientSession session)
             server.Replies.OnSent(
                 new PendingRequest
                 {
-                    Request = Request.Parse,
+                    Kind = RequestKind.Parse,
                     MayDeallocate = true,
                     ClientStatement = clientStatement,
                 }
@@ -169,7 +170,7 @@ internal sealed class StatementRelay(ClientSession session)
         {
             Aliases.Register(server, clientStatement.Name);
             SendParse(server, name, afterName);
-            server.Replies.OnSent(new PendingRequest { Request = Request.Parse, ClientStatement = clientStatement });
+            server.Replies.OnSent(new PendingRequest { Kind = RequestKind.Parse, ClientStatement = clientStatement });
             return;
         }
 
@@ -184,14 +185,14 @@ internal sealed class StatementRelay(ClientSession session)
     )
     {
         session.Host.Log.StatementExists(session.LogName, clientStatement.Name);
-        GetPreparer(server).EnsurePrepared(Statement.Duplicate);
-        SendParse(server, Statement.Duplicate.ServerName, afterName);
+        GetPreparer(server).EnsurePrepared(Statement.DuplicatePlaceholder);
+        SendParse(server, Statement.DuplicatePlaceholder.ServerName, afterName);
         server.Replies.OnSent(
             new PendingRequest
             {
-                Request = Request.Parse,
+                Kind = RequestKind.Parse,
                 IsDuplicate = true,
-                Statement = Statement.Duplicate,
+                Statement = Statement.DuplicatePlaceholder,
                 ClientStatement = clientStatement,
             }
         );
@@ -205,17 +206,17 @@ internal sealed class StatementRelay(ClientSession session)
     {
         if (ClientStatements.Find(name) is not { } clientStatement)
             return false;
-        GetPreparer(server).EnsurePrepared(Statement.Duplicate);
+        GetPreparer(server).EnsurePrepared(Statement.DuplicatePlaceholder);
         FrontendMessages.WriteQuery(server.Connection!, Deallocation.PlaceholderSql);
         ClientStatements.ClearUnnamed();
         server.Replies.OnSent(
             new PendingRequest
             {
-                Request = Request.Query,
+                Kind = RequestKind.Query,
                 MayDeallocate = true,
                 IsDeallocation = true,
                 ClientStatement = clientStatement,
-                Statement = Statement.Duplicate,
+                Statement = Statement.DuplicatePlaceholder,
             }
         );
         return true;
@@ -233,11 +234,11 @@ internal sealed class StatementRelay(ClientSession session)
     )
     {
         if (!analysis.IsPlain)
-            ExclusiveDatabaseCommand.Inspect(server, afterName);
+            ExclusiveDatabaseCommand.EvictIfExclusive(server, afterName);
 
         CacheUnnamedAnalysis(analysis);
         PrepareAliases(server, analysis.StatementReferences);
-        var isReplaced = _deallocateTarget is not null;
+        var isReplaced = _unnamedDeallocateTarget is not null;
         if (isReplaced)
         {
             byte[] placeholderBody = [.. Deallocation.PlaceholderSql, 0, 0, 0];
@@ -253,7 +254,7 @@ internal sealed class StatementRelay(ClientSession session)
         server.Replies.OnSent(
             new PendingRequest
             {
-                Request = Request.Parse,
+                Kind = RequestKind.Parse,
                 UnnamedOwner = ClientStatements,
                 UnnamedVersion = ClientStatements.UnnamedVersion,
             }
@@ -267,7 +268,7 @@ internal sealed class StatementRelay(ClientSession session)
         var rules = session.LexerRules;
         _unnamedAnalysis = new CachedAnalysis(rules);
         _unnamedAnalysis.Set(analysis, rules, session.SchemaEffects);
-        _deallocateTarget = analysis.Details?.DeallocatedName is { } name ? ClientStatements.Find(name) : null;
+        _unnamedDeallocateTarget = analysis.Details?.DeallocatedName is { } name ? ClientStatements.Find(name) : null;
     }
 
     /// <summary>Handles a Parse that was collected because it is longer than the client's input buffer.</summary>
@@ -286,46 +287,46 @@ internal sealed class StatementRelay(ClientSession session)
     /// Prepares the server for a Bind or Describe, and records the request. Returns the name to send instead of the
     /// client's; empty if the message can be sent as it is.
     /// </summary>
-    /// <param name="bind">The body of a Bind.</param>
+    /// <param name="bindBody">The body of a Bind.</param>
     internal ReadOnlySpan<byte> HandleBindOrDescribe(
         ServerConnection server,
-        Request request,
+        RequestKind request,
         ReadOnlySpan<byte> name,
-        ReadOnlySpan<byte> bind = default
+        ReadOnlySpan<byte> bindBody = default
     )
     {
-        var analysis = request == Request.Bind ? GetAnalysis(name) : default;
+        var analysis = request == RequestKind.Bind ? GetAnalysis(name) : default;
         if ((analysis.AllEffects & StateEffects.ReadsPreparedList) != 0)
-            PreparedStatementsView.PrepareMidBatch(session, server);
+            PreparedStatementsView.SetUpMidBatch(session, server);
         if (name.IsEmpty)
         {
-            HandleUnnamedUse(server, request, analysis, bind);
+            HandleUnnamedUse(server, request, analysis, bindBody);
             return default;
         }
 
-        if (request == Request.Bind)
+        if (request == RequestKind.Bind)
         {
             session.Counters.Binds++;
-            _boundDeallocateTarget = null;
+            _portalDeallocateTarget = null;
         }
 
         if (ClientStatements.Find(name) is not { } clientStatement)
         {
             Aliases?.CloseIfAliased(server, name);
-            if (request == Request.Bind)
+            if (request == RequestKind.Bind)
             {
-                _boundDeallocatesAll = false;
+                _portalDeallocatesAll = false;
                 // The name may have been prepared by SQL.
                 session.StateTracker?.Record(StateEffects.Executes);
             }
 
             server.Replies.OnSent(request);
-            return name.StartsWith(Statement.Prefix) ? "PGBOUNCER_"u8 : default;
+            return name.StartsWith(Statement.ServerNamePrefix) ? "PGBOUNCER_"u8 : default;
         }
 
-        if (request == Request.Bind)
+        if (request == RequestKind.Bind)
         {
-            _boundDeallocatesAll = analysis.HasAny(SqlTraits.DeallocatesStatements);
+            _portalDeallocatesAll = analysis.HasAny(SqlTraits.DeallocatesStatements);
             RecordAliasExecution(server, clientStatement.Statement.StatementReferences);
         }
 
@@ -334,20 +335,20 @@ internal sealed class StatementRelay(ClientSession session)
             Aliases?.IsInView(clientStatement.Name) == true
                 ? null
                 : GetPreparer(server).EnsurePrepared(clientStatement);
-        if (request == Request.Bind)
+        if (request == RequestKind.Bind)
             StatementRecorder.OnStatementSent(
                 session,
                 server,
                 analysis,
                 clientStatement.Statement.Body,
-                bind,
+                bindBody,
                 isBound: true
             );
 
         server.Replies.OnSent(
             new PendingRequest
             {
-                Request = request,
+                Kind = request,
                 Statement = clientStatement.Statement,
                 ServerStatement = copy,
                 ClientStatement = clientStatement,
@@ -358,29 +359,29 @@ internal sealed class StatementRelay(ClientSession session)
 
     private void HandleUnnamedUse(
         ServerConnection server,
-        Request request,
+        RequestKind request,
         in SqlAnalysis analysis,
-        ReadOnlySpan<byte> bind
+        ReadOnlySpan<byte> bindBody
     )
     {
-        if (request == Request.Bind)
+        if (request == RequestKind.Bind)
         {
-            _boundDeallocatesAll = analysis.HasAny(SqlTraits.DeallocatesStatements);
-            _boundDeallocateTarget = _deallocateTarget;
-            if (_boundDeallocateTarget is not null)
-                GetPreparer(server).EnsurePrepared(Statement.Duplicate);
+            _portalDeallocatesAll = analysis.HasAny(SqlTraits.DeallocatesStatements);
+            _portalDeallocateTarget = _unnamedDeallocateTarget;
+            if (_portalDeallocateTarget is not null)
+                GetPreparer(server).EnsurePrepared(Statement.DuplicatePlaceholder);
 
             if (server.Replies.IsBatchOpen)
                 ClientStatements.MarkUnnamedUsedInBatch();
 
             RecordAliasExecution(server, analysis.StatementReferences);
             var sql = ClientStatements.HasUnnamedBody ? ClientStatements.UnnamedBody : default;
-            StatementRecorder.OnStatementSent(session, server, analysis, sql, bind, isBound: true);
+            StatementRecorder.OnStatementSent(session, server, analysis, sql, bindBody, isBound: true);
         }
 
-        UnnamedStatement.Ensure(server, ClientStatements);
-        if (request == Request.Describe)
-            server.Replies.OnSent(new PendingRequest { Request = request, DescribesUnnamed = true });
+        UnnamedStatement.EnsureOnServer(server, ClientStatements);
+        if (request == RequestKind.Describe)
+            server.Replies.OnSent(new PendingRequest { Kind = request, DescribesUnnamed = true });
         else
             server.Replies.OnSent(request);
     }
@@ -389,20 +390,20 @@ internal sealed class StatementRelay(ClientSession session)
     internal void HandleExecute(ServerConnection server, bool isUnnamedPortal)
     {
         session.StateTracker?.OnExecute(isUnnamedPortal);
-        if ((!_boundDeallocatesAll && _boundDeallocateTarget is null) || server.Replies.IsIgnoringRequests)
+        if ((!_portalDeallocatesAll && _portalDeallocateTarget is null) || server.Replies.IsIgnoringRequests)
         {
-            server.Replies.OnSent(Request.Execute);
+            server.Replies.OnSent(RequestKind.Execute);
             return;
         }
 
         server.Replies.OnSent(
             new PendingRequest
             {
-                Request = Request.Execute,
+                Kind = RequestKind.Execute,
                 MayDeallocate = true,
-                IsDeallocation = _boundDeallocateTarget is not null,
-                ClientStatement = _boundDeallocateTarget,
-                Statement = _boundDeallocateTarget is null ? null : Statement.Duplicate,
+                IsDeallocation = _portalDeallocateTarget is not null,
+                ClientStatement = _portalDeallocateTarget,
+                Statement = _portalDeallocateTarget is null ? null : Statement.DuplicatePlaceholder,
             }
         );
     }
@@ -416,15 +417,15 @@ internal sealed class StatementRelay(ClientSession session)
         {
             ClientStatements.ClearUnnamed();
             server.Statements.ClearUnnamed();
-            server.Replies.OnSent(new PendingRequest { Request = Request.Close, UnnamedOwner = ClientStatements });
+            server.Replies.OnSent(new PendingRequest { Kind = RequestKind.Close, UnnamedOwner = ClientStatements });
             return true;
         }
 
         var clientStatement = ClientStatements.Find(name);
-        if (clientStatement is null && !name.StartsWith(Statement.Prefix))
+        if (clientStatement is null && !name.StartsWith(Statement.ServerNamePrefix))
         {
             session.StateTracker?.Record(StateEffects.Deallocates);
-            server.Replies.OnSent(Request.Close);
+            server.Replies.OnSent(RequestKind.Close);
             return true;
         }
 
@@ -435,7 +436,7 @@ internal sealed class StatementRelay(ClientSession session)
         server.Replies.OnSent(
             new PendingRequest
             {
-                Request = Request.Close,
+                Kind = RequestKind.Close,
                 IsSynthetic = true,
                 ClientStatement = clientStatement,
             }
@@ -458,7 +459,7 @@ internal sealed class StatementRelay(ClientSession session)
     /// <summary>The names of other statements that this one mentions.</summary>
     internal StatementReference[] GetReferences(ReadOnlySpan<byte> name) =>
         name.IsEmpty
-            ? _unnamedAnalysis.Last.StatementReferences
+            ? _unnamedAnalysis.LastAnalysis.StatementReferences
             : ClientStatements.Find(name)?.Statement.StatementReferences ?? [];
 
     /// <summary>Prepares aliases for the names that the next message mentions.</summary>
@@ -474,7 +475,7 @@ internal sealed class StatementRelay(ClientSession session)
         if (references.Length == 0 || session.StateTracker is null)
             return;
         PrepareAliases(server, references);
-        _boundDeallocatesAll |= Aliases!.RecordExecution(references);
+        _portalDeallocatesAll |= Aliases!.RecordExecution(references);
     }
 
     private bool IsPreparedBySql(ReadOnlySpan<byte> name) =>

@@ -11,9 +11,9 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class StatementScope(ClientSession session)
 {
-    private ParseSettings _current = ParseSettings.Defaults;
+    private ParseSettings _currentSettings = ParseSettings.Defaults;
 
-    /// <summary>The parameters from which <see cref="_current"/> was made; null if it is out of date.</summary>
+    /// <summary>The parameters from which <see cref="_currentSettings"/> was made; null if it is out of date.</summary>
     private ParameterValues? _sourceParameters;
 
     /// <summary>The settings that the present transaction has changed.</summary>
@@ -31,21 +31,23 @@ internal sealed class StatementScope(ClientSession session)
     private StatementTable Table => session.Host.Statements;
 
     /// <summary>The session's settings, as far as they are known.</summary>
-    internal ParseSettings Current
+    internal ParseSettings CurrentSettings
     {
         get
         {
             if (_hasPendingLiteralSetting && session.Lease.Server is { Replies.IsBusy: false } server)
                 ApplyReportedValues(server);
             if (!ReferenceEquals(_sourceParameters, session.Parameters))
-                _current = _current.Refresh(this, static (scope, name) => scope.GetValue(name));
+                _currentSettings = _currentSettings.WithSessionValues(this, static (scope, name) =>
+                    scope.GetSettingValue(name)
+                );
             _sourceParameters = session.Parameters;
-            return _current;
+            return _currentSettings;
         }
     }
 
-    /// <summary>False if a function or an unconfirmed SET may have changed <see cref="Current"/>.</summary>
-    internal bool IsCurrentKnown =>
+    /// <summary>False if a function or an unconfirmed SET may have changed <see cref="CurrentSettings"/>.</summary>
+    internal bool AreSettingsKnown =>
         !_hasUnknownSettings && !_hasPendingLiteralSetting && session.StateTracker is not { ScopeVersion: > 0 };
 
     /// <summary>The client may have temporary objects, which hide others of their name.</summary>
@@ -74,7 +76,7 @@ internal sealed class StatementScope(ClientSession session)
         ReadOnlySpan<byte> body
     )
     {
-        var (rules, settings) = (session.LexerRules, Current);
+        var (rules, settings) = (session.LexerRules, CurrentSettings);
         var dependencies = ParseDependencyScan.Find(body, rules);
         var statement = Intern(body, dependencies);
         return new ClientStatement(clientStatements, name.ToArray(), statement, rules)
@@ -107,18 +109,19 @@ internal sealed class StatementScope(ClientSession session)
             && (
                 clientStatement.Dependencies == ParseDependencies.None
                 || clientStatement.Statement.IsPrivate
-                || (settings.GetDifferenceMask(Current) & ParseSettings.GetMask(clientStatement.Dependencies)) == 0
+                || (settings.GetDifferenceMask(CurrentSettings) & ParseSettings.GetMask(clientStatement.Dependencies))
+                    == 0
             );
     }
 
     /// <summary>Gives the client's name the statement that fits the session now.</summary>
     /// <param name="body">The statement's text and parameter types.</param>
-    internal void Update(ClientStatement clientStatement, byte[] body)
+    internal void SwitchStatement(ClientStatement clientStatement, byte[] body)
     {
         // A statement from another process has only its text.
         if (clientStatement.ParseSettings is null)
             clientStatement.Dependencies = ParseDependencyScan.Find(body, session.LexerRules);
-        clientStatement.RunSettings = Current;
+        clientStatement.RunSettings = CurrentSettings;
         clientStatement.ParseSettings = clientStatement.ParseSettings?.AfterRunWith(clientStatement.RunSettings)
             ?? clientStatement.RunSettings;
         var canReuse = clientStatement.Statement.IsPrivate && ReferenceEquals(body, clientStatement.Statement.Body);
@@ -127,8 +130,8 @@ internal sealed class StatementScope(ClientSession session)
     }
 
     /// <summary>Records a text that the client runs.</summary>
-    /// <param name="bind">The body of the Bind with its parameters; empty if there is none.</param>
-    internal void OnStatement(in SqlAnalysis analysis, ReadOnlySpan<byte> bind)
+    /// <param name="bindBody">The body of the Bind with its parameters; empty if there is none.</param>
+    internal void OnStatement(in SqlAnalysis analysis, ReadOnlySpan<byte> bindBody)
     {
         // Any CREATE has the indirect effect, but it rarely creates a temporary object.
         if (
@@ -142,12 +145,12 @@ internal sealed class StatementScope(ClientSession session)
         foreach (var step in analysis.Steps)
         {
             if (step.Kind is StepKind.Set or StepKind.Reset)
-                RecordSet(step, bind);
+                RecordSet(step, bindBody);
             else if (
                 step.Kind is StepKind.End or StepKind.RollbackToSavepoint
                 || (step.Kind == StepKind.Begin && _hasPendingLiteralSetting)
             )
-                ForgetLocal(step.Kind);
+                ForgetLocalSettings(step.Kind);
         }
     }
 
@@ -162,21 +165,21 @@ internal sealed class StatementScope(ClientSession session)
     }
 
     private Statement Intern(ReadOnlySpan<byte> body, ParseDependencies dependencies) =>
-        (MayHaveTempObjects ? null : FindShared(body, dependencies, Current)) ?? Table.CreatePrivate(body);
+        (MayHaveTempObjects ? null : FindShared(body, dependencies, CurrentSettings)) ?? Table.CreatePrivate(body);
 
     /// <summary>The statement for all clients with these settings; null if the client needs one of its own.</summary>
-    private Statement? FindShared(ReadOnlySpan<byte> body, ParseDependencies dependencies, ParseSettings parsedWith)
+    private Statement? FindShared(ReadOnlySpan<byte> body, ParseDependencies dependencies, ParseSettings parseSettings)
     {
-        var (mask, current) = (ParseSettings.GetMask(dependencies), Current);
+        var (mask, current) = (ParseSettings.GetMask(dependencies), CurrentSettings);
 
         // An unknown search_path does no harm: PostgreSQL notices another one, and dcp notices other columns.
-        if ((dependencies & ParseDependencies.Clock) != 0 || (mask != 0 && !IsCurrentKnown))
+        if ((dependencies & ParseDependencies.Clock) != 0 || (mask != 0 && !AreSettingsKnown))
             return null;
 
         var key = current.GetKey(mask | current.NameLookupMask);
         var statement = Table.Intern(
             body,
-            (parsedWith.GetDifferenceMask(current) & mask) == 0 ? key : $"{key} after {parsedWith.GetKey(mask)}"
+            (parseSettings.GetDifferenceMask(current) & mask) == 0 ? key : $"{key} after {parseSettings.GetKey(mask)}"
         );
 
         // The names of other statements in a text are the client's own.
@@ -193,14 +196,14 @@ internal sealed class StatementScope(ClientSession session)
             _firstTempObjectAt = LogicalClock.Next();
     }
 
-    private void RecordSet(in SessionStep step, ReadOnlySpan<byte> bind)
+    private void RecordSet(in SessionStep step, ReadOnlySpan<byte> bindBody)
     {
         var rules = session.Parameters.Rules;
-        var name = step.Name.GetText(bind, rules);
+        var name = step.Name.GetText(bindBody, rules);
         if (name is not null && !SettingNames.AffectsScope(name))
             return;
 
-        if (name is not null && !step.IsUncertain && step.Value.GetText(bind, rules) is { } value)
+        if (name is not null && !step.IsUncertain && step.Value.GetText(bindBody, rules) is { } value)
             (_localSettings, _sourceParameters) = (_localSettings.With(name, value), null);
         else if (name is null || !AffectsNameLookup(name))
             _hasUnknownSettings = true;
@@ -208,7 +211,7 @@ internal sealed class StatementScope(ClientSession session)
     }
 
     /// <summary>Handles a statement after which the earlier settings may or may not hold.</summary>
-    private void ForgetLocal(StepKind kind)
+    private void ForgetLocalSettings(StepKind kind)
     {
         foreach (var (name, _) in _localSettings.Items)
             _hasUnknownSettings |= !AffectsNameLookup(name);
@@ -229,9 +232,9 @@ internal sealed class StatementScope(ClientSession session)
     }
 
     /// <summary>Only some versions report search_path, and a first report must not look like a change.</summary>
-    private string? GetValue(string name) =>
+    private string? GetSettingValue(string name) =>
         _localSettings[name] ?? (AffectsNameLookup(name) ? session.Overrides : session.Parameters)[name];
 
     private static bool AffectsNameLookup(string name) =>
-        SettingNames.AreEqual(name, SettingNames.SearchPath) || ParameterValues.IsRole(name);
+        SettingNames.AreEqual(name, SettingNames.SearchPath) || ParameterValues.IsRoleSetting(name);
 }

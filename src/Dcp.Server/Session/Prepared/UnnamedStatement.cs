@@ -8,7 +8,7 @@ namespace Dcp.Server.Session;
 internal static class UnnamedStatement
 {
     /// <summary>Gives the server this client's unnamed statement, or none if the client has none.</summary>
-    internal static void Ensure(ServerConnection server, ClientStatements clientStatements)
+    internal static void EnsureOnServer(ServerConnection server, ClientStatements clientStatements)
     {
         if (server.Statements.HasUnnamedFor(clientStatements))
             return;
@@ -19,7 +19,7 @@ internal static class UnnamedStatement
             server.Replies.OnSent(
                 new PendingRequest
                 {
-                    Request = Request.Parse,
+                    Kind = RequestKind.Parse,
                     IsInternal = true,
                     UnnamedOwner = clientStatements,
                     UnnamedVersion = clientStatements.UnnamedVersion,
@@ -34,7 +34,7 @@ internal static class UnnamedStatement
             server.Replies.OnSent(
                 new PendingRequest
                 {
-                    Request = Request.Close,
+                    Kind = RequestKind.Close,
                     IsInternal = true,
                     UnnamedOwner = clientStatements,
                 }
@@ -44,12 +44,12 @@ internal static class UnnamedStatement
 
     internal static void Describe(ServerConnection server, ClientStatements clientStatements)
     {
-        Ensure(server, clientStatements);
+        EnsureOnServer(server, clientStatements);
         FrontendMessages.WriteDescribe(server.Connection!, ObjectKind.Statement, []);
         server.Replies.OnSent(
             new PendingRequest
             {
-                Request = Request.Describe,
+                Kind = RequestKind.Describe,
                 IsInternal = true,
                 DescribesUnnamed = true,
             }

@@ -63,7 +63,7 @@ internal ref struct ReadClassifier
     {
         RouteReason? route = null;
         ReadOnlySpan<byte> parsedName = default;
-        var isParsed = false;
+        var hasParse = false;
         while (messages.TryRead(out var type, out var body))
         {
             switch (type)
@@ -73,14 +73,14 @@ internal ref struct ReadClassifier
                 case FrontendCode.Sync:
                     return route ?? RouteReason.Write;
                 case FrontendCode.Bind
-                    when isParsed
+                    when hasParse
                         && StatementHeader.TryRead(type, body, out var bindHeader)
                         && bindHeader.Name.SequenceEqual(parsedName):
                 case FrontendCode.Execute or FrontendCode.Close or FrontendCode.Describe or FrontendCode.Flush:
                     break;
                 case FrontendCode.Parse or FrontendCode.Bind:
-                    isParsed = type == FrontendCode.Parse && body.Contains((byte)0);
-                    parsedName = isParsed ? body[..body.IndexOf((byte)0)] : default;
+                    hasParse = type == FrontendCode.Parse && body.Contains((byte)0);
+                    parsedName = hasParse ? body[..body.IndexOf((byte)0)] : default;
                     var statementRoute = ClassifySql(type, RequestSql.Get(_session, type, body), messages);
                     // The following statements are part of the transaction that begins here.
                     if (_beginsBlock || statementRoute != RouteReason.Standby)
@@ -135,13 +135,13 @@ internal ref struct ReadClassifier
 
         if (wantsStandby == false)
             return RouteReason.Hint;
-        if (!isSelect && TransactionStart.Parse(sql) is { } start)
+        if (!isSelect && TransactionStart.Parse(sql) is { } transactionStart)
         {
             _beginsBlock = true;
-            return (start.IsSerializable && !_usesFollowerReads) || _isSerializable || _router.NeedsPrimary
+            return (transactionStart.IsSerializable && !_usesFollowerReads) || _isSerializable || _router.NeedsPrimary
                     ? RouteReason.Transaction
-                : start.IsReadOnly ?? (_settings.IsReadOnly || wantsStandby == true) ? RouteReason.Standby
-                : ClassifyUndeclared(type, start, rest);
+                : transactionStart.IsReadOnly ?? (_settings.IsReadOnly || wantsStandby == true) ? RouteReason.Standby
+                : ClassifyUndeclared(type, transactionStart, rest);
         }
 
         if (_isSerializable)
@@ -165,13 +165,13 @@ internal ref struct ReadClassifier
     /// <summary>
     /// The route of a transaction that its next statement may declare read-only. That statement may have arrived too.
     /// </summary>
-    private RouteReason ClassifyUndeclared(FrontendCode type, TransactionStart start, MessageCursor rest)
+    private RouteReason ClassifyUndeclared(FrontendCode type, TransactionStart transactionStart, MessageCursor rest)
     {
         if (!TrySkipToExecute(type, ref rest))
             return RouteReason.Transaction;
         var isWholeRequest = type == FrontendCode.Query;
         var afterSync = rest;
-        if (!isWholeRequest && afterSync.TryRead(out var next, out _) && next == FrontendCode.Sync)
+        if (!isWholeRequest && afterSync.TryRead(out var nextType, out _) && nextType == FrontendCode.Sync)
         {
             isWholeRequest = true;
             rest = afterSync;
@@ -179,7 +179,7 @@ internal ref struct ReadClassifier
 
         if (DeclaresReadOnly(_session, rest))
             return RouteReason.Standby;
-        _undeclaredTransaction = isWholeRequest ? start : null;
+        _undeclaredTransaction = isWholeRequest ? transactionStart : null;
         return RouteReason.Transaction;
     }
 }

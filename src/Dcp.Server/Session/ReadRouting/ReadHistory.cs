@@ -9,7 +9,7 @@ namespace Dcp.Server.Session;
 internal sealed class ReadHistory(SessionHost host)
 {
     /// <summary>
-    /// The host that the client used last, when it did, and when it last used any other host (timestamps). A
+    /// The client's last host, the time of that use, and the time of its last use of any other host. A
     /// CockroachDB cluster is one host for all requests except follower reads.
     /// </summary>
     private object? _lastHost;
@@ -23,11 +23,11 @@ internal sealed class ReadHistory(SessionHost host)
 
     /// <summary>The time of the last write by this client, or by another with the same dcp.session.</summary>
     /// <param name="now">Returned while one of these clients may be writing.</param>
-    internal long GetLastWriteAt(int slot, long now) =>
-        slot < 0 ? LastWriteAt
+    internal long GetLastWriteAt(int sessionSlot, long now) =>
+        sessionSlot < 0 ? LastWriteAt
         // During a takeover, clients of the other process may write under the same name.
         : host.Pools.IsHandingOver || host.CancelInOldProcess is not null ? now
-        : Math.Max(LastWriteAt, host.SharedWriteTimes.GetLastWriteAt(slot) ?? now);
+        : Math.Max(LastWriteAt, host.SharedWriteTimes.GetLastWriteAt(sessionSlot) ?? now);
 
     /// <summary>The last time at which the client has seen the data of another host than this.</summary>
     internal long GetLastSeenElsewhereAt(TargetState standby) =>

@@ -36,10 +36,10 @@ internal sealed class ReadRouter
     /// </summary>
     private TransactionStart? _undeclaredTransaction;
 
-    /// <summary>The reason why the next request goes to the primary, whatever it says; null if there is none.</summary>
+    /// <summary>The reason why the next request goes to the primary, whatever its SQL; null if there is none.</summary>
     private RouteReason? _forcedReason;
     private bool _beginsBlock;
-    private bool _isRead;
+    private bool _isReadOnPrimary;
     private bool _hasPrimarySlot;
     private bool _awaitsPrimarySlot;
     private ReactorTimer? _pollTimer;
@@ -54,7 +54,7 @@ internal sealed class ReadRouter
     /// <summary>The request that a standby runs in the relay, until its response belongs to the client.</summary>
     private RequestRetry? _relayedRetry;
 
-    private ReadRouter(ClientSession session, bool isNew)
+    private ReadRouter(ClientSession session, bool isNewClient)
     {
         _session = session;
         _primaryPool = Pool = session.Pool!;
@@ -66,7 +66,7 @@ internal sealed class ReadRouter
         Selector.KeepMonitoring();
         // Another connection of the same application may have just written. Follower reads may miss that, because they
         // miss everything of the last seconds.
-        if (!Selector.UsesFollowerReads || !isNew)
+        if (!Selector.UsesFollowerReads || !isNewClient)
             _history.OnLeaseEnded(null, mayHaveWritten: true, Selector.Now);
     }
 
@@ -93,7 +93,7 @@ internal sealed class ReadRouter
     internal bool IsWaiting { get; private set; }
 
     /// <summary>The request waits in the <see cref="StandbyGuard"/>.</summary>
-    internal bool IsInGuard { get; set; }
+    internal bool IsWaitingInGuard { get; set; }
 
     /// <summary>
     /// The relay has sent a request to a standby, whose response it must <see cref="InspectResponse"/>.
@@ -127,13 +127,13 @@ internal sealed class ReadRouter
     /// <summary>
     /// Creates the router for a client. Null if all its requests go to the primary, or to the hosts of its entry.
     /// </summary>
-    /// <param name="isNew">The client has just logged in, and has run nothing.</param>
-    internal static ReadRouter? Create(ClientSession session, bool isNew) =>
+    /// <param name="isNewClient">The client has just logged in, and has run nothing.</param>
+    internal static ReadRouter? Create(ClientSession session, bool isNewClient) =>
         session.Pool!.Database.Config.Reads.Mode == ReadsMode.Off || session.Mode == PoolMode.Session
             ? null
-            : new ReadRouter(session, isNew);
+            : new ReadRouter(session, isNewClient);
 
-    internal void UsePrimary() => NeedsPrimary = true;
+    internal void RequirePrimary() => NeedsPrimary = true;
 
     internal void OnTransactionMoved() => MovedTransaction = null;
 
@@ -141,12 +141,12 @@ internal sealed class ReadRouter
     internal void ApproveRequest() => _approvedRequestNumber = _session.Lease.RequestNumber;
 
     /// <summary>Decrements a route's counter, because the request is rerouted.</summary>
-    internal void UndoCount(RouteReason route) => _poolRouting.Record(_session.Reactor.Index, route, -1);
+    internal void UndoRouteCount(RouteReason route) => _poolRouting.Record(_session.Reactor.Index, route, -1);
 
     /// <summary>Sends the next request to the primary, because a standby cannot run it.</summary>
-    /// <param name="moved">Its transaction, if that has begun before it.</param>
-    internal void SendToPrimary(RouteReason reason, MovedTransaction? moved) =>
-        (_forcedReason, MovedTransaction) = (reason, moved);
+    /// <param name="movedTransaction">Its transaction, if that has begun before it.</param>
+    internal void SendToPrimary(RouteReason reason, MovedTransaction? movedTransaction) =>
+        (_forcedReason, MovedTransaction) = (reason, movedTransaction);
 
     /// <summary>Chooses a pool for the next request. False if the client must wait; it is woken to try again.</summary>
     internal bool TrySelectPool()
@@ -154,24 +154,24 @@ internal sealed class ReadRouter
         var isEnabled = _primaryPool.Database.Config.Reads.Mode != ReadsMode.Off;
         var route = !isEnabled
             ? RouteReason.Write
-            : _forcedReason ?? (IsWaiting ? RouteReason.Standby : ClassifyNext());
+            : _forcedReason ?? (IsWaiting ? RouteReason.Standby : ClassifyNextRequest());
         TargetState? standby = null;
         if (route == RouteReason.Standby || (route == RouteReason.Lag && !TryAcquirePrimarySlot()))
         {
             // A standby may come back while the client waits for its slot.
             if (_awaitsPrimarySlot || (route == RouteReason.Lag && !IsWaiting))
-                Selector.Begin(takesSnapshot: true);
-            var found = Selector.Find(_standby, isMultiRead: _beginsBlock && Transaction.IsReadCommitted);
-            var awaitsSlot = found is (null, RouteReason.Lag) && !TryAcquirePrimarySlot();
-            if (found is null || awaitsSlot)
+                Selector.BeginRequest(takesSnapshot: true);
+            var selection = Selector.FindStandby(_standby, isMultiRead: _beginsBlock && Transaction.IsReadCommitted);
+            var awaitsSlot = selection is (null, RouteReason.Lag) && !TryAcquirePrimarySlot();
+            if (selection is null || awaitsSlot)
                 return BeginWait(awaitsSlot);
-            (standby, route) = found.Value;
+            (standby, route) = selection.Value;
         }
 
         EndWait();
         _forcedReason = null;
         // A statement that a standby has refused or not completed may be a write.
-        _isRead = route is RouteReason.ReadYourWrites or RouteReason.Lag;
+        _isReadOnPrimary = route is RouteReason.ReadYourWrites or RouteReason.Lag;
         _poolRouting.Record(_session.Reactor.Index, route);
         Pool = standby is null ? _primaryPool : JoinStandby(standby);
         (_selectedRequestNumber, _approvedRequestNumber) = (
@@ -185,7 +185,7 @@ internal sealed class ReadRouter
     internal void EndWait()
     {
         if (_awaitsPrimarySlot)
-            _primaryPool.WaitingReads.Release();
+            _primaryPool.WaitingReadSlots.Release();
         IsWaiting = _awaitsPrimarySlot = false;
     }
 
@@ -198,20 +198,20 @@ internal sealed class ReadRouter
     }
 
     /// <summary>Records the next request for a server, before it is planned. It may be seen several times.</summary>
-    internal void Observe(ServerConnection server, ClientRequest request)
+    internal void ObserveRequest(ServerConnection server, ClientRequest request)
     {
         if (IsOnStandby)
         {
             // The request for which the standby was chosen was already inspected during that choice.
-            if (server.Replies.IsBusy || IsApproved || _selectedRequestNumber == _session.Lease.RequestNumber)
+            if (server.Replies.IsBusy || IsRequestApproved || _selectedRequestNumber == _session.Lease.RequestNumber)
                 return;
 
             Transaction.Inspect(request, server.Replies.Status);
-            Selector.Begin(Transaction.TakesSnapshot);
+            Selector.BeginRequest(Transaction.TakesSnapshot);
             return;
         }
 
-        if (!_isRead)
+        if (!_isReadOnPrimary)
             _history.SetWriterSlot(Settings.SessionSlot, Selector.Now);
         if (IsDeclaredReadOnly(server) && !ReadClassifier.DeclaresReadOnly(_session, request.Messages))
             _undeclaredTransaction = null;
@@ -226,19 +226,20 @@ internal sealed class ReadRouter
 
     /// <summary>The observed request has arrived after the choice of its standby, or the server is new.</summary>
     internal bool RequiresGuard(ServerConnection server) =>
-        !IsApproved
+        !IsRequestApproved
         && (
             _selectedRequestNumber == _session.Lease.RequestNumber
                 ? !server.IsLagVerified && Transaction.TakesSnapshot
                 : Transaction.TakesSnapshot || (Transaction.NeedsPrimary && Transaction.CanFallBack)
         );
 
-    private bool IsApproved => Selector.UsesFollowerReads || _approvedRequestNumber == _session.Lease.RequestNumber;
+    private bool IsRequestApproved =>
+        Selector.UsesFollowerReads || _approvedRequestNumber == _session.Lease.RequestNumber;
 
     /// <summary>Keeps a copy of a read for the primary, in case the standby does not run it.</summary>
-    internal void CopyRead(ServerConnection server, ClientRequest request)
+    internal void CopyReadForFallback(ServerConnection server, ClientRequest request)
     {
-        ClearRelayed();
+        ClearRelayedRetry();
         var retry = _session.EnsureRetry();
         _relayedRetry = retry.TryBeginRead(server, request) ? retry : null;
     }
@@ -259,11 +260,11 @@ internal sealed class ReadRouter
         // The response has already taken the fast path.
         if (!server.Replies.IsBusy)
         {
-            ClearRelayed();
+            ClearRelayedRetry();
             return null;
         }
 
-        // Its response cannot be held until a ReadyForQuery that may never come.
+        // The response cannot be held until a ReadyForQuery that may never come.
         if (server.Replies.MaySkipQuery)
         {
             _relayedRetry!.StopRecording();
@@ -279,12 +280,12 @@ internal sealed class ReadRouter
             return RelayResult.NeedInput;
         if (decision == RequestRetry.Decision.Retry)
             return _relayedRetry.RetryOnPrimary(server);
-        ClearRelayed();
+        ClearRelayedRetry();
         return null;
     }
 
     /// <summary>Drops the copy of a request that the relay does not send, or whose server is gone.</summary>
-    internal void ClearRelayed()
+    internal void ClearRelayedRetry()
     {
         _relayedRetry?.End();
         _relayedRetry = null;
@@ -292,22 +293,22 @@ internal sealed class ReadRouter
 
     /// <summary>
     /// True if the client's transaction is to leave the primary, because the next request declares it read-only.
-    /// Nothing has run in it. If no standby can be used now, it stays, as reads do.
+    /// Nothing has run in it. If no standby is usable now, the transaction stays on the primary.
     /// </summary>
     internal bool TryLeavePrimary(ServerConnection server)
     {
         if (_undeclaredTransaction is not { } start || server.Replies.Status != TransactionStatus.InTransaction)
             return false;
         _undeclaredTransaction = null;
-        UndoCount(RouteReason.Transaction);
-        Selector.Begin(takesSnapshot: false);
+        UndoRouteCount(RouteReason.Transaction);
+        Selector.BeginRequest(takesSnapshot: false);
         if (
-            Selector.Find(_standby, isMultiRead: start.IsRepeatableRead != true) is (null, var route)
+            Selector.FindStandby(_standby, isMultiRead: start.IsRepeatableRead != true) is (null, var route)
             && (route != RouteReason.Lag || TryAcquirePrimarySlot())
         )
         {
             _poolRouting.Record(_session.Reactor.Index, route);
-            _isRead = true;
+            _isReadOnPrimary = true;
             return false;
         }
 
@@ -341,7 +342,7 @@ internal sealed class ReadRouter
     /// <summary>Handles the return or the loss of a server.</summary>
     internal void OnLeaseEnded(ServerConnection server)
     {
-        ClearRelayed();
+        ClearRelayedRetry();
         ReleasePrimarySlot();
         if (MovedTransaction is not null)
         {
@@ -350,8 +351,8 @@ internal sealed class ReadRouter
             return;
         }
 
-        var (mayHaveWritten, now) = (!_isRead && !IsOnStandby, Selector.Now);
-        // The client may have set its name in this lease.
+        var (mayHaveWritten, now) = (!_isReadOnPrimary && !IsOnStandby, Selector.Now);
+        // The client may have set dcp.session in this lease.
         if (mayHaveWritten)
             _history.SetWriterSlot(Settings.SessionSlot, now);
         _history.OnLeaseEnded(
@@ -364,19 +365,19 @@ internal sealed class ReadRouter
     /// <summary>Ends the use of standbys, because the client disconnects.</summary>
     internal void End()
     {
-        ClearRelayed();
+        ClearRelayedRetry();
         CancelRequest();
         _history.SetWriterSlot(-1, Selector.Now);
         LeaveStandby();
     }
 
     /// <summary>The route that a request may have, according to its text.</summary>
-    private RouteReason ClassifyNext()
+    private RouteReason ClassifyNextRequest()
     {
         if (MovedTransaction is not null)
         {
             _beginsBlock = false;
-            Selector.Begin(takesSnapshot: false);
+            Selector.BeginRequest(takesSnapshot: false);
             return RouteReason.Standby;
         }
 
@@ -389,7 +390,7 @@ internal sealed class ReadRouter
             Transaction.OnSingleRead();
         if (Transaction.NeedsPrimary)
             return RouteReason.Function;
-        Selector.Begin(Transaction.TakesSnapshot);
+        Selector.BeginRequest(Transaction.TakesSnapshot);
         return route;
     }
 
@@ -401,24 +402,24 @@ internal sealed class ReadRouter
         {
             IsWaiting = true;
             _session.OnRequest();
-            _session.Waiter.Begin(_session.RequestedAt);
+            _session.Waiter.BeginWait(_session.RequestedAt);
             _session.BecomeWaiting(isQueued: false);
         }
 
         if (forPrimarySlot && !_awaitsPrimarySlot)
-            _primaryPool.WaitingReads.TryAcquire();
+            _primaryPool.WaitingReadSlots.TryAcquire();
         else if (_awaitsPrimarySlot && !forPrimarySlot)
-            _primaryPool.WaitingReads.Release();
+            _primaryPool.WaitingReadSlots.Release();
         _awaitsPrimarySlot = forPrimarySlot;
         if (forPrimarySlot)
             SchedulePoll(s_pollInterval);
         return false;
     }
 
-    private void SchedulePoll(TimeSpan time)
+    private void SchedulePoll(TimeSpan delay)
     {
         if (_pollTimer is not { IsPending: true })
-            _pollTimer = _session.Reactor.Schedule(time, _session.Signal.Set);
+            _pollTimer = _session.Reactor.Schedule(delay, _session.Signal.Set);
     }
 
     /// <summary>
@@ -433,14 +434,14 @@ internal sealed class ReadRouter
             return pool;
         LeaveStandby();
         _standby = standby;
-        standby.Lag.AddReader(1);
-        return _standbyPool = Standbys.Join(_primaryPool, standby);
+        standby.Lag.AddReaders(1);
+        return _standbyPool = Standbys.JoinStandbyPool(_primaryPool, standby);
     }
 
     private void LeaveStandby()
     {
         _standbyPool?.OnClientLeft();
-        _standby?.Lag.AddReader(-1);
+        _standby?.Lag.AddReaders(-1);
         (_standbyPool, _standby) = (null, null);
     }
 

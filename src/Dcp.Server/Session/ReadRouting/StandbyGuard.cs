@@ -25,11 +25,11 @@ internal static class StandbyGuard
             return FallBackToPrimary(session, router, RouteReason.Function);
         session.BeginActivity(Activity.None);
         session.Waiter.IsCancelRequested = false;
-        router.IsInGuard = true;
+        router.IsWaitingInGuard = true;
         router.Selector.BeginCheck();
         StandbyReadiness readiness;
         while (
-            (readiness = router.Selector.Check(server, canFallBack)) == StandbyReadiness.CatchingUp
+            (readiness = router.Selector.CheckReadiness(server, canFallBack)) == StandbyReadiness.CatchingUp
             && !IsCanceled(session)
         )
         {
@@ -37,7 +37,7 @@ internal static class StandbyGuard
                 return RelayResult.SessionEnded;
         }
 
-        router.IsInGuard = false;
+        router.IsWaitingInGuard = false;
         if (IsCanceled(session))
             return await CancelAsync(session, server);
         if (readiness == StandbyReadiness.Behind && canFallBack)
@@ -67,7 +67,7 @@ internal static class StandbyGuard
         var usesAdvisoryLocks = analysis.HasAny(SqlTraits.UsesAdvisoryLock);
         if (!router.IsOnStandby || (!usesAdvisoryLocks && (analysis.AllEffects & StateEffects.HeldCursors) == 0))
             return null;
-        // The request is about to move.
+        // The request is about to move to the primary.
         if (router.RequiresGuard(server) && router.CanFallBack)
             return null;
         return ErrorFields.Create(
@@ -86,8 +86,8 @@ internal static class StandbyGuard
 
     private static RelayResult FallBackToPrimary(ClientSession session, ReadRouter router, RouteReason reason)
     {
-        router.UndoCount(RouteReason.Standby);
-        router.SendToPrimary(reason, router.Transaction.Restart);
+        router.UndoRouteCount(RouteReason.Standby);
+        router.SendToPrimary(reason, router.Transaction.TransactionToRestart);
         session.RollBackAndRelease();
         return RelayResult.NeedServer;
     }

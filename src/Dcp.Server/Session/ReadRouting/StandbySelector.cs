@@ -10,7 +10,7 @@ internal enum StandbyReadiness : byte
     /// <summary>The standby lacks a commit, and is not expected to have it in time.</summary>
     Behind,
 
-    /// <summary>The standby may be ready after the next responses of the hosts.</summary>
+    /// <summary>The standby may be ready after the next WAL polls.</summary>
     CatchingUp,
     Ready,
 }
@@ -26,7 +26,7 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
     /// With session consistency, each read shows a client newer data, so a busy one would never reach a standby that
     /// lags. Such a client occasionally waits for a standby to catch up, at most this long.
     /// </summary>
-    private static readonly TimeSpan s_longWait = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan s_maxLongWait = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The least time between such a wait and the client's last write, or its last wait.</summary>
     private static readonly TimeSpan s_longWaitInterval = TimeSpan.FromSeconds(1);
@@ -42,7 +42,7 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
     private long _arrivedAt;
     private long _waitStartedAt;
 
-    /// <summary>A time at which the client had its server, as a <see cref="LagMonitor.Now"/>.</summary>
+    /// <summary>A time after the client received its server, as a <see cref="LagMonitor.Now"/>.</summary>
     private long _linkedAt;
     private bool _takesSnapshot;
     private bool _mayWaitLong;
@@ -54,21 +54,21 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
     internal bool UsesFollowerReads { get; } = session.Pool!.Database.Config.Dialect.HasFollowerReads;
 
     /// <summary>The hosts refuse to report their positions, so no standby will become usable.</summary>
-    internal bool IsLagUnavailable => _targets.Lag.Monitor is { IsUnsupported: true };
+    internal bool IsLagUnavailable => _targets.LagSubscription.Monitor is { IsUnsupported: true };
 
     /// <summary>The present time, for comparisons with WAL samples.</summary>
-    internal long Now => _targets.Lag.Monitor?.Now ?? session.Reactor.Clock.GetTimestamp();
+    internal long Now => _targets.LagSubscription.Monitor?.Now ?? session.Reactor.Clock.GetTimestamp();
 
     private ReadsConfig Config => session.Pool!.Database.Config.Reads;
 
     private bool IsStrongConsistency => Config.Consistency != ReadsConsistency.Session;
 
     /// <summary>Keeps lag monitoring active, because the client reads or may soon.</summary>
-    internal LagMonitor? KeepMonitoring() => _targets.Lag.EnsureMonitoring(session.Reactor.Now);
+    internal LagMonitor? KeepMonitoring() => _targets.LagSubscription.EnsureMonitoring(session.Reactor.Now);
 
     /// <summary>Records the arrival of a request.</summary>
     /// <param name="takesSnapshot">False if it takes no snapshot, as a BEGIN.</param>
-    internal void Begin(bool takesSnapshot)
+    internal void BeginRequest(bool takesSnapshot)
     {
         KeepMonitoring();
         (_arrivedAt, _waitStartedAt, _takesSnapshot) = (Now, session.Reactor.Now, takesSnapshot);
@@ -77,7 +77,7 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
             && Math.Max(history.LastWriteAt, _lastLongWaitAt) < _waitStartedAt - ToTicks(s_longWaitInterval);
     }
 
-    /// <summary>Begins the wait of <see cref="Check"/>. The time in a pool's queue does not count.</summary>
+    /// <summary>Begins the wait of <see cref="CheckReadiness"/>. The time in a pool's queue does not count.</summary>
     internal void BeginCheck() => (_linkedAt, _waitStartedAt) = (Now, session.Reactor.Now);
 
     internal void Avoid(TargetState standby) =>
@@ -93,15 +93,15 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
     /// Finds the standby for the present request, or the reason why the primary has to run it. Null if the client has
     /// to wait; it is woken to ask again.
     /// </summary>
-    /// <param name="current">The standby of the client's last read.</param>
+    /// <param name="currentStandby">The standby of the client's last read.</param>
     /// <param name="isMultiRead">More reads will follow on the same standby, and each has to wait for it.</param>
-    internal (TargetState? Standby, RouteReason Reason)? Find(TargetState? current, bool isMultiRead)
+    internal (TargetState? Standby, RouteReason Reason)? FindStandby(TargetState? currentStandby, bool isMultiRead)
     {
-        var (monitor, hosts) = (_targets.Lag.Monitor, _targets.Members);
-        var version = monitor?.Version ?? 0;
-        TargetState? ready = null,
-            preferred = null;
-        var (reason, maxWait) = (RouteReason.Lag, ToTicks(_mayWaitLong ? s_longWait : Config.CatchUpTimeout));
+        var (monitor, hosts) = (_targets.LagSubscription.Monitor, _targets.Members);
+        var monitorVersion = monitor?.UpdateVersion ?? 0;
+        TargetState? bestReady = null,
+            bestCandidate = null;
+        var (reason, maxWait) = (RouteReason.Lag, ToTicks(_mayWaitLong ? s_maxLongWait : Config.CatchUpTimeout));
         for (var i = 0; i < hosts.Count; i++)
         {
             var host = hosts[i];
@@ -113,50 +113,60 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
             if (isMultiRead && IsStrongConsistency && host.Lag.WalState?.IsSlow(session.Reactor.Now, maxWait) == true)
                 continue;
             var readiness = UsesFollowerReads ? GetFollowerReadiness(host) : GetReadiness(host, monitor, maxWait);
-            if (readiness == StandbyReadiness.Ready && IsBetter(host, ready, current))
-                ready = host;
-            if (readiness != StandbyReadiness.Behind && IsBetter(host, preferred, current))
-                preferred = host;
+            if (readiness == StandbyReadiness.Ready && IsBetter(host, bestReady, currentStandby))
+                bestReady = host;
+            if (readiness != StandbyReadiness.Behind && IsBetter(host, bestCandidate, currentStandby))
+                bestCandidate = host;
         }
 
         // A read waits for its own standby even if another one is ready, so that the load stays even.
-        if (!ReferenceEquals(preferred, ready))
+        if (!ReferenceEquals(bestCandidate, bestReady))
         {
             _lastLongWaitAt = _mayWaitLong ? session.Reactor.Now : _lastLongWaitAt;
             var shortDeadline = _waitStartedAt + ToTicks(Config.CatchUpTimeout);
             monitor!.RegisterWaiter(
                 session.Signal,
-                version,
+                monitorVersion,
                 session.Reactor.Now < shortDeadline ? shortDeadline : _waitStartedAt + maxWait
             );
             return null;
         }
 
-        return ready is null ? (null, reason) : (ready, RouteReason.Standby);
+        return bestReady is null ? (null, reason) : (bestReady, RouteReason.Standby);
     }
 
     /// <summary>
     /// Checks the standby of a server that the client has. After CatchingUp, the client is woken to check again.
     /// </summary>
     /// <param name="canFallBack">The primary can run the request instead. Otherwise it waits up to max_lag.</param>
-    internal StandbyReadiness Check(ServerConnection server, bool canFallBack)
+    internal StandbyReadiness CheckReadiness(ServerConnection server, bool canFallBack)
     {
-        if (_targets.Lag.Monitor is not { Version: var version } monitor || server.TargetState is not { } standby)
+        if (
+            _targets.LagSubscription.Monitor is not { UpdateVersion: var monitorVersion } monitor
+            || server.TargetState is not { } standby
+        )
             return StandbyReadiness.Behind;
         var maxWait = ToTicks(canFallBack ? Config.CatchUpTimeout : Config.EffectiveMaxLag);
         var readiness = standby.Lag.Status.IsLagging
             ? StandbyReadiness.Behind
             : GetReadiness(standby, monitor, maxWait);
 
-        // The replay may wait for this very transaction, and then each moment delays all readers.
+        // WAL replay may be blocked by this very transaction, so waiting longer would delay all readers.
         var hasWaitedLong = session.Reactor.Now >= _waitStartedAt + ToTicks(Config.CatchUpTimeout);
-        if (readiness == StandbyReadiness.CatchingUp && hasWaitedLong && standby.Lag.WalState is { MayBeBlocked: true })
+        if (
+            readiness == StandbyReadiness.CatchingUp
+            && hasWaitedLong
+            && standby.Lag.WalState is { ReplayMayBeBlocked: true }
+        )
             readiness = StandbyReadiness.Behind;
 
         // The standby may have restarted with less data, which shows only in a response after the server's login.
         if (readiness != StandbyReadiness.Behind && !server.IsLagVerified && standby.Lag.WalState is { } wal)
         {
-            if (wal.AnsweredPollAt > _linkedAt && wal.CaughtUpTo > GetRequiredTime(standby, wal, monitor, out _))
+            if (
+                wal.AnsweredPollSentAt > _linkedAt
+                && wal.CaughtUpToTime > GetRequiredTime(standby, wal, monitor, out _)
+            )
                 server.OnLagVerified();
             else
                 wal.RequestPollAfter(_linkedAt);
@@ -167,7 +177,7 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
         }
 
         if (readiness == StandbyReadiness.CatchingUp)
-            monitor.RegisterWaiter(session.Signal, version, _waitStartedAt + maxWait);
+            monitor.RegisterWaiter(session.Signal, monitorVersion, _waitStartedAt + maxWait);
         return readiness;
     }
 
@@ -175,16 +185,16 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
     /// The nearest standby is better, and then the one with fewer clients. A client keeps its current standby unless
     /// moving evens the load.
     /// </summary>
-    private static bool IsBetter(TargetState host, TargetState? other, TargetState? current) =>
+    private static bool IsBetter(TargetState host, TargetState? other, TargetState? currentStandby) =>
         other is null
         || (
             host.Distance != other.Distance
                 ? host.Distance < other.Distance
-                : GetLoad(host, current) < GetLoad(other, current)
+                : GetLoad(host, currentStandby) < GetLoad(other, currentStandby)
         );
 
-    private static int GetLoad(TargetState host, TargetState? current) =>
-        (2 * host.Lag.ReaderCount) - (ReferenceEquals(host, current) ? 3 : 0);
+    private static int GetLoad(TargetState host, TargetState? currentStandby) =>
+        (2 * host.Lag.ReaderCount) - (ReferenceEquals(host, currentStandby) ? 3 : 0);
 
     /// <summary>
     /// Writes go to this host, and the WAL samples are from another one. The next poll corrects that.
@@ -217,13 +227,13 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
             return StandbyReadiness.Behind;
         var (now, minPosition) = (session.Reactor.Now, router.Settings.MinPosition);
         var requiredTime = GetRequiredTime(standby, wal, monitor, out var requiredByWrites);
-        if (wal.CaughtUpTo > requiredTime)
+        if (wal.CaughtUpToTime > requiredTime)
             return minPosition <= wal.ReplayedLsn || minPosition <= monitor.Primary?.ReplayedLsn
                 ? StandbyReadiness.Ready
                 : StandbyReadiness.Behind;
 
         // The long wait is only for a standby that has the client's own writes.
-        if (_mayWaitLong && wal.CaughtUpTo <= requiredByWrites)
+        if (_mayWaitLong && wal.CaughtUpToTime <= requiredByWrites)
             maxWait = Math.Min(maxWait, ToTicks(Config.CatchUpTimeout));
         if (now >= _waitStartedAt + maxWait || !wal.IsResponsive(now, maxWait) || wal.IsBehind(now, maxWait))
             return StandbyReadiness.Behind;

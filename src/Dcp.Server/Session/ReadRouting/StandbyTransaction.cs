@@ -23,9 +23,9 @@ internal sealed class StandbyTransaction(ClientSession session)
     private TransactionStatus _status;
 
     /// <summary>The client's parameters when the transaction had changed none.</summary>
-    private ParameterValues? _parameters;
+    private ParameterValues? _initialParameters;
     private int _statementCount;
-    private bool _startsWithEnd;
+    private bool _startsWithTransactionEnd;
     private bool _hasEnded;
 
     /// <summary>The request takes a new snapshot, which has to have the latest commits.</summary>
@@ -38,28 +38,28 @@ internal sealed class StandbyTransaction(ClientSession session)
     internal bool IsReadCommitted =>
         !(_afterRequest.Start.IsRepeatableRead ?? session.ReadRouter!.Settings.IsRepeatableRead);
 
-    /// <summary>The request can run on the primary instead, after <see cref="Restart"/>.</summary>
+    /// <summary>The request can run on the primary instead, after <see cref="TransactionToRestart"/>.</summary>
     internal bool CanFallBack =>
         !session.RetainsServer
         && (
             _status == TransactionStatus.Idle
             || (
                 (
-                    _startsWithEnd
+                    _startsWithTransactionEnd
                         ? !_beforeRequest.LeavesState
                         : !_beforeRequest.IsTiedToHost && _status != TransactionStatus.Failed
-                ) && _parameters!.Matches(session.Parameters)
+                ) && _initialParameters!.Matches(session.Parameters)
             )
         );
 
     /// <summary>
-    /// The way to begin the transaction again on another server; null if the request is outside of one.
+    /// The transaction to begin again on another server; null if the request is outside of one.
     /// </summary>
-    internal MovedTransaction? Restart =>
+    internal MovedTransaction? TransactionToRestart =>
         _status == TransactionStatus.Idle
             ? null
             : new MovedTransaction(
-                _beforeRequest.Start.BeginSql + (_startsWithEnd ? "" : _beforeRequest.SetLocalSql),
+                _beforeRequest.Start.BeginSql + (_startsWithTransactionEnd ? "" : _beforeRequest.SetLocalSql),
                 _status
             );
 
@@ -70,9 +70,9 @@ internal sealed class StandbyTransaction(ClientSession session)
         (TakesSnapshot, NeedsPrimary) = (true, false);
     }
 
-    /// <summary>Records a transaction that has begun like this, and comes from the primary.</summary>
+    /// <summary>Records a transaction that moves here from the primary, with its modes.</summary>
     internal void Adopt(TransactionStart start) =>
-        (_beforeRequest, _requestNumber, _parameters) = (
+        (_beforeRequest, _requestNumber, _initialParameters) = (
             new State { Start = start },
             session.Lease.RequestNumber,
             session.Parameters
@@ -86,14 +86,14 @@ internal sealed class StandbyTransaction(ClientSession session)
         else if (_requestNumber != session.Lease.RequestNumber)
             _beforeRequest = _afterRequest;
         if (_beforeRequest is { IsTiedToHost: false, SetLocalSql: null })
-            _parameters = session.Parameters;
+            _initialParameters = session.Parameters;
         (_afterRequest, _requestNumber, _status, _statementCount) = (
             _beforeRequest,
             session.Lease.RequestNumber,
             status,
             0
         );
-        TakesSnapshot = NeedsPrimary = _startsWithEnd = _hasEnded = false;
+        TakesSnapshot = NeedsPrimary = _startsWithTransactionEnd = _hasEnded = false;
         if (!TryInspectRequest(request))
             OnUnknownSql();
         TakesSnapshot &= status != TransactionStatus.Failed;
@@ -102,7 +102,7 @@ internal sealed class StandbyTransaction(ClientSession session)
     /// <summary>False if the rest of the request has not arrived.</summary>
     private bool TryInspectRequest(ClientRequest request)
     {
-        ReadOnlySpan<byte> name = default,
+        ReadOnlySpan<byte> parsedName = default,
             parsedSql = default;
         for (var messages = request.Messages; messages.TryRead(out var type, out var body); )
         {
@@ -120,10 +120,10 @@ internal sealed class StandbyTransaction(ClientSession session)
                 continue;
             if (type == FrontendCode.Parse)
             {
-                name = header.Name;
+                parsedName = header.Name;
                 InspectSql(parsedSql = body[header.NameEnd..], isExecuted: false);
             }
-            else if (!parsedSql.IsEmpty && header.Name.SequenceEqual(name))
+            else if (!parsedSql.IsEmpty && header.Name.SequenceEqual(parsedName))
             {
                 InspectSql(parsedSql, isExecuted: true);
             }
@@ -137,7 +137,8 @@ internal sealed class StandbyTransaction(ClientSession session)
         }
 
         // A text that is too long to arrive whole is not proven to read.
-        NeedsPrimary |= request.Shape == RequestShape.Partial && StatementHeader.NeedsBody((byte)request.Type);
+        NeedsPrimary |=
+            request.Shape == RequestShape.Partial && StatementHeader.NeedsBody((byte)request.FirstMessageType);
         return false;
     }
 
@@ -177,7 +178,7 @@ internal sealed class StandbyTransaction(ClientSession session)
     {
         if (TransactionStart.IsTransactionEnd(sql) && analysis.Steps is [{ Kind: StepKind.End }, ..])
         {
-            _startsWithEnd |= isExecuted && _statementCount == 1;
+            _startsWithTransactionEnd |= isExecuted && _statementCount == 1;
             _hasEnded |= isExecuted;
             // AND CHAIN begins another one.
             _afterRequest.HasSnapshot &= !isExecuted;

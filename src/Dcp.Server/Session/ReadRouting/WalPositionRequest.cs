@@ -54,11 +54,11 @@ internal static class WalPositionRequest
         if (!server.Replies.IsInSync || !server.Dialect.HasStandbys)
             return false;
 
-        var body = request.Body;
+        var body = request.FirstBody;
         ArrayBufferWriter<byte> replacement = new();
-        if (request.Type == FrontendCode.Query)
+        if (request.FirstMessageType == FrontendCode.Query)
             FrontendMessages.WriteQuery(replacement, Sql);
-        else if (request.Type == FrontendCode.Parse)
+        else if (request.FirstMessageType == FrontendCode.Parse)
             FrontendMessages.WriteParse(replacement, body[..body.IndexOf((byte)0)], [.. Sql, 0, 0, 0]);
         else
             return false;

@@ -33,7 +33,7 @@ internal sealed class AbandonedServer
     /// Time for which a statement may run although clients wait. A cancel request or a login costs the database a new
     /// process, which is not worth it for a short statement.
     /// </summary>
-    private static readonly TimeSpan s_minRuntime = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_minRunTimeBeforeCancel = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
     /// Time after the disconnect at which dcp gives up reusing the server, and lets the database see the disconnect.
@@ -83,7 +83,7 @@ internal sealed class AbandonedServer
     /// <summary>Reuses or closes the server.</summary>
     /// <param name="isMidMessage">The server has received part of a message.</param>
     /// <param name="isDisconnecting">The client's session ends.</param>
-    internal static void Release(
+    internal static void ReuseOrClose(
         ClientSession session,
         ServerConnection server,
         bool isMidMessage,
@@ -97,7 +97,7 @@ internal sealed class AbandonedServer
             server.Pool.Discard(server, CloseReason.ServerLost);
         // dcp's own time limits and KILL must also free a server that hangs.
         else if (!session.HasDisconnected && !shouldCancel)
-            server.Pool.Discard(server, CloseReason.Abandoned);
+            server.Pool.Discard(server, CloseReason.AbandonedByClient);
         else
             _ = session.Host.Log.WatchAsync(
                 new AbandonedServer(session, server, isMidMessage).RunAsync(),
@@ -137,28 +137,28 @@ internal sealed class AbandonedServer
         {
             _drainer.Drain();
             if (_drainer.IsComplete)
-                return _drainer.IsTainted ? CloseReason.Abandoned : null;
+                return _drainer.IsTainted ? CloseReason.AbandonedByClient : null;
             if (
                 !connection.IsAlive
                 || _drainer.DroppedBytes > MaxDroppedBytes
                 || (_drainer.IsOutOfSync && !_server.Replies.IsBusy)
             )
-                return CloseReason.Abandoned;
+                return CloseReason.AbandonedByClient;
             if (_timeout > TimeSpan.Zero && HasElapsed(_timeout, _abandonedAt))
                 return CloseReason.AbandonedTimeout;
-            var isBlockingClients = HasElapsed(s_minRuntime, _server.LastRequestAt) && AreClientsWaiting;
+            var isBlockingClients = HasElapsed(s_minRunTimeBeforeCancel, _server.LastRequestAt) && AreClientsWaiting;
             var shouldCancel = _cancelsAbandoned
                 ?? (isBlockingClients && _pendingCommit?.IsPossible(_server.Replies.Status) == false);
             if (shouldCancel && _server.Replies.Count > _endMarkerCount && IsCancelDue)
             {
-                _lastCancel = (_drainer.FinishedCount, _server.Reactor.Now);
+                _lastCancel = (_drainer.FinishedRequestCount, _server.Reactor.Now);
                 if (!await CancelRequest.SendAsync(_server) || _server.Dialect.ForwardsCancelRequests)
-                    return CloseReason.Abandoned;
+                    return CloseReason.AbandonedByClient;
                 continue;
             }
 
             if (MustClose)
-                return _server.CloseReason ?? CloseReason.Abandoned;
+                return _server.CloseReason ?? CloseReason.AbandonedByClient;
             var isOverdue = HasElapsed(s_maxReuseWait, _abandonedAt);
             if (isBlockingClients && (isOverdue || !shouldCancel) && !_isDetached)
                 _isDetached = _server.Pool.TryDetach(_server);
@@ -175,8 +175,8 @@ internal sealed class AbandonedServer
     }
 
     /// <summary>
-    /// Sends an empty query behind the client's requests. A failed COPY may have swallowed one of them, whose response
-    /// then never comes. The response to the empty query shows that. The Sync ends the skipping after an error.
+    /// Sends an empty query behind the client's requests. A failed COPY may have swallowed a request, whose response
+    /// then never comes; the empty query's response reveals this. The Sync ends the skipping after an error.
     /// </summary>
     private void SendEndMarker()
     {
@@ -184,16 +184,16 @@ internal sealed class AbandonedServer
         if (_drainer.IsOutOfSync || !_server.Replies.IsBusy)
             return;
         FrontendMessages.WriteSync(_server.Connection!);
-        _server.Replies.OnSent(Request.Sync);
+        _server.Replies.OnSent(RequestKind.Sync);
         FrontendMessages.WriteQuery(_server.Connection!, "");
-        _server.Replies.OnSent(Request.Query);
+        _server.Replies.OnSent(RequestKind.Query);
         _endMarkerCount = 2;
         _server.Connection!.Flush();
     }
 
     /// <summary>PAUSE, KILL, a shutdown, an upgrade or a failover would have to wait for the server.</summary>
     private bool MustClose =>
-        _server.CloseReason is not null || _host.ShutdownRequest is not null || _server.Pool.Set.IsHandingOver;
+        _server.CloseReason is not null || _host.ShutdownRequest is not null || _server.Pool.PoolSet.IsHandingOver;
 
     /// <summary>Clients of the server's pool wait, or those of another pool at a shared limit.</summary>
     private bool AreClientsWaiting =>
@@ -203,10 +203,11 @@ internal sealed class AbandonedServer
     /// <summary>Each request of a pipeline needs a cancel request of its own.</summary>
     private bool IsCancelDue =>
         _lastCancel is not { } last
-        || last.FinishedCount != _drainer.FinishedCount
+        || last.FinishedCount != _drainer.FinishedRequestCount
         || HasElapsed(s_cancelInterval, last.At);
 
-    private bool HasElapsed(TimeSpan time, long since) => _server.Reactor.Elapsed(since, _server.Reactor.Now) >= time;
+    private bool HasElapsed(TimeSpan duration, long since) =>
+        _server.Reactor.Elapsed(since, _server.Reactor.Now) >= duration;
 
     /// <summary>Ends the client's transaction. Returns the reason to close the server; null if it may stay.</summary>
     private async Task<CloseReason?> RollBackAsync()
@@ -215,6 +216,6 @@ internal sealed class AbandonedServer
             return reason;
         if (_server.Replies.Status != TransactionStatus.Idle)
             await ServerQuery.RunAsync(_server, "ROLLBACK");
-        return _server.IsUsable ? null : CloseReason.Abandoned;
+        return _server.IsUsable ? null : CloseReason.AbandonedByClient;
     }
 }

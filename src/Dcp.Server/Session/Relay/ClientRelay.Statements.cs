@@ -14,7 +14,10 @@ namespace Dcp.Server.Session;
 /// </content>
 internal partial struct ClientRelay
 {
-    /// <summary>False if the message is handled like any other. Unless it is accepted, it stays in the input.</summary>
+    /// <summary>
+    /// Handles a message that names a statement. False if it needs no special handling. The message stays in the input
+    /// unless the result is Accepted.
+    /// </summary>
     /// <param name="analysis">The analysis, if the message is a Query or Parse.</param>
     private bool TryHandleStatement(
         ServerConnection? server,
@@ -42,7 +45,7 @@ internal partial struct ClientRelay
         if (!StatementHeader.TryRead(type, body, out var header))
         {
             if (!isComplete)
-                result = AwaitName(body);
+                result = WaitForNameOrReject(body);
             return !isComplete;
         }
 
@@ -63,7 +66,7 @@ internal partial struct ClientRelay
         return true;
     }
 
-    private RelayResult AwaitName(ReadOnlySpan<byte> body) =>
+    private RelayResult WaitForNameOrReject(ReadOnlySpan<byte> body) =>
         body.Length < StatementHeader.MaxLength
             ? RelayResult.NeedInput
             : Reject(CloseReason.StatementNameTooLong.Format(StatementHeader.MaxLength >> 10));
@@ -142,7 +145,7 @@ internal partial struct ClientRelay
         if (type == FrontendCode.Parse && statements.TryRejectParse(server, afterName, analysis))
             return SkipMessage(length, ref cursor);
         if (type == FrontendCode.Parse && !header.Name.IsEmpty && statements.IsFull)
-            return Reject(StatementLimits.MemoryExceeded);
+            return Reject(StatementLimits.MemoryExceededReason);
         if (statements.GetDependencies(server).DeferIfDependent(type, header.Name, afterName))
             return RelayResult.NeedResponses;
         if (statements.GetDependencies(server).HasShapeChanged(type, header.Name))
@@ -153,7 +156,7 @@ internal partial struct ClientRelay
         }
 
         var shouldDrop = false;
-        ReadOnlySpan<byte> name = default;
+        ReadOnlySpan<byte> serverName = default;
         switch (type)
         {
             case FrontendCode.Parse when !header.Name.IsEmpty:
@@ -167,16 +170,21 @@ internal partial struct ClientRelay
                 shouldDrop = !statements.HandleClose(server, header.Name);
                 break;
             case FrontendCode.Bind:
-                name = statements.HandleBindOrDescribe(server, Request.Bind, header.Name, isComplete ? body : default);
+                serverName = statements.HandleBindOrDescribe(
+                    server,
+                    RequestKind.Bind,
+                    header.Name,
+                    isComplete ? body : default
+                );
                 break;
             default:
-                name = statements.HandleBindOrDescribe(server, Request.Describe, header.Name);
+                serverName = statements.HandleBindOrDescribe(server, RequestKind.Describe, header.Name);
                 break;
         }
 
-        var replacedLength = name.IsEmpty
+        var replacedLength = serverName.IsEmpty
             ? 0
-            : MessageScanner.HeaderSize + header.WriteRenamed(server.Connection!, type, length, body, name);
+            : MessageScanner.HeaderSize + header.WriteRenamed(server.Connection!, type, length, body, serverName);
         var arrivedLength = BeginStreaming(rest, length, forwardsRest: true);
         var droppedLength = shouldDrop ? arrivedLength : replacedLength;
         cursor.Drop(droppedLength);

@@ -48,16 +48,16 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
     /// </summary>
     private MessageBodyBuffer? _longQuery;
 
-    internal RequestWait Wait;
+    internal RequestWait RequestWait;
 
     /// <summary>The client's error, after <see cref="RelayResult.ClientViolation"/>.</summary>
-    internal CloseReason? Violation { get; private set; }
+    internal CloseReason? ViolationReason { get; private set; }
 
     /// <summary>
     /// The server has received part of a message. A header is only sent when it is complete and the message is allowed.
     /// </summary>
     internal readonly bool IsMidMessage =>
-        _isForwarding && !_isHeaderHeld && _scanner.HeaderFilled == MessageScanner.HeaderSize;
+        _isForwarding && !_isHeaderHeld && _scanner.HeaderBytesRead == MessageScanner.HeaderSize;
 
     /// <summary>Nothing was taken from the input except complete messages, all of which were sent on.</summary>
     internal readonly bool IsBetweenMessages =>
@@ -72,7 +72,7 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
     {
         _longMessage?.Free();
         _longQuery?.Free();
-        Wait.CancelTimer();
+        RequestWait.CancelTimer();
     }
 
     /// <summary>Drops the rest of a message, because its server is gone.</summary>
@@ -125,11 +125,12 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
             SqlAnalysis analysis = default;
             if (_scanner.AtBoundary && _discardMode == DiscardMode.None)
             {
-                var isFirst = cursor.Position == 0 && (session.Lease.IsIntercepting ? !_hasSentRequest : isPlanned);
+                var isFirstMessage =
+                    cursor.Position == 0 && (session.Lease.IsIntercepting ? !_hasSentRequest : isPlanned);
                 result =
                     StatementHeader.IsIncomplete(rest, maxLength) ? RelayResult.NeedInput
-                    : server is not null && (isFirst || ContinuesRequest(server, rest[0])) ? RelayResult.Accepted
-                    : Wait.IsNeeded(session, cursor.Position) ? Wait.Begin(session, cursor.Position)
+                    : server is not null && (isFirstMessage || ContinuesRequest(server, rest[0])) ? RelayResult.Accepted
+                    : RequestWait.IsNeeded(session, cursor.Position) ? RequestWait.Begin(session, cursor.Position)
                     : server is null ? RelayResult.Accepted
                     // After a failed COPY it is unknown which reply belongs to which request.
                     : session.Lease.IsIntercepting || server.Replies.NeedsResync ? RelayResult.NeedResponses
@@ -138,7 +139,7 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
                     break;
 
                 if (server is not null && (FrontendCode)rest[0] is FrontendCode.Query or FrontendCode.Parse)
-                    analysis = Analyze(session, rest, isFirst);
+                    analysis = Analyze(session, rest, isFirstMessage);
                 if (statements is not null && TryHandleStatement(server, statements, analysis, ref cursor, out result))
                     continue;
             }
@@ -162,11 +163,13 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
         return result == RelayResult.Accepted ? RelayResult.NeedInput : result;
     }
 
-    /// <summary>Continues with a message of which an earlier run has consumed a part, and sent nothing.</summary>
+    /// <summary>Resumes a message that an earlier call has partly consumed but not sent.</summary>
     private RelayResult ResumeMessage(ClientSession session)
     {
-        if (_longMessage?.Continue(session) is { } blocked and not RelayResult.Accepted)
-            return blocked == RelayResult.ClientViolation ? Reject(StatementLimits.MemoryExceeded) : blocked;
+        if (_longMessage?.Continue(session) is { } stopResult and not RelayResult.Accepted)
+            return stopResult == RelayResult.ClientViolation
+                ? Reject(StatementLimits.MemoryExceededReason)
+                : stopResult;
 
         _longMessage = null;
         return _isHeaderHeld ? HandleHeader(session) : RelayResult.Accepted;
@@ -174,16 +177,16 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
 
     /// <summary>The header of a message without a body was read, so the message is complete.</summary>
     private readonly bool IsInEmptyMessage =>
-        !_scanner.AtBoundary && _scanner.HeaderFilled == MessageScanner.HeaderSize && _scanner.BodyRemaining == 0;
+        !_scanner.AtBoundary && _scanner.HeaderBytesRead == MessageScanner.HeaderSize && _scanner.BodyRemaining == 0;
 
     /// <summary>The message belongs to a request that has begun, which includes the data of its COPY.</summary>
     private static bool ContinuesRequest(ServerConnection server, byte type) =>
         server.Replies is { IsBatchOpen: true } or { IsIgnoringRequests: true } || !ClientRequest.CanBeginWith(type);
 
-    /// <summary>The analysis of a Query or Parse. That of a request's first message is known from its plan.</summary>
-    private static SqlAnalysis Analyze(ClientSession session, ReadOnlySpan<byte> input, bool isFirst) =>
+    /// <summary>The analysis of a Query or Parse. For a request's first message, it is reused from planning.</summary>
+    private static SqlAnalysis Analyze(ClientSession session, ReadOnlySpan<byte> input, bool isFirstMessage) =>
         !new MessageCursor(input).TryRead(out var type, out var body) ? SqlAnalysis.TooLong
-        : isFirst ? session.PeekRequest().Analysis
+        : isFirstMessage ? session.PeekRequest().Analysis
         : session.Analyze(RequestSql.Get(session, type, body));
 
     private readonly void Advance(ref RelayCursor cursor, int count)
@@ -211,7 +214,7 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
                 return HandleHeader(session);
             default:
                 if (_isForwarding && _longQuery is not null)
-                    CollectQuery(session, cursor.Remaining[..consumed]);
+                    CollectLongQuery(session, cursor.Remaining[..consumed]);
                 Advance(ref cursor, consumed);
                 return RelayResult.Accepted;
         }
@@ -227,7 +230,7 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
         return result;
     }
 
-    private void CollectQuery(ClientSession session, ReadOnlySpan<byte> part)
+    private void CollectLongQuery(ClientSession session, ReadOnlySpan<byte> part)
     {
         _longQuery!.Add(part);
         if (!_longQuery.IsComplete)
@@ -269,36 +272,37 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
         if (type is FrontendCode.CopyData or FrontendCode.Flush)
             return RelayResult.Accepted;
 
-        var request = type switch
+        var requestKind = type switch
         {
-            FrontendCode.Query => Request.Query,
-            FrontendCode.Parse => Request.Parse,
-            FrontendCode.Bind => Request.Bind,
-            FrontendCode.Describe => Request.Describe,
-            FrontendCode.Execute => Request.Execute,
-            FrontendCode.Close => Request.Close,
-            FrontendCode.Sync => Request.Sync,
-            FrontendCode.FunctionCall => Request.FunctionCall,
-            FrontendCode.CopyDone or FrontendCode.CopyFail => Request.CopyEnd,
-            _ => Request.None,
+            FrontendCode.Query => RequestKind.Query,
+            FrontendCode.Parse => RequestKind.Parse,
+            FrontendCode.Bind => RequestKind.Bind,
+            FrontendCode.Describe => RequestKind.Describe,
+            FrontendCode.Execute => RequestKind.Execute,
+            FrontendCode.Close => RequestKind.Close,
+            FrontendCode.Sync => RequestKind.Sync,
+            FrontendCode.FunctionCall => RequestKind.FunctionCall,
+            FrontendCode.CopyDone or FrontendCode.CopyFail => RequestKind.CopyEnd,
+            _ => RequestKind.None,
         };
-        if (request == Request.None)
+        if (requestKind == RequestKind.None)
             return Reject($"invalid frontend message type {_scanner.Type}");
-        if (request == Request.Query && rejectsQueries)
+        if (requestKind == RequestKind.Query && rejectsQueries)
             return Reject("PQexec disallowed");
 
         if (server is null)
         {
             // The client still sends data for a COPY that has failed. PostgreSQL ignores it too. A lone Sync needs no
             // server either: if it waited, a cancel would miss the request behind it.
-            var needsNoServer = request == Request.CopyEnd || (request == Request.Sync && _scanner.BodyLength == 0);
+            var needsNoServer =
+                requestKind == RequestKind.CopyEnd || (requestKind == RequestKind.Sync && _scanner.BodyLength == 0);
             return needsNoServer ? DiscardMessage(type) : RelayResult.NeedServer;
         }
 
-        if (request == Request.Query)
+        if (requestKind == RequestKind.Query)
             RecordQuery(session, server, body, analysis);
         else
-            RecordMessage(session, server, request, body, analysis);
+            RecordMessage(session, server, requestKind, body, analysis);
         return RelayResult.Accepted;
     }
 
@@ -313,7 +317,7 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
         {
             _longQuery = new MessageBodyBuffer(_scanner.BodyLength);
             StatementRecorder.EndUnnamedStatement(session, server);
-            server.Replies.OnSent(Request.Query);
+            server.Replies.OnSent(RequestKind.Query);
             return;
         }
 
@@ -326,41 +330,41 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
     private static void RecordMessage(
         ClientSession session,
         ServerConnection server,
-        Request request,
+        RequestKind requestKind,
         ReadOnlySpan<byte> body,
         in SqlAnalysis analysis
     )
     {
-        switch (request, session.TrackedStatements)
+        switch (requestKind, session.TrackedStatements)
         {
-            case (Request.FunctionCall, _) when !LargeObjects.IsLargeObjectCall(body):
+            case (RequestKind.FunctionCall, _) when !LargeObjects.IsLargeObjectCall(body):
                 session.StateTracker?.Record(SqlAnalysis.FunctionCall);
                 break;
-            case (Request.FunctionCall, _):
+            case (RequestKind.FunctionCall, _):
                 session.Lease.PendingCommit.AddWrite(server.Replies);
                 break;
-            case (Request.Parse, null):
+            case (RequestKind.Parse, null):
                 StatementRecorder.OnUntrackedParse(session, server, body, analysis);
                 break;
-            case (Request.Bind, null):
+            case (RequestKind.Bind, null):
                 StatementRecorder.OnUntrackedBind(session, server, body);
                 break;
-            case (Request.Execute, null):
+            case (RequestKind.Execute, null):
                 session.StateTracker?.OnUntrackedExecute();
                 break;
-            case (Request.Execute, { } statements):
+            case (RequestKind.Execute, { } statements):
                 statements.HandleExecute(server, isUnnamedPortal: body is [0, ..]);
                 return;
         }
 
-        server.Replies.OnSent(request);
+        server.Replies.OnSent(requestKind);
     }
 
     private RelayResult Reject(string message) => Reject(CloseReason.FromMessage(message));
 
     private RelayResult Reject(CloseReason violation)
     {
-        Violation = violation;
+        ViolationReason = violation;
         return RelayResult.ClientViolation;
     }
 }

@@ -30,7 +30,7 @@ internal sealed class LongMessage(FrontendCode type, int length)
 
         foreach (var step in statements.GetAnalysis(name).Steps)
         {
-            if (step.Name.Parameter != 0 || step.Value.Parameter != 0 || step.IsLocal.Parameter != 0)
+            if (step.Name.ParameterNumber != 0 || step.Value.ParameterNumber != 0 || step.IsLocal.ParameterNumber != 0)
                 return canBuffer;
         }
 
@@ -60,7 +60,7 @@ internal sealed class LongMessage(FrontendCode type, int length)
         StatementHeader.TryRead(type, body, out var header);
         if (statements is null || server.Replies.IsIgnoringRequests)
         {
-            server.Replies.OnSent(type == FrontendCode.Parse ? Request.Parse : Request.Bind);
+            server.Replies.OnSent(type == FrontendCode.Parse ? RequestKind.Parse : RequestKind.Bind);
             header.Write(server.Connection!, type, body, header.Name);
         }
         else if (type == FrontendCode.Parse && !header.Name.IsEmpty && statements.IsFull)
@@ -81,8 +81,8 @@ internal sealed class LongMessage(FrontendCode type, int length)
         }
         else
         {
-            var name = statements.HandleBindOrDescribe(server, Request.Bind, header.Name, body);
-            header.Write(server.Connection!, type, body, name.IsEmpty ? header.Name : name);
+            var serverName = statements.HandleBindOrDescribe(server, RequestKind.Bind, header.Name, body);
+            header.Write(server.Connection!, type, body, serverName.IsEmpty ? header.Name : serverName);
         }
 
         Free();

@@ -15,9 +15,9 @@ internal sealed class MessageBodyBuffer(int length)
 
     internal bool IsComplete => _filledLength == length;
 
-    internal ReadOnlySpan<byte> Body => Filled;
+    internal ReadOnlySpan<byte> Body => FilledSpan;
 
-    private Span<byte> Filled => _buffer.AsSpan(0, _filledLength);
+    private Span<byte> FilledSpan => _buffer.AsSpan(0, _filledLength);
 
     internal int RemainingLength => length - _filledLength;
 
@@ -25,12 +25,12 @@ internal sealed class MessageBodyBuffer(int length)
     {
         if (_buffer.Length < _filledLength + part.Length)
         {
-            var larger = ArrayPool<byte>.Shared.Rent(
+            var largerBuffer = ArrayPool<byte>.Shared.Rent(
                 Math.Min(length, Math.Max(2 * _filledLength, _filledLength + part.Length))
             );
-            Body.CopyTo(larger);
+            Body.CopyTo(largerBuffer);
             ReturnBuffer();
-            _buffer = larger;
+            _buffer = largerBuffer;
         }
 
         part.CopyTo(_buffer.AsSpan(_filledLength));
@@ -47,7 +47,7 @@ internal sealed class MessageBodyBuffer(int length)
     private void ReturnBuffer()
     {
         // The statement may contain secrets of the client.
-        Filled.Clear();
+        FilledSpan.Clear();
         ArrayPool<byte>.Shared.Return(_buffer);
     }
 }

@@ -12,9 +12,9 @@ internal static class QueryRewriter
 {
     /// <param name="request">A whole query.</param>
     internal static bool IsNeeded(ClientSession session, ServerConnection server, ClientRequest request) =>
-        RejectedRequest.GetError(session, server, request.Body, request.Analysis) is not null
+        RejectedRequest.GetRejection(session, server, request.FirstBody, request.Analysis) is not null
         || GetReferences(session, server, request.Analysis) is not null
-        || (session.StartupDefaults is not null && StartupDefaults.MayRewrite(request.Analysis));
+        || (session.StartupDefaults is not null && StartupDefaults.MayNeedRewrite(request.Analysis));
 
     /// <summary>
     /// Sends a changed form of the next query to a server that has no pending replies, and removes the query from the
@@ -26,9 +26,9 @@ internal static class QueryRewriter
         if (request.Shape != RequestShape.Query)
             return false;
 
-        var sql = request.Body;
+        var sql = request.FirstBody;
         var (analysis, length) = (request.Analysis, request.Length);
-        if (RejectedRequest.GetError(session, server, sql, analysis) is { } rejection)
+        if (RejectedRequest.GetRejection(session, server, sql, analysis) is { } rejection)
         {
             session.ReadRouter?.OnRejected(rejection);
             RejectedRequest.SendQuery(server, rejection);

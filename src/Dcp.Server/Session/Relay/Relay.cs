@@ -26,8 +26,8 @@ internal static class Relay
     {
         var server = session.Lease.Server!;
         var client = session.Connection;
-        if (GetObstacle(session, server) is { } obstacle)
-            return obstacle;
+        if (GetBlockingReason(session, server) is { } blockingReason)
+            return blockingReason;
 
         var inputLengthBefore = client.Input.Length;
         var wasBusy = server.Replies.IsBusy;
@@ -39,13 +39,13 @@ internal static class Relay
 
         session.Counters.BytesReceived += inputLengthBefore - client.Input.Length;
         timer?.OnBytesSent(inputLengthBefore - client.Input.Length);
-        if (session.Lease.PrependedSync is { } prepended && inputLengthBefore != client.Input.Length)
+        if (session.Lease.PrependedSync is { } prependedSync && inputLengthBefore != client.Input.Length)
         {
             // Nothing has been flushed, and the error closes the server.
-            if (!prepended.IsSent)
+            if (!prependedSync.IsSent)
                 throw new InvalidOperationException("A request must not run without its client's settings.");
 
-            prepended.OnBytesSent(inputLengthBefore - client.Input.Length);
+            prependedSync.OnBytesSent(inputLengthBefore - client.Input.Length);
         }
 
         if (!session.Lease.IsIntercepting && inputLengthBefore != client.Input.Length)
@@ -58,11 +58,11 @@ internal static class Relay
 
     /// <summary>The reason why the server cannot receive anything now; null if it can.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal static RelayResult? GetObstacle(ClientSession session, ServerConnection server) =>
+    internal static RelayResult? GetBlockingReason(ClientSession session, ServerConnection server) =>
         // During SUSPEND, a message that has begun is still sent to its end.
         server.Connection!.IsCongested
         || (session.Host.IsSuspended && session.ToServer.IsBetweenMessages)
-        || PinnedPause.Holds(session, server)
+        || PinnedPause.TryHoldRequest(session, server)
             ? RelayResult.Blocked
         // If a prepended sync fails or is rolled back, the next request would run with the wrong settings.
         : session.Lease.BlocksNextRequest ? RelayResult.NeedResponses
@@ -72,11 +72,11 @@ internal static class Relay
     internal static bool TryEndSession(ClientSession session, RelayResult result)
     {
         if (result == RelayResult.Terminated)
-            session.Finish(CloseReason.ClientRequest);
+            session.Finish(CloseReason.ClientCloseRequest);
         else if (result == RelayResult.BadLength)
             session.Finish(CloseReason.InvalidLength);
         else if (result == RelayResult.ClientViolation)
-            session.Fail(SqlState.ProtocolViolation, session.ToServer.Violation!);
+            session.Fail(SqlState.ProtocolViolation, session.ToServer.ViolationReason!);
         else
             return false;
         return true;
@@ -104,18 +104,18 @@ internal static class Relay
         if (session.ReadRouter is { IsRelaying: true } router && router.InspectResponse(server) is { } routerResult)
             return routerResult;
 
-        // The beginning of a response that cannot end would prevent a second run.
-        var hasCopy = lease.Copy.IsValid;
-        if (hasCopy && relay.IsBetweenMessages && FinalMessages.IsLost(server))
+        // Forwarding part of a response from a lost server would prevent a retry.
+        var hasRequestCopy = lease.RequestCopy.IsValid;
+        if (hasRequestCopy && relay.IsBetweenMessages && FinalMessages.IsServerLost(server))
             return RelayResult.ServerLost;
         var result = RelayResult.InSync;
         if (!lease.AwaitsNotification || server.Replies.IsBusy)
         {
             var inputLengthBefore = server.Connection!.Input.Length;
-            var unsent = hasCopy ? client.UnsentBytes : 0;
+            var unsentBefore = hasRequestCopy ? client.UnsentBytes : 0;
             result = relay.Run(server, client, session.Statements, isIntercepted);
-            if (hasCopy && client.UnsentBytes != unsent)
-                lease.Copy.Invalidate();
+            if (hasRequestCopy && client.UnsentBytes != unsentBefore)
+                lease.RequestCopy.Invalidate();
             session.Counters.BytesSent += inputLengthBefore - server.Connection.Input.Length;
             if (relay.QueryCount > 0)
                 lease.OnQueriesCompleted(relay.QueryCount, relay.TransactionCount);
@@ -128,7 +128,7 @@ internal static class Relay
         switch (result)
         {
             case RelayResult.ServerViolation:
-                session.Fail(SqlState.ProtocolViolation, relay.Violation!);
+                session.Fail(SqlState.ProtocolViolation, relay.ViolationMessage!);
                 return RelayResult.SessionEnded;
             case RelayResult.NeedInput when !server.Connection!.IsAlive:
                 return RelayResult.ServerLost;

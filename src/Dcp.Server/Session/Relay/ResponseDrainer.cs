@@ -14,11 +14,11 @@ internal sealed class ResponseDrainer(ServerConnection server)
     /// <summary>Longest message that is read whole, in bytes.</summary>
     private const int MaxBufferedLength = 16 * 1024;
 
-    /// <summary>The number of bytes that are missing of a long message.</summary>
+    /// <summary>The number of bytes of a long message that are still to be skipped.</summary>
     private int _remainingBytes;
 
     /// <summary>
-    /// The responses cannot be followed to their end, so only the end of the connection shows that the server is done.
+    /// The responses cannot be tracked to their end, so only the end of the connection shows that the server is done.
     /// </summary>
     internal bool IsOutOfSync { get; set; }
 
@@ -29,7 +29,7 @@ internal sealed class ResponseDrainer(ServerConnection server)
     internal long DroppedBytes { get; private set; }
 
     /// <summary>The number of requests that the server has finished.</summary>
-    internal int FinishedCount { get; private set; }
+    internal int FinishedRequestCount { get; private set; }
 
     /// <summary>The server has answered everything.</summary>
     internal bool IsComplete => !IsOutOfSync && _remainingBytes == 0 && server.CanRunQuery;
@@ -88,7 +88,7 @@ internal sealed class ResponseDrainer(ServerConnection server)
         switch (code)
         {
             case BackendCode.ReadyForQuery:
-                FinishedCount++;
+                FinishedRequestCount++;
                 return body.Length == 1 && server.Replies.OnReadyForQuery((TransactionStatus)body[0]);
             // Only the last request is known to be empty: see AbandonedServer.SendEndMarker.
             case BackendCode.EmptyQueryResponse when server.Replies.Count > 1:
@@ -110,7 +110,7 @@ internal sealed class ResponseDrainer(ServerConnection server)
                 break;
         }
 
-        if (server.Replies.FirstRequest == Request.Describe)
+        if (server.Replies.OldestKind == RequestKind.Describe)
             server.Replies.OnDescription(code, body, null);
         return server.Replies.OnResponse(code);
     }

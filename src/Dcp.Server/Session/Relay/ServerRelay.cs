@@ -39,7 +39,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
     /// <summary>The request that the last error answers.</summary>
     private PendingRequest _failedRequest;
     private RelayEvents _events;
-    private List<KeyValuePair<string, string>>? _pendingServerInfo;
+    private List<KeyValuePair<string, string>>? _pendingReadOnlyParameters;
 
     /// <summary>The present transaction has changed the schema.</summary>
     private bool _hasChangedSchema;
@@ -50,7 +50,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
     internal int ClientProcessId { get; set; }
 
     /// <summary>The server's error, after <see cref="RelayResult.ServerViolation"/>.</summary>
-    internal string? Violation { get; private set; }
+    internal string? ViolationMessage { get; private set; }
 
     /// <summary>
     /// The number of ReadyForQuery messages in the last run, and how many of them ended a transaction.
@@ -72,13 +72,13 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
     internal bool SawPrimaryDemoted { get; private set; }
 
     /// <summary>
-    /// Information about the server that arrived during an intercepted request and the client was not told yet.
+    /// Takes the read-only parameters that the server has reported and that were held back from the client.
     /// </summary>
-    internal IReadOnlyList<KeyValuePair<string, string>> TakeServerInfo()
+    internal IReadOnlyList<KeyValuePair<string, string>> TakeReadOnlyParameters()
     {
-        var serverInfo = (IReadOnlyList<KeyValuePair<string, string>>?)_pendingServerInfo ?? [];
-        _pendingServerInfo = null;
-        return serverInfo;
+        var parameters = (IReadOnlyList<KeyValuePair<string, string>>?)_pendingReadOnlyParameters ?? [];
+        _pendingReadOnlyParameters = null;
+        return parameters;
     }
 
     /// <summary>Counts rows and errors; null unless that is wanted.</summary>
@@ -90,7 +90,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
     /// <summary>The last request that was answered completely has ended with an error.</summary>
     internal bool HasLastRequestFailed { get; private set; }
 
-    /// <summary>All messages of the server that were begun have been dealt with.</summary>
+    /// <summary>No message of the server is partly processed.</summary>
     internal bool IsBetweenMessages => _scanner.AtBoundary && !_isBuffering;
 
     /// <summary>The client's stream is between two messages, so dcp can insert one of its own.</summary>
@@ -134,7 +134,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
                 else
                 {
                     cursor.Drop(messageLength);
-                    Rewrite(server, client, (BackendCode)_scanner.Type, body);
+                    WriteRewritten(server, client, (BackendCode)_scanner.Type, body);
                 }
             }
             else
@@ -187,7 +187,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
     public void Dispose() => _assembler?.Dispose();
 
     private bool IsInEmptyMessage =>
-        !_scanner.AtBoundary && _scanner.HeaderFilled == MessageScanner.HeaderSize && _scanner.BodyRemaining == 0;
+        !_scanner.AtBoundary && _scanner.HeaderBytesRead == MessageScanner.HeaderSize && _scanner.BodyRemaining == 0;
 
     private RelayResult HandlePartialMessage(ServerConnection server, Connection client, ref RelayCursor cursor)
     {
@@ -195,7 +195,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         switch (result)
         {
             case ScanResult.BadLength:
-                Violation = "invalid message length from server";
+                ViolationMessage = "invalid message length from server";
                 return RelayResult.ServerViolation;
             case ScanResult.NeedHeader:
                 cursor.Drop(consumed);
@@ -209,13 +209,13 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
                         == AssembleResult.NeedMore;
                 if (_isBuffering)
                     return RelayResult.Accepted;
-                var next = HandleMessage(server, code, default);
-                if (next == RelayResult.ServerViolation)
-                    return next;
+                var messageResult = HandleMessage(server, code, default);
+                if (messageResult == RelayResult.ServerViolation)
+                    return messageResult;
                 if (_shouldForward)
                     client.Write(_scanner.Header);
                 CanInsertMessage = false;
-                return next;
+                return messageResult;
             default:
                 if (result == ScanResult.Complete)
                     CanInsertMessage = true;
@@ -245,7 +245,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         }
         else
         {
-            Rewrite(server, client, (BackendCode)_scanner.Type, body);
+            WriteRewritten(server, client, (BackendCode)_scanner.Type, body);
         }
 
         _assembler!.Reset();
@@ -259,7 +259,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
             BackendCode.CommandComplete => length <= CommandTag.MaxLength,
             BackendCode.ErrorResponse or BackendCode.NoticeResponse or BackendCode.NotificationResponse => true,
             BackendCode.RowDescription or BackendCode.ParameterDescription => server.Replies.HasRewrittenReply
-                || server.Replies.FirstRequest == Request.Describe,
+                || server.Replies.OldestKind == RequestKind.Describe,
             BackendCode.DataRow => server.Replies.HasRewrittenReply,
             _ => false,
         };
@@ -301,21 +301,21 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         {
             _events |= RelayEvents.Failed;
             StatementTimer?.OnError(body);
-            _failedRequest = server.Replies.FirstPending;
+            _failedRequest = server.Replies.OldestRequest;
             server.OnError(isShutdown: ShutdownError.Matches(body));
             SawPrimaryDemoted |=
                 server.InRecovery == true && !IsReportedStandby && Demotion.IsIndicatedBy(server, body);
         }
-        else if (_failedRequest.Request != Request.None)
+        else if (_failedRequest.Kind != RequestKind.None)
         {
             _failedRequest = default;
         }
 
-        if (server.Replies.FirstRequest == Request.Describe)
+        if (server.Replies.OldestKind == RequestKind.Describe)
             server.Replies.OnDescription(code, body, _statements?.ClientStatements);
         if (!server.Replies.OnResponse(code))
         {
-            Violation = code is >= (BackendCode)'!' and <= (BackendCode)'~'
+            ViolationMessage = code is >= (BackendCode)'!' and <= (BackendCode)'~'
                 ? $"unexpected message '{(char)code}' from server"
                 : $"unexpected message of type {(byte)code} from server";
             return RelayResult.ServerViolation;
@@ -323,7 +323,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
 
         _shouldForward =
             !server.Replies.WasReplyInternal && (!EndedWithError || !NeedsErrorRewrite(_failedRequest) || body.IsEmpty);
-        if (server.Replies.HasRewrittenReply && _shouldForward && server.Replies.FirstRewriter is { } rewriter)
+        if (server.Replies.HasRewrittenReply && _shouldForward && server.Replies.OldestRewriter is { } rewriter)
             _shouldForward = !rewriter.ShouldHide(code, body);
         return RelayResult.Accepted;
     }
@@ -352,7 +352,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
             _events |= RelayEvents.LibraryLoaded;
         // Where settings are tracked, they are captured before another client gets the server.
         if (session.StateTracker is null && CommandTag.ResetsSettings(tag))
-            server.InvalidateUnreported();
+            server.InvalidateUnreportedOverrides();
         if (CommandTag.DeallocatesAll(tag))
         {
             server.Replies.OnDeallocatedAll(_statements?.ClientStatements);
@@ -376,7 +376,9 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
     /// </summary>
     private void WriteSyntheticReplies(ServerConnection server, Connection client, ref RelayCursor cursor)
     {
-        while (_scanner.HeaderFilled < MessageScanner.HeaderSize && server.Replies.TryDequeueSynthetic(out var reply))
+        while (
+            _scanner.HeaderBytesRead < MessageScanner.HeaderSize && server.Replies.TryDequeueSynthetic(out var reply)
+        )
         {
             cursor.Flush();
             client.Write([(byte)reply, 0, 0, 0, 4]);
@@ -388,7 +390,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
     /// Replaces the server's name for a statement in an error with the client's own. Responses to dcp's own queries are
     /// dropped.
     /// </summary>
-    private void Rewrite(ServerConnection server, Connection client, BackendCode code, ReadOnlySpan<byte> body)
+    private void WriteRewritten(ServerConnection server, Connection client, BackendCode code, ReadOnlySpan<byte> body)
     {
         if (code == BackendCode.NotificationResponse)
         {
@@ -410,7 +412,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         if (code != BackendCode.ErrorResponse)
             return;
 
-        if (_failedRequest is { ResponseRewriter: { } rewriter, Request: var request })
+        if (_failedRequest is { ResponseRewriter: { } rewriter, Kind: var request })
         {
             _failedRequest = default;
             EndedWithError = rewriter.WriteError(client, request, body);
@@ -419,11 +421,11 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
 
         if (_failedRequest is not { ClientStatement: { } clientStatement, Statement: { } statement })
             return;
-        var renamedBody = StatementErrors.Rename(body, statement.ServerName, clientStatement.Name);
-        if (_failedRequest.Request is Request.Bind or Request.Describe && StatementErrors.IsStalePlan(body))
+        var renamedBody = StatementErrors.ReplaceStatementName(body, statement.ServerName, clientStatement.Name);
+        if (_failedRequest.Kind is RequestKind.Bind or RequestKind.Describe && StatementErrors.IsStalePlan(body))
             statement.IsRetired = true;
         // The server's other statements are probably gone too. Each is prepared again when it is next used.
-        if (_failedRequest.Request is Request.Bind or Request.Describe && StatementErrors.IsMissing(body))
+        if (_failedRequest.Kind is RequestKind.Bind or RequestKind.Describe && StatementErrors.IsUnknownStatement(body))
             server.Statements.Invalidate();
         _failedRequest = default;
         Span<byte> header = stackalloc byte[MessageScanner.HeaderSize];
@@ -437,13 +439,13 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
     {
         if (body.Length != 1 || !server.Replies.OnReadyForQuery((TransactionStatus)body[0]))
         {
-            Violation = "unexpected ReadyForQuery from server";
+            ViolationMessage = "unexpected ReadyForQuery from server";
             return RelayResult.ServerViolation;
         }
 
         var isIdle = server.Replies.Status == TransactionStatus.Idle;
         _hasChangedSchema &= !isIdle;
-        var isLast = !server.Replies.IsBusy;
+        var isLastResponse = !server.Replies.IsBusy;
         _shouldForward = !server.Replies.WasReplyInternal;
         if (_shouldForward)
         {
@@ -451,7 +453,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
             QueryCount++;
             if (isIdle)
                 TransactionCount++;
-            _shouldForward = !_isIntercepted || !isLast;
+            _shouldForward = !_isIntercepted || !isLastResponse;
 
             // An intercepted request that has joined a pipeline holds back the reports of earlier requests too.
             if (server.AwaitsParameterStatus || _isIntercepted)
@@ -461,7 +463,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
             }
         }
 
-        if (!isLast)
+        if (!isLastResponse)
             return RelayResult.Accepted;
         if (_isIntercepted)
             return RelayResult.ResponseComplete;
@@ -478,12 +480,12 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         var value = Encoding.UTF8.GetString(status.Value);
         var sharesReported = ReferenceEquals(session.Reported, server.Reported);
         server.OnParameterStatus(name, value);
-        if (_shouldForward && name == ParameterValues.SuperuserName)
+        if (_shouldForward && name == ParameterValues.SuperuserParameter)
             ReportedSuperuser = value;
         if (_shouldForward && name == TargetRole.HotStandbyParameter)
             IsReportedStandby = value == "on";
         if (!_shouldForward && ParameterValues.IsReadOnly(name))
-            (_pendingServerInfo ??= []).Add(new(name, value));
+            (_pendingReadOnlyParameters ??= []).Add(new(name, value));
         if (_shouldForward && !ParameterValues.IsReadOnly(name))
             session.OnReported(sharesReported ? server.Reported : session.Reported.With(name, value));
     }

@@ -17,10 +17,10 @@ internal static class ReplicationRelay
     {
         if (await AcquireServerAsync(session) is not { } server)
             return;
-        Link(session, server);
+        LinkServer(session, server);
         session.Counters.ServerAssignments++;
         session.Counters.ClientLogins++;
-        WelcomeStage.Write(session, server.LoginParameters, server.Parameters, processId: server.ProcessId);
+        WelcomeStage.WriteWelcome(session, server.LoginParameters, server.Parameters, processId: server.ProcessId);
         session.Connection.Flush();
         await RelayAsync(session, server);
     }
@@ -33,18 +33,18 @@ internal static class ReplicationRelay
     {
         try
         {
-            Link(session, server);
+            LinkServer(session, server);
             await RelayAsync(session, server);
         }
         catch (Exception exception)
         {
-            session.FailInternally(exception);
+            session.FailOnInternalError(exception);
         }
 
         session.End();
     }
 
-    private static void Link(ClientSession session, ServerConnection server)
+    private static void LinkServer(ClientSession session, ServerConnection server)
     {
         session.BecomeActive(server);
         session.BeginActivity(Activity.None);
@@ -84,13 +84,13 @@ internal static class ReplicationRelay
         {
             // The server may close the connection before the client does.
             sentTerminate |= client.Input.EndsWith(TerminateMessage);
-            session.Counters.BytesReceived += Copy(client, serverConnection);
-            session.Counters.BytesSent += Copy(serverConnection, client, session.ToClient);
+            session.Counters.BytesReceived += ForwardInput(client, serverConnection);
+            session.Counters.BytesSent += ForwardInput(serverConnection, client, session.ToClient);
             if (session.TryFinish())
                 return;
             if (!serverConnection.IsAlive && serverConnection.Input.IsEmpty)
             {
-                session.Finish(sentTerminate ? CloseReason.ClientRequest : CloseReason.ServerLost);
+                session.Finish(sentTerminate ? CloseReason.ClientCloseRequest : CloseReason.ServerLost);
                 return;
             }
 
@@ -103,7 +103,7 @@ internal static class ReplicationRelay
     /// </summary>
     /// <param name="boundaryTracker">Tracks the server's message boundaries, so that an error can only be inserted
     /// between two of them.</param>
-    private static int Copy(Connection from, Connection to, ServerRelay? boundaryTracker = null)
+    private static int ForwardInput(Connection from, Connection to, ServerRelay? boundaryTracker = null)
     {
         var count = to.IsCongested ? 0 : from.Input.Length;
         if (count == 0)

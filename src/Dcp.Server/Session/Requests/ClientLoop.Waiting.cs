@@ -51,7 +51,7 @@ internal static partial class ClientLoop
             return NextAction.Continue;
         }
 
-        return waiter.IsOverdue && TryRejectOverdue(session) ? NextAction.Continue : NextAction.Wait;
+        return waiter.HasQueueTimedOut && TryRejectOverdue(session) ? NextAction.Continue : NextAction.Wait;
     }
 
     /// <summary>
@@ -61,14 +61,14 @@ internal static partial class ClientLoop
     {
         if (router.IsWaiting)
         {
-            if (session.Waiter.IsOverdue && TryRejectOverdue(session))
+            if (session.Waiter.HasQueueTimedOut && TryRejectOverdue(session))
                 return NextAction.Continue;
 
             // The wait for a standby is part of the request's latency.
-            var since = session.Waiter.WaitingSince;
+            var waitingSince = session.Waiter.WaitingSince;
             var next = AcquireServer(session);
             if (!router.IsWaiting)
-                session.Lease.RequestedAt = since;
+                session.Lease.RequestedAt = waitingSince;
             return next;
         }
 
@@ -84,7 +84,7 @@ internal static partial class ClientLoop
     /// </summary>
     private static bool TryRejectOverdue(ClientSession session)
     {
-        session.Waiter.IsOverdue = false;
+        session.Waiter.HasQueueTimedOut = false;
         if (session.PeekRequest().CountPipelined() != 1 || !TryLeaveQueue(session))
             return false;
         AbandonmentTracker.RecordRejected(session);

@@ -26,7 +26,7 @@ internal static partial class ClientLoop
         End,
     }
 
-    private static readonly Action<object?> s_resume = state =>
+    private static readonly Action<object?> s_resumeCallback = state =>
     {
         var session = (ClientSession)state!;
         session.Signal.Reset();
@@ -34,7 +34,7 @@ internal static partial class ClientLoop
     };
 
     /// <summary>Begins the stage. It continues by itself until the session ends.</summary>
-    internal static void Start(ClientSession session) => Run(session, isNew: true);
+    internal static void Start(ClientSession session) => Run(session, isNewClient: true);
 
     /// <summary>Begins with the server that the client brought along from another process.</summary>
     internal static void AttachServer(ClientSession session, ServerConnection server)
@@ -47,15 +47,15 @@ internal static partial class ClientLoop
     /// Does everything that is possible now, then waits for the next event. Not an async method: that would need memory
     /// for each idle client, and time for each request.
     /// </summary>
-    private static void Run(ClientSession session, bool isNew = false)
+    private static void Run(ClientSession session, bool isNewClient = false)
     {
         var next = NextAction.End;
         Exception? failure = null;
         try
         {
-            if (isNew)
-                session.EnsureReadRouter(isNew: true);
-            if (isNew && session.Lease.Server is null)
+            if (isNewClient)
+                session.EnsureReadRouter(isNewClient: true);
+            if (isNewClient && session.Lease.Server is null)
                 session.BecomeIdle();
             next = RunSteps(session);
         }
@@ -65,7 +65,7 @@ internal static partial class ClientLoop
         }
 
         if (next == NextAction.Wait)
-            session.Signal.Wait(s_resume, session);
+            session.Signal.Wait(s_resumeCallback, session);
         else
             _ = RunActionsAsync(session, next, failure);
     }
@@ -89,7 +89,7 @@ internal static partial class ClientLoop
         try
         {
             if (failure is not null)
-                session.FailInternally(failure);
+                session.FailOnInternalError(failure);
             while (next is not (NextAction.Wait or NextAction.End))
             {
                 next = next switch
@@ -99,7 +99,10 @@ internal static partial class ClientLoop
                         session,
                         await InterceptedRequest.RunAsync(session, session.Lease.PlannedSteps)
                     ),
-                    NextAction.JoinRequest => GetNextAction(session, await InterceptedRequest.JoinAsync(session)),
+                    NextAction.JoinRequest => GetNextAction(
+                        session,
+                        await InterceptedRequest.InterceptRestAsync(session)
+                    ),
                     NextAction.HandleLoss => GetNextAction(session, await ServerLoss.HandleAsync(session)),
                     NextAction.CaptureState => await CaptureStateAsync(session) ? NextAction.Continue : NextAction.End,
                     NextAction.Migrate => await SessionMigration.ExportAsync(session)
@@ -112,21 +115,23 @@ internal static partial class ClientLoop
         }
         catch (Exception exception)
         {
-            session.FailInternally(exception);
+            session.FailOnInternalError(exception);
             next = NextAction.End;
         }
 
         if (next == NextAction.Wait)
-            session.Signal.Wait(s_resume, session);
+            session.Signal.Wait(s_resumeCallback, session);
         else
             session.End();
     }
 
-    /// <summary>Gives a new server the client's session, and the transaction that its last one has lost.</summary>
+    /// <summary>
+    /// Restores the client's session on a new server, and the transaction that was lost with the previous server.
+    /// </summary>
     private static async ValueTask<NextAction> SyncSessionAsync(ClientSession session) =>
         !await SessionSync.RunAsync(session) ? NextAction.End
-        : session is { Lease: { LostTransaction: { } lost, Server: not null } }
-            ? GetNextAction(session, await TransactionRecovery.RestoreAsync(session, lost))
+        : session is { Lease: { LostTransaction: { } lostTransaction, Server: not null } }
+            ? GetNextAction(session, await TransactionRecovery.RestoreAsync(session, lostTransaction))
         : NextAction.Continue;
 
     private static async Task<NextAction> TransferAsync(ClientSession session)
@@ -154,7 +159,7 @@ internal static partial class ClientLoop
         if (session.Host.IsSuspended || session.HasNoInput)
             return session.TryFinish() ? NextAction.End : NextAction.Wait;
 
-        if (session.PeekRequest() is { IsSimple: true } request)
+        if (session.PeekRequest() is { IsSingleStatement: true } request)
         {
             if (!request.Analysis.HasAny(SqlTraits.LocallyAnswerable) || !LocalResponder.TryRespond(session, request))
                 return AcquireServer(session);
@@ -178,15 +183,15 @@ internal static partial class ClientLoop
 
     private static NextAction AcquireServer(ClientSession session)
     {
-        if (session.Host.ShutdownRequest is { } stop)
-            session.Stop(stop);
+        if (session.Host.ShutdownRequest is { } shutdownRequest)
+            session.Stop(shutdownRequest);
         if (session.TryFinish())
             return NextAction.End;
         if (session.Lease.LostTransaction is not null)
         {
             if (LocalResponder.TryRollBack(session) || TransactionRecovery.TryReject(session))
                 return NextAction.Continue;
-            session.ReadRouter?.SendToPrimary(RouteReason.Transaction, moved: null);
+            session.ReadRouter?.SendToPrimary(RouteReason.Transaction, movedTransaction: null);
         }
 
         if (session.ReadRouter is { } router && !router.TrySelectPool())
@@ -210,7 +215,11 @@ internal static partial class ClientLoop
         if (session.StateTracker is not null)
         {
             var identity = server.Pool.Database.SignsIdentity ? SignedIdentity.GetOrCreate(session, server) : null;
-            server.Residue.OnLogin(identity?.Name ?? session.UserName, session.Id, server.Pool.ResetsBetweenClients);
+            server.Residue.OnNextClient(
+                identity?.Name ?? session.UserName,
+                session.Id,
+                server.Pool.ResetsBetweenClients
+            );
         }
 
         if (!ReferenceEquals(session.Reported, server.Reported))
@@ -221,9 +230,9 @@ internal static partial class ClientLoop
 
         var counters = session.Counters;
         counters.ServerAssignments++;
-        var waited = session.Reactor.Now - session.Waiter.WaitingSince;
-        counters.WaitTime += waited;
-        counters.Latencies.Record(LatencyKind.Wait, waited);
+        var waitTime = session.Reactor.Now - session.Waiter.WaitingSince;
+        counters.WaitTime += waitTime;
+        counters.Latencies.Record(LatencyKind.Wait, waitTime);
         if (session.Migration is not null || !SessionSync.TryShareState(session, server))
         {
             if (!PrependedSync.CanHandle(session, server))
@@ -248,8 +257,8 @@ internal static partial class ClientLoop
         }
 
         if (
-            session.Lease.PrependedSync is { IsSent: true } prepended
-            && prepended.Receive(server) is { } prependedResult
+            session.Lease.PrependedSync is { IsSent: true } prependedSync
+            && prependedSync.DrainResponses(server) is { } prependedResult
         )
             return GetNextAction(session, prependedResult);
 
@@ -275,12 +284,12 @@ internal static partial class ClientLoop
         if (
             session.HasNoInput
             || !server.CanRunQuery
-            || Relay.GetObstacle(session, server) is not null
-            || session.PeekRequest() is not (({ IsSimple: true } or { CanPlan: true }) and var request)
+            || Relay.GetBlockingReason(session, server) is not null
+            || session.PeekRequest() is not (({ IsSingleStatement: true } or { CanPlan: true }) and var request)
         )
             return StepRelay(session, server, isPlanned: false);
 
-        var plan = Begin(session, server, request);
+        var plan = PlanRequest(session, server, request);
         switch (plan.Path)
         {
             case RequestPath.Fast:
@@ -297,19 +306,19 @@ internal static partial class ClientLoop
     }
 
     /// <summary>Plans a request. Unless it is intercepted, it has to be sent now.</summary>
-    private static RequestPlan Begin(ClientSession session, ServerConnection server, ClientRequest request)
+    private static RequestPlan PlanRequest(ClientSession session, ServerConnection server, ClientRequest request)
     {
         request.Revalidate();
-        session.ReadRouter?.Observe(server, request);
+        session.ReadRouter?.ObserveRequest(server, request);
         var plan = RequestPlanner.Plan(session, server, request);
         if (plan.Path == RequestPath.Intercept)
             return plan;
 
         PreparedStatementsView.OnRequest(session, request.Analysis);
         if ((plan.Steps & RequestSteps.CopyRead) != 0)
-            session.ReadRouter!.CopyRead(server, request);
+            session.ReadRouter!.CopyReadForFallback(server, request);
         else if (plan is { Steps: RequestSteps.CopyRequest, Path: RequestPath.Relay })
-            session.Lease.Copy.Save(session, server, request.Input);
+            session.Lease.RequestCopy.Save(session, server, request.Input);
         return plan;
     }
 
@@ -319,7 +328,7 @@ internal static partial class ClientLoop
     private static bool TryPlanPipelined(ClientSession session)
     {
         var (server, request) = (session.Lease.Server!, session.PeekRequest());
-        if (Begin(session, server, request).Path == RequestPath.Intercept)
+        if (PlanRequest(session, server, request).Path == RequestPath.Intercept)
             return false;
 
         session.Lease.PrependedSync?.Send(server, request);
@@ -330,7 +339,7 @@ internal static partial class ClientLoop
     /// <param name="isPlanned">The next request has been planned.</param>
     private static NextAction StepRelay(ClientSession session, ServerConnection server, bool isPlanned)
     {
-        // A request that a lost server never gets cannot be in doubt.
+        // The loss is detected before sending, so that the request's outcome is not in doubt.
         if (!isPlanned && !server.Replies.IsBusy && IsLostBetweenRequests(session, server))
             return NextAction.HandleLoss;
 
@@ -339,11 +348,11 @@ internal static partial class ClientLoop
             : Relay.ForwardToServer(session, isPlanned, TryPlanPipelined);
         if (requestResult == RelayResult.SessionEnded)
             return NextAction.End;
-        if (InterceptedRequest.MustJoin(session, server))
+        if (InterceptedRequest.MustInterceptRest(session, server))
             return NextAction.JoinRequest;
         if ((requestResult == RelayResult.NextRequest && server.CanRunQuery) || IsResyncDue(session, server))
             return NextAction.Continue;
-        if (NeedsCapture(session) && server.IsUsable && IsBetweenMessages(session))
+        if (NeedsStateCapture(session) && server.IsUsable && IsBetweenMessages(session))
             return NextAction.CaptureState;
         var pendingCount = server.Replies.Count;
         var responseResult = HasResponse(session, server) ? Relay.ForwardToClient(session) : RelayResult.NeedInput;
@@ -358,7 +367,9 @@ internal static partial class ClientLoop
             : next;
     }
 
-    /// <summary>A COPY has failed, and dcp can now find out where its responses end. Later requests wait for that.</summary>
+    /// <summary>
+    /// A COPY has failed, and dcp can find out where its responses end. Later requests wait.
+    /// </summary>
     private static bool IsResyncDue(ClientSession session, ServerConnection server) =>
         server.Replies is { NeedsResync: true, IsBusy: false } && IsBetweenMessages(session);
 
@@ -366,7 +377,7 @@ internal static partial class ClientLoop
         !server.CanRunQuery
         && ServerLoss.CanSwitchServer(session)
         && session.ToClient.IsBetweenMessages
-        && FinalMessages.IsLost(server);
+        && FinalMessages.IsServerLost(server);
 
     /// <summary>A client that is idle after a write has kept its server long enough, or the server has ended.</summary>
     private static bool HasSequenceHoldEnded(ClientSession session, ServerConnection server) =>
@@ -417,14 +428,14 @@ internal static partial class ClientLoop
         if (server.HasNewReports)
             ReportedParameters.ReconcileReports(session, server);
 
-        if (session.Lease.Probes.Pipelined is not null)
+        if (session.Lease.Probes.PipelinedProbe is not null)
             return NextAction.CaptureState;
 
         // The next step finds out where the responses to a failed COPY end.
         if (server.Replies.NeedsResync)
             return NextAction.Continue;
 
-        if (NeedsCapture(session))
+        if (NeedsStateCapture(session))
         {
             if (!server.IsUsable)
             {
@@ -437,7 +448,7 @@ internal static partial class ClientLoop
             return IsBetweenMessages(session) ? NextAction.CaptureState : NextAction.Continue;
         }
 
-        RetainOrReleaseServer(session, mayHold: true);
+        RetainOrReleaseServer(session, mayHoldForCurrval: true);
         return NextAction.Continue;
     }
 
@@ -447,7 +458,7 @@ internal static partial class ClientLoop
     /// <summary>
     /// The server has aliases or unknown session state, which must be captured before another client gets it.
     /// </summary>
-    private static bool NeedsCapture(ClientSession session) =>
+    private static bool NeedsStateCapture(ClientSession session) =>
         session.ActiveStatements?.Aliases is { HasAny: true } || session.StateTracker is { NeedsCapture: true };
 
     /// <summary>
@@ -458,20 +469,24 @@ internal static partial class ClientLoop
     {
         if (session.Statements?.Aliases is { HasAny: true } aliases && !await aliases.RemoveAllAsync())
             return false;
-        var needsCapture = session.StateTracker is { NeedsCapture: true } || session.Lease.Probes.Pipelined is not null;
+        var needsCapture =
+            session.StateTracker is { NeedsCapture: true } || session.Lease.Probes.PipelinedProbe is not null;
         if (needsCapture && !await SessionStateCapture.RunAsync(session))
             return false;
         if (session.Lease.Server is null)
             return true;
 
         // Only a new lease sends the signed identity, which the client may have reset.
-        RetainOrReleaseServer(session, mayHold: !session.Pool!.Database.SignsIdentity);
+        RetainOrReleaseServer(session, mayHoldForCurrval: !session.Pool!.Database.SignsIdentity);
         return true;
     }
 
-    private static void RetainOrReleaseServer(ClientSession session, bool mayHold)
+    private static void RetainOrReleaseServer(ClientSession session, bool mayHoldForCurrval)
     {
-        if (!session.RetainsServer && !(mayHold && session.Lease.Sequences.TryHold(session, session.Lease.Server!)))
+        if (
+            !session.RetainsServer
+            && !(mayHoldForCurrval && session.Lease.Sequences.TryHold(session, session.Lease.Server!))
+        )
         {
             session.ReleaseServer();
             return;

@@ -8,8 +8,8 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Answers the empty statement with which a driver's pool tests a connection, if it would have to wait for a server
-/// although the database responds. Otherwise each request of such a pool would queue twice. On the session's reactor.
+/// Answers the empty statement that a driver's pool sends as a ping, if no server is free but the database responds.
+/// Otherwise each request of such a pool would queue twice. On the session's reactor.
 /// </summary>
 internal static class DriverPing
 {
@@ -26,7 +26,7 @@ internal static class DriverPing
     internal static bool IsPending(ClientSession session) =>
         session.PeekRequest() is var request
         && !request.Analysis.HasAny(SqlTraits.Dml)
-        && request is { IsSimple: true, IsOnlyInput: true, Length: <= MaxLength }
+        && request is { IsSingleStatement: true, IsOnlyInput: true, Length: <= MaxLength }
         && IsEmptyStatement(GetSql(request));
 
     /// <summary>Answers a ping and withdraws its client from the queue. False if the request has to wait.</summary>
@@ -52,9 +52,9 @@ internal static class DriverPing
         session.Retry?.End();
         session.ReadRouter?.CancelRequest();
         var (request, unsentBefore) = (session.PeekRequest(), session.Connection.UnsentBytes);
-        LocalResponder.Acknowledge(session, request, returnsRows: false);
+        LocalResponder.WriteLeadingReplies(session, request, returnsRows: false);
         BackendMessages.WriteEmptyQueryResponse(session.Connection);
-        LocalResponder.Complete(session, request, unsentBefore);
+        LocalResponder.CompleteResponse(session, request, unsentBefore);
         return true;
     }
 
@@ -62,11 +62,11 @@ internal static class DriverPing
     private static ReadOnlySpan<byte> GetSql(ClientRequest request)
     {
         if (request.Shape == RequestShape.Query)
-            return request.Body;
+            return request.FirstBody;
 
         // No parameters, and at most one format for the results.
         var isValid =
-            (request.Type == FrontendCode.Parse || !request.StatementName.IsEmpty)
+            (request.FirstMessageType == FrontendCode.Parse || !request.StatementName.IsEmpty)
             && request.BindBody[(request.StatementName.Length + 2)..]
                 is [0, 0, 0, 0, 0, 0]
                     or [0, 0, 0, 0, 0, 1, 0, 0 or 1];
@@ -84,10 +84,10 @@ internal static class DriverPing
             return false;
 
         // An unterminated comment is an error. It is detected because it swallows the added semicolon.
-        Span<byte> terminated = stackalloc byte[text.Length + 1];
-        text.CopyTo(terminated);
-        "\n;"u8.CopyTo(terminated[^2..]);
-        SqlLexer lexer = new(terminated);
+        Span<byte> terminatedText = stackalloc byte[text.Length + 1];
+        text.CopyTo(terminatedText);
+        "\n;"u8.CopyTo(terminatedText[^2..]);
+        SqlLexer lexer = new(terminatedText);
         while (lexer.Read() && lexer.Kind == SqlTokenKind.Semicolon)
         {
             if (lexer.Remaining.IsEmpty)

@@ -29,7 +29,7 @@ internal static class FastPath
     internal static bool CanSend(ClientSession session, ServerConnection server, ClientRequest request)
     {
         if (
-            !request.IsSimple
+            !request.IsSingleStatement
             || !request.IsOnlyInput
             || server.Replies.IsBusy
             || session.Lease.StatementTimer is not null
@@ -42,7 +42,10 @@ internal static class FastPath
 
         // With read routing, the relay may reject a Parse.
         return session is { ReadRouter: null, TrackedStatements: { } statements }
-            && (request.Type == FrontendCode.Parse || statements.CanBindDirectly(server, request.StatementName));
+            && (
+                request.FirstMessageType == FrontendCode.Parse
+                || statements.CanBindDirectly(server, request.StatementName)
+            );
     }
 
     /// <summary>Sends the request to the server.</summary>
@@ -51,7 +54,7 @@ internal static class FastPath
         var input = request.Input;
         var (lease, length) = (session.Lease, input.Length);
         if (steps == RequestSteps.CopyRequest)
-            lease.Copy.Save(session, server, input);
+            lease.RequestCopy.Save(session, server, input);
         ref readonly var analysis = ref request.Analysis;
         session.Retry?.OnUnrecordedInput();
         if (request.Shape == RequestShape.Query)
@@ -69,7 +72,7 @@ internal static class FastPath
         if (
             (!analysis.IsPlain || analysis.Details is not null)
             && session.StateTracker is { NeedsCapture: true } tracker
-            && lease.Probes.Inline is null
+            && lease.Probes.InlineProbe is null
             && EndsTransaction(server, analysis, tracker)
         )
             SessionStateCapture.SendProbeAfterRequest(session, server);
@@ -100,26 +103,26 @@ internal static class FastPath
     {
         var (statements, output) = (session.Statements!, server.Connection!);
         ref readonly var analysis = ref request.Analysis;
-        var bind = request.BindBody;
+        var bindBody = request.BindBody;
 
         // One of dcp's probes may go before the Sync.
         var messages = analysis.IsPlain ? input : input[..^MessageScanner.HeaderSize];
-        if (request.Type == FrontendCode.Parse)
+        if (request.FirstMessageType == FrontendCode.Parse)
         {
-            statements.HandleUnnamedParse(server, request.Body[1..], isComplete: true, analysis);
-            statements.HandleBindOrDescribe(server, Request.Bind, default, bind);
+            statements.HandleUnnamedParse(server, request.FirstBody[1..], isComplete: true, analysis);
+            statements.HandleBindOrDescribe(server, RequestKind.Bind, default, bindBody);
             output.Write(messages);
         }
         else
         {
             var clientName = request.StatementName;
-            var name = statements.HandleBindOrDescribe(server, Request.Bind, clientName, bind);
-            FrontendMessages.WriteBind(output, ""u8, name, bind[(clientName.Length + 2)..]);
-            output.Write(messages[(MessageScanner.HeaderSize + bind.Length)..]);
+            var serverName = statements.HandleBindOrDescribe(server, RequestKind.Bind, clientName, bindBody);
+            FrontendMessages.WriteBind(output, ""u8, serverName, bindBody[(clientName.Length + 2)..]);
+            output.Write(messages[(MessageScanner.HeaderSize + bindBody.Length)..]);
         }
 
         if (request.HasDescribe)
-            server.Replies.OnSent(Request.Describe);
+            server.Replies.OnSent(RequestKind.Describe);
 
         statements.HandleExecute(server, isUnnamedPortal: true);
         if (!analysis.IsPlain)
@@ -130,7 +133,7 @@ internal static class FastPath
             FrontendMessages.WriteSync(output);
         }
 
-        server.Replies.OnSent(Request.Sync);
+        server.Replies.OnSent(RequestKind.Sync);
     }
 
     /// <summary>Unlike WITH, a SELECT cannot contain a statement that writes.</summary>
@@ -140,7 +143,7 @@ internal static class FastPath
         return lexer.Read() && lexer.Is("select"u8);
     }
 
-    /// <summary>The statement leaves nothing if it fails, and its client does not keep the server.</summary>
+    /// <summary>The statement leaves no state behind if it fails, and its client does not keep the server.</summary>
     private static bool CanShareTransaction(ClientSession session, in SqlAnalysis analysis) =>
         analysis.HasAny(SqlTraits.Dml)
         && (analysis.AllEffects & ~(StateEffects.Settings | StateEffects.ChangesScope)) == 0
@@ -152,23 +155,23 @@ internal static class FastPath
         && (analysis.AllEffects & ~DeferredEffects) == 0
         && session is { ReadRouter: null, StateTracker: not { Mode: SessionStateMode.Refuse } };
 
-    /// <summary>Passes on the response if it is complete, and contains nothing but rows and their number.</summary>
+    /// <summary>Passes on the response if it is complete, and contains only rows and a row count.</summary>
     internal static bool TryForwardResponse(ClientSession session, ServerConnection server)
     {
         if (server.AwaitsParameterStatus || session.Connection.IsCongested || session.Host.IsSuspended)
             return false;
 
         var input = server.Connection!.Input;
-        var length = session.Lease.Probes.Inline is null
+        var length = session.Lease.Probes.InlineProbe is null
             ? WriteResponse(session, server.Replies, input)
-            : WriteResponseWithoutProbe(session, server.Replies, input);
+            : WriteResponseStrippingProbe(session, server.Replies, input);
         if (length == 0)
             return false;
 
         var status = (TransactionStatus)input[length - 1];
         session.Connection.Flush();
         server.Connection.Consume(length);
-        if (server.Replies.FirstRequest == Request.Query)
+        if (server.Replies.OldestKind == RequestKind.Query)
             server.Replies.CompleteQuery(status);
         else
             server.Replies.CompleteBatch(status);
@@ -180,7 +183,7 @@ internal static class FastPath
     /// <summary>Returns the number of bytes taken from the input; 0 if the response is not ordinary.</summary>
     private static int WriteResponse(ClientSession session, ReplyQueue replies, ReadOnlySpan<byte> input)
     {
-        var responseLength = MeasureSimpleResponse(input, replies.FirstRequest, replies.Count);
+        var responseLength = MeasureSimpleResponse(input, replies.OldestKind, replies.Count);
         if (responseLength == 0 || !IsResponseEnd(session, input[responseLength..]))
             return 0;
 
@@ -193,11 +196,11 @@ internal static class FastPath
     /// <summary>
     /// Forwards the response to a batch that ends with dcp's state probe, and gives the probe's rows to the lease.
     /// </summary>
-    private static int WriteResponseWithoutProbe(ClientSession session, ReplyQueue replies, ReadOnlySpan<byte> input)
+    private static int WriteResponseStrippingProbe(ClientSession session, ReplyQueue replies, ReadOnlySpan<byte> input)
     {
-        var responseLength = MeasureSimpleResponse(input, replies.FirstRequest, replies.Count - 2);
+        var responseLength = MeasureSimpleResponse(input, replies.OldestKind, replies.Count - 2);
         var probeLength =
-            responseLength > 0 ? MeasureSimpleResponse(input[responseLength..], Request.Bind, count: 3) : 0;
+            responseLength > 0 ? MeasureSimpleResponse(input[responseLength..], RequestKind.Bind, requestCount: 3) : 0;
         if (probeLength == 0 || !IsResponseEnd(session, input[(responseLength + probeLength)..]))
             return 0;
 
@@ -211,7 +214,7 @@ internal static class FastPath
     /// <summary>A ReadyForQuery without a failure, followed only by the response to one of dcp's probes.</summary>
     private static bool IsResponseEnd(ClientSession session, ReadOnlySpan<byte> rest) =>
         rest is [(byte)BackendCode.ReadyForQuery, 0, 0, 0, 5, (byte)'I' or (byte)'T', ..]
-        && (rest.Length == ReadyForQueryLength || session.Lease.Probes.Pipelined is not null);
+        && (rest.Length == ReadyForQueryLength || session.Lease.Probes.PipelinedProbe is not null);
 
     private static List<string?[]> ParseRows(ReadOnlySpan<byte> response)
     {
@@ -229,17 +232,17 @@ internal static class FastPath
     /// The length of a simple response at the start of the input, up to its command tag; 0 if there is none.
     /// </summary>
     /// <param name="firstRequest">The first of the requests that the server owes a reply for.</param>
-    /// <param name="count">The number of these requests.</param>
-    private static int MeasureSimpleResponse(ReadOnlySpan<byte> input, Request firstRequest, int count)
+    /// <param name="requestCount">The number of these requests.</param>
+    private static int MeasureSimpleResponse(ReadOnlySpan<byte> input, RequestKind firstRequest, int requestCount)
     {
         // ParseComplete and BindComplete.
         var confirmations = "1\0\0\0\x04"u8 + "2\0\0\0\x04"u8;
         var (offset, expectsDescription) = (0, false);
-        if (firstRequest != Request.Query)
+        if (firstRequest != RequestKind.Query)
         {
             // Execute and Sync follow them.
-            offset = firstRequest == Request.Parse ? confirmations.Length : confirmations.Length / 2;
-            expectsDescription = count - (offset / MessageScanner.HeaderSize) > 2;
+            offset = firstRequest == RequestKind.Parse ? confirmations.Length : confirmations.Length / 2;
+            expectsDescription = requestCount - (offset / MessageScanner.HeaderSize) > 2;
             if (!input.StartsWith(confirmations[^offset..]))
                 return 0;
         }
@@ -250,7 +253,7 @@ internal static class FastPath
             if (length < 4 || length >= input.Length - offset)
                 return 0;
 
-            var (code, next) = ((BackendCode)input[offset], offset + length + 1);
+            var (code, nextOffset) = ((BackendCode)input[offset], offset + length + 1);
             if (
                 expectsDescription
                     ? code is not (BackendCode.RowDescription or BackendCode.NoData)
@@ -259,16 +262,16 @@ internal static class FastPath
                 return 0;
 
             if (code == BackendCode.CommandComplete)
-                return CommandTag.IsStateless(input[(offset + MessageScanner.HeaderSize)..next]) ? next : 0;
+                return CommandTag.IsStateless(input[(offset + MessageScanner.HeaderSize)..nextOffset]) ? nextOffset : 0;
 
             if (
                 !expectsDescription
                 && code != BackendCode.DataRow
-                && (code != BackendCode.RowDescription || firstRequest != Request.Query)
+                && (code != BackendCode.RowDescription || firstRequest != RequestKind.Query)
             )
                 return 0;
 
-            (offset, expectsDescription) = (next, false);
+            (offset, expectsDescription) = (nextOffset, false);
         }
 
         return 0;

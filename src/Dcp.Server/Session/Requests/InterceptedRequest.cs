@@ -52,17 +52,17 @@ internal static class InterceptedRequest
         if (HasAny(steps, RequestSteps.IsolateSequences))
             return await SequenceIsolation.PrepareForCurrvalAsync(session, server);
         if (HasAny(steps, RequestSteps.PrepareStatementsView))
-            return ToResult(await PreparedStatementsView.PrepareAsync(session, server));
+            return ToResult(await PreparedStatementsView.SetUpAsync(session, server));
 
         lease.ChangePath(RequestPath.Intercept);
-        session.ReadRouter?.ClearRelayed();
+        session.ReadRouter?.ClearRelayedRetry();
         PreparedStatementsView.OnRequest(session, session.PeekRequest().Analysis);
         RelayResult result;
         do
         {
             var retry = session.EnsureRetry().TryBegin(server, session.PeekRequest()) ? session.Retry : null;
             if (HasAny(steps, RequestSteps.CopyRequest))
-                lease.Copy.Save(session, server, session.PeekRequest().Input);
+                lease.RequestCopy.Save(session, server, session.PeekRequest().Input);
             await using var pidRewriter = HasAny(steps, RequestSteps.RewritePids)
                 ? await BackendPidRewriter.BeginAsync(session)
                 : null;
@@ -80,18 +80,19 @@ internal static class InterceptedRequest
 
     private static bool HasAny(RequestSteps steps, RequestSteps mask) => (steps & mask) != 0;
 
-    private static RelayResult ToResult(bool isAlive) => isAlive ? RelayResult.NextRequest : RelayResult.SessionEnded;
+    private static RelayResult ToResult(bool isSessionAlive) =>
+        isSessionAlive ? RelayResult.NextRequest : RelayResult.SessionEnded;
 
     /// <summary>
     /// The relay has sent a RESET that planning did not see, so the rest of the request must be intercepted.
     /// </summary>
-    internal static bool MustJoin(ClientSession session, ServerConnection server) =>
+    internal static bool MustInterceptRest(ClientSession session, ServerConnection server) =>
         session.StartupDefaults is { HasPendingReset: true }
         && server.Replies.IsBusy
         && session.Lease is { Probes.HasAny: false, ParametersBeforeSync: null }
         && session.ReadRouter is not { IsRelaying: true };
 
-    internal static async Task<RelayResult> JoinAsync(ClientSession session)
+    internal static async Task<RelayResult> InterceptRestAsync(ClientSession session)
     {
         var server = session.Lease.Server!;
         session.Lease.ChangePath(RequestPath.Intercept);
@@ -174,9 +175,9 @@ internal static class InterceptedRequest
             retry?.OnBytesSent(inputLengthBefore - session.Connection.Input.Length);
             // The reply to the liveness probe comes before those of the prepended sync.
             var decision = retry?.CheckLiveness(server) ?? RequestRetry.Decision.Forward;
-            if (decision == RequestRetry.Decision.Forward && session.Lease.PrependedSync is { } prepended)
+            if (decision == RequestRetry.Decision.Forward && session.Lease.PrependedSync is { } prependedSync)
             {
-                if (prepended.Receive(server) is not { } prependedResult)
+                if (prependedSync.DrainResponses(server) is not { } prependedResult)
                     continue;
 
                 if (prependedResult == RelayResult.NeedServer)
@@ -185,7 +186,7 @@ internal static class InterceptedRequest
                 decision = RequestRetry.Decision.Wait;
             }
 
-            // Its response cannot be held until a ReadyForQuery that may never come.
+            // The response cannot be held until a ReadyForQuery that may never come.
             if (decision == RequestRetry.Decision.Forward && server.Replies.MaySkipQuery)
             {
                 retry?.StopRecording();
@@ -217,7 +218,7 @@ internal static class InterceptedRequest
     /// <param name="retry">Becomes null once the request cannot run again.</param>
     private static RelayResult? ForwardResponse(ClientSession session, ServerConnection server, ref RequestRetry? retry)
     {
-        if (retry is not null && FinalMessages.IsLost(server))
+        if (retry is not null && FinalMessages.IsServerLost(server))
             return RelayResult.ServerLost;
 
         // The rest of a batch without its Sync waits for the responses to dcp's own queries.
@@ -227,11 +228,11 @@ internal static class InterceptedRequest
             retry = null;
         }
 
-        var unsent = session.Connection.UnsentBytes;
+        var unsentBefore = session.Connection.UnsentBytes;
         var result = Relay.ForwardToClient(session);
-        if (retry is not null && session.Connection.UnsentBytes != unsent)
+        if (retry is not null && session.Connection.UnsentBytes != unsentBefore)
         {
-            // The responses to the batch's earlier statements came before them.
+            // Responses to the batch's earlier statements have reached the client, so no retry is possible.
             retry.StopRecording();
             retry = null;
         }

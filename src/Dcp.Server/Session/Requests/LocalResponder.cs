@@ -24,18 +24,23 @@ internal static class LocalResponder
             commandCount += step.Tag is null ? 0 : 1;
 
         if (
-            !IsValid(session, request, commandCount, out var format)
+            !IsValidRequest(session, request, commandCount, out var resultFormat)
             || ComputeOverrides(session, analysis) is not { } overrides
         )
             return false;
 
         var unsentBefore = session.Connection.UnsentBytes;
-        Acknowledge(session, request, returnsRows: analysis.Steps is [{ Kind: StepKind.UnlockAll }, ..]);
-        RunSteps(session, analysis, hasDescribe: request.Shape == RequestShape.Query || request.HasDescribe, format);
+        WriteLeadingReplies(session, request, returnsRows: analysis.Steps is [{ Kind: StepKind.UnlockAll }, ..]);
+        RunSteps(
+            session,
+            analysis,
+            hasDescribe: request.Shape == RequestShape.Query || request.HasDescribe,
+            resultFormat
+        );
         ReportedParameters.SendChanges(session, ComputeReported(session, overrides));
         session.OnOverridesChanged(overrides);
         session.OnRequest();
-        Complete(session, request, unsentBefore);
+        CompleteResponse(session, request, unsentBefore);
         return true;
     }
 
@@ -43,13 +48,16 @@ internal static class LocalResponder
     internal static bool TryRollBack(ClientSession session)
     {
         var request = session.PeekRequest();
-        if (request is not { IsSimple: true, IsRollback: true } || !IsValid(session, request, commandCount: 1, out _))
+        if (
+            request is not { IsSingleStatement: true, IsRollback: true }
+            || !IsValidRequest(session, request, commandCount: 1, out _)
+        )
             return false;
 
-        var before = session.Connection.UnsentBytes;
-        Acknowledge(session, request, returnsRows: false);
+        var unsentBefore = session.Connection.UnsentBytes;
+        WriteLeadingReplies(session, request, returnsRows: false);
         BackendMessages.WriteCommandComplete(session.Connection, "ROLLBACK");
-        Complete(session, request, before);
+        CompleteResponse(session, request, unsentBefore);
         session.Retry?.StopRecording();
         session.Lease.SetLostTransaction(null);
         session.BecomeIdle();
@@ -57,7 +65,7 @@ internal static class LocalResponder
     }
 
     /// <summary>Writes the replies that precede the statement's result, and updates the unnamed statement.</summary>
-    internal static void Acknowledge(ClientSession session, ClientRequest request, bool returnsRows)
+    internal static void WriteLeadingReplies(ClientSession session, ClientRequest request, bool returnsRows)
     {
         if (request.Shape == RequestShape.Query)
         {
@@ -65,7 +73,7 @@ internal static class LocalResponder
             return;
         }
 
-        if (request.Type == FrontendCode.Parse)
+        if (request.FirstMessageType == FrontendCode.Parse)
         {
             session.TrackedStatements?.CacheUnnamedAnalysis(request.Analysis);
             session.TrackedStatements?.ClientStatements.SetUnnamed(request.Sql);
@@ -79,7 +87,7 @@ internal static class LocalResponder
 
     /// <summary>Ends the response, and consumes the request.</summary>
     /// <param name="unsentBefore">The client's unsent bytes before the response.</param>
-    internal static void Complete(ClientSession session, ClientRequest request, long unsentBefore)
+    internal static void CompleteResponse(ClientSession session, ClientRequest request, long unsentBefore)
     {
         var (client, counters) = (session.Connection, session.Counters);
         BackendMessages.WriteReadyForQuery(client, TransactionStatus.Idle);
@@ -91,10 +99,15 @@ internal static class LocalResponder
     }
 
     /// <summary>The database would accept the request's messages.</summary>
-    /// <param name="format">The format of the result.</param>
-    private static bool IsValid(ClientSession session, ClientRequest request, int commandCount, out short format)
+    /// <param name="resultFormat">The format of the result.</param>
+    private static bool IsValidRequest(
+        ClientSession session,
+        ClientRequest request,
+        int commandCount,
+        out short resultFormat
+    )
     {
-        format = 0;
+        resultFormat = 0;
         var sql = request.Sql;
         if (request.Shape == RequestShape.Query)
             return sql.IndexOf((byte)0) == sql.Length - 1;
@@ -102,7 +115,7 @@ internal static class LocalResponder
         // The database rejects several statements, and parameters that the statement does not have.
         if (
             session.TrackedStatements is null
-            || (request.Type == FrontendCode.Bind && request.StatementName.IsEmpty)
+            || (request.FirstMessageType == FrontendCode.Bind && request.StatementName.IsEmpty)
             || commandCount != 1
             || sql[Math.Max(0, sql.IndexOf((byte)0))..] is not [0, 0, 0]
             || !BindMessage.TryParse(request.BindBody, out var bind)
@@ -111,21 +124,21 @@ internal static class LocalResponder
         )
             return false;
 
-        format = bind.ResultFormats.Count == 0 ? default : bind.ResultFormats[0];
-        return format is 0 or 1;
+        resultFormat = bind.ResultFormats.Count == 0 ? default : bind.ResultFormats[0];
+        return resultFormat is 0 or 1;
     }
 
     /// <summary>The client's overrides after these statements; null if only a server can tell.</summary>
     private static ParameterValues? ComputeOverrides(ClientSession session, in SqlAnalysis analysis)
     {
-        var (values, loginOverrides) = (session.Overrides, session.LoginValues.Overrides);
+        var (overrides, loginOverrides) = (session.Overrides, session.LoginValues.Overrides);
 
         // The rights of a role decide what it may set.
         if (
             session.StateTracker is not { Mode: SessionStateMode.Follow, IsPinned: false }
             || session.LoginValues.Reported.Count == 0
-            || values.HasRole
-            || loginOverrides.HasRole
+            || overrides.HasRoleSetting
+            || loginOverrides.HasRoleSetting
             || session.IsMovingTransaction
             || session.Migration is not null
             || session.Pool!.LoginParameters.Count == 0
@@ -135,27 +148,27 @@ internal static class LocalResponder
 
         foreach (var step in analysis.Steps)
         {
-            values = step.Kind switch
+            overrides = step.Kind switch
             {
-                StepKind.Set or StepKind.Reset => ApplyStep(session, values, step),
+                StepKind.Set or StepKind.Reset => ApplyStep(session, overrides, step),
                 StepKind.ResetAll => loginOverrides,
                 // With other statements, DISCARD ALL would fail in an implicit transaction block.
                 StepKind.DiscardAll => analysis.Steps.Length == 1 && session.Channels.IsEmpty ? loginOverrides : null,
-                StepKind.UnlistenAll => session.Channels.IsEmpty ? values : null,
-                _ => values,
+                StepKind.UnlistenAll => session.Channels.IsEmpty ? overrides : null,
+                _ => overrides,
             };
-            if (values is null)
+            if (overrides is null)
                 return null;
         }
 
-        return values;
+        return overrides;
     }
 
-    private static ParameterValues? ApplyStep(ClientSession session, ParameterValues values, in SessionStep step)
+    private static ParameterValues? ApplyStep(ClientSession session, ParameterValues overrides, in SessionStep step)
     {
         var (database, name, isSet) = (session.Pool!.Database, step.Name.Text!, step.Kind == StepKind.Set);
-        if (ParameterValues.IsRole(name))
-            return isSet ? null : values;
+        if (ParameterValues.IsRoleSetting(name))
+            return isSet ? null : overrides;
 
         if (
             step.Name.Text is null
@@ -163,12 +176,15 @@ internal static class LocalResponder
             || (isSet && step.Value.Text is null)
             || database.Schema.Effects.IsCheckedPerSession(name)
             || !database.AcceptedSettings.TryFind(session.Pool.User.Name, name, step.Value.Text, out var value)
-            || (database.Config.Identity.Setting is { } identitySetting && SettingNames.AreEqual(name, identitySetting))
+            || (
+                database.Config.Identity.SettingName is { } identitySetting
+                && SettingNames.AreEqual(name, identitySetting)
+            )
         )
             return null;
 
         value = isSet ? value : session.LoginValues.Overrides[name];
-        return value is null ? values.Without(name) : values.With(name, value);
+        return value is null ? overrides.Without(name) : overrides.With(name, value);
     }
 
     /// <summary>The values that a server would report with these overrides.</summary>
@@ -187,7 +203,7 @@ internal static class LocalResponder
         return values;
     }
 
-    private static void RunSteps(ClientSession session, in SqlAnalysis analysis, bool hasDescribe, short format)
+    private static void RunSteps(ClientSession session, in SqlAnalysis analysis, bool hasDescribe, short resultFormat)
     {
         var client = session.Connection;
         foreach (var step in analysis.Steps)
@@ -207,7 +223,7 @@ internal static class LocalResponder
             if (step.Kind == StepKind.UnlockAll && hasDescribe)
                 BackendMessages.WriteRowDescription(
                     client,
-                    new FieldDescription("pg_advisory_unlock_all", VoidTypeOid, 4, Format: format)
+                    new FieldDescription("pg_advisory_unlock_all", VoidTypeOid, 4, Format: resultFormat)
                 );
 
             if (step.Kind == StepKind.UnlockAll)

@@ -1,6 +1,8 @@
 namespace Dcp.Server.Session;
 
-/// <summary>dcp's actions around a request, in their order. All but the copies need it to be intercepted.</summary>
+/// <summary>
+/// dcp's actions around a request, in their order. All except CopyRead and CopyRequest require interception.
+/// </summary>
 [Flags]
 internal enum RequestSteps : ushort
 {

@@ -68,7 +68,7 @@ internal static class RequestPlanner
                 steps |= RequestSteps.ShowWalPosition;
         }
 
-        return RetryEligibility.IsPossible(session, server, request) ? steps | RequestSteps.Retry : steps;
+        return RetryEligibility.MayNeedRetry(session, server, request) ? steps | RequestSteps.Retry : steps;
     }
 
     private static RequestSteps PlanForStandby(
@@ -85,7 +85,7 @@ internal static class RequestPlanner
 
         // The first text of a transaction was checked when its standby was chosen.
         var mayBeRejected =
-            request.Type == FrontendCode.Query
+            request.FirstMessageType == FrontendCode.Query
             && (
                 !request.Analysis.IsPlain
                 || request.Analysis.HasAny(SqlTraits.UsesAdvisoryLock)
@@ -113,7 +113,7 @@ internal static class RequestPlanner
             steps |= RequestSteps.PrepareStatementsView;
         if (BackendPidRewriter.IsNeeded(server, analysis))
             steps |= RequestSteps.RewritePids;
-        if (session.StartupDefaults?.MustWatch(analysis) == true)
+        if (session.StartupDefaults?.NeedsResetCheck(analysis) == true)
             steps |= RequestSteps.WatchReset;
         return steps;
     }

@@ -20,7 +20,7 @@ internal struct BufferedResponse
     internal bool IsComplete { get; private set; }
 
     /// <summary>The response is complete. The server's final message may follow it.</summary>
-    internal bool HasEnded { get; private set; }
+    internal bool HasReadyForQuery { get; private set; }
 
     /// <summary>
     /// More of the response can be awaited. False if it is too long, is part of a COPY or changes parameters.
@@ -83,8 +83,8 @@ internal struct BufferedResponse
         }
 
         response.Hash = hash?.GetHashAndReset();
-        response.HasEnded = canBuffer && sawReadyForQuery;
-        response.IsComplete = response.HasEnded && offset == input.Length;
+        response.HasReadyForQuery = canBuffer && sawReadyForQuery;
+        response.IsComplete = response.HasReadyForQuery && offset == input.Length;
         response.IsPartial = canBuffer && !sawReadyForQuery && server.Connection.IsAlive;
         return response;
     }
@@ -107,15 +107,15 @@ internal struct BufferedResponse
     }
 
     /// <summary>
-    /// Consumes the messages that have arrived of a replayed request's response, and adds them to the hash. Unlike
-    /// <see cref="Peek"/>, this lets a batch continue that waits for the replies to dcp's own messages.
+    /// Consumes the received part of a replayed request's response, and adds them to the hash. Unlike
+    /// <see cref="Peek"/>, this unblocks a batch that waits for the replies to dcp's own messages.
     /// </summary>
     internal void Consume(ClientSession session, ServerConnection server, bool isQuery, IncrementalHash? hash)
     {
         var connection = server.Connection!;
         MessageScanner scanner = new(int.MaxValue);
         var canBuffer = true;
-        while (canBuffer && !HasEnded && scanner.TryReadComplete(connection.Input, out var length))
+        while (canBuffer && !HasReadyForQuery && scanner.TryReadComplete(connection.Input, out var length))
         {
             var code = (BackendCode)scanner.Type;
             var body = connection.Input.Slice(MessageScanner.HeaderSize, scanner.BodyLength);
@@ -127,11 +127,11 @@ internal struct BufferedResponse
                     ? server.AwaitsParameterStatus
                     : server.Replies.WasReplyInternal && code != BackendCode.ErrorResponse;
             canBuffer = canBuffer && (isInternal || TryAddMessage(code, body, isQuery, hash));
-            HasEnded = canBuffer && code == BackendCode.ReadyForQuery && !server.Replies.IsBusy;
+            HasReadyForQuery = canBuffer && code == BackendCode.ReadyForQuery && !server.Replies.IsBusy;
             connection.Consume(length);
         }
 
-        IsPartial = canBuffer && !HasEnded && connection.IsAlive && connection.Input.Length <= MaxLength;
+        IsPartial = canBuffer && !HasReadyForQuery && connection.IsAlive && connection.Input.Length <= MaxLength;
         Hash = IsPartial ? null : hash?.GetHashAndReset();
     }
 
@@ -145,13 +145,16 @@ internal struct BufferedResponse
     {
         while (server.Replies.TryDequeueSynthetic(out _)) { }
 
-        if (code == BackendCode.ParameterStatus && ParameterStatusMessage.TryParse(body, out var status))
-            server.OnParameterStatus(Encoding.UTF8.GetString(status.Name), Encoding.UTF8.GetString(status.Value));
-        if (server.Replies.FirstRequest == Request.Describe && clientStatements is not null)
+        if (code == BackendCode.ParameterStatus && ParameterStatusMessage.TryParse(body, out var parameterStatus))
+            server.OnParameterStatus(
+                Encoding.UTF8.GetString(parameterStatus.Name),
+                Encoding.UTF8.GetString(parameterStatus.Value)
+            );
+        if (server.Replies.OldestKind == RequestKind.Describe && clientStatements is not null)
             server.Replies.OnDescription(code, body, clientStatements);
 
         return code == BackendCode.ReadyForQuery
-            ? body is [var ready] && server.Replies.OnReadyForQuery((TransactionStatus)ready)
+            ? body is [var statusByte] && server.Replies.OnReadyForQuery((TransactionStatus)statusByte)
             : server.Replies.OnResponse(code);
     }
 

@@ -14,8 +14,8 @@ internal sealed class LivenessProbe(ClientSession session)
 
     /// <summary>
     /// A request that ran this long before the node's shutdown error may have been interrupted rather than not begun.
-    /// The node's limit is server.shutdown.transactions.timeout, by default twice this, and it usually reports another
-    /// error first.
+    /// CockroachDB interrupts after server.shutdown.transactions.timeout, by default twice this value, and usually
+    /// reports another error first.
     /// </summary>
     private static readonly TimeSpan s_maxUnstartedTime = TimeSpan.FromSeconds(5);
 
@@ -99,11 +99,11 @@ internal sealed class LivenessProbe(ClientSession session)
             : RequestRetry.Decision.Forward;
     }
 
-    private bool IsCloseBeforeRequest(ReadOnlySpan<byte> error, RetryReasons reason, bool isOnlyMessage) =>
+    private bool IsCloseBeforeRequest(ReadOnlySpan<byte> errorBody, RetryReasons reason, bool isOnlyMessage) =>
         reason == RetryReasons.ClosedWhileIdle
-            ? ErrorFields.TryParse(error, out var fields)
+            ? ErrorFields.TryParse(errorBody, out var fields)
                 && fields is { IsFatal: true, SqlState: SqlState.IdleSessionTimeout }
             : isOnlyMessage
                 && session.Reactor.Elapsed(_sentAt, _errorReceivedAt ?? session.Reactor.Now) < s_maxUnstartedTime
-                && ShutdownError.Matches(error);
+                && ShutdownError.Matches(errorBody);
 }

@@ -25,7 +25,9 @@ internal static class LossErrors
     internal static ErrorFields CreateError(ServerConnection server, LossOutcome outcome, bool invitesRetry) =>
         Create(server, outcome, "ERROR", invitesRetry ? SqlState.SerializationFailure : SqlState.ConnectionFailure);
 
-    /// <summary>The error for a client that is disconnected. The database's own keeps its code and message.</summary>
+    /// <summary>
+    /// The error for a client that is disconnected. An error from the database keeps its code and message.
+    /// </summary>
     internal static ErrorFields CreateFatal(ServerConnection server, LossOutcome outcome)
     {
         if (server.FinalMessage is not { Severity: not "WARNING" } error)
@@ -43,7 +45,7 @@ internal static class LossErrors
     private static ErrorFields Create(ServerConnection server, LossOutcome outcome, string severity, string sqlState)
     {
         var message = server.ConnectionLostError.Message;
-        var detail = server.FinalMessage is { } final ? $"The database reported: {final.Message}" : null;
+        var detail = server.FinalMessage is { } finalMessage ? $"The database reported: {finalMessage.Message}" : null;
         return outcome switch
         {
             LossOutcome.NoWork => ErrorFields.Create(severity, sqlState, message, detail),

@@ -16,7 +16,7 @@ internal static class PrimaryFallback
     /// </summary>
     internal static bool IsRequired(ServerConnection server, in BufferedResponse response) =>
         (response.IsComplete ? response.Error is not null : !server.Connection!.IsAlive)
-        && GetReason(response.Error) is not null;
+        && GetRouteReason(response.Error) is not null;
 
     /// <summary>
     /// Aborts the server of an unusable standby, if the primary can run its request instead. The retry then works as
@@ -40,13 +40,13 @@ internal static class PrimaryFallback
     }
 
     /// <summary>
-    /// Records the response to a request in a transaction that cannot move. If standbys do not have what the client
-    /// needs, its next transactions go to the primary.
+    /// Records the response to a request in a transaction that cannot move. If the standby has rejected it as
+    /// unsupported, its next transactions go to the primary.
     /// </summary>
     internal static void RecordResponse(ClientSession session, in BufferedResponse response)
     {
-        if (response.Error is { } error && GetReason(error) == RouteReason.Rejected && !IsReadOnlyViolation(error))
-            session.ReadRouter!.UsePrimary();
+        if (response.Error is { } error && GetRouteReason(error) == RouteReason.Rejected && !IsReadOnlyViolation(error))
+            session.ReadRouter!.RequirePrimary();
     }
 
     /// <summary>Sends the request to the primary. If a standby has refused it, similar ones go there at once.</summary>
@@ -60,21 +60,21 @@ internal static class PrimaryFallback
     {
         var router = session.ReadRouter!;
         var reason =
-            error is null && router.IsStandbyUnusable ? RouteReason.Lag : GetReason(error) ?? RouteReason.Conflict;
+            error is null && router.IsStandbyUnusable ? RouteReason.Lag : GetRouteReason(error) ?? RouteReason.Conflict;
         // The client's role is serializable by default, so standbys refuse all its statements.
         if (error?[ErrorFieldCode.Routine] == "GetSerializableTransactionSnapshot")
-            router.UsePrimary();
+            router.RequirePrimary();
         else if (
             reason == RouteReason.Rejected
             && server.Replies.Status == TransactionStatus.Idle
             && new MessageCursor(request).TryRead(out var type, out var body)
         )
             router.Standbys.RejectedReads.Add(RequestSql.Get(session, type, body));
-        router.SendToPrimary(reason, router.Transaction.Restart);
+        router.SendToPrimary(reason, router.Transaction.TransactionToRestart);
     }
 
     /// <summary>
-    /// The primary would refuse it in a read-only transaction, too: a write, but not a LISTEN or NOTIFY.
+    /// The primary would refuse the statement in a read-only transaction too: a write, but not a LISTEN or NOTIFY.
     /// </summary>
     private static bool IsReadOnlyViolation(ErrorFields error) =>
         error.SqlState == "25006" && error[ErrorFieldCode.Routine] != "PreventCommandDuringRecovery";
@@ -83,7 +83,7 @@ internal static class PrimaryFallback
     /// The reason that a standby's error gives, or its loss without one. Null if the error certainly comes from the
     /// client, its text or its data.
     /// </summary>
-    private static RouteReason? GetReason(ErrorFields? error) =>
+    private static RouteReason? GetRouteReason(ErrorFields? error) =>
         error?.SqlState switch
         {
             // Writes, locks, and tables that standbys do not support.

@@ -4,7 +4,7 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// The requests of a transaction, with a hash of each response. The last request is the present one, which is not
-/// answered yet. They may contain secrets of the client, so they are cleared after use.
+/// answered yet. The bytes may contain secrets of the client, so they are cleared after use.
 /// </summary>
 internal sealed class RecordedRequests
 {
@@ -13,12 +13,12 @@ internal sealed class RecordedRequests
 
     private readonly List<(int End, byte[] ResponseHash)> _completedRequests = [];
     private byte[] _bytes = [];
-    private int _end;
+    private int _endOffset;
 
     /// <summary>The number of requests before the present one.</summary>
     internal int CompletedCount => _completedRequests.Count;
 
-    internal ReadOnlySpan<byte> Current => _bytes.AsSpan(GetOffset(CompletedCount).._end);
+    internal ReadOnlySpan<byte> Current => _bytes.AsSpan(GetOffset(CompletedCount).._endOffset);
 
     /// <summary>Returns an earlier request, with the hash of its response.</summary>
     internal ReadOnlySpan<byte> Get(int index, out byte[] responseHash)
@@ -33,13 +33,13 @@ internal sealed class RecordedRequests
         var start = GetOffset(CompletedCount);
         if (start + request.Length > MaxLength)
             return false;
-        _end = start + request.Length;
-        if (_end > _bytes.Length)
+        _endOffset = start + request.Length;
+        if (_endOffset > _bytes.Length)
         {
-            var larger = ArrayPool<byte>.Shared.Rent(_end);
-            _bytes.AsSpan(0, start).CopyTo(larger);
+            var largerBuffer = ArrayPool<byte>.Shared.Rent(_endOffset);
+            _bytes.AsSpan(0, start).CopyTo(largerBuffer);
             ReturnBuffer();
-            _bytes = larger;
+            _bytes = largerBuffer;
         }
 
         request.CopyTo(_bytes.AsSpan(start));
@@ -47,12 +47,12 @@ internal sealed class RecordedRequests
     }
 
     /// <summary>Records the response to the present request. The next one follows.</summary>
-    internal void CompleteCurrent(byte[] hash) => _completedRequests.Add((_end, hash));
+    internal void CompleteCurrent(byte[] responseHash) => _completedRequests.Add((_endOffset, responseHash));
 
     internal void Clear()
     {
         _completedRequests.Clear();
-        _end = 0;
+        _endOffset = 0;
         ReturnBuffer();
     }
 

@@ -41,7 +41,7 @@ internal enum RetryReasons : byte
 /// <summary>
 /// Runs a client's request again, if its response has one of the <see cref="RetryReasons"/>. The response stays unread
 /// until all are ruled out, so the client has received nothing of it. A single statement is a transaction with one
-/// request: for a longer one, the record also has the earlier requests. One for each client that needed one; on its
+/// request: for a longer one, the record also has the earlier requests. Created per client on first use; on its
 /// reactor.
 /// </summary>
 internal sealed class RequestRetry(ClientSession session)
@@ -49,17 +49,17 @@ internal sealed class RequestRetry(ClientSession session)
     /// <summary>Maximum number of server switches for one request. More nodes than this do not drain at once.</summary>
     private const int MaxServerSwitches = 5;
 
-    private const RetryReasons Conflicts = RetryReasons.StatementConflict | RetryReasons.TransactionConflict;
+    private const RetryReasons ConflictReasons = RetryReasons.StatementConflict | RetryReasons.TransactionConflict;
 
-    private readonly RecordedRequests _requests = new();
+    private readonly RecordedRequests _recordedRequests = new();
     private readonly LivenessProbe _livenessProbe = new(session);
-    private IncrementalHash? _hash;
+    private IncrementalHash? _responseHasher;
 
     /// <summary>The reasons that may apply to the present request, and the one that does.</summary>
     private RetryReasons _possibleReasons;
     private RetryReasons _reason;
-    private ErrorFields? _error;
-    private TransactionStatus _status;
+    private ErrorFields? _responseError;
+    private TransactionStatus _responseStatus;
 
     /// <summary>Bytes of the client's input that were sent since the request began.</summary>
     private int _sentBytes;
@@ -107,7 +107,7 @@ internal sealed class RequestRetry(ClientSession session)
     internal bool TryBegin(ServerConnection server, ClientRequest request)
     {
         var possibleReasons = RetryEligibility.GetPossibleReasons(session, server, request);
-        // Requests may have arrived behind it since it ran first.
+        // A requeued request keeps these reasons, even if more requests have arrived behind it.
         if (_isRequeued)
             possibleReasons |= _possibleReasons & (RetryReasons.NodeDraining | RetryReasons.StatementConflict);
         else if (server.Replies.Status == TransactionStatus.Idle)
@@ -117,15 +117,15 @@ internal sealed class RequestRetry(ClientSession session)
         _isRequeued = false;
         _possibleReasons = possibleReasons;
         var length = possibleReasons == RetryReasons.None ? 0 : request.Length;
-        if (length == 0 || !_requests.TryBegin(request.Input[..length]))
+        if (length == 0 || !_recordedRequests.TryBegin(request.Input[..length]))
         {
             StopRecording();
             return false;
         }
 
         (_sentBytes, IsBuffering) = (0, true);
-        IsRecording = IsPossible(RetryReasons.TransactionConflict);
-        _livenessProbe.Begin(server, IsPossible(RetryReasons.ClosedWhileIdle));
+        IsRecording = IsReasonPossible(RetryReasons.TransactionConflict);
+        _livenessProbe.Begin(server, IsReasonPossible(RetryReasons.ClosedWhileIdle));
         return true;
     }
 
@@ -161,35 +161,39 @@ internal sealed class RequestRetry(ClientSession session)
         if (server.Replies.IsBatchOpen)
             return Decision.Forward;
         if (
-            IsPossible(RetryReasons.ClosedWhileIdle)
+            IsReasonPossible(RetryReasons.ClosedWhileIdle)
             && CheckServerClosed(server, RetryReasons.ClosedWhileIdle) is var idleDecision and not Decision.Forward
         )
             return idleDecision;
         if (
-            IsPossible(RetryReasons.NodeDraining)
+            IsReasonPossible(RetryReasons.NodeDraining)
             && CheckServerClosed(server, RetryReasons.NodeDraining) is var drainDecision and not Decision.Forward
         )
             return drainDecision;
         if ((_possibleReasons & ~(RetryReasons.ClosedWhileIdle | RetryReasons.NodeDraining)) == 0)
             return Decision.Forward;
 
-        // ServerLoss decides about this, and needs the record.
-        if (!IsPossible(RetryReasons.StandbyRejected) && FinalMessages.IsLost(server))
+        // ServerLoss handles a lost server, and needs the recorded requests.
+        if (!IsReasonPossible(RetryReasons.StandbyRejected) && FinalMessages.IsServerLost(server))
             return Decision.Forward;
-        var hash = IsPossible(RetryReasons.TransactionConflict)
-            ? _hash ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256)
+        var hash = IsReasonPossible(RetryReasons.TransactionConflict)
+            ? _responseHasher ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256)
             : null;
-        var isQuery = _requests.Current[0] == (byte)FrontendCode.Query;
-        var canSwitchServer = IsPossible(RetryReasons.StandbyRejected) && session.ReadRouter!.CanFallBack;
+        var isQuery = _recordedRequests.Current[0] == (byte)FrontendCode.Query;
+        var canSwitchServer = IsReasonPossible(RetryReasons.StandbyRejected) && session.ReadRouter!.CanFallBack;
         var response = BufferedResponse.Peek(
             server,
             isQuery,
             hash,
-            includeResults: canSwitchServer || IsPossible(Conflicts)
+            includeResults: canSwitchServer || IsReasonPossible(ConflictReasons)
         );
         if (response.IsPartial && (canSwitchServer || IsUndecided(response)))
             return Decision.Wait;
-        (_reason, _error, _status) = (FindReason(server, response, canSwitchServer), response.Error, response.Status);
+        (_reason, _responseError, _responseStatus) = (
+            FindReason(server, response, canSwitchServer),
+            response.Error,
+            response.Status
+        );
         if (_reason != RetryReasons.None)
             return Decision.Retry;
         RecordOutcome(response);
@@ -215,7 +219,7 @@ internal sealed class RequestRetry(ClientSession session)
 
         session.StateTracker?.OnEvents(RelayEvents.Failed);
         var isDiscarded = BufferedResponse.TryDiscard(server);
-        if ((_reason & Conflicts) != 0)
+        if ((_reason & ConflictReasons) != 0)
             return isDiscarded && await RetryConflictAsync(server) is { } result ? result : await GiveUpAsync(server);
         Reprepare(server);
         Requeue();
@@ -225,7 +229,7 @@ internal sealed class RequestRetry(ClientSession session)
     /// <summary>Counts a replay after the loss of a server. False if the transaction cannot run again.</summary>
     internal bool TryCountReplay()
     {
-        if (!IsRecording || _retryCount >= session.Pool!.Settings.RetryTransactions)
+        if (!IsRecording || _retryCount >= session.Pool!.Settings.MaxTransactionRetries)
             return false;
         _retryCount++;
         return true;
@@ -234,10 +238,10 @@ internal sealed class RequestRetry(ClientSession session)
     /// <summary>Puts the request of a lost server back into the input. False if it cannot run again.</summary>
     internal bool TryRequeueAfterLoss()
     {
-        if (!IsBuffering || _sentBytes > _requests.Current.Length || !TryCountReplay())
+        if (!IsBuffering || _sentBytes > _recordedRequests.Current.Length || !TryCountReplay())
             return false;
-        session.Counters.RequestRetries += _requests.CompletedCount == 0 ? 1 : 0;
-        RepeatedRequest.ForgetPrepared(session, null, _requests.Current[.._sentBytes]);
+        session.Counters.RequestRetries += _recordedRequests.CompletedCount == 0 ? 1 : 0;
+        RepeatedRequest.ForgetPrepared(session, null, _recordedRequests.Current[.._sentBytes]);
         _livenessProbe.End();
         Requeue();
         return true;
@@ -245,7 +249,7 @@ internal sealed class RequestRetry(ClientSession session)
 
     /// <inheritdoc cref="TransactionReplay.RunAsync"/>
     internal Task<TransactionReplay.Outcome> ReplayAsync(ServerConnection server) =>
-        TransactionReplay.RunAsync(session, server, _requests, _hash);
+        TransactionReplay.RunAsync(session, server, _recordedRequests, _responseHasher);
 
     /// <summary>Ends buffering, so that the response goes to the client.</summary>
     internal void End()
@@ -253,7 +257,7 @@ internal sealed class RequestRetry(ClientSession session)
         _livenessProbe.End();
         _isRequeued = IsBuffering = false;
         if (!IsRecording)
-            _requests.Clear();
+            _recordedRequests.Clear();
     }
 
     /// <summary>Drops the record, because the server received something that is not in it.</summary>
@@ -274,15 +278,15 @@ internal sealed class RequestRetry(ClientSession session)
     internal void Release()
     {
         StopRecording();
-        _hash?.Dispose();
-        _hash = null;
+        _responseHasher?.Dispose();
+        _responseHasher = null;
     }
 
-    private bool IsPossible(RetryReasons reason) => (_possibleReasons & reason) != 0;
+    private bool IsReasonPossible(RetryReasons reason) => (_possibleReasons & reason) != 0;
 
     private void Reset()
     {
-        _requests.Clear();
+        _recordedRequests.Clear();
         (_retryCount, _serverSwitchCount, _isReprepared) = (0, 0, false);
     }
 
@@ -292,7 +296,7 @@ internal sealed class RequestRetry(ClientSession session)
         _reason = reason;
         var decision = _livenessProbe.Check(server, reason);
         // Data of a COPY behind the request cannot be put back.
-        var canSwitchServer = _serverSwitchCount < MaxServerSwitches && _sentBytes <= _requests.Current.Length;
+        var canSwitchServer = _serverSwitchCount < MaxServerSwitches && _sentBytes <= _recordedRequests.Current.Length;
         return decision == Decision.Retry && !canSwitchServer ? Decision.Forward : decision;
     }
 
@@ -300,7 +304,7 @@ internal sealed class RequestRetry(ClientSession session)
     /// A partial response may still lead to a retry. Once it has results, only a conflict can cause one.
     /// </summary>
     private bool IsUndecided(in BufferedResponse response) =>
-        response.Error is not { IsFatal: true } && (IsPossible(Conflicts) || !response.HasResults);
+        response.Error is not { IsFatal: true } && (IsReasonPossible(ConflictReasons) || !response.HasResults);
 
     private RetryReasons FindReason(ServerConnection server, in BufferedResponse response, bool canSwitchServer)
     {
@@ -314,7 +318,7 @@ internal sealed class RequestRetry(ClientSession session)
                 SqlState.InvalidStatementName => _possibleReasons & RetryReasons.StatementEvicted,
                 _ => RetryReasons.None,
             };
-        if (reason != RetryReasons.None || !IsPossible(RetryReasons.StandbyRejected))
+        if (reason != RetryReasons.None || !IsReasonPossible(RetryReasons.StandbyRejected))
             return reason;
         if (canSwitchServer)
             return PrimaryFallback.IsRequired(server, response) ? RetryReasons.StandbyRejected : RetryReasons.None;
@@ -327,8 +331,8 @@ internal sealed class RequestRetry(ClientSession session)
     /// outside of a transaction block, or a transaction before this one.
     /// </summary>
     private RetryReasons ClassifyConflict(in BufferedResponse response) =>
-        IsPossible(RetryReasons.StatementConflict) ? RetryReasons.StatementConflict
-        : response.HasCommitted || (response.Status == TransactionStatus.Idle && _requests.CompletedCount == 0)
+        IsReasonPossible(RetryReasons.StatementConflict) ? RetryReasons.StatementConflict
+        : response.HasCommitted || (response.Status == TransactionStatus.Idle && _recordedRequests.CompletedCount == 0)
             ? RetryReasons.None
         : _possibleReasons & RetryReasons.TransactionConflict;
 
@@ -336,12 +340,12 @@ internal sealed class RequestRetry(ClientSession session)
         conflict switch
         {
             not RetryReasons.None when RetryBackoff.AreRetriesSuspended(session) => 0,
-            RetryReasons.StatementConflict => session.Pool!.Settings.RetrySerialization,
-            RetryReasons.TransactionConflict => session.Pool!.Settings.RetryTransactions,
+            RetryReasons.StatementConflict => session.Pool!.Settings.MaxSerializationRetries,
+            RetryReasons.TransactionConflict => session.Pool!.Settings.MaxTransactionRetries,
             _ => 0,
         };
 
-    private void CountFailure(RetryReasons conflict)
+    private void CountRetriesExhausted(RetryReasons conflict)
     {
         if (conflict == RetryReasons.StatementConflict)
             session.Counters.RetriesExhausted++;
@@ -353,15 +357,18 @@ internal sealed class RequestRetry(ClientSession session)
     private void RecordOutcome(in BufferedResponse response)
     {
         if (response.Error?.SqlState == SqlState.SerializationFailure)
-            CountFailure(ClassifyConflict(response));
-        else if (_retryCount > 0 && response.Error is null && IsPossible(RetryReasons.StatementConflict))
+            CountRetriesExhausted(ClassifyConflict(response));
+        else if (_retryCount > 0 && response.Error is null && IsReasonPossible(RetryReasons.StatementConflict))
             session.Counters.RetriesSucceeded++;
         else if (_retryCount > 0 && response.HasCommitted)
             session.Counters.TransactionsRecovered++;
 
         // What is committed must not run twice.
-        if (response is { HasEnded: true, HasCommitted: false, Hash: { } hash, Status: not TransactionStatus.Idle })
-            _requests.CompleteCurrent(hash);
+        if (
+            response is
+            { HasReadyForQuery: true, HasCommitted: false, Hash: { } hash, Status: not TransactionStatus.Idle }
+        )
+            _recordedRequests.CompleteCurrent(hash);
         else
             IsRecording = false;
     }
@@ -390,8 +397,8 @@ internal sealed class RequestRetry(ClientSession session)
     internal RelayResult RetryOnPrimary(ServerConnection server)
     {
         var isReusable = server.Connection!.IsAlive && BufferedResponse.TryDiscard(server) && server.CanRunQuery;
-        PrimaryFallback.RouteToPrimary(session, server, _requests.Current, _error);
-        RepeatedRequest.ForgetPrepared(session, null, _requests.Current);
+        PrimaryFallback.RouteToPrimary(session, server, _recordedRequests.Current, _responseError);
+        RepeatedRequest.ForgetPrepared(session, null, _recordedRequests.Current);
         Requeue();
         if (isReusable)
             session.RollBackAndRelease();
@@ -404,7 +411,7 @@ internal sealed class RequestRetry(ClientSession session)
     private void Reprepare(ServerConnection server)
     {
         _isReprepared = true;
-        new MessageCursor(_requests.Current).TryRead(out var type, out var body);
+        new MessageCursor(_recordedRequests.Current).TryRead(out var type, out var body);
         StatementHeader.TryRead(type, body, out var header);
         if (
             session.TrackedStatements is not { } statements
@@ -419,7 +426,7 @@ internal sealed class RequestRetry(ClientSession session)
 
         clientStatement.Statement.IsRetired = true;
         clientStatement.Statement = statements.Scope.Intern(clientStatement.Statement.Body);
-        RepeatedRequest.ForgetPrepared(session, server, _requests.Current);
+        RepeatedRequest.ForgetPrepared(session, server, _recordedRequests.Current);
     }
 
     /// <summary>
@@ -445,14 +452,14 @@ internal sealed class RequestRetry(ClientSession session)
                 return null;
             if (canSwitchServer && ShouldSwitchServer(server))
             {
-                RepeatedRequest.ForgetPrepared(session, null, _requests.Current);
+                RepeatedRequest.ForgetPrepared(session, null, _recordedRequests.Current);
                 return RetryOnAnotherServer(server.CloseReason ?? CloseReason.ServerClosed);
             }
 
             switch (await ReplayAsync(server))
             {
                 case TransactionReplay.Outcome.Same:
-                    RepeatedRequest.ForgetPrepared(session, server, _requests.Current);
+                    RepeatedRequest.ForgetPrepared(session, server, _recordedRequests.Current);
                     Requeue();
                     return RelayResult.NextRequest;
                 case TransactionReplay.Outcome.Different or TransactionReplay.Outcome.ServerLost:
@@ -488,18 +495,18 @@ internal sealed class RequestRetry(ClientSession session)
     /// </summary>
     private async Task<RelayResult> GiveUpAsync(ServerConnection server)
     {
-        CountFailure(_reason);
-        if (!await TransactionReplay.TrySetStatusAsync(server, _status))
+        CountRetriesExhausted(_reason);
+        if (!await TransactionReplay.TrySetStatusAsync(server, _responseStatus))
         {
             session.Lease.Fail(CloseReason.LostDuringRetry, null);
             return RelayResult.SessionEnded;
         }
 
-        if (_requests.Current[0] == (byte)FrontendCode.Parse)
+        if (_recordedRequests.Current[0] == (byte)FrontendCode.Parse)
             BackendMessages.WriteParseComplete(session.Connection);
         BackendMessages.WriteErrorResponse(
             session.Connection,
-            session.Waiter.IsCancelRequested ? ClientSession.CanceledError : _error!
+            session.Waiter.IsCancelRequested ? ClientSession.CanceledError : _responseError!
         );
         session.Waiter.IsCancelRequested = false;
         StopRecording();
@@ -509,7 +516,7 @@ internal sealed class RequestRetry(ClientSession session)
     /// <summary>Puts the sent part of the request back into the input.</summary>
     private void Requeue()
     {
-        session.PrependInput(_requests.Current[..Math.Min(_sentBytes, _requests.Current.Length)]);
+        session.PrependInput(_recordedRequests.Current[..Math.Min(_sentBytes, _recordedRequests.Current.Length)]);
         (_isRequeued, IsBuffering) = (true, false);
     }
 }

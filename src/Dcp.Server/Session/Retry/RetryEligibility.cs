@@ -14,8 +14,8 @@ internal static class RetryEligibility
 
     /// <summary>There is a reason why the request may have to run again. Cheap if there is none.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal static bool IsPossible(ClientSession session, ServerConnection server, ClientRequest request) =>
-        (session.Pool!.CanRetry || session.Lease.NeedsLivenessProbe || !request.IsSimple)
+    internal static bool MayNeedRetry(ClientSession session, ServerConnection server, ClientRequest request) =>
+        (session.Pool!.CanRetry || session.Lease.NeedsLivenessProbe || !request.IsSingleStatement)
         && GetPossibleReasons(session, server, request) != RetryReasons.None;
 
     /// <summary>
@@ -34,7 +34,7 @@ internal static class RetryEligibility
     {
         var settings = session.Pool!.Settings;
         var reasons = session.ReadRouter is { IsOnStandby: true } ? RetryReasons.StandbyRejected : RetryReasons.None;
-        if (settings.RetryTransactions > 0 && IsTransactionRecorded(session, server, request))
+        if (settings.MaxTransactionRetries > 0 && IsTransactionRecorded(session, server, request))
             reasons |= RetryReasons.TransactionConflict;
         if (!server.Replies.IsInSync)
             return reasons;
@@ -51,9 +51,9 @@ internal static class RetryEligibility
             return reasons;
         if (settings.RetriesDrained && server.Dialect.DrainsNodes && !session.RetainsServer)
             reasons |= RetryReasons.NodeDraining;
-        if (server.Dialect.EvictsStatements && request.Type is FrontendCode.Bind or FrontendCode.Describe)
+        if (server.Dialect.EvictsStatements && request.FirstMessageType is FrontendCode.Bind or FrontendCode.Describe)
             reasons |= RetryReasons.StatementEvicted;
-        if (settings.RetrySerialization > 0 && IsRetriableStatement(request))
+        if (settings.MaxSerializationRetries > 0 && IsRetriableStatement(request))
             reasons |= RetryReasons.StatementConflict;
         return reasons;
     }
@@ -74,7 +74,7 @@ internal static class RetryEligibility
     {
         var messages = request.Messages;
         if (
-            request.Type is not (FrontendCode.Parse or FrontendCode.Describe)
+            request.FirstMessageType is not (FrontendCode.Parse or FrontendCode.Describe)
             || request.Input.Length > MaxRequestLength
             || session.TrackedStatements is not { } statements
             || !messages.TryRead(out var type, out var body)
@@ -107,21 +107,21 @@ internal static class RetryEligibility
     /// </summary>
     private static bool IsRetriableStatement(ClientRequest request)
     {
-        var isDml = (request.IsSimple ? request.Analysis : request.Analyze(request.Sql)).HasAny(SqlTraits.Dml);
-        if (request.IsSimple || !isDml)
+        var isDml = (request.IsSingleStatement ? request.Analysis : request.Analyze(request.Sql)).HasAny(SqlTraits.Dml);
+        if (request.IsSingleStatement || !isDml)
             return isDml;
 
-        StatementHeader.TryRead(request.Type, request.Body, out var firstHeader);
+        StatementHeader.TryRead(request.FirstMessageType, request.FirstBody, out var firstHeader);
         var messages = request.Messages;
         var isBound = false;
-        for (FrontendCode previous = default; messages.TryRead(out var type, out var body); previous = type)
+        for (FrontendCode previousType = default; messages.TryRead(out var type, out var body); previousType = type)
         {
-            if (previous == FrontendCode.Execute)
+            if (previousType == FrontendCode.Execute)
                 return type == FrontendCode.Sync;
 
             var isExpected = type switch
             {
-                FrontendCode.Parse => previous == default,
+                FrontendCode.Parse => previousType == default,
                 FrontendCode.Bind or FrontendCode.Describe => !(isBound && type == FrontendCode.Bind)
                     && StatementHeader.TryRead(type, body, out var header)
                     && (header.IsPortal || header.Name.SequenceEqual(firstHeader.Name)),

@@ -23,15 +23,15 @@ internal sealed class ServerLoss
 
     private readonly ClientSession _session;
     private readonly ServerConnection _server;
-    private readonly PendingCommit _commit;
+    private readonly PendingCommit _pendingCommit;
     private readonly LossOutcome _outcome;
-    private readonly TransactionStatus _status;
-    private readonly bool _isBusy;
+    private readonly TransactionStatus _transactionStatus;
+    private readonly bool _wasBusy;
 
     private ServerLoss(ClientSession session)
     {
-        (_session, _server, _commit) = (session, session.Lease.Server!, session.Lease.PendingCommit);
-        (_status, _isBusy) = (_server.Replies.Status, _server.Replies.IsBusy);
+        (_session, _server, _pendingCommit) = (session, session.Lease.Server!, session.Lease.PendingCommit);
+        (_transactionStatus, _wasBusy) = (_server.Replies.Status, _server.Replies.IsBusy);
         _outcome = FindOutcome();
     }
 
@@ -63,17 +63,17 @@ internal sealed class ServerLoss
 
     private LossOutcome FindOutcome()
     {
-        var isInBlock = _status != TransactionStatus.Idle;
+        var isInBlock = _transactionStatus != TransactionStatus.Idle;
         if (_session.Lease.LostTransaction is not null)
             return LossOutcome.RolledBack;
-        if (!_isBusy && !isInBlock)
+        if (!_wasBusy && !isInBlock)
             return LossOutcome.NoWork;
 
         // A Bind can name a statement that was prepared by SQL, and so has no analysis.
         var mayHaveCommitted = _session is { StateTracker: { } tracker, TrackedStatements: not null }
-            ? _commit.MayHaveCommitted(_status, _server.Dialect)
+            ? _pendingCommit.MayHaveCommitted(_transactionStatus, _server.Dialect)
                 || (!isInBlock && (tracker.PendingEffects & StateEffects.Executes) != 0)
-            : _isBusy || _server.Dialect.CommitsWithinBlocks;
+            : _wasBusy || _server.Dialect.CommitsWithinBlocks;
         return mayHaveCommitted ? LossOutcome.Unknown : LossOutcome.RolledBack;
     }
 
@@ -87,7 +87,7 @@ internal sealed class ServerLoss
         )
             return false;
 
-        // Only a record shows that all uncaptured state belongs to the transaction that was rolled back.
+        // Only a recorded transaction shows that all uncaptured state belongs to the transaction that was rolled back.
         return _session.StateTracker is not { NeedsCapture: true } tracker
             || (
                 _session.Retry is { IsRecording: true }
@@ -101,34 +101,34 @@ internal sealed class ServerLoss
     {
         // The host's other servers are about to end too, and must not get the request.
         if (_server is { FinalMessage: not null, Dialect.DrainsNodes: false, TargetState: { } host })
-            _server.Pool.DrainTarget(host, CloseReason.ServerLost, abort: false);
+            _server.Pool.DrainTarget(host, CloseReason.ServerLost, abortsBusy: false);
         if (_outcome == LossOutcome.NoWork)
             return _session.Lease.TryCountLostServer() ? DiscardServer() : EndSession();
 
         // A proxy in front of the database can hide a crash, so a statement gets one chance after a network failure.
-        var isFirstLoss = _session.Lease.TryCountRepeat();
-        var isSuspect =
-            _isBusy
-            && !_commit.IsOnlyBlockControl(_status)
+        var isFirstLoss = _session.Lease.TryRecordFirstLoss();
+        var mayHaveCausedLoss =
+            _wasBusy
+            && !_pendingCommit.IsOnlyBlockControl(_transactionStatus)
             && (cause == LossCause.Crash || (cause == LossCause.Network && !isFirstLoss));
         var isCanceled = _server.PendingCancelCount > 0 || _server.CloseReason == CloseReason.CancelUnconfirmed;
-        var mayRepeat = _outcome == LossOutcome.RolledBack && !isSuspect && !isCanceled;
-        var isInBlock = _status != TransactionStatus.Idle || _session.Lease.LostTransaction is not null;
+        var mayRepeat = _outcome == LossOutcome.RolledBack && !mayHaveCausedLoss && !isCanceled;
+        var isInBlock = _transactionStatus != TransactionStatus.Idle || _session.Lease.LostTransaction is not null;
         var error = LossErrors.CreateError(
             _server,
             _outcome,
-            invitesRetry: mayRepeat && isInBlock && _session.Pool!.Settings.RetryTransactions > 0
+            invitesRetry: mayRepeat && isInBlock && _session.Pool!.Settings.MaxTransactionRetries > 0
         );
-        if (!_isBusy || _session.Lease.LostTransaction is not null)
+        if (!_wasBusy || _session.Lease.LostTransaction is not null)
         {
             var canReplay = mayRepeat && _session.Retry?.TryCountReplay() == true;
-            return DiscardServer(new(_session.Lease.LostTransaction?.Status ?? _status, error, canReplay));
+            return DiscardServer(new(_session.Lease.LostTransaction?.Status ?? _transactionStatus, error, canReplay));
         }
 
         // This undoes the request's changes to the client's prepared statements.
         _server.Replies.OnResponse(BackendCode.ErrorResponse);
         if (mayRepeat && _session.Retry?.TryRequeueAfterLoss() == true)
-            return DiscardServer(isInBlock ? new(_status, error, CanReplay: true) : null);
+            return DiscardServer(isInBlock ? new(_transactionStatus, error, CanReplay: true) : null);
 
         _session.Retry?.StopRecording();
         return mayRepeat && isFirstLoss && TryRequeueCopy() ? DiscardServer() : FailRequest(error);
@@ -136,25 +136,25 @@ internal sealed class ServerLoss
 
     private bool TryRequeueCopy()
     {
-        var sent = _session.Lease.Copy.GetSent(_session, _server);
-        if (sent.IsEmpty || !_session.Pool!.Settings.RetriesUnstarted)
+        var sentBytes = _session.Lease.RequestCopy.GetSentBytes(_session, _server);
+        if (sentBytes.IsEmpty || !_session.Pool!.Settings.RetriesUnstarted)
             return false;
-        RepeatedRequest.ForgetPrepared(_session, null, sent);
-        _session.PrependInput(sent);
+        RepeatedRequest.ForgetPrepared(_session, null, sentBytes);
+        _session.PrependInput(sentBytes);
         _session.Counters.RequestRetries++;
         return true;
     }
 
     /// <summary>
-    /// Answers the request with the error. A fatal one would not reach every application: psycopg drops it when it
+    /// Answers the request with the error. A FATAL error would not reach every application: psycopg drops it when it
     /// finds the connection closed. The session still ends unless one ReadyForQuery is due, with a known status.
     /// </summary>
     private RelayResult FailRequest(ErrorFields error)
     {
         if (
             _server.Replies
-                is not { Count: 1, FirstRequest: Request.Query or Request.Sync, FirstPending.IsInternal: false }
-            || _commit.GetStatusAfterError(_status) is not { } status
+                is not { Count: 1, OldestKind: RequestKind.Query or RequestKind.Sync, OldestRequest.IsInternal: false }
+            || _pendingCommit.GetStatusAfterError(_transactionStatus) is not { } status
         )
             return EndSession();
 

@@ -16,7 +16,7 @@ internal static class TransactionRecovery
     /// </summary>
     internal static bool IsReplayDue(ClientSession session) =>
         session.Lease.LostTransaction is { CanReplay: true }
-        && session.PeekRequest() is { CanPlan: true, Type: not FrontendCode.Sync };
+        && session.PeekRequest() is { CanPlan: true, FirstMessageType: not FrontendCode.Sync };
 
     /// <summary>
     /// Answers the next request with the error that is due, which needs no server. False if the request needs one.
@@ -40,18 +40,18 @@ internal static class TransactionRecovery
     /// Brings a new server, which has the client's settings, into the transaction that the client expects. NextRequest:
     /// that has succeeded. NeedServer: it has not, and the lease is over. Otherwise ServerLost or SessionEnded.
     /// </summary>
-    internal static async Task<RelayResult> RestoreAsync(ClientSession session, LostTransaction lost)
+    internal static async Task<RelayResult> RestoreAsync(ClientSession session, LostTransaction lostTransaction)
     {
         var server = session.Lease.Server!;
-        var result = lost.CanReplay
-            ? await ReplayAsync(session, server, lost)
-            : await BeginFailedAsync(session, server);
+        var result = lostTransaction.CanReplay
+            ? await ReplayAsync(session, server, lostTransaction)
+            : await EnterFailedTransactionAsync(session, server);
         if (result == RelayResult.NextRequest)
             session.Lease.SetLostTransaction(null);
         return result;
     }
 
-    private static async Task<RelayResult> BeginFailedAsync(ClientSession session, ServerConnection server)
+    private static async Task<RelayResult> EnterFailedTransactionAsync(ClientSession session, ServerConnection server)
     {
         if (await TransactionReplay.TrySetStatusAsync(server, TransactionStatus.Failed))
         {
@@ -69,7 +69,7 @@ internal static class TransactionRecovery
     private static async Task<RelayResult> ReplayAsync(
         ClientSession session,
         ServerConnection server,
-        LostTransaction lost
+        LostTransaction lostTransaction
     )
     {
         session.Counters.TransactionRetries++;
@@ -91,10 +91,10 @@ internal static class TransactionRecovery
         // The server may have statements for tables that the rollback removes.
         session.ActiveStatements?.OnTransactionEnded();
         session.Lease.SetLostTransaction(
-            lost with
+            lostTransaction with
             {
                 CanReplay = false,
-                Error = TakeCancelError(session) ?? lost.Error,
+                Error = TakeCancelError(session) ?? lostTransaction.Error,
             }
         );
         session.DiscardServer(CloseReason.ReplayDiffered);

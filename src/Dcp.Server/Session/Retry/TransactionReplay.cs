@@ -27,26 +27,26 @@ internal static class TransactionReplay
     internal static async Task<Outcome> RunAsync(
         ClientSession session,
         ServerConnection server,
-        RecordedRequests recorded,
+        RecordedRequests recordedRequests,
         IncrementalHash? hash
     )
     {
         if (!await TrySetStatusAsync(server, TransactionStatus.Idle))
-            return FinalMessages.IsLost(server) ? Outcome.ServerLost : Outcome.Different;
-        for (var i = 0; i < recorded.CompletedCount; i++)
+            return FinalMessages.IsServerLost(server) ? Outcome.ServerLost : Outcome.Different;
+        for (var i = 0; i < recordedRequests.CompletedCount; i++)
         {
-            var request = recorded.Get(i, out var expectedHash);
+            var request = recordedRequests.Get(i, out var expectedHash);
             var isQuery = request[0] == (byte)FrontendCode.Query;
             RepeatedRequest.ForgetPrepared(session, server, request);
-            var end = session.ConsumedBytes;
+            var requestEndPosition = session.ConsumedBytes;
             session.PrependInput(request);
             session.ToServer.BeginIntercepted(QueryRewriter.TrySend(session, server));
             if (await SendAndReadAsync(session, server, isQuery, hash) is not { } response)
                 return Outcome.SessionEnded;
-            if (!response.HasEnded)
+            if (!response.HasReadyForQuery)
             {
                 // The part that was not sent must not be taken for the client's next request.
-                session.ConsumeInput(Math.Max(0, end - session.ConsumedBytes));
+                session.ConsumeInput(Math.Max(0, requestEndPosition - session.ConsumedBytes));
                 return await AbandonAsync(session, server);
             }
 

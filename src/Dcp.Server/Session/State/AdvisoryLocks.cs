@@ -23,7 +23,7 @@ internal static class AdvisoryLocks
     /// Explains why a pool has no free server, for a client whose waiting time has ended. Null if locks are not the
     /// reason.
     /// </summary>
-    internal static string? Describe(Pool pool)
+    internal static string? DescribeContention(Pool pool)
     {
         var (holderCount, waiterCount) = (0, 0);
         foreach (var (session, tracker) in s_trackersBySession)
@@ -38,7 +38,7 @@ internal static class AdvisoryLocks
 
         return waiterCount == 0
             ? null
-            : $"Of the pool's {pool.Snapshot().InUse} active server connections, advisory lock holders occupy "
+            : $"Of the pool's {pool.Snapshot().InUseCount} active server connections, advisory lock holders occupy "
                 + $"{holderCount} and clients waiting for a lock occupy {waiterCount}.";
     }
 }

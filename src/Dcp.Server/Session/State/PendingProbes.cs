@@ -9,38 +9,38 @@ internal struct PendingProbes
     private StateProbeResult? _inlineResult;
 
     /// <summary>The probe behind the request; null if there is none.</summary>
-    internal StateProbe? Pipelined { get; private set; }
+    internal StateProbe? PipelinedProbe { get; private set; }
 
     /// <summary>The probe before the request's Sync; null if there is none.</summary>
-    internal StateProbe? Inline { get; private set; }
+    internal StateProbe? InlineProbe { get; private set; }
 
-    internal readonly bool HasAny => Pipelined is not null || Inline is not null;
+    internal readonly bool HasAny => PipelinedProbe is not null || InlineProbe is not null;
 
-    internal void OnPipelined(StateProbe probe) => Pipelined = probe;
+    internal void OnPipelined(StateProbe probe) => PipelinedProbe = probe;
 
-    internal void OnInline(StateProbe probe) => Inline = probe;
+    internal void OnInline(StateProbe probe) => InlineProbe = probe;
 
     internal void OnInlineResult(StateProbeResult result) => _inlineResult = result;
 
     /// <summary>Forgets an inline probe whose result the relay has dropped. The probe then has to run again.</summary>
     internal void DropUnanswered()
     {
-        if (Inline is not null && _inlineResult is null)
-            Inline = null;
+        if (InlineProbe is not null && _inlineResult is null)
+            InlineProbe = null;
     }
 
     internal StateProbe? TakePipelined()
     {
-        var probe = Pipelined;
-        Pipelined = null;
+        var probe = PipelinedProbe;
+        PipelinedProbe = null;
         return probe;
     }
 
     /// <summary>Ends the inline probe. Returns its result if it was the given probe.</summary>
     internal StateProbeResult? TakeInlineResult(StateProbe? probe)
     {
-        var result = ReferenceEquals(probe, Inline) ? _inlineResult : null;
-        (Inline, _inlineResult) = (null, null);
+        var result = ReferenceEquals(probe, InlineProbe) ? _inlineResult : null;
+        (InlineProbe, _inlineResult) = (null, null);
         return result;
     }
 }

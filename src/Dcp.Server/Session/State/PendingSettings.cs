@@ -5,8 +5,8 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// The changes of settings since the session's state was last captured. A change counts only if the database has run it
-/// without an error and committed it. The server is asked for every other value, and if even the names are in doubt,
-/// it lists all its settings.
+/// without an error and committed it. Any other value is queried from the server. If even the names are in doubt, all
+/// settings are queried.
 /// </summary>
 internal sealed class PendingSettings
 {
@@ -19,7 +19,7 @@ internal sealed class PendingSettings
     private bool _isIncomplete;
 
     /// <summary>An entry was made outside of the transaction block that ends last.</summary>
-    private bool _isOutsideBlock;
+    private bool _hasEntryOutsideBlock;
 
     /// <summary>The last entries are those of a portal that is bound, and not executed yet.</summary>
     private bool _awaitsExecute;
@@ -28,10 +28,11 @@ internal sealed class PendingSettings
     private bool _isUnconfirmed;
 
     /// <summary>The last entry is a DISCARD ALL that has succeeded, so the session has no state at all.</summary>
-    internal bool IsDiscarded => !_isIncomplete && HasSucceeded && _entries is [.., { Kind: StepKind.DiscardAll }];
+    internal bool EndsWithDiscardAll =>
+        !_isIncomplete && HasSucceeded && _entries is [.., { Kind: StepKind.DiscardAll }];
 
     /// <summary>All settings were reset, and none with an unknown name was set since.</summary>
-    internal bool IsReset =>
+    internal bool HasResetAll =>
         !_isIncomplete && HasSucceeded && _entries.Exists(entry => entry.Kind == StepKind.ResetAll);
 
     /// <summary>Some values are known once the transaction's outcome is, which may save a probe.</summary>
@@ -45,7 +46,7 @@ internal sealed class PendingSettings
 
     private bool HasSucceeded =>
         (_events & (RelayEvents.Failed | RelayEvents.RolledBack)) == 0
-        && (_isOutsideBlock || (_events & RelayEvents.Committed) != 0 || _entries.Count == 0)
+        && (_hasEntryOutsideBlock || (_events & RelayEvents.Committed) != 0 || _entries.Count == 0)
         && !_awaitsExecute
         && !_isUnconfirmed;
 
@@ -74,7 +75,7 @@ internal sealed class PendingSettings
     /// <param name="isInBlock">The statement certainly runs in the transaction block that ends last.</param>
     internal void Add(in Entry entry, bool isInBlock)
     {
-        _isOutsideBlock |= !isInBlock;
+        _hasEntryOutsideBlock |= !isInBlock;
         if (_entries.Count == MaxEntries)
             _isIncomplete = true;
         else if (_entries.Count == 0 || _entries[^1] != entry)
@@ -91,11 +92,12 @@ internal sealed class PendingSettings
     internal void OnStatement() => _isIncomplete |= _awaitsExecute;
 
     /// <summary>Records that the last entries only count if their portal is executed next.</summary>
-    internal void OnBind(bool isUnnamed) => (_awaitsExecute, _isIncomplete) = (true, _isIncomplete || !isUnnamed);
+    internal void OnBind(bool isUnnamedPortal) =>
+        (_awaitsExecute, _isIncomplete) = (true, _isIncomplete || !isUnnamedPortal);
 
-    internal void OnExecute(bool isUnnamed)
+    internal void OnExecute(bool isUnnamedPortal)
     {
-        _isIncomplete |= _awaitsExecute && !isUnnamed;
+        _isIncomplete |= _awaitsExecute && !isUnnamedPortal;
         _awaitsExecute = false;
     }
 
@@ -105,7 +107,7 @@ internal sealed class PendingSettings
     {
         _entries.Clear();
         _events = RelayEvents.None;
-        _isIncomplete = _isOutsideBlock = _awaitsExecute = _isUnconfirmed = false;
+        _isIncomplete = _hasEntryOutsideBlock = _awaitsExecute = _isUnconfirmed = false;
     }
 
     /// <summary>The settings that the server has to be asked for by name; null if it has to list all.</summary>
@@ -124,7 +126,7 @@ internal sealed class PendingSettings
             var (kind, name, _, _) = entry;
             hasReset |= kind != StepKind.Set;
 
-            if (name is null && server.Dialect.ResetAllMayResetRole && server.Overrides.HasRole)
+            if (name is null && server.Dialect.ResetAllMayResetRole && server.Overrides.HasRoleSetting)
                 return null;
 
             if (!HasSucceeded && (kind != StepKind.Set || !SettingNames.IsCustom(name!)))
@@ -134,7 +136,7 @@ internal sealed class PendingSettings
             if (kind != StepKind.Set || IsConfirmed(entry, server) || server.IsReported(name!))
                 continue;
 
-            if (SettingNames.AreEqual(name!, SettingNames.SessionUser) || schema.NeedsPrivilege(name!))
+            if (SettingNames.AreEqual(name!, SettingNames.SessionAuthorization) || schema.NeedsPrivilege(name!))
                 return null;
 
             if (!(names ??= []).Contains(name!))
@@ -150,44 +152,51 @@ internal sealed class PendingSettings
     }
 
     /// <summary>Applies the entries to the session's earlier overrides.</summary>
-    /// <param name="observed">Receives the reported settings that an entry may or may not have set.</param>
-    internal ParameterValues Apply(ParameterValues values, ServerConnection server, Dictionary<string, string> observed)
+    /// <param name="observedSettings">Receives the reported settings that an entry may or may not have set.</param>
+    internal ParameterValues Apply(
+        ParameterValues overrides,
+        ServerConnection server,
+        Dictionary<string, string> observedSettings
+    )
     {
         if (IsRolledBack(server))
-            return values;
+            return overrides;
 
-        var hadRole = values.HasRole;
+        var hadRole = overrides.HasRoleSetting;
         foreach (var entry in _entries)
         {
             var (kind, name, value, _) = entry;
 
             // Changing the session user also resets the role.
-            if (name is not null && SettingNames.AreEqual(name, SettingNames.SessionUser))
-                values =
+            if (name is not null && SettingNames.AreEqual(name, SettingNames.SessionAuthorization))
+                overrides =
                     kind == StepKind.Set
-                        ? values.With(SettingNames.Role, SettingNames.NoRole)
-                        : values.Without(SettingNames.Role);
+                        ? overrides.With(SettingNames.Role, SettingNames.NoRole)
+                        : overrides.Without(SettingNames.Role);
 
-            var reported = name is null || !server.IsReported(name) ? null : server.Reported[name];
-            if (kind == StepKind.Set && reported is not null && !entry.IsDirect)
-                observed[name!] = reported;
-            else if (kind == StepKind.Set && (reported is not null || IsConfirmed(entry, server)))
-                values = values.With(name!, reported ?? value!);
+            var reportedValue = name is null || !server.IsReported(name) ? null : server.Reported[name];
+            if (kind == StepKind.Set && reportedValue is not null && !entry.IsDirect)
+                observedSettings[name!] = reportedValue;
+            else if (kind == StepKind.Set && (reportedValue is not null || IsConfirmed(entry, server)))
+                overrides = overrides.With(name!, reportedValue ?? value!);
             else if (kind == StepKind.Reset)
-                values = values.Without(name!);
+                overrides = overrides.Without(name!);
             else if (kind != StepKind.Set)
-                values = kind == StepKind.DiscardAll ? ParameterValues.Empty : values.Where(ParameterValues.IsRole);
+                overrides =
+                    kind == StepKind.DiscardAll
+                        ? ParameterValues.Empty
+                        : overrides.Where(ParameterValues.IsRoleSetting);
         }
 
         if (HasSucceeded && !hadRole && !ChangesRole && server.Dialect.HasTransactionalSet)
-            CacheAccepted(server, values);
+            CacheAcceptedSettings(server, overrides);
 
-        return values;
+        return overrides;
     }
 
     /// <summary>The entries' block was rolled back, on a database that undoes settings then.</summary>
     private bool IsRolledBack(ServerConnection server) =>
-        !_isOutsideBlock
+        !_hasEntryOutsideBlock
         && (_events & (RelayEvents.Committed | RelayEvents.RolledBack)) == RelayEvents.RolledBack
         && server.Dialect.HasTransactionalSet;
 
@@ -197,7 +206,7 @@ internal sealed class PendingSettings
     /// <summary>
     /// Records the statements that the server has accepted, so that they need no server the next time.
     /// </summary>
-    private void CacheAccepted(ServerConnection server, ParameterValues values)
+    private void CacheAcceptedSettings(ServerConnection server, ParameterValues values)
     {
         var (database, user) = (server.Pool.Database, server.Pool.User.Name);
         for (var i = Math.Max(0, _entries.Count - MaxQueriedNames); i < _entries.Count; i++)
@@ -224,7 +233,7 @@ internal sealed class PendingSettings
         bool IsDirect = false
     )
     {
-        internal bool IsRoleChange => Name is not null && ParameterValues.IsRole(Name);
+        internal bool IsRoleChange => Name is not null && ParameterValues.IsRoleSetting(Name);
 
         internal bool Sets(string name) =>
             Kind == StepKind.Set && Name is not null && SettingNames.AreEqual(Name, name);

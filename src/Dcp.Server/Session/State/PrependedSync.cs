@@ -13,7 +13,7 @@ namespace Dcp.Server.Session;
 /// Resets a server and gives it the client's settings and signed identity, in the packet of the client's request. The
 /// statements usually form a transaction of their own, so the client's ROLLBACK does not undo them. They have no Sync,
 /// so after an error the database skips the request too. It then runs on another server, which <see
-/// cref="SessionSync"/> sets up. One for each client that has needed one.
+/// cref="SessionSync"/> sets up. Created per client on first use.
 /// </summary>
 internal sealed class PrependedSync
 {
@@ -21,7 +21,7 @@ internal sealed class PrependedSync
     private const int MaxReplyLength = 32 * 1024;
 
     [ThreadStatic]
-    private static List<RestoreStep>? s_steps;
+    private static List<RestoreStep>? s_reusableSteps;
 
     private readonly ClientSession _session;
 
@@ -40,9 +40,9 @@ internal sealed class PrependedSync
     internal bool IsSent => _requestCopy is not null;
 
     /// <summary>
-    /// The number of the request's bytes that were sent behind them. The rest waits for their responses.
+    /// The number of request bytes sent after the prepended statements. The rest waits for their responses.
     /// </summary>
-    internal int SentBytes { get; private set; }
+    internal int SentRequestBytes { get; private set; }
 
     /// <summary>A prepended sync can do all that this server needs before the client's next request.</summary>
     internal static bool CanHandle(ClientSession session, ServerConnection server)
@@ -64,7 +64,7 @@ internal sealed class PrependedSync
             && !SessionSync.LacksCustomSettings(session, server)
             && !MayBeRejected(server.Pool, desired)
             && session.Channels.Matches(server.Channels)
-            && (desired[SettingNames.SessionUser] ?? current[SettingNames.SessionUser]) is null
+            && (desired[SettingNames.SessionAuthorization] ?? current[SettingNames.SessionAuthorization]) is null
             && (((session.Reported.Rules | server.Reported.Rules) & LexerRules.NonUtf8) == 0 || desired.IsAscii);
     }
 
@@ -79,17 +79,17 @@ internal sealed class PrependedSync
 
         var input = request.Input;
         input.CopyTo(_requestCopy = ArrayPool<byte>.Shared.Rent(input.Length));
-        (_requestLength, SentBytes, _isCanceled) = (input.Length, 0, false);
+        (_requestLength, SentRequestBytes, _isCanceled) = (input.Length, 0, false);
         var (desired, previousOverrides) = (_session.Overrides, server.Overrides);
-        var steps = s_steps ??= [];
+        var steps = s_reusableSteps ??= [];
         PlanSteps(server, steps);
-        _session.Counters.Restores += desired.Matches(previousOverrides) ? 0 : 1;
-        var causesReports = (server.Residue.Dirty & DirtyState.Settings) != 0;
+        _session.Counters.SettingsRestores += desired.Matches(previousOverrides) ? 0 : 1;
+        var causesParameterStatus = (server.Residue.Dirty & DirtyState.Settings) != 0;
         foreach (var (sql, name, _, _) in steps)
         {
-            causesReports |= name is null
-                ? sql == SettingsRestore.ResetAll
-                : server.IsReported(name) || ParameterValues.IsRole(name);
+            causesParameterStatus |= name is null
+                ? sql == SettingsRestore.ResetAllSql
+                : server.IsReported(name) || ParameterValues.IsRoleSetting(name);
 
             // Transaction settings take effect only from the start of a transaction.
             canShareTransaction &= name?.Contains("transaction_", StringComparison.OrdinalIgnoreCase) != true;
@@ -101,25 +101,25 @@ internal sealed class PrependedSync
             (server.Residue.Dirty & DirtyState.Settings) == 0
             && (request.Analysis.AllEffects & StateEffects.ReadsPreparedList) == 0
             && _session.Host.Settings.MaxPreparedStatements > 0;
-        var sharesTransaction = canShareTransaction && !causesReports;
+        var sharesTransaction = canShareTransaction && !causesParameterStatus;
         if (!sharesTransaction)
-            Write(server, new(server.InRecovery == true ? TargetRole.BeginOnStandby : "BEGIN"));
+            WriteStep(server, new(server.InRecovery == true ? TargetRole.BeginOnStandby : "BEGIN"));
 
         foreach (var step in steps)
-            Write(server, step, canCacheStatement);
+            WriteStep(server, step, canCacheStatement);
 
         if (SignedIdentity.GetOrCreate(_session, server) is { } identity)
         {
-            identity.Write(server);
+            identity.WriteSetConfig(server);
             server.OnStatementPrepended();
         }
 
         if (!sharesTransaction)
-            Write(server, new("COMMIT"));
+            WriteStep(server, new("COMMIT"));
         else
             _session.Lease.ShareTransaction(previousOverrides);
 
-        if (causesReports)
+        if (causesParameterStatus)
             server.HoldReports();
         server.OnSettingsRestored(desired, steps);
         server.Statements.InvalidateUnnamed();
@@ -128,13 +128,13 @@ internal sealed class PrependedSync
     }
 
     /// <summary>Records bytes of the request that were sent.</summary>
-    internal void OnBytesSent(int count) => SentBytes += count;
+    internal void OnBytesSent(int count) => SentRequestBytes += count;
 
     /// <summary>
     /// Drops the responses that have arrived. Null if the prepended sync is over, so that the rest is for the client.
     /// NeedInput: more have to arrive. NeedServer: the prepended sync has failed, and the lease is over.
     /// </summary>
-    internal RelayResult? Receive(ServerConnection server)
+    internal RelayResult? DrainResponses(ServerConnection server)
     {
         var connection = server.Connection!;
         MessageScanner scanner = new(MaxReplyLength);
@@ -181,12 +181,12 @@ internal sealed class PrependedSync
     }
 
     /// <summary>
-    /// After an error, the database skips all messages up to the next Sync. So the input must not have another request
-    /// behind one, and must end with a message after which the database sends its responses.
+    /// After an error, the database skips all messages up to the next Sync. So the input must hold only one request,
+    /// and must end with a message after which the database sends its responses.
     /// </summary>
     private static bool IsFullySkippedOnError(ClientRequest request)
     {
-        if (request is { IsSimple: true, IsOnlyInput: true })
+        if (request is { IsSingleStatement: true, IsOnlyInput: true })
             return true;
 
         for (var messages = request.Messages; messages.TryRead(out var type, out _); )
@@ -221,7 +221,7 @@ internal sealed class PrependedSync
         var current = server.Overrides;
         if (server.Residue.Dirty == DirtyState.All)
         {
-            foreach (var sql in ServerReset.CrossUserStatements)
+            foreach (var sql in ServerReset.CrossUserResetStatements)
                 steps.Add(new(sql));
 
             server.Residue.OnSequencesDiscarded(_session.Id);
@@ -233,10 +233,10 @@ internal sealed class PrependedSync
 
         var resetsAll = (server.Residue.Dirty & DirtyState.Settings) != 0;
         if (resetsAll)
-            steps.Add(new(null, "seed", ServerReset.NewSeed()));
+            steps.Add(new(null, "seed", ServerReset.GenerateSeed()));
 
-        var mustRecheckRole = _session.RoleChosenAt > server.RoleSetAt;
-        SettingsRestore.Plan(
+        var mustRecheckRole = _session.RoleChosenAt > server.RoleVerifiedAt;
+        SettingsRestore.AddSteps(
             server.Pool.Database.Schema.Effects,
             current,
             _session.Overrides,
@@ -246,16 +246,16 @@ internal sealed class PrependedSync
         );
     }
 
-    private static void Write(ServerConnection server, in RestoreStep step, bool canCacheStatement = false)
+    private static void WriteStep(ServerConnection server, in RestoreStep step, bool canCacheStatement = false)
     {
-        SettingsRestore.Write(server, step, canCacheStatement);
+        SettingsRestore.WriteStep(server, step, canCacheStatement);
         server.OnStatementPrepended();
     }
 
     /// <summary>Gives the server up, and puts the request back into the input.</summary>
     private RelayResult Fail(ServerConnection server, ErrorFields? error)
     {
-        var request = _requestCopy.AsSpan(0, Math.Min(SentBytes, _requestLength));
+        var request = _requestCopy.AsSpan(0, Math.Min(SentRequestBytes, _requestLength));
         server.Replies.OnResponse(BackendCode.ErrorResponse);
         RepeatedRequest.ForgetPrepared(_session, null, request);
         _session.Retry?.StopRecording();

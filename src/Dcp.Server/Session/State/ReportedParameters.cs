@@ -6,8 +6,8 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Keeps a client informed of the parameters that its server reports. dcp's own statements change parameters on the
-/// way, and the client is only told of the difference that remains.
+/// Keeps a client informed of the parameters that its server reports. dcp's own statements change parameters
+/// temporarily, so the client is told only of the net change.
 /// </summary>
 internal static class ReportedParameters
 {
@@ -29,21 +29,21 @@ internal static class ReportedParameters
     /// <summary>
     /// Also sends the read-only parameters that were held back during an intercepted request or a prepended sync.
     /// </summary>
-    /// <param name="superuser">The value of is_superuser; null if it has not changed.</param>
-    internal static void SendChanges(ClientSession session, ParameterValues values, string? superuser)
+    /// <param name="superuserValue">The value of is_superuser; null if it has not changed.</param>
+    internal static void SendChanges(ClientSession session, ParameterValues values, string? superuserValue)
     {
         SendChanges(session, values);
-        foreach (var (name, value) in session.ToClient.TakeServerInfo())
+        foreach (var (name, value) in session.ToClient.TakeReadOnlyParameters())
         {
-            if (name == ParameterValues.SuperuserName)
-                ReportSuperuser(session, superuser);
+            if (name == ParameterValues.SuperuserParameter)
+                ReportSuperuser(session, superuserValue);
             else
                 BackendMessages.WriteParameterStatus(session.Connection, name, value);
             if (name == TargetRole.HotStandbyParameter)
                 session.ToClient.IsReportedStandby = value == "on";
         }
 
-        ReportSuperuser(session, superuser);
+        ReportSuperuser(session, superuserValue);
     }
 
     /// <summary>
@@ -54,7 +54,7 @@ internal static class ReportedParameters
     {
         if (session.Reported.Matches(server.Reported))
         {
-            session.OnReported(server.ShareReported(session.Reported));
+            session.OnReported(server.CanonicalizeReported(session.Reported));
             return;
         }
 
@@ -63,7 +63,7 @@ internal static class ReportedParameters
             return;
 
         // The client has already encoded its request with these two settings.
-        PreserveReportedValue(session, server, SettingNames.Encoding);
+        PreserveReportedValue(session, server, SettingNames.ClientEncoding);
         PreserveReportedValue(session, server, SettingNames.StandardStrings);
         if (server.Pool == session.Pool)
             return;
@@ -106,22 +106,22 @@ internal static class ReportedParameters
     {
         if (
             server.Defaults.Reported[name] is not null
-            && session.Reported[name] is { } reported
-            && !server.Defaults.Reported.Has(name, reported)
+            && session.Reported[name] is { } reportedValue
+            && !server.Defaults.Reported.Has(name, reportedValue)
             && session.Overrides[name] is null
         )
-            session.OnOverridesChanged(session.Overrides.With(name, reported));
+            session.OnOverridesChanged(session.Overrides.With(name, reportedValue));
     }
 
-    private static void ReportSuperuser(ClientSession session, string? superuser)
+    private static void ReportSuperuser(ClientSession session, string? superuserValue)
     {
-        var reported = session.ToClient.ReportedSuperuser;
-        if (superuser is null || superuser == reported)
+        var previousValue = session.ToClient.ReportedSuperuser;
+        if (superuserValue is null || superuserValue == previousValue)
             return;
-        session.ToClient.ReportedSuperuser = superuser;
+        session.ToClient.ReportedSuperuser = superuserValue;
         // A client that has come from another process was already told its server's value.
-        if (reported is null)
+        if (previousValue is null)
             return;
-        BackendMessages.WriteParameterStatus(session.Connection, ParameterValues.SuperuserName, superuser);
+        BackendMessages.WriteParameterStatus(session.Connection, ParameterValues.SuperuserParameter, superuserValue);
     }
 }

@@ -24,7 +24,7 @@ internal sealed class ResetRewrite : ResponseRewriter
     /// <summary>Positions and lengths of the inserted statements, in characters of the sent text.</summary>
     private readonly List<(int At, int Length)> _insertions = [];
 
-    private bool _isHiding;
+    private bool _isHidingResult;
 
     private ResetRewrite() { }
 
@@ -36,36 +36,36 @@ internal sealed class ResetRewrite : ResponseRewriter
 
     /// <summary>Inserts the statements. Null if none is needed.</summary>
     /// <param name="sql">The client's text.</param>
-    /// <param name="values">The client's startup parameters.</param>
-    internal static ResetRewrite? Create(ReadOnlySpan<byte> sql, ParameterValues values)
+    /// <param name="startupParameters">The client's startup parameters.</param>
+    internal static ResetRewrite? Create(ReadOnlySpan<byte> sql, ParameterValues startupParameters)
     {
         // With backslashes, the end of a string may depend on standard_conforming_strings.
         if (sql.Contains((byte)'\\'))
             return null;
         ResetRewrite? rewrite = null;
         var copiedOffset = 0;
-        var (lost, isLocal) = (ParameterValues.Empty, false);
+        var (lostParameters, isLocal) = (ParameterValues.Empty, false);
         SqlLexer lexer = new(sql);
         while (lexer.Read())
         {
             if (lexer.Kind == SqlTokenKind.Semicolon)
                 continue;
-            if (lost.Count > 0)
+            if (lostParameters.Count > 0)
             {
-                (rewrite ??= new ResetRewrite()).Insert(sql[copiedOffset..lexer.TokenStart], lost, isLocal);
+                (rewrite ??= new ResetRewrite()).Insert(sql[copiedOffset..lexer.TokenStart], lostParameters, isLocal);
                 copiedOffset = lexer.TokenStart;
             }
 
-            (lost, isLocal) = ReadReset(ref lexer, values);
+            (lostParameters, isLocal) = ReadReset(ref lexer, startupParameters);
             lexer.SkipStatement();
         }
 
-        rewrite?.RestoredNames.ExceptWith(lost.Names);
+        rewrite?.RestoredNames.ExceptWith(lostParameters.Names);
         rewrite?._sql.Write(sql[copiedOffset..].TrimEnd((byte)0));
         return rewrite;
     }
 
-    internal override bool WriteError(Connection client, Request failedRequest, ReadOnlySpan<byte> body)
+    internal override bool WriteError(Connection client, RequestKind failedRequest, ReadOnlySpan<byte> body)
     {
         if (
             !ErrorFields.TryParse(body, out var error)
@@ -93,26 +93,26 @@ internal sealed class ResetRewrite : ResponseRewriter
     internal override bool ShouldHide(BackendCode code, ReadOnlySpan<byte> body)
     {
         if (code == BackendCode.RowDescription)
-            _isHiding = body.IndexOf(Encoding.ASCII.GetBytes(s_markerColumn)) == sizeof(short);
+            _isHidingResult = body.IndexOf(Encoding.ASCII.GetBytes(s_markerColumn)) == sizeof(short);
         var isHidden =
-            _isHiding && code is BackendCode.RowDescription or BackendCode.DataRow or BackendCode.CommandComplete;
+            _isHidingResult && code is BackendCode.RowDescription or BackendCode.DataRow or BackendCode.CommandComplete;
         if (code == BackendCode.CommandComplete)
-            _isHiding = false;
+            _isHidingResult = false;
         return isHidden;
     }
 
-    private void Insert(ReadOnlySpan<byte> precedingSql, ParameterValues lost, bool isLocal)
+    private void Insert(ReadOnlySpan<byte> precedingSql, ParameterValues lostParameters, bool isLocal)
     {
         _sql.Write(precedingSql);
-        var local = isLocal ? "true" : "false";
+        var isLocalSql = isLocal ? "true" : "false";
         var restoreSql = string.Concat(
-            from item in lost.Items.ToArray()
-            let arguments = $"{Quote.Literal(item.Key)},{Quote.Literal(item.Value)},{local}"
+            from item in lostParameters.Items.ToArray()
+            let arguments = $"{Quote.Literal(item.Key)},{Quote.Literal(item.Value)},{isLocalSql}"
             select $"SELECT pg_catalog.set_config({arguments}) AS {s_markerColumn};"
         );
         _insertions.Add((CountCharacters(_sql.WrittenSpan), restoreSql.Length));
         _sql.Write(Encoding.ASCII.GetBytes(restoreSql));
-        RestoredNames.UnionWith(lost.Names);
+        RestoredNames.UnionWith(lostParameters.Names);
     }
 
     /// <summary>
@@ -131,18 +131,18 @@ internal sealed class ResetRewrite : ResponseRewriter
     }
 
     /// <summary>The startup parameters that a statement resets, without those that are not ASCII.</summary>
-    private static (ParameterValues Lost, bool IsLocal) ReadReset(ref SqlLexer lexer, ParameterValues values)
+    private static (ParameterValues Lost, bool IsLocal) ReadReset(ref SqlLexer lexer, ParameterValues startupParameters)
     {
         if (SetStatement.Read(ref lexer) is not { IsDefault: true } reset)
             return (ParameterValues.Empty, false);
 
         // The session's user is no startup parameter, but resetting it also resets the role. RESET ALL does not.
-        var target = reset.Name == "session_authorization" ? "role" : reset.Name;
-        var lost = values.Where(name =>
-            (target?.Equals(name, StringComparison.OrdinalIgnoreCase) ?? !ParameterValues.IsRole(name))
+        var resetName = reset.Name == "session_authorization" ? "role" : reset.Name;
+        var lostParameters = startupParameters.Where(name =>
+            (resetName?.Equals(name, StringComparison.OrdinalIgnoreCase) ?? !ParameterValues.IsRoleSetting(name))
             && Ascii.IsValid(name)
-            && Ascii.IsValid(values[name])
+            && Ascii.IsValid(startupParameters[name])
         );
-        return (lost, reset.IsLocal);
+        return (lostParameters, reset.IsLocal);
     }
 }

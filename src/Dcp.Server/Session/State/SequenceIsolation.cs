@@ -15,7 +15,7 @@ namespace Dcp.Server.Session;
 internal struct SequenceIsolation
 {
     /// <summary>The server on which the client may last have called nextval; null if there is none.</summary>
-    private ServerConnection? _lastServer;
+    private ServerConnection? _lastWriteServer;
 
     /// <summary>That server's reset or catalog query after the write; null if it had none.</summary>
     private Task? _pendingReturn;
@@ -44,7 +44,11 @@ internal struct SequenceIsolation
         if (hold.ReadCount > 0)
             (hold.WriteKey, hold.ExpectedReads) = (0, 0);
 
-        (hold.PreviousWriteKey, hold.WriteKey, hold.ReadCount) = (hold.WriteKey, SequenceReadPredictor.GetKey(sql), 0);
+        (hold.PreviousWriteKey, hold.WriteKey, hold.ReadCount) = (
+            hold.WriteKey,
+            SequenceReadPredictor.GetWriteKey(sql),
+            0
+        );
         if (predictor.RecordWrite(hold.WriteKey) is > 0 and var expectedReads)
         {
             hold.Timer?.Cancel();
@@ -61,7 +65,7 @@ internal struct SequenceIsolation
     /// <param name="usedSequence">The present lease may have called nextval itself.</param>
     internal readonly void OnCurrval(ClientSession session, bool usedSequence)
     {
-        if (!usedSequence && _lastServer is not null)
+        if (!usedSequence && _lastWriteServer is not null)
             session.Pool!.SequenceReadPredictor ??= new SequenceReadPredictor();
 
         if (_hold is not { WriteKey: not 0 } hold)
@@ -93,21 +97,21 @@ internal struct SequenceIsolation
     /// <summary>Records that the client may have called nextval on this server.</summary>
     /// <param name="pendingReturn">The work that the server does before it is idle.</param>
     internal void OnServerReleased(ClientSession session, ServerConnection server, Task? pendingReturn) =>
-        (_lastServer, _pendingReturn, _isDiscarded, session.Waiter.PreferredServerId) = (
+        (_lastWriteServer, _pendingReturn, _isDiscarded, session.Waiter.PreferredServerId) = (
             server,
             pendingReturn,
             false,
             0
         );
 
-    internal void Discard() => _isDiscarded = _lastServer is not null;
+    internal void Discard() => _isDiscarded = _lastWriteServer is not null;
 
     /// <summary>
     /// Checks a server that only this client has used: its sequence values may be discarded, or outdated.
     /// </summary>
     internal void OnServerLinked(ServerConnection server)
     {
-        if (_lastServer != server && _lastServer is not null)
+        if (_lastWriteServer != server && _lastWriteServer is not null)
         {
             server.Residue.DisownSequences();
         }
@@ -120,7 +124,7 @@ internal struct SequenceIsolation
 
     /// <summary>
     /// Discards other clients' sequence values before a write that is followed by a read. Otherwise the read would
-    /// return one of them if the write took none.
+    /// return another client's value if the write called no nextval.
     /// </summary>
     internal static void Isolate(ClientSession session, ServerConnection server, SequenceReadPredictor predictor)
     {
@@ -132,9 +136,9 @@ internal struct SequenceIsolation
             return;
 
         if (
-            session.PeekRequest() is { IsSimple: true } request
+            session.PeekRequest() is { IsSingleStatement: true } request
             && request.Analysis.HasAny(SqlTraits.UsesSequence)
-            && predictor.ExpectsRead(SequenceReadPredictor.GetKey(request.Sql))
+            && predictor.ExpectsRead(SequenceReadPredictor.GetWriteKey(request.Sql))
         )
         {
             server.Residue.MarkDirty(DirtyState.Sequences);
@@ -149,7 +153,7 @@ internal struct SequenceIsolation
             is { UsedSequence: false } tracker
         && (tracker.AddPreparedEffects(effects) & StateEffects.ReadsCurrval) != 0
         && server.Replies.Status != TransactionStatus.Failed
-        && !(server == _lastServer && IsLastWriter(session))
+        && !(server == _lastWriteServer && IsLastWriter(session))
         && (server.Residue.SequenceOwnerId != session.Id || CanReturnToLastServer(session, server));
 
     /// <summary>
@@ -163,7 +167,7 @@ internal struct SequenceIsolation
         if (sequences.CanReturnToLastServer(session, server))
         {
             await (sequences._pendingReturn ?? Task.CompletedTask);
-            session.Waiter.PreferredServerId = sequences._lastServer!.Id;
+            session.Waiter.PreferredServerId = sequences._lastWriteServer!.Id;
             session.ReleaseServer();
             return RelayResult.NeedServer;
         }
@@ -206,15 +210,15 @@ internal struct SequenceIsolation
 
     /// <summary>No other client has written on the server of the client's last write.</summary>
     private readonly bool IsLastWriter(ClientSession session) =>
-        !_isDiscarded && _lastServer?.Residue.LastSequenceUserId == session.Id;
+        !_isDiscarded && _lastWriteServer?.Residue.LastSequenceUserId == session.Id;
 
     /// <summary>
-    /// The client can exchange this server for the one with its sequence values. It tries once for each write.
+    /// The client can swap this server for the one with its sequence values. It tries once for each write.
     /// </summary>
     private readonly bool CanReturnToLastServer(ClientSession session, ServerConnection server) =>
-        server != _lastServer
+        server != _lastWriteServer
         && IsLastWriter(session)
-        && _lastServer!.State is ServerState.Idle or ServerState.Tested
+        && _lastWriteServer!.State is ServerState.Idle or ServerState.Tested
         && session.Waiter.PreferredServerId == 0
         && session is { Lease.IsUnused: true, RetainsServer: false }
         && server.Replies.Status == TransactionStatus.Idle;

@@ -12,8 +12,9 @@ namespace Dcp.Server.Session;
 /// no server.
 /// </summary>
 /// <param name="SerializedSession">The session, in hexadecimal.</param>
-/// <param name="IsRestricted">The server only returned it after allow_unsafe_internals was set.</param>
-internal sealed record SessionMigration(string SerializedSession, bool IsRestricted)
+/// <param name="NeedsUnsafeInternals">The server only serialized the session after allow_unsafe_internals was
+/// set.</param>
+internal sealed record SessionMigration(string SerializedSession, bool NeedsUnsafeInternals)
 {
     /// <summary>
     /// Returns the session, or NULL if it is too long to be kept: half a megabyte, with its prepared statements.
@@ -24,7 +25,7 @@ internal sealed record SessionMigration(string SerializedSession, bool IsRestric
     private const string AllowInternalsSql = "SET allow_unsafe_internals = true";
     private const string ResetInternalsSql = "RESET allow_unsafe_internals";
 
-    /// <summary>The client can now leave its server, which is to be closed.</summary>
+    /// <summary>The server is marked for closing, and the client's session can be migrated now.</summary>
     internal static bool IsDue(ClientSession session, ServerConnection server) =>
         server.CloseReason is not null
         && session.Pool!.Settings.MigratesSessions
@@ -45,8 +46,8 @@ internal sealed record SessionMigration(string SerializedSession, bool IsRestric
         var result = await ServerQuery.SyncAsync(server) is { } syncError
             ? new ServerQueryResult { Error = syncError }
             : await ServerQuery.QueryAsync(server, SerializeSql);
-        var isRestricted = result.Error?.SqlState == SqlState.InsufficientPrivilege && server.IsUsable;
-        if (isRestricted && await ServerQuery.RunAsync(server, AllowInternalsSql) is null)
+        var needsUnsafeInternals = result.Error?.SqlState == SqlState.InsufficientPrivilege && server.IsUsable;
+        if (needsUnsafeInternals && await ServerQuery.RunAsync(server, AllowInternalsSql) is null)
         {
             result = await ServerQuery.QueryAsync(server, SerializeSql);
             if (result.FirstValue is null && server.IsUsable)
@@ -55,14 +56,17 @@ internal sealed record SessionMigration(string SerializedSession, bool IsRestric
 
         if (!server.IsUsable)
             return session.Lease.Fail(CloseReason.LostDuringMigration, result.Error);
-        if (result.FirstValue is { Length: > 0 } state)
+        if (result.FirstValue is { Length: > 0 } serialized)
         {
             session.Counters.SessionsMigrated++;
-            session.BeginMigration(new(state, isRestricted), reason.WithDetail("migrating the client's session"));
+            session.BeginMigration(
+                new(serialized, needsUnsafeInternals),
+                reason.WithDetail("migrating the client's session")
+            );
             return true;
         }
 
-        // A late cancel request says nothing about the session.
+        // A late cancel request does not mean that the session cannot be migrated.
         if (result.Error?.SqlState != SqlState.QueryCanceled)
         {
             session.Lease.OnMigrationFailed();
@@ -82,13 +86,13 @@ internal sealed record SessionMigration(string SerializedSession, bool IsRestric
         var server = session.Lease.Server!;
         // Statements that other clients prepared there by SQL would be in the way.
         var error = await SessionSync.CloseSqlPreparedAsync(server, SqlPreparedStatements.Empty);
-        if (IsRestricted)
+        if (NeedsUnsafeInternals)
             error ??= await ServerQuery.RunAsync(server, AllowInternalsSql);
         error ??= await ServerQuery.RunAsync(
             server,
             $"SELECT crdb_internal.deserialize_session(decode('{SerializedSession}','hex'))"
         );
-        if (IsRestricted)
+        if (NeedsUnsafeInternals)
             error ??= await ServerQuery.RunAsync(server, ResetInternalsSql);
         if (error is null && server.IsUsable)
         {
@@ -98,8 +102,8 @@ internal sealed record SessionMigration(string SerializedSession, bool IsRestric
             return true;
         }
 
-        var isLost = !server.Connection!.IsAlive || error?.SqlState == SqlState.AdminShutdown;
-        if (!isLost || !session.Lease.TryCountLostServer())
+        var isServerLost = !server.Connection!.IsAlive || error?.SqlState == SqlState.AdminShutdown;
+        if (!isServerLost || !session.Lease.TryCountLostServer())
             return session.Lease.Fail(CloseReason.MigrationFailed, error);
         session.DiscardServer(CloseReason.FromError(error));
         return true;

@@ -52,10 +52,13 @@ internal static class SessionOverrides
         var pending = session.StateTracker!.PendingSettings!;
         var values = pending.Apply(session.Overrides, server, result.Settings);
 
-        // SET ROLE NONE and a return to the own user are usually no overrides.
+        // SET ROLE NONE and a return to the login user usually do not count as overrides.
         foreach (var name in pending.ChangesRole ? SettingNames.RoleSettings : [])
         {
-            if (values[name] is { } value && (value == SettingNames.NoRole || name == SettingNames.SessionUser))
+            if (
+                values[name] is { } value
+                && (value == SettingNames.NoRole || name == SettingNames.SessionAuthorization)
+            )
                 result.Settings.TryAdd(name, value);
         }
 
@@ -87,16 +90,16 @@ internal static class SessionOverrides
             if (server.Defaults.NeedsLoad(SettingNames.Role))
                 await server.Defaults.LoadAsync(SettingNames.Role);
 
-            var loginMaySet =
-                server.GetLoginParameter(ParameterValues.SuperuserName) == "on"
+            var loginHasPrivilege =
+                server.GetLoginParameter(ParameterValues.SuperuserParameter) == "on"
                 || (
-                    !session.Overrides.HasRole
+                    !session.Overrides.HasRoleSetting
                     && !tracker.MayHaveUsedLocalRole
                     && tracker.PendingSettings?.SetsDirectly(name) == true
                 );
             var isRestorable = session.Overrides.Has(name, value)
                 ? !tracker.UnrestorableSettings.Contains(name, StringComparer.OrdinalIgnoreCase)
-                : loginMaySet && server.Defaults.IsDefault(SettingNames.Role, SettingNames.NoRole);
+                : loginHasPrivilege && server.Defaults.IsDefault(SettingNames.Role, SettingNames.NoRole);
             if (!isRestorable)
                 names = [.. names, name];
         }
@@ -111,12 +114,13 @@ internal static class SessionOverrides
     {
         // A value that equals the default may be the result of a RESET, after which the startup value holds again.
         if (session.StartupDefaults is { } startup && startup.Has(name))
-            return !startup.IsLost(server, name, value);
+            return !startup.WasReset(server, name, value);
 
         if (!server.Defaults.IsDefault(name, value))
             return true;
 
-        // Without a known default, an empty value counts as set if it may be: it is then reset for the next client.
+        // Without a known default, an empty value counts as set if the client may have set it, so the next client gets
+        // it reset.
         return server.Defaults[name] is null
             && (session.Overrides[name] is not null || session.StateTracker!.PendingSettings?.MayHaveSet(name) == true);
     }

@@ -28,7 +28,7 @@ internal static class SessionStateCapture
     private const StateEffects DiscardEffects = StateEffects.Discards | StateEffects.Resets | StateEffects.ChangesScope;
 
     /// <summary>
-    /// Sends the probe behind a request that is about to be flushed, which saves its round trip. The request has to
+    /// Pipelines the probe after a request that is about to be flushed, which saves a round trip. The request has to
     /// end outside of a transaction block.
     /// </summary>
     internal static void SendProbeAfterRequest(ClientSession session, ServerConnection server)
@@ -40,14 +40,15 @@ internal static class SessionStateCapture
         var plan = CreatePlan(session, server);
         if (plan is { Probe: { } probe, IsProbePrepared: true } && server.Statements.TryTouch(probe.Statement))
         {
-            ServerQuery.WriteExecution(server, probe.Statement);
+            ServerQuery.WriteBindExecuteSync(server, probe.Statement);
             session.Lease.Probes.OnPipelined(probe);
         }
     }
 
     /// <summary>
-    /// Sends the probe before the Sync of a request, which saves the database a transaction and a packet. That is
-    /// only for values that the commit cannot change: no code sets one locally, and none writes and so fires a trigger.
+    /// Sends the probe before the Sync of a request, which saves the database a transaction and a packet. Only used if
+    /// the commit cannot change the values: the called code neither sets one locally nor writes, which could fire a
+    /// trigger.
     /// </summary>
     internal static void SendProbeBeforeSync(ClientSession session, ServerConnection server, in SqlAnalysis analysis)
     {
@@ -65,8 +66,8 @@ internal static class SessionStateCapture
 
         FrontendMessages.WriteBind(server.Connection!, ""u8, probe.Statement.ServerName, [0, 0, 0, 0, 0, 0]);
         FrontendMessages.WriteExecute(server.Connection!, ""u8);
-        server.Replies.OnSent(new PendingRequest { Request = Request.Bind, IsInternal = true });
-        server.Replies.OnSent(new PendingRequest { Request = Request.Execute, IsInternal = true });
+        server.Replies.OnSent(new PendingRequest { Kind = RequestKind.Bind, IsInternal = true });
+        server.Replies.OnSent(new PendingRequest { Kind = RequestKind.Execute, IsInternal = true });
         session.Lease.Probes.OnInline(probe);
     }
 
@@ -91,7 +92,7 @@ internal static class SessionStateCapture
         if (error is null && (categories & StateEffects.Prepares) != 0)
             tracker.SqlPrepares.Apply(session, server, result, tracker.PendingEffects, previousOverrides);
 
-        var isReset = plan.NamesToQuery is not null && tracker.PendingSettings is { IsReset: true };
+        var isReset = plan.NamesToQuery is not null && tracker.PendingSettings is { HasResetAll: true };
         var effects = tracker.TakePendingEffects();
         var listenPins = StateEffects.None;
         if (
@@ -135,7 +136,7 @@ internal static class SessionStateCapture
         var plan = CreatePlan(session, server);
 
         // Unknown code may have deallocated all statements. Only a probe that was prepared before would show that.
-        var oldestStatement =
+        var canaryStatement =
             (tracker.PendingEffects & StateEffects.Unknown) != 0
             && plan is { IsProbePrepared: true, Probe: { } probe }
             && !server.Statements.Has(probe.Statement)
@@ -145,17 +146,17 @@ internal static class SessionStateCapture
         if (session.Lease.Probes.TakeInlineResult(plan.Probe) is { } inlineResult)
         {
             session.Counters.StateProbes++;
-            tracker.Cost?.RecordProbe();
+            tracker.CauseCost?.RecordProbe();
             return (plan, inlineResult, null);
         }
 
-        if (plan.Probe is null && session.Lease.Probes.Pipelined is null && session.Subscription is null)
+        if (plan.Probe is null && session.Lease.Probes.PipelinedProbe is null && session.Subscription is null)
             return (plan, new StateProbeResult([]), null);
 
         server.RouteNotifications(NotificationRelay.CreateReader(session, mayBeNewChannel: true));
         var (result, error) = await RunProbeAsync(session, server, plan);
-        if (oldestStatement is not null && server.IsUsable)
-            await DeallocationProbe.RunAsync(server, oldestStatement);
+        if (canaryStatement is not null && server.IsUsable)
+            await DeallocationProbe.RunAsync(server, canaryStatement);
 
         return
             error is null
@@ -165,7 +166,7 @@ internal static class SessionStateCapture
             : (plan, result, error);
     }
 
-    /// <summary>Asks again if functions that dcp has not read name further custom settings.</summary>
+    /// <summary>Probes again if functions that dcp had not analyzed use further custom settings.</summary>
     private static async Task<(ProbePlan, StateProbeResult, ErrorFields?)> ProbeNewSettingsAsync(
         ClientSession session,
         ServerConnection server,
@@ -183,7 +184,8 @@ internal static class SessionStateCapture
     }
 
     /// <summary>
-    /// Finds the server's overrides: from the pending settings, or from a list if that leaves a doubt.
+    /// Finds the server's overrides: from the pending settings, or from the full list of settings if they are
+    /// inconclusive.
     /// </summary>
     private static async ValueTask<ErrorFields?> CaptureSettingsAsync(
         ClientSession session,
@@ -208,7 +210,7 @@ internal static class SessionStateCapture
         }
 
         // A client must not keep its own value for the identity setting.
-        if (server.Pool.Database.Config.Identity.Setting is { } identitySetting)
+        if (server.Pool.Database.Config.Identity.SettingName is { } identitySetting)
             overrides = overrides.Without(identitySetting);
 
         server.OnOverridesCaptured(overrides);
@@ -225,36 +227,40 @@ internal static class SessionStateCapture
         var tracker = session.StateTracker!;
         var effects = tracker.PendingEffects;
         var categories = GetCategories(effects, tracker.Pins);
-        var isKnown =
+        var areChangesKnown =
             (effects & (StateEffects.Unknown | StateEffects.AnySetting)) == 0
             && tracker.Mode == SessionStateMode.Follow
             && tracker.PendingSettings is not null;
         var namesToQuery =
             (categories & StateEffects.Settings) == 0 ? []
-            : isKnown ? tracker.PendingSettings!.GetNamesToQuery(server, server.Pool.Database.Schema.Effects)
+            : areChangesKnown ? tracker.PendingSettings!.GetNamesToQuery(server, server.Pool.Database.Schema.Effects)
             : null;
         var probeParts = namesToQuery is null ? categories : categories & ~StateEffects.Settings;
-        if (namesToQuery is [] && (effects & ~DiscardEffects) == 0 && tracker.PendingSettings is { IsDiscarded: true })
+        if (
+            namesToQuery is []
+            && (effects & ~DiscardEffects) == 0
+            && tracker.PendingSettings is { EndsWithDiscardAll: true }
+        )
             probeParts = StateEffects.None;
 
         if (probeParts == StateEffects.None && namesToQuery is [])
             return new ProbePlan(categories, namesToQuery, null, IsProbePrepared: false);
 
         // A client that can prepare any statement could replace the probe, and hide what it leaves to another user.
-        var mayBeReplaced =
+        var probeMayBeReplaced =
             (effects & (StateEffects.Unknown | StateEffects.Prepares | StateEffects.Deallocates)) != 0
             && (session.UserName != server.Pool.User.Name || server.Pool.Database.SignsIdentity);
-        var isPrepared =
-            !mayBeReplaced && !server.Dialect.EvictsStatements && session.Host.Settings.MaxPreparedStatements > 0;
+        var isProbePrepared =
+            !probeMayBeReplaced && !server.Dialect.EvictsStatements && session.Host.Settings.MaxPreparedStatements > 0;
         var schema = server.Pool.Database.Schema;
 
         // Code that dcp cannot read rarely changes a setting, and a hash shows that.
         var isLikelyUnchanged =
             namesToQuery is null
-            && isPrepared
+            && isProbePrepared
             && tracker.Mode == SessionStateMode.Follow
             && (effects & SettingEffects) == 0;
-        var hashedSettings = isLikelyUnchanged ? schema.Effects.Settings : null;
+        var hashedSettings = isLikelyUnchanged ? schema.Effects.ChangeableSettings : null;
         probeParts &= hashedSettings is null ? probeParts : ~StateEffects.Settings;
         var names = namesToQuery ?? UnlistedSettings.GetNames(session, server);
         if (hashedSettings is not null)
@@ -264,7 +270,7 @@ internal static class SessionStateCapture
             categories,
             namesToQuery,
             session.Host.StateProbes.GetOrAdd(probeParts, names, server.Dialect, hashedSettings),
-            isPrepared
+            isProbePrepared
         );
     }
 
@@ -278,7 +284,7 @@ internal static class SessionStateCapture
             return session.Lease.Fail(
                 CloseReason.StateUnknown,
                 error,
-                error == NotificationRelay.ListenerSilentError ? CloseReason.ListenerSilent : null
+                error == NotificationRelay.ListenerSilentError ? CloseReason.ListenerNotResponding : null
             );
 
         if (!server.Pool.Database.RejectsStateProbes)
@@ -334,14 +340,16 @@ internal static class SessionStateCapture
     )
     {
         // The request may have failed, which changes the probe.
-        var pipelined = session.Lease.Probes.TakePipelined();
-        var result = pipelined is null ? null : await ServerQuery.QueryAsync(server, pipelined.Statement, isSent: true);
+        var pipelinedProbe = session.Lease.Probes.TakePipelined();
+        var result = pipelinedProbe is null
+            ? null
+            : await ServerQuery.QueryAsync(server, pipelinedProbe.Statement, isSent: true);
         if (plan.Probe is not { } probe || (result is not null && !server.CanRunQuery))
             return (new StateProbeResult([]), server.CanRunQuery ? null : result?.Error);
 
         session.Counters.StateProbes++;
-        session.StateTracker?.Cost?.RecordProbe();
-        if (!ReferenceEquals(pipelined, probe))
+        session.StateTracker?.CauseCost?.RecordProbe();
+        if (!ReferenceEquals(pipelinedProbe, probe))
             result = plan.IsProbePrepared ? await ServerQuery.QueryAsync(server, probe.Statement, isSent: false) : null;
 
         // A function may have deallocated the probe statement, and then probably all others too.
@@ -356,13 +364,13 @@ internal static class SessionStateCapture
         {
             // The retry uses no hash: it would include the changed statement_timeout, and a role may be unable to read
             // all settings.
-            var listsAll = (plan.Categories & StateEffects.Settings) != 0 && plan.NamesToQuery is null;
-            var sql = listsAll
+            var listsAllSettings = (plan.Categories & StateEffects.Settings) != 0 && plan.NamesToQuery is null;
+            var sql = listsAllSettings
                 ? StateProbeSql.Build(plan.Categories, UnlistedSettings.GetNames(session, server), server.Dialect)
                 : probe.Sql;
             result = await ServerQuery.QueryAsync(
                 server,
-                StateProbeSql.WrapWithoutTimeout(sql, listsAll, server.InRecovery == true)
+                StateProbeSql.WrapWithoutTimeout(sql, listsAllSettings, server.InRecovery == true)
             );
             if (server is { CanRunQuery: true, Replies.Status: TransactionStatus.Failed })
                 await ServerQuery.RunAsync(server, "ROLLBACK");
@@ -397,18 +405,18 @@ internal static class SessionStateCapture
 
             overrides = overrides.With(name, value);
             reported = server.IsReported(name) ? reported.With(name, value) : reported;
-            superuser = ParameterValues.IsRole(name) ? session.LoginValues.Superuser : superuser;
+            superuser = ParameterValues.IsRoleSetting(name) ? session.LoginValues.SuperuserValue : superuser;
         }
 
         var isNewRole = !overrides
-            .Where(ParameterValues.IsRole)
-            .Matches(session.Overrides.Where(ParameterValues.IsRole));
+            .Where(ParameterValues.IsRoleSetting)
+            .Matches(session.Overrides.Where(ParameterValues.IsRoleSetting));
         session.OnOverridesChanged(
             overrides,
             choosesRole: isNewRole || tracker.PendingSettings is { ChangesRole: true }
         );
         if (isNewRole || tracker.PendingSettings is { HasSetRole: true })
-            server.OnRoleChecked();
+            server.OnRoleVerified();
 
         ReportedParameters.SendChanges(session, reported, superuser);
         session.Connection.Flush();
@@ -417,12 +425,12 @@ internal static class SessionStateCapture
     /// <summary>State that cannot be seen, or that cannot be restored exactly.</summary>
     private static StateEffects GetHiddenStatePins(ClientSession session, StateEffects effects, StateProbeResult result)
     {
-        var hasForeignEncoding =
+        var hasNonUtf8Value =
             (session.Reported.Rules & LexerRules.NonUtf8) != 0 && (result.HasNonAscii || !session.Overrides.IsAscii);
         var mayBeSetByFunction =
             session.Pool!.Database.Schema.CustomSettings.IsMissingFunctionSettings
             && (effects & StateEffects.Unknown) != 0;
-        return (effects & StateEffects.UnknownSettingName) != 0 || hasForeignEncoding || mayBeSetByFunction
+        return (effects & StateEffects.UnknownSettingName) != 0 || hasNonUtf8Value || mayBeSetByFunction
             ? StateEffects.UnknownSettingName
             : StateEffects.None;
     }
@@ -433,24 +441,27 @@ internal static class SessionStateCapture
     private static StateEffects GetPolicyPins(ClientSession session, StateEffects categories, StateProbeResult result)
     {
         var tracker = session.StateTracker!;
-        var pinsAll = tracker.Mode != SessionStateMode.Follow;
-        var pins = pinsAll && result.Channels.Count > 0 ? StateEffects.Listens : StateEffects.None;
+        var pinsAllState = tracker.Mode != SessionStateMode.Follow;
+        var pins = pinsAllState && result.Channels.Count > 0 ? StateEffects.Listens : StateEffects.None;
         if (
             tracker.UnrestorableSettings.Length > 0
             || (
-                pinsAll
+                pinsAllState
                 && (categories & StateEffects.Settings) != 0
                 && !session.Overrides.Matches(session.LoginValues.Overrides)
             )
         )
             pins |= StateEffects.Settings;
-        if (result.PreparedStatements.Count > 0 && (pinsAll || session.SqlPrepared.All.Any(text => !text.IsPortable)))
+        if (
+            result.PreparedStatements.Count > 0
+            && (pinsAllState || session.SqlPrepared.All.Any(statement => !statement.IsPortable))
+        )
             pins |= StateEffects.Prepares;
         return pins;
     }
 
     private static bool IsServerSynced(ClientSession session, ServerConnection server) =>
-        server.Pool.Database.Config.Identity.Setting is null
+        server.Pool.Database.Config.Identity.SettingName is null
         && session.Overrides.Matches(server.Overrides)
         && server.SqlPrepared.CanServe(session.SqlPrepared)
         && SessionSync.AreChannelsSynced(session, server);
@@ -477,7 +488,7 @@ internal static class SessionStateCapture
         return true;
     }
 
-    /// <summary>The way to capture a session's state.</summary>
+    /// <summary>The plan for capturing a session's state.</summary>
     /// <param name="Categories">The kinds of state that may have changed.</param>
     /// <param name="NamesToQuery">The settings that are asked for by name; null if the server lists all.</param>
     /// <param name="Probe">Null if everything is known.</param>

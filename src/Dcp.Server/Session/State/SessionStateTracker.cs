@@ -40,8 +40,8 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     /// <summary>
     /// The effects of the texts that were prepared by SQL in this lease, and by a Parse that is not tracked.
     /// </summary>
-    private StateEffects _preparedEffects;
-    private StateEffects _untrackedEffects;
+    private StateEffects _sqlPreparedEffects;
+    private StateEffects _untrackedParseEffects;
 
     /// <summary>The effects that the client's temporary objects may give to any of its statements.</summary>
     private StateEffects _tempObjectEffects;
@@ -82,7 +82,9 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     /// <summary>A statement that is not captured yet may have changed the rules for reading texts.</summary>
     internal bool MayChangeLexerRules { get; private set; }
 
-    /// <summary>A statement that is not captured yet may have run under a role that ended with its transaction.</summary>
+    /// <summary>
+    /// A statement that is not captured yet may have run under a role that ended with its transaction.
+    /// </summary>
     internal bool MayHaveUsedLocalRole { get; private set; }
 
     /// <summary>
@@ -91,8 +93,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     internal bool IsPinnedPermanently { get; private set; }
 
     /// <summary>
-    /// A number for the session's latest change that may alter the meaning of names, while it is not captured; 0 if the
-    /// known settings are correct.
+    /// The version of the latest uncaptured change that may alter name resolution; 0 if there is none.
     /// </summary>
     internal long ScopeVersion => (PendingEffects & ScopeEffects) == StateEffects.None ? 0 : _scopeVersion;
 
@@ -107,12 +108,12 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     /// <summary>The state has to be captured before another client gets the server, or this client continues.</summary>
     internal bool NeedsCapture =>
         PendingEffects != StateEffects.None
-        && (PendingEffects & CapturedEffects) != StateEffects.None
+        && (PendingEffects & EffectsToCapture) != StateEffects.None
         && !IsPinnedPermanently;
 
     private SchemaCache Schema => session.Pool!.Database.Schema;
 
-    private StateEffects CapturedEffects =>
+    private StateEffects EffectsToCapture =>
         AlwaysCapturedEffects
         | (
             session.SqlPrepared.Count > 0 || session.Lease.Server is { SqlPrepared.Count: > 0 }
@@ -157,7 +158,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         }
 
         if (_requestsAdvisoryLock || analysis.HasAny(SqlTraits.UsesAdvisoryLock))
-            TrackLocks(analysis);
+            TrackAdvisoryLocks(analysis);
 
         if (
             analysis.Details is not null
@@ -191,13 +192,13 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     /// </summary>
     internal void OnUntrackedParse(in SqlAnalysis analysis)
     {
-        _untrackedEffects |= GetDeferredEffects(analysis);
+        _untrackedParseEffects |= GetDeferredEffects(analysis);
         if (analysis.Details is { } details)
             RecordSchemaChanges(details);
     }
 
     /// <inheritdoc cref="OnUntrackedParse"/>
-    internal void OnUntrackedExecute() => Record(_untrackedEffects);
+    internal void OnUntrackedExecute() => Record(_untrackedParseEffects);
 
     /// <summary>Records changes that the server has reported.</summary>
     internal void OnEvents(RelayEvents events)
@@ -210,7 +211,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         if ((events & RelayEvents.LibraryLoaded) != 0)
             Record(StateEffects.Unknown | StateEffects.NotRestorable | StateEffects.NotResettable);
 
-        // A RESET has run that no text has shown.
+        // A RESET has run that the SQL analysis did not find.
         if ((events & RelayEvents.Reset) != 0 && (PendingEffects & StateEffects.Resets) == 0)
             Record(StateEffects.AnySetting);
 
@@ -257,7 +258,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         (effects & StateEffects.Executes) == 0
             ? effects
             : effects
-                | _preparedEffects
+                | _sqlPreparedEffects
                 | (
                     session.SqlPrepared.GetEffects(session.Reported.Rules, Schema.Effects, GetDeferredEffects)
                     & ~StateEffects.Prepares
@@ -267,7 +268,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     internal StateEffects TakePendingEffects()
     {
         var effects = PendingEffects;
-        PendingEffects = _preparedEffects = StateEffects.None;
+        PendingEffects = _sqlPreparedEffects = StateEffects.None;
         PendingSettings?.Clear();
         _lastBlockStep = _boundBlockStep = null;
         SqlPrepares = default;
@@ -279,19 +280,20 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     internal void SetPins(StateEffects effects, StateEffects pins)
     {
         Pins = pins;
-        const StateEffects inherited = StateEffects.Unknown | StateEffects.NotResettable | StateEffects.ChangesScope;
+        const StateEffects inheritedEffects =
+            StateEffects.Unknown | StateEffects.NotResettable | StateEffects.ChangesScope;
         _tempObjectEffects =
             (pins & StateEffects.TempObjects) == 0 ? StateEffects.None
             : (effects & (StateEffects.TempObjects | StateEffects.Unknown)) == 0 ? _tempObjectEffects
-            : _tempObjectEffects | (effects & inherited);
+            : _tempObjectEffects | (effects & inheritedEffects);
     }
 
     /// <summary>Since the last call, a function may have run whose text dcp has not seen.</summary>
     internal bool TakeUnknownCallFlag()
     {
-        var result = _callsUnknownFunction || !Schema.HasFunctionSettings;
+        var mayCallUnknown = _callsUnknownFunction || !Schema.HasScannedFunctionSettings;
         _callsUnknownFunction = false;
-        return result && (PendingEffects & StateEffects.Unknown) != 0;
+        return mayCallUnknown && (PendingEffects & StateEffects.Unknown) != 0;
     }
 
     /// <summary>
@@ -326,8 +328,8 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             : ResetAction.None;
         if (action != ResetAction.None)
         {
-            session.Counters.Resets++;
-            Cost?.RecordReset();
+            session.Counters.ServerResets++;
+            CauseCost?.RecordReset();
         }
 
         Cause = null;
@@ -348,7 +350,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     }
 
     /// <summary>The statistics of the statement that is the reason for a probe or a reset now.</summary>
-    internal StateCost? Cost =>
+    internal StateCost? CauseCost =>
         Cause is null ? null : session.Pool!.Database.StateCosts.GetOrAdd(session.Pool.User.Name, Cause);
 
     /// <summary>
@@ -360,11 +362,13 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         if (mode != SessionStateMode.Refuse || server.Replies.Status == TransactionStatus.Failed)
             return null;
 
-        var leftover = analysis.Effects & StateEffects.AllSessionState;
-        return leftover == StateEffects.None ? null : StateMessages.CreateRejection(leftover);
+        var sessionState = analysis.Effects & StateEffects.AllSessionState;
+        return sessionState == StateEffects.None ? null : StateMessages.CreateRejection(sessionState);
     }
 
-    /// <summary>The effects of a text that runs at an unknown time, so that its steps are of no use.</summary>
+    /// <summary>
+    /// The effects of SQL that runs at an unknown time, so that its individual steps cannot be tracked.
+    /// </summary>
     private static StateEffects GetDeferredEffects(SqlAnalysis analysis)
     {
         var changesSettings =
@@ -374,7 +378,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             : analysis.AllEffects;
     }
 
-    private void TrackLocks(in SqlAnalysis analysis)
+    private void TrackAdvisoryLocks(in SqlAnalysis analysis)
     {
         // With several texts in one batch, any of them may be the one that waits.
         _requestsAdvisoryLock = analysis.HasAny(SqlTraits.WaitsForAdvisoryLock) || WaitsForLock;
@@ -400,7 +404,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             analysis.HasAny(SqlTraits.ChangesSchema) && analysis.Details is not { SchemaChanges.Length: > 0 };
         if (analysis.Details is { } details)
         {
-            var hasEntries = false;
+            var hasPendingSettings = false;
             foreach (var step in details.Steps)
             {
                 if (step.Kind == StepKind.Prepare)
@@ -410,21 +414,21 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
                 else if (step.Kind == StepKind.End || (step.Kind == StepKind.Begin && !isBound))
                     RecordBlockStep(step.Kind);
                 else
-                    effects |= RecordSteps(step, bind, ref hasEntries);
+                    effects |= RecordSteps(step, bind, ref hasPendingSettings);
             }
 
-            foreach (var name in details.Settings)
+            foreach (var name in details.SettingsChangedByCode)
             {
                 SqlPrepares.OnSettingChanged(name, mayBeLocal: false);
                 effects |= RecordSetting(new(StepKind.Set, name));
             }
 
-            if (hasEntries && isBound)
-                PendingSettings!.OnBind(isUnnamed: bind is [0, ..]);
+            if (hasPendingSettings && isBound)
+                PendingSettings!.OnBind(isUnnamedPortal: bind is [0, ..]);
 
             // A statement that was prepared by SQL cannot prepare others.
             if ((analysis.Effects & StateEffects.Prepares) != 0)
-                _preparedEffects |= GetDeferredEffects(analysis) & ~StateEffects.Prepares;
+                _sqlPreparedEffects |= GetDeferredEffects(analysis) & ~StateEffects.Prepares;
 
             var isCostlier =
                 (effects & ~PendingEffects & StateEffects.Unknown) != 0
@@ -442,18 +446,18 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         foreach (var change in details.SchemaChanges)
             _schemaChanges = Schema.RecordChange(_schemaChanges, change);
 
-        if (details.UnknownCalls.Length > 0)
-            _callsUnknownFunction |= Schema.RecordUnknownCalls(details.UnknownCalls);
+        if (details.UnknownCallKeys.Length > 0)
+            _callsUnknownFunction |= Schema.RecordUnknownCalls(details.UnknownCallKeys);
     }
 
     private void RecordBlockStep(StepKind kind) =>
         _lastBlockStep = _lastBlockStep == StepKind.End ? StepKind.End : kind;
 
-    private StateEffects RecordSteps(in SessionStep step, ReadOnlySpan<byte> bind, ref bool hasEntries)
+    private StateEffects RecordSteps(in SessionStep step, ReadOnlySpan<byte> bind, ref bool hasPendingSettings)
     {
         if (step.Kind is StepKind.ResetAll or StepKind.DiscardAll)
         {
-            hasEntries = MayChangeLexerRules = true;
+            hasPendingSettings = MayChangeLexerRules = true;
             SqlPrepares.OnSettingChanged(null, mayBeLocal: false);
             AddPendingSetting(new(step.Kind, IsDirect: true));
             return StateEffects.Resets | StateEffects.ChangesScope;
@@ -469,8 +473,8 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         MayChangeLexerRules |=
             name is null
             || SettingNames.AreEqual(name, SettingNames.StandardStrings)
-            || SettingNames.AreEqual(name, SettingNames.Encoding);
-        MayHaveUsedLocalRole |= isLocal != false && (name is null || ParameterValues.IsRole(name));
+            || SettingNames.AreEqual(name, SettingNames.ClientEncoding);
+        MayHaveUsedLocalRole |= isLocal != false && (name is null || ParameterValues.IsRoleSetting(name));
         if (name is not null && isLocal == true)
             session.RecordSettingUse(name);
 
@@ -489,13 +493,13 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         if (SettingNames.AreEqual(name, SettingNames.Tracing) && session.Lease.Server!.Dialect.HasSessionTracing)
             return StateEffects.Settings | StateEffects.NotRestorable | StateEffects.NotResettable;
 
-        hasEntries = true;
+        hasPendingSettings = true;
         var isDirect = !step.IsUncertain && isLocal is not null;
         var isReset = step.Kind == StepKind.Reset || step.Value.IsNull(bind);
         if (isReset && step.Kind == StepKind.Set)
             session.StartupDefaults?.OnSilentReset(name);
 
-        // Only a list shows whether a set_config that may not run has reset a setting.
+        // Only the full list of settings shows whether a set_config that may not run has reset a setting.
         return RecordSetting(
                 new(
                     isReset && isDirect ? StepKind.Reset : StepKind.Set,
@@ -513,7 +517,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         session.RecordSettingUse(name);
         MayChangeLexerRules |=
             SettingNames.AreEqual(name, SettingNames.StandardStrings)
-            || SettingNames.AreEqual(name, SettingNames.Encoding);
+            || SettingNames.AreEqual(name, SettingNames.ClientEncoding);
         return (entry.Kind == StepKind.Set ? StateEffects.Settings : StateEffects.Resets)
             | (SettingNames.AffectsScope(name) ? StateEffects.ChangesScope : StateEffects.None)
             | (

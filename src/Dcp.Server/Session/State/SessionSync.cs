@@ -29,7 +29,7 @@ internal static class SessionSync
             || session.IsMovingTransaction
         )
             return false;
-        if (session.RoleChosenAt > server.RoleSetAt || LacksCustomSettings(session, server))
+        if (session.RoleChosenAt > server.RoleVerifiedAt || LacksCustomSettings(session, server))
             return false;
         if (
             ReferenceEquals(session.Overrides, server.Overrides)
@@ -54,15 +54,15 @@ internal static class SessionSync
         (session.DefinedCustomSettings & ~server.DefinedCustomSettings) != 0;
 
     /// <summary>
-    /// Prepares the server. True also if the server was given up before it received anything of the client. False if
-    /// the session has ended.
+    /// Prepares the server. True also if the server was discarded before it received any of the client's request. False
+    /// if the session has ended.
     /// </summary>
     internal static async Task<bool> RunAsync(ClientSession session)
     {
         var server = session.Lease.Server!;
         session.Lease.PrependedSync?.End();
-        if (server.Residue.Dirty != DirtyState.None && await ResetServerAsync(session, server) is { } isAlive)
-            return isAlive;
+        if (server.Residue.Dirty != DirtyState.None && await ResetServerAsync(session, server) is { } isSessionAlive)
+            return isSessionAlive;
 
         if (session.Migration is { } migration)
             return await migration.ImportAsync(session);
@@ -92,9 +92,9 @@ internal static class SessionSync
             server.OnChannelsChanged(session.Channels);
         }
 
-        if (session.ReadRouter is { MovedTransaction: { } moved })
+        if (session.ReadRouter is { MovedTransaction: { } movedTransaction })
         {
-            if (!await moved.BeginAsync(session, server))
+            if (!await movedTransaction.BeginAsync(session, server))
                 return false;
             if (session.Lease.Server is null)
                 return true;
@@ -129,8 +129,8 @@ internal static class SessionSync
         ServerConnection server
     )
     {
-        var mustRecheckRole = session.Waiter.IsInLogin || session.RoleChosenAt > server.RoleSetAt;
-        session.Counters.Restores += session.Overrides.Matches(server.Overrides) ? 0 : 1;
+        var mustRecheckRole = session.Waiter.IsInLogin || session.RoleChosenAt > server.RoleVerifiedAt;
+        session.Counters.SettingsRestores += session.Overrides.Matches(server.Overrides) ? 0 : 1;
         var (error, failedStep) = await SettingsRestore.RunAsync(server, session.Overrides, mustRecheckRole);
         while (
             error is not null && failedStep is { Sql: null, Name: { } name } && IsRejectedByLibrary(server, name, error)
@@ -193,8 +193,8 @@ internal static class SessionSync
     /// </summary>
     private static async Task<bool?> ResetServerAsync(ClientSession session, ServerConnection server)
     {
-        var keepsSequences = (server.Residue.Dirty & DirtyState.Sequences) == 0;
-        if (await ServerReset.RunAsync(server, keepsSequences) is not { } error)
+        var skipsSequenceReset = (server.Residue.Dirty & DirtyState.Sequences) == 0;
+        if (await ServerReset.RunAsync(server, skipsSequenceReset) is not { } error)
         {
             server.Link(session.Id, session.RequestedAt);
             return null;
@@ -226,7 +226,7 @@ internal static class SessionSync
 
         // Only a step that sets one of the client's values is the client's fault. The others remove earlier clients'
         // values.
-        var isLost = !server.Connection!.IsAlive || error?.SqlState == SqlState.AdminShutdown;
+        var isServerLost = !server.Connection!.IsAlive || error?.SqlState == SqlState.AdminShutdown;
         var isCausedByOtherClient =
             failedStep is { Sql: not null }
             || (
@@ -237,8 +237,8 @@ internal static class SessionSync
             );
         return (
                 canSwitchServer
-                && (isLost || isCausedByOtherClient)
-                && TryAnotherServer(session, CloseReason.FromError(error), !isLost)
+                && (isServerLost || isCausedByOtherClient)
+                && TryAnotherServer(session, CloseReason.FromError(error), !isServerLost)
             ) || lease.Fail(CloseReason.InvalidParameter, error);
     }
 
@@ -258,8 +258,8 @@ internal static class SessionSync
     }
 
     /// <summary>
-    /// Makes the server prepare the statements that the client has prepared by SQL, each with the settings that it had
-    /// then, and remove any others. A statement that cannot be prepared now is tried again with the next lease.
+    /// Prepares the client's SQL-level statements on the server, each with its original settings, and removes all
+    /// others. A statement that cannot be prepared now is tried again with the next lease.
     /// </summary>
     private static async Task<ErrorFields?> RestoreSqlPreparedAsync(SessionVariables session, ServerConnection server)
     {
@@ -275,17 +275,17 @@ internal static class SessionSync
                 continue;
             }
 
-            var scope = session
+            var scopedOverrides = session
                 .Overrides.Where(name => !SqlPreparedStatement.IsScopeSetting(name))
-                .WithAll(ParameterValues.From(statement.Scope));
-            var prepareError = (await SettingsRestore.RunAsync(server, scope)).Error
+                .WithAll(ParameterValues.From(statement.ScopeSettings));
+            var prepareError = (await SettingsRestore.RunAsync(server, scopedOverrides)).Error
                 ?? await ServerQuery.RunAsync(server, statement.Sql);
             if (prepareError is null)
                 prepared.Add(statement with { PreparedAt = LogicalClock.Next() });
             else if (!server.IsUsable)
                 return prepareError;
             else
-                statement.Error = ErrorFields.Create(
+                statement.PrepareError = ErrorFields.Create(
                     "ERROR",
                     prepareError.SqlState,
                     prepareError.Message,

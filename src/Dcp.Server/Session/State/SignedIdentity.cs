@@ -18,12 +18,12 @@ internal sealed class SignedIdentity
     private readonly string _sql;
     private readonly byte[]? _nameBytes;
 
-    /// <param name="name">Null: the client has proved no name of the wanted kind, and the database gets none.</param>
+    /// <param name="name">Null if the client has no authenticated name of the configured kind.</param>
     internal SignedIdentity(IdentityConfig config, string? name)
     {
         Config = config;
         Name = name;
-        _sql = $"SELECT pg_catalog.set_config({Quote.Literal(config.Setting!)},$1,false)";
+        _sql = $"SELECT pg_catalog.set_config({Quote.Literal(config.SettingName!)},$1,false)";
         _nameBytes = name is null ? null : Encoding.UTF8.GetBytes(name);
     }
 
@@ -35,16 +35,16 @@ internal sealed class SignedIdentity
     /// After a login: refuses clients without a name of the kind that the entry asks for, and those that send a value
     /// of their own. False: the session is over.
     /// </summary>
-    internal static bool CheckLogin(ClientSession session, DatabaseConfig entry)
+    internal static bool CheckLogin(ClientSession session, DatabaseConfig database)
     {
-        if (entry.Identity.Setting is not { } setting)
+        if (database.Identity.SettingName is not { } setting)
             return true;
-        if (GetName(entry.Identity, session.Identity) is null)
+        if (GetName(database.Identity, session.Identity) is null)
         {
-            var source = entry.Identity.Source == IdentitySource.Principal ? "Kerberos" : "certificate";
+            var source = database.Identity.Source == IdentitySource.Principal ? "Kerberos" : "certificate";
             session.Host.Log.LoginFailed(
                 session.LogName,
-                $"database \"{entry.Name}\" requires {source} authentication (identity)"
+                $"database \"{database.Name}\" requires {source} authentication (identity)"
             );
             return session.Fail(SqlState.InvalidAuthorization, "login rejected");
         }
@@ -54,14 +54,16 @@ internal sealed class SignedIdentity
         return session.Fail(SqlState.ProtocolViolation, $"unsupported startup parameter: {setting}");
     }
 
-    /// <summary>The name that a server needs when it is linked to this client; null if the entry wants none.</summary>
+    /// <summary>
+    /// The identity to set on a server that is linked to this client; null if the database entry configures none.
+    /// </summary>
     internal static SignedIdentity? GetOrCreate(ClientSession session, ServerConnection server) =>
-        server.Pool.Database.Config.Identity is { Setting: not null } config
-            ? session.Identity.GetSigned(config)
+        server.Pool.Database.Config.Identity is { SettingName: not null } config
+            ? session.Identity.GetSignedIdentity(config)
             : null;
 
     /// <summary>Writes the statement that sets the name, without a Sync.</summary>
-    internal void Write(ServerConnection server)
+    internal void WriteSetConfig(ServerConnection server)
     {
         var output = server.Connection!;
         FrontendMessages.WriteParse(output, "", _sql);

@@ -11,7 +11,7 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal struct SqlPrepareTracker
 {
-    private List<string>? _names;
+    private List<string>? _preparedNames;
     private ParseDependencies _changedDependencies;
     private ParseDependencies _locallyChangedDependencies;
     private ParseDependencies _uncertainDependencies;
@@ -21,27 +21,27 @@ internal struct SqlPrepareTracker
     internal void OnPrepare(in SqlAnalysis analysis)
     {
         _uncertainDependencies |= _locallyChangedDependencies;
-        _names ??= [];
+        _preparedNames ??= [];
         foreach (var reference in analysis.StatementReferences)
         {
             if (reference.IsPrepare)
-                _names.Add(Encoding.UTF8.GetString(reference.Name));
+                _preparedNames.Add(Encoding.UTF8.GetString(reference.Name));
         }
     }
 
-    /// <summary>Records a change of a setting; null for any.</summary>
+    /// <summary>Records a change of a setting. A null name stands for any setting.</summary>
     internal void OnSettingChanged(string? name, bool mayBeLocal)
     {
-        var affected = AffectedBy(name);
+        var affected = GetAffectedDependencies(name);
         _changedDependencies |= affected;
         _locallyChangedDependencies |= mayBeLocal ? affected : ParseDependencies.None;
-        _uncertainDependencies |= _names is null ? ParseDependencies.None : affected;
+        _uncertainDependencies |= _preparedNames is null ? ParseDependencies.None : affected;
     }
 
     /// <summary>Records an error or a rollback, which undoes settings but not PREPARE.</summary>
     internal void OnRollback()
     {
-        if (_names is not null)
+        if (_preparedNames is not null)
             (_uncertainDependencies, _hasFailed) = (_uncertainDependencies | _changedDependencies, true);
     }
 
@@ -63,7 +63,9 @@ internal struct SqlPrepareTracker
         {
             foreach (var name in previousOverrides.Names.Concat(session.Overrides.Names))
                 uncertain |=
-                    previousOverrides[name] == session.Overrides[name] ? ParseDependencies.None : AffectedBy(name);
+                    previousOverrides[name] == session.Overrides[name]
+                        ? ParseDependencies.None
+                        : GetAffectedDependencies(name);
         }
 
         var mayHaveDeallocated = (effects & (StateEffects.Deallocates | StateEffects.Discards)) != 0;
@@ -72,9 +74,10 @@ internal struct SqlPrepareTracker
         foreach (var (name, listedSql) in result.PreparedStatements)
         {
             var statement = SqlPreparedStatement.Create(name, listedSql, scope, uncertain);
-            var current = server.SqlPrepared.Find(name);
-            var existing = current?.Sql == statement.Sql || current?.Sql == listedSql ? current : null;
-            if (existing is not null && mayHaveDeallocated && _names?.Contains(name) == true)
+            var serverStatement = server.SqlPrepared.Find(name);
+            var existing =
+                serverStatement?.Sql == statement.Sql || serverStatement?.Sql == listedSql ? serverStatement : null;
+            if (existing is not null && mayHaveDeallocated && _preparedNames?.Contains(name) == true)
             {
                 // After an error it is unknown whether the statement was replaced, which matters if they differ.
                 if (_hasFailed && !(existing.IsPortable && existing.HasScope(scope)))
@@ -83,7 +86,7 @@ internal struct SqlPrepareTracker
                 existing = null;
             }
 
-            // The whole query has the effects of both candidates.
+            // Either PREPARE may have run, so keep the whole query, which has the effects of both.
             if (existing is null && _hasFailed && SqlPreparedStatement.PreparesTwice(listedSql, name))
                 statement = statement with { Sql = listedSql, IsPortable = false };
 
@@ -105,8 +108,8 @@ internal struct SqlPrepareTracker
         server.OnSqlPrepared(SqlPreparedStatements.From(serverStatements));
     }
 
-    /// <summary>The parts of a text whose meaning depends on a setting; null for any.</summary>
-    private static ParseDependencies AffectedBy(string? name) =>
+    /// <summary>The parts of SQL whose meaning depends on a setting. A null name stands for any setting.</summary>
+    private static ParseDependencies GetAffectedDependencies(string? name) =>
         name is null ? ParseDependencies.Literals | ParseDependencies.Nulls | ParseDependencies.Names
         : SettingNames.AffectsLiterals(name) ? ParseDependencies.Literals
         : SettingNames.AreEqual(name, SettingNames.SearchPath) ? ParseDependencies.Names

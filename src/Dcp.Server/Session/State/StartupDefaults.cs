@@ -19,7 +19,7 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
 {
     /// <summary>The effect of the present request if it changes a single setting.</summary>
     private SessionStep? _singleChange;
-    private bool _mayReset;
+    private bool _requestMayReset;
 
     /// <summary>The server is known to have lost all the parameters.</summary>
     private bool _areAllLost;
@@ -50,13 +50,13 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
     internal ParameterValues Values => values;
 
     /// <summary>The statement may reset parameters, so dcp has to check them before its request ends.</summary>
-    internal bool MustWatch(in SqlAnalysis analysis) => canQueryServer && MayReset(analysis);
+    internal bool NeedsResetCheck(in SqlAnalysis analysis) => canQueryServer && MayReset(analysis);
 
     /// <summary>The statement may reset a parameter, or set one that pg_settings does not list.</summary>
     internal bool IsAffectedBy(in SqlAnalysis analysis) => MayReset(analysis) || SetsUnlisted(analysis);
 
     /// <summary>The query may reset parameters, and may have further statements that must see them.</summary>
-    internal static bool MayRewrite(in SqlAnalysis analysis) =>
+    internal static bool MayNeedRewrite(in SqlAnalysis analysis) =>
         analysis.MayReset && !analysis.HasAny(SqlTraits.LocallyAnswerable);
 
     /// <summary>
@@ -66,7 +66,7 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
     /// <param name="schema">Settings that need a privilege are left for afterwards, because the role may lack
     /// it.</param>
     internal ResetRewrite? GetRewrite(ReadOnlySpan<byte> sql, in SqlAnalysis analysis, SchemaEffects schema) =>
-        MayRewrite(analysis) ? ResetRewrite.Create(sql, values.Where(name => !schema.NeedsPrivilege(name))) : null;
+        MayNeedRewrite(analysis) ? ResetRewrite.Create(sql, values.Where(name => !schema.NeedsPrivilege(name))) : null;
 
     /// <summary>
     /// Records that a rewritten query was sent. It sets these parameters again in the transaction of their RESET, so
@@ -74,7 +74,7 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
     /// </summary>
     internal void OnRewrite(ResetRewrite rewrite)
     {
-        // Otherwise a function may reset them too.
+        // If a restore is due, a function may have reset them too.
         if (!NeedsRestore)
             _resetNames?.ExceptWith(rewrite.RestoredNames);
     }
@@ -93,7 +93,7 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
         if (analysis.Details is null && !analysis.CodeMayReset)
             return;
 
-        HasPendingReset |= MustWatch(analysis);
+        HasPendingReset |= NeedsResetCheck(analysis);
         foreach (var step in analysis.Steps)
             RecordStep(step, dialect);
 
@@ -116,14 +116,17 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
 
         var isSingleChange =
             isOnlyRequest
-            && !_mayReset
+            && !_requestMayReset
             && analysis.HasAny(SqlTraits.LocallyAnswerable)
             && analysis.Steps is [{ Kind: not StepKind.DiscardAll, Name.Text: var settingName }]
             && (
                 settingName is null
-                || !(ParameterValues.IsRole(settingName) || SettingNames.AreEqual(settingName, SettingNames.Encoding))
+                || !(
+                    ParameterValues.IsRoleSetting(settingName)
+                    || SettingNames.AreEqual(settingName, SettingNames.ClientEncoding)
+                )
             );
-        (_singleChange, _mayReset) = (isSingleChange ? analysis.Steps[0] : null, true);
+        (_singleChange, _requestMayReset) = (isSingleChange ? analysis.Steps[0] : null, true);
     }
 
     /// <summary>Records a set_config with NULL, which resets a setting without a command tag that says so.</summary>
@@ -136,11 +139,11 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
         RecordReset(name);
     }
 
-    /// <summary>Records that the server has answered, and owes no reply.</summary>
+    /// <summary>Records the events of a response, once no reply is pending.</summary>
     internal void OnEvents(RelayEvents events)
     {
-        var (singleChange, mayReset) = (_singleChange, _mayReset);
-        (_singleChange, _mayReset) = (null, false);
+        var (singleChange, mayReset) = (_singleChange, _requestMayReset);
+        (_singleChange, _requestMayReset) = (null, false);
         var isReset = (events & (RelayEvents.Reset | RelayEvents.DiscardedAll)) != 0;
         if (!isReset && !(mayReset && (events & RelayEvents.Set) != 0))
             return;
@@ -151,7 +154,8 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
 
         // RESET ALL does not change a role.
         _areAllLost |=
-            (events & RelayEvents.DiscardedAll) != 0 || (singleChange is not null && name is null && !values.HasRole);
+            (events & RelayEvents.DiscardedAll) != 0
+            || (singleChange is not null && name is null && !values.HasRoleSetting);
         (NeedsRestore, _singleLostName) = (true, NeedsRestore ? null : name);
     }
 
@@ -161,7 +165,7 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
     internal bool MayHaveReset(string name) => NeedsRestore && _resetNames?.Contains(name) == true;
 
     /// <summary>A parameter that pg_settings does not list has this value because it was reset.</summary>
-    internal bool IsLost(ServerConnection server, string name, string value) =>
+    internal bool WasReset(ServerConnection server, string name, string value) =>
         SettingNames.IsUnlisted(name)
         && MayHaveReset(name)
         && (server.Replies.Status != TransactionStatus.Idle || _locallyResetNames?.Contains(name) != true)
@@ -195,7 +199,7 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
             (var result, error) = await SessionStateCapture.QuerySettingsAsync(session, server);
             lost = values.Where(name =>
                 SettingNames.IsUnlisted(name)
-                    ? IsLost(server, name, result.Settings.GetValueOrDefault(name, ""))
+                    ? WasReset(server, name, result.Settings.GetValueOrDefault(name, ""))
                     : !result.Settings.ContainsKey(name)
             );
         }
@@ -236,7 +240,10 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
         return false;
     }
 
-    /// <summary>The analysis names a setting that code resets only if pg_settings does not list it.</summary>
+    /// <summary>
+    /// Called code may reset this setting. The analysis only records the names of settings that pg_settings does not
+    /// list.
+    /// </summary>
     private static bool CodeMayReset(in SqlAnalysis analysis, string name)
     {
         var mayChangeAny = (analysis.IndirectEffects & StateEffects.AnySetting) != 0;
@@ -245,8 +252,8 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
 
         return (analysis.IndirectEffects & StateEffects.Resets) != 0
             && (
-                (mayChangeAny && !ParameterValues.IsRole(name))
-                || analysis.Details?.Settings.Contains(name, StringComparer.OrdinalIgnoreCase) == true
+                (mayChangeAny && !ParameterValues.IsRoleSetting(name))
+                || analysis.Details?.SettingsChangedByCode.Contains(name, StringComparer.OrdinalIgnoreCase) == true
             );
     }
 
@@ -254,7 +261,9 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
     {
         // Any change of the session's user changes its role.
         var name =
-            step.Name.Text is { } stepName && ParameterValues.IsRole(stepName) ? SettingNames.Role : step.Name.Text;
+            step.Name.Text is { } stepName && ParameterValues.IsRoleSetting(stepName)
+                ? SettingNames.Role
+                : step.Name.Text;
         if (
             name is not null
             && step is { Kind: StepKind.Reset, IsLocal.Text: "true" }
@@ -277,7 +286,11 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
 
         foreach (var other in values.Names)
         {
-            if (step.Kind == StepKind.DiscardAll || dialect.ResetAllMayResetRole || !ParameterValues.IsRole(other))
+            if (
+                step.Kind == StepKind.DiscardAll
+                || dialect.ResetAllMayResetRole
+                || !ParameterValues.IsRoleSetting(other)
+            )
                 RecordReset(other);
         }
     }

@@ -3,7 +3,7 @@ using Dcp.Server.Sql;
 
 namespace Dcp.Server.Session;
 
-/// <summary>The settings that the probe for all settings names, because the database does not list them.</summary>
+/// <summary>The settings that a full probe must query by name, because pg_settings does not list them.</summary>
 internal static class UnlistedSettings
 {
     /// <summary>
@@ -21,7 +21,7 @@ internal static class UnlistedSettings
         [
             .. custom,
             .. from name in startup.Values.Names
-            where !ParameterValues.IsRole(name) && !SettingNames.IsCustom(name)
+            where !ParameterValues.IsRoleSetting(name) && !SettingNames.IsCustom(name)
             where
                 !startup.NeedsRestore
                 || pending?.MayHaveReset(name, includesFunctions: startup.MayHaveReset(name)) == false

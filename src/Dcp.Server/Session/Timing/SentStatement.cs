@@ -8,7 +8,9 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal struct SentStatement
 {
-    /// <summary>The meaning of a statement for its request. The highest one counts.</summary>
+    /// <summary>
+    /// The role of a statement in its request. The request is attributed to the statement with the highest role.
+    /// </summary>
     private enum Role : byte
     {
         None,
@@ -32,7 +34,7 @@ internal struct SentStatement
     internal TraceParent Trace { get; private set; }
 
     /// <summary>The request runs the statement.</summary>
-    internal readonly bool IsCall => _role > Role.Auxiliary;
+    internal readonly bool IsExecution => _role > Role.Auxiliary;
 
     /// <summary>Records a statement that the request runs.</summary>
     internal void RecordExecution(QueryStatsTable table, QueryStatsEntry entry, TraceParent trace = default)

@@ -38,10 +38,10 @@ internal sealed class SentStatements(ClientSession session, StatementOwner owner
     private (byte[] Name, QueryStatsEntry? Entry) _lastParsed = ([], null);
 
     /// <summary>The statements of a client whose names are not tracked; null before the first.</summary>
-    private FingerprintsByName? _untrackedNames;
+    private FingerprintsByName? _untrackedFingerprints;
 
-    /// <summary>Spans are sent, so comments in texts are read.</summary>
-    internal bool ReadsTraces { get; set; }
+    /// <summary>Tracing is on, so SQL comments are searched for a traceparent.</summary>
+    internal bool ParsesTraceParent { get; set; }
 
     /// <summary>Looks at the client's input, which is about to be sent.</summary>
     /// <param name="isServerIdle">The server has no pending replies.</param>
@@ -72,7 +72,7 @@ internal sealed class SentStatements(ClientSession session, StatementOwner owner
         }
     }
 
-    /// <summary>Records that so many bytes of the input were sent.</summary>
+    /// <summary>Records the number of input bytes that were sent.</summary>
     internal void OnBytesSent(int count) => _nextOffset -= count;
 
     /// <summary>The statement of the oldest request, which is answered now.</summary>
@@ -85,7 +85,7 @@ internal sealed class SentStatements(ClientSession session, StatementOwner owner
     }
 
     /// <summary>
-    /// The part of a message that has arrived says what it runs. Otherwise the relay waits for the rest, too.
+    /// Enough of the message has arrived to identify its statement. If not, the relay also waits for the rest.
     /// </summary>
     private static bool CanIdentify(FrontendCode type, ReadOnlySpan<byte> body, long length) =>
         type == FrontendCode.Bind
@@ -110,7 +110,7 @@ internal sealed class SentStatements(ClientSession session, StatementOwner owner
                     RememberNamed(header.Name, entry);
                 break;
             case FrontendCode.Bind when StatementHeader.TryRead(type, body, out var header):
-                var (found, trace) = header.Name.IsEmpty ? _unnamed : (Find(header.Name), default);
+                var (found, trace) = header.Name.IsEmpty ? _unnamed : (FindNamed(header.Name), default);
                 RecordExecution(found ?? table.GetOrAdd(owner, StoredFingerprint.Unknown), trace);
                 break;
             case FrontendCode.Execute:
@@ -122,7 +122,7 @@ internal sealed class SentStatements(ClientSession session, StatementOwner owner
         }
     }
 
-    private TraceParent ParseTrace(ReadOnlySpan<byte> sql) => ReadsTraces ? TraceParent.Parse(sql) : default;
+    private TraceParent ParseTrace(ReadOnlySpan<byte> sql) => ParsesTraceParent ? TraceParent.Parse(sql) : default;
 
     private void RecordExecution(QueryStatsEntry entry, TraceParent trace)
     {
@@ -141,10 +141,10 @@ internal sealed class SentStatements(ClientSession session, StatementOwner owner
         if (session.TrackedStatements is not null)
             _lastParsed = (StatementName.Truncate(name).ToArray(), entry);
         else
-            (_untrackedNames ??= new FingerprintsByName()).Set(name, entry.Fingerprint);
+            (_untrackedFingerprints ??= new FingerprintsByName()).Set(name, entry.Fingerprint);
     }
 
-    private QueryStatsEntry? Find(ReadOnlySpan<byte> name)
+    private QueryStatsEntry? FindNamed(ReadOnlySpan<byte> name)
     {
         if (StatementName.Truncate(name).SequenceEqual(_lastParsed.Name))
             return _lastParsed.Entry;
@@ -152,6 +152,6 @@ internal sealed class SentStatements(ClientSession session, StatementOwner owner
             return tracked.ClientStatements.Find(name) is { } clientStatement
                 ? table.GetOrAdd(owner, clientStatement.Statement.Fingerprint)
                 : null;
-        return _untrackedNames?.Find(name) is { } fingerprint ? table.GetOrAdd(owner, fingerprint) : null;
+        return _untrackedFingerprints?.Find(name) is { } fingerprint ? table.GetOrAdd(owner, fingerprint) : null;
     }
 }

@@ -17,15 +17,15 @@ internal sealed class StatementTimer
     private readonly QueryStatsTable _statsTable;
     private readonly SentStatements _sentStatements;
 
-    /// <summary>The time from which a call is logged, in ticks of the clock.</summary>
-    private long _slowThreshold;
+    /// <summary>The duration from which a call is logged as slow.</summary>
+    private long _slowThresholdTicks;
     private bool _tracksStats;
 
     /// <summary>The share of calls that are sent as spans, from 0 to 1; null if none are.</summary>
     private double? _sampleRatio;
 
-    private long? _blockedAt;
-    private long _blockedTicks;
+    private long? _clientBlockedAt;
+    private long _clientBlockedTicks;
     private long _rowCount;
     private int _errorCount;
     private string? _sqlState;
@@ -54,10 +54,10 @@ internal sealed class StatementTimer
     private void Configure(PoolerSettings settings, MetricsConfig? traceConfig)
     {
         var threshold = settings.SlowStatementThreshold;
-        _slowThreshold = threshold > TimeSpan.Zero ? _session.Reactor.ToTicks(threshold) : long.MaxValue;
+        _slowThresholdTicks = threshold > TimeSpan.Zero ? _session.Reactor.ToTicks(threshold) : long.MaxValue;
         _tracksStats = settings.TrackStatements;
         _sampleRatio = traceConfig?.TraceSampleRate;
-        _sentStatements.ReadsTraces = traceConfig is not null;
+        _sentStatements.ParsesTraceParent = traceConfig is not null;
     }
 
     /// <inheritdoc cref="SentStatements.Scan(ReadOnlySpan{byte}, bool)"/>
@@ -66,7 +66,7 @@ internal sealed class StatementTimer
         if (isServerIdle)
         {
             Reset();
-            _blockedAt = null;
+            _clientBlockedAt = null;
         }
 
         _sentStatements.Scan(input, isServerIdle);
@@ -76,22 +76,22 @@ internal sealed class StatementTimer
     internal void OnBytesSent(int count) => _sentStatements.OnBytesSent(count);
 
     /// <summary>The server's input is about to be passed on, unless the client is slow to read.</summary>
-    internal void OnServerInput(bool isBlocked)
+    internal void OnServerInput(bool isClientBlocked)
     {
         var now = _session.Reactor.Now;
-        if (isBlocked)
+        if (isClientBlocked)
         {
-            _blockedAt ??= now;
+            _clientBlockedAt ??= now;
         }
-        else if (_blockedAt is { } since)
+        else if (_clientBlockedAt is { } since)
         {
-            _blockedTicks += now - since;
-            _blockedAt = null;
+            _clientBlockedTicks += now - since;
+            _clientBlockedAt = null;
         }
     }
 
     /// <summary>A statement has returned or changed rows.</summary>
-    /// <param name="tag">The body of CommandComplete, which ends with their number.</param>
+    /// <param name="tag">The body of CommandComplete, which ends with the row count.</param>
     internal void OnCommandComplete(ReadOnlySpan<byte> tag)
     {
         if (Utf8Parser.TryParse(tag[(tag.LastIndexOf((byte)' ') + 1)..], out long rows, out _))
@@ -109,19 +109,19 @@ internal sealed class StatementTimer
 
     /// <summary>Records answered requests. Times are in clock ticks.</summary>
     /// <param name="requestCount">The number of requests that were answered at this moment.</param>
-    /// <param name="waited">Time until the client had a server.</param>
-    /// <param name="elapsed">Time since the client had a server.</param>
-    internal void OnCompleted(int requestCount, long waited, long elapsed)
+    /// <param name="waitTicks">Time until the client had a server.</param>
+    /// <param name="elapsedTicks">Time since the client had a server.</param>
+    internal void OnCompleted(int requestCount, long waitTicks, long elapsedTicks)
     {
-        var sendTicks = Math.Min(_blockedTicks, elapsed);
+        var sendTicks = Math.Min(_clientBlockedTicks, elapsedTicks);
         CallStats stats = new()
         {
             Errors = _errorCount,
             Rows = _rowCount,
-            WaitTime = waited,
-            DatabaseTime = elapsed - sendTicks,
-            SendTime = sendTicks,
-            MaxTime = waited + elapsed,
+            WaitTicks = waitTicks,
+            DatabaseTicks = elapsedTicks - sendTicks,
+            SendTicks = sendTicks,
+            MaxTicks = waitTicks + elapsedTicks,
         };
         var main = _sentStatements.Dequeue();
         for (; requestCount > 1; requestCount--)
@@ -137,42 +137,42 @@ internal sealed class StatementTimer
     /// <summary>
     /// The session ends before the response to its request. Ticks of the clock, as in <see cref="OnCompleted"/>.
     /// </summary>
-    internal void OnAbandoned(long waited, long elapsed)
+    internal void OnAbandoned(long waitTicks, long elapsedTicks)
     {
         if (_errorCount == 0)
             OnError(default);
-        OnCompleted(1, waited, elapsed);
+        OnCompleted(1, waitTicks, elapsedTicks);
     }
 
     private void Reset()
     {
-        _blockedTicks = _rowCount = _errorCount = 0;
+        _clientBlockedTicks = _rowCount = _errorCount = 0;
         _sqlState = null;
     }
 
-    private void Record(in SentStatement sent, CallStats stats, string? error)
+    private void Record(in SentStatement statement, CallStats stats, string? sqlState)
     {
-        if (sent.Entry is not { } entry)
+        if (statement.Entry is not { } entry)
             return;
-        stats.Calls = sent.IsCall ? 1 : 0;
+        stats.Calls = statement.IsExecution ? 1 : 0;
         if (_tracksStats)
             _statsTable.Add(entry, stats);
-        if (stats.TotalTime >= _slowThreshold)
+        if (stats.TotalTicks >= _slowThresholdTicks)
             LogSlow(entry, stats);
-        if (_sampleRatio is { } sampleRatio && sent.IsCall && IsSampled(sent.Trace, sampleRatio))
-            _session.Host.Spans.Add(CreateSpan(sent, stats, error));
+        if (_sampleRatio is { } sampleRatio && statement.IsExecution && IsSampled(statement.Trace, sampleRatio))
+            _session.Host.Spans.Add(CreateSpan(statement, stats, sqlState));
     }
 
     private void LogSlow(QueryStatsEntry entry, in CallStats stats)
     {
-        var (total, waiting, sending) = (
-            ToTimeSpan(stats.TotalTime),
-            ToTimeSpan(stats.WaitTime),
-            ToTimeSpan(stats.SendTime)
+        var (total, waitTime, sendTime) = (
+            ToTimeSpan(stats.TotalTicks),
+            ToTimeSpan(stats.WaitTicks),
+            ToTimeSpan(stats.SendTicks)
         );
         _session.Host.Log.Note(
-            $"{_session.LogName} slow statement: {ToMilliseconds(total)} ms ({ToMilliseconds(waiting)} waiting for a server, "
-                + $"{ToMilliseconds(total - waiting - sending)} in the database, {ToMilliseconds(sending)} sending): {entry.Fingerprint.Text}"
+            $"{_session.LogName} slow statement: {ToMilliseconds(total)} ms ({ToMilliseconds(waitTime)} waiting for a server, "
+                + $"{ToMilliseconds(total - waitTime - sendTime)} in the database, {ToMilliseconds(sendTime)} sending): {entry.Fingerprint.Text}"
         );
     }
 
@@ -181,22 +181,22 @@ internal sealed class StatementTimer
         trace.IsSampled
         || (sampleRatio > 0 && (trace.IsPresent ? trace.SamplingValue : Random.Shared.NextDouble()) < sampleRatio);
 
-    private StatementSpan CreateSpan(in SentStatement sent, in CallStats stats, string? error)
+    private StatementSpan CreateSpan(in SentStatement statement, in CallStats stats, string? sqlState)
     {
         var reactor = _session.Reactor;
         var server = _session.Lease.Server!;
-        return new StatementSpan(_owner, sent.Entry!.Fingerprint)
+        return new StatementSpan(_owner, statement.Entry!.Fingerprint)
         {
-            Parent = sent.Trace,
-            End = reactor.Clock.GetUtcNow() - reactor.Clock.GetElapsedTime(reactor.Now),
-            WaitTime = ToTimeSpan(stats.WaitTime),
-            DatabaseTime = ToTimeSpan(stats.DatabaseTime),
-            SendTime = ToTimeSpan(stats.SendTime),
+            Parent = statement.Trace,
+            EndedAt = reactor.Clock.GetUtcNow() - reactor.Clock.GetElapsedTime(reactor.Now),
+            WaitTime = ToTimeSpan(stats.WaitTicks),
+            DatabaseTime = ToTimeSpan(stats.DatabaseTicks),
+            SendTime = ToTimeSpan(stats.SendTicks),
             Rows = stats.Rows,
-            Error = error,
-            Host = server.Target is { IsUnix: true } socket ? socket.SocketPath : server.Target?.Host ?? "",
+            ErrorSqlState = sqlState,
+            Host = server.Target is { IsUnix: true } unixTarget ? unixTarget.SocketPath : server.Target?.Host ?? "",
             Port = server.Target is { IsUnix: false } target ? target.Port : 0,
-            SystemName = server.Dialect.TelemetryName,
+            DbSystemName = server.Dialect.TelemetryName,
         };
     }
 

@@ -42,13 +42,13 @@ internal static class DdlReader
             lexer.Read();
 
         // ALTER can move an object out of the temporary schema.
-        var isTemporary = isCreate && ReadPersistence(ref lexer, ref analyzer);
+        var isTemporary = isCreate && TryReadTemporary(ref lexer, ref analyzer);
         analyzer.AddEffects(isCreate ? StateEffects.None : StateEffects.ReleasesState, null);
         analyzer.UseName(NameKey.SchemaChange);
         var kind = GetKind(lexer);
         var outerEffects = analyzer.DefinitionEffects;
         analyzer.DefinitionEffects = analyzer.HasDefinedEffects ? StateEffects.Unknown : StateEffects.None;
-        var targets = ReadTargets(ref lexer, ref analyzer, kind, out var isInTemp);
+        var targets = ReadTargets(ref lexer, ref analyzer, kind, out var isInTempSchema);
         var definedEffects =
             analyzer.DefinitionEffects!.Value
             | (kind == ObjectKind.Extension ? StateEffects.Unknown : StateEffects.None);
@@ -58,7 +58,7 @@ internal static class DdlReader
         const StateEffects immediateEffects =
             StateEffects.Executes | StateEffects.ReadsCurrval | StateEffects.ReadsPreparedList;
         analyzer.AddEffects(
-            (definedEffects & immediateEffects) | (isInTemp ? StateEffects.TempObjects : StateEffects.None),
+            (definedEffects & immediateEffects) | (isInTempSchema ? StateEffects.TempObjects : StateEffects.None),
             "creates an object"
         );
 
@@ -66,7 +66,7 @@ internal static class DdlReader
         if (isCreate && kind != ObjectKind.Other && !isTemporary)
             analyzer.AddEffects(StateEffects.TempObjects, MayBeTemporaryReason, isIndirect: true);
 
-        var tempEffect = isInTemp ? StateEffects.TempObjects : StateEffects.None;
+        var tempEffect = isInTempSchema ? StateEffects.TempObjects : StateEffects.None;
         var effects = definedEffects & PropagatedEffects;
         if (
             (definedEffects & ~(StateEffects.ChangesScope | StateEffects.ReleasesState | immediateEffects | tempEffect))
@@ -82,17 +82,22 @@ internal static class DdlReader
         );
 
         // Later texts must learn of the effects of a temporary object too.
-        if ((isTemporary || isInTemp) && effects == StateEffects.None)
+        if ((isTemporary || isInTempSchema) && effects == StateEffects.None)
             return;
 
-        var affectsAll = kind is ObjectKind.Implicit or ObjectKind.Extension || targets.Contains(NameKey.AnyTable);
+        var affectsAllStatements =
+            kind is ObjectKind.Implicit or ObjectKind.Extension || targets.Contains(NameKey.AnyTable);
         analyzer.AddSchemaChange(
-            new SchemaChange(affectsAll ? [NameKey.EveryStatement] : [.. targets], effects, kind == ObjectKind.Function)
+            new SchemaChange(
+                affectsAllStatements ? [NameKey.EveryStatement] : [.. targets],
+                effects,
+                kind == ObjectKind.Function
+            )
         );
     }
 
-    /// <summary>Reads and notes the words that make a new object temporary. True if they are there.</summary>
-    internal static bool ReadPersistence(ref SqlLexer lexer, ref SqlAnalyzer analyzer)
+    /// <summary>Reads an optional TEMP or TEMPORARY and records its effect. True if it is present.</summary>
+    internal static bool TryReadTemporary(ref SqlLexer lexer, ref SqlAnalyzer analyzer)
     {
         _ = lexer.Skip("global"u8) || lexer.Skip("local"u8);
         var isTemporary = lexer.Skip("temp"u8) || lexer.Skip("temporary"u8);
@@ -117,54 +122,54 @@ internal static class DdlReader
         };
 
     /// <summary>Reads the rest of the statement. Returns the keys of the names that it may define or change.</summary>
-    /// <param name="isInTemp">The first of them is in the schema pg_temp.</param>
+    /// <param name="isInTempSchema">The first of them is in the schema pg_temp.</param>
     private static HashSet<ulong> ReadTargets(
         ref SqlLexer lexer,
         ref SqlAnalyzer analyzer,
         ObjectKind kind,
-        out bool isInTemp
+        out bool isInTempSchema
     )
     {
         HashSet<ulong> targets = [];
-        isInTemp = false;
+        isInTempSchema = false;
         if (kind == ObjectKind.Other)
             return targets;
 
-        var start = lexer;
+        var startLexer = lexer;
         NameReader nameReader = new(NameContext.Writes, ref analyzer);
-        var (depth, isTarget, isAtomic, isQuery) = (0, false, false, false);
+        var (depth, expectsTarget, isInAtomicBody, isAfterAs) = (0, false, false, false);
         for (; lexer.Kind != SqlTokenKind.End; lexer.Read())
         {
             // Rules and functions in SQL have statements within them.
-            if (lexer.IsStatementEnd && depth <= 0 && !isAtomic)
+            if (lexer.IsStatementEnd && depth <= 0 && !isInAtomicBody)
                 break;
 
             depth += lexer.NestingDelta;
-            if (isAtomic)
-                isAtomic = !((lexer.IsStatementEnd || lexer.Is("atomic"u8)) && lexer.IsFollowedBy("end"u8));
+            if (isInAtomicBody)
+                isInAtomicBody = !((lexer.IsStatementEnd || lexer.Is("atomic"u8)) && lexer.IsFollowedBy("end"u8));
             else if (kind == ObjectKind.Function && depth == 0)
-                isAtomic = lexer.Is("begin"u8) && lexer.IsFollowedBy("atomic"u8);
+                isInAtomicBody = lexer.Is("begin"u8) && lexer.IsFollowedBy("atomic"u8);
 
-            if (isQuery && lexer.Is("execute"u8))
+            if (isAfterAs && lexer.Is("execute"u8))
             {
                 StatementReader.ReadExecute(ref lexer, ref analyzer);
                 break;
             }
 
-            analyzer.IsInQuery |= isQuery && kind == ObjectKind.Table && StatementReader.IsQuery(lexer);
-            isQuery = depth == 0 && lexer.Is("as"u8);
-            isInTemp |= isTarget && targets.Count == 0 && lexer.IsNamed("pg_temp"u8);
+            analyzer.IsInQuery |= isAfterAs && kind == ObjectKind.Table && StatementReader.IsQuery(lexer);
+            isAfterAs = depth == 0 && lexer.Is("as"u8);
+            isInTempSchema |= expectsTarget && targets.Count == 0 && lexer.IsNamed("pg_temp"u8);
             if (lexer.Kind == SqlTokenKind.EscapedWord)
                 targets.Add(NameKey.AnyTable);
 
-            if (isTarget && lexer.IsName && lexer.NextByte != '.' && !IsNoiseWord(lexer))
+            if (expectsTarget && lexer.IsName && lexer.NextByte != '.' && !IsNoiseWord(lexer))
             {
                 targets.Add(
                     analyzer.Depth > 0 && DynamicSqlTemplate.IsPlaceholder(lexer)
                         ? NameKey.AnyTable
                         : NameKey.From(lexer.Token)
                 );
-                isTarget = false;
+                expectsTarget = false;
             }
 
             nameReader.Visit(lexer, ref analyzer);
@@ -173,13 +178,13 @@ internal static class DdlReader
             if (lexer.IsName && kind is ObjectKind.Function or ObjectKind.Implicit)
                 analyzer.UseName(NameKey.From(lexer.Token));
 
-            isTarget =
+            expectsTarget =
                 PrecedesTarget(lexer, targets.Count == 0)
-                || (isTarget && (lexer.IsName || lexer.IsSymbol('.') || lexer.IsSymbol('(')));
+                || (expectsTarget && (lexer.IsName || lexer.IsSymbol('.') || lexer.IsSymbol('(')));
         }
 
         if (kind == ObjectKind.Function)
-            ReadBody(start, ref analyzer);
+            ReadFunctionBody(startLexer, ref analyzer);
 
         return targets;
     }
@@ -197,7 +202,7 @@ internal static class DdlReader
         };
 
     /// <summary>Reads the code of a function, if the statement has any.</summary>
-    private static void ReadBody(SqlLexer lexer, ref SqlAnalyzer analyzer)
+    private static void ReadFunctionBody(SqlLexer lexer, ref SqlAnalyzer analyzer)
     {
         SqlLexer body = default;
         var (isSql, isPlpgsql, isDeclaredHarmless) = (false, false, false);

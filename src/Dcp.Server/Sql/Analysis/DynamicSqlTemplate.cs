@@ -65,14 +65,14 @@ internal readonly ref struct DynamicSqlTemplate
 
         ReadOnlySpan<byte> sql = CollectionsMarshal.AsSpan(_sql);
         SqlLexer lexer = new(sql, _rules);
-        var (isFirst, end) = (true, 0);
-        for (; lexer.Read(); (isFirst, end) = (lexer.IsStatementEnd, lexer.TokenEnd))
+        var (isFirstToken, previousEnd) = (true, 0);
+        for (; lexer.Read(); (isFirstToken, previousEnd) = (lexer.IsStatementEnd, lexer.TokenEnd))
         {
-            if (lexer.IsNamed("set_config"u8) || (isFirst && !lexer.IsStatementEnd && !IsTableStatement(lexer)))
+            if (lexer.IsNamed("set_config"u8) || (isFirstToken && !lexer.IsStatementEnd && !IsTableStatement(lexer)))
                 return false;
 
-            var first = lexer.IsSymbol('(') ? end : lexer.TokenStart + 1;
-            if (Enumerable.Range(first, lexer.TokenEnd - first).Any(_optionalBoundaries.Contains))
+            var firstPosition = lexer.IsSymbol('(') ? previousEnd : lexer.TokenStart + 1;
+            if (Enumerable.Range(firstPosition, lexer.TokenEnd - firstPosition).Any(_optionalBoundaries.Contains))
                 return false;
         }
 
@@ -119,7 +119,7 @@ internal readonly ref struct DynamicSqlTemplate
         return lexer;
     }
 
-    /// <summary>Reads parts that are joined by <c>||</c>, and ends behind them.</summary>
+    /// <summary>Reads parts that are joined by <c>||</c>, and moves the lexer past them.</summary>
     private bool ReadExpression(scoped ref SqlLexer lexer, int depth)
     {
         do
@@ -156,19 +156,19 @@ internal readonly ref struct DynamicSqlTemplate
         return isKnown;
     }
 
-    /// <summary>Reads a string, a call or a variable, and ends behind it even if it is unknown.</summary>
+    /// <summary>Reads a string, a call or a variable, and moves the lexer past it even if it is unknown.</summary>
     private bool ReadOperand(scoped ref SqlLexer lexer, int depth)
     {
-        var first = lexer;
+        var firstToken = lexer;
         if (lexer.Skip('('))
             return ReadExpression(ref lexer, depth + 1) && lexer.Skip(')');
 
         if (!lexer.IsName)
         {
             lexer.Read();
-            return first.Kind == SqlTokenKind.Number
-                ? TryAppend(first.Token)
-                : first.TryGetString(out var text) && TryAppend(text);
+            return firstToken.Kind == SqlTokenKind.Number
+                ? TryAppend(firstToken.Token)
+                : firstToken.TryGetString(out var text) && TryAppend(text);
         }
 
         var name = lexer.ReadName() ?? "";
@@ -176,19 +176,19 @@ internal readonly ref struct DynamicSqlTemplate
             return _variables[name] is { } variable
                 && ExpandVariable(name, variable, depth, depth > 0 || lexer.IsSymbol('|') || lexer.IsSymbol(':'));
 
-        var arguments = ReadArguments(ref lexer);
+        var argumentStarts = FindArgumentStarts(ref lexer);
         return name.Replace("pg_catalog.", "", StringComparison.Ordinal) switch
         {
             "quote_ident" or "to_char" => TryAppend([NamePlaceholder]),
             "quote_literal" or "quote_nullable" => TryAppend(ValuePlaceholder),
-            "format" => ExpandFormat(arguments, depth),
-            "concat" => ReadAllArguments(arguments, depth),
+            "format" => ExpandFormat(argumentStarts, depth),
+            "concat" => ReadAllArguments(argumentStarts, depth),
             _ => false,
         };
     }
 
-    /// <summary>The positions of a call's arguments. The reader ends behind the call.</summary>
-    private static List<int> ReadArguments(scoped ref SqlLexer lexer)
+    /// <summary>The positions of a call's arguments. The lexer ends after the call.</summary>
+    private static List<int> FindArgumentStarts(scoped ref SqlLexer lexer)
     {
         List<int> starts = [];
         var depth = 0;
@@ -202,9 +202,9 @@ internal readonly ref struct DynamicSqlTemplate
         return starts;
     }
 
-    private bool ReadAllArguments(List<int> arguments, int depth)
+    private bool ReadAllArguments(List<int> argumentStarts, int depth)
     {
-        foreach (var start in arguments)
+        foreach (var start in argumentStarts)
         {
             if (!ReadWholeExpression(LexerAt(start), depth))
                 return false;
@@ -217,11 +217,11 @@ internal readonly ref struct DynamicSqlTemplate
     private bool ReadWholeExpression(SqlLexer lexer, int depth) =>
         ReadExpression(ref lexer, depth + 1) && (lexer.IsStatementEnd || lexer.IsSymbol(',') || lexer.IsSymbol(')'));
 
-    private bool ExpandFormat(List<int> arguments, int depth)
+    private bool ExpandFormat(List<int> argumentStarts, int depth)
     {
         // An optional part of the format would shift the arguments of the parts after it.
         var (startLength, boundaryCount) = (_sql.Count, _optionalBoundaries.Count);
-        if (!ReadWholeExpression(LexerAt(arguments[0]), depth) || _optionalBoundaries.Count > boundaryCount)
+        if (!ReadWholeExpression(LexerAt(argumentStarts[0]), depth) || _optionalBoundaries.Count > boundaryCount)
             return false;
 
         ReadOnlySpan<byte> format = _sql[startLength..].ToArray();
@@ -242,8 +242,8 @@ internal readonly ref struct DynamicSqlTemplate
                 [(byte)'I', ..] => TryAppend([NamePlaceholder]),
                 [(byte)'L', ..] => TryAppend(ValuePlaceholder),
                 [(byte)'s', ..] => nextArgument > 0
-                    && nextArgument < arguments.Count
-                    && ReadWholeExpression(LexerAt(arguments[nextArgument]), depth),
+                    && nextArgument < argumentStarts.Count
+                    && ReadWholeExpression(LexerAt(argumentStarts[nextArgument]), depth),
                 _ => false,
             };
             if (!isKnown)
@@ -259,14 +259,14 @@ internal readonly ref struct DynamicSqlTemplate
     /// Appends all values assigned to a variable. Self-concatenations extend the previous value. Other assignments are
     /// alternatives, which are supported only as whole statements or as names.
     /// </summary>
-    private bool ExpandVariable(string name, RoutineVariables.Variable variable, int depth, bool isFollowed)
+    private bool ExpandVariable(string name, RoutineVariables.Variable variable, int depth, bool hasTrailingText)
     {
-        if (variable.IsSafe || variable.HasUnknownValue || variable.Assignments.Count == 0)
-            return variable.IsSafe && TryAppend([NamePlaceholder]);
+        if (variable.HasSafeType || variable.HasUnknownValue || variable.AssignmentStarts.Count == 0)
+            return variable.HasSafeType && TryAppend([NamePlaceholder]);
 
         var startLength = _sql.Count;
         var alternativeCount = 0;
-        foreach (var start in variable.Assignments)
+        foreach (var start in variable.AssignmentStarts)
         {
             var lexer = LexerAt(start);
             var lookahead = lexer;
@@ -295,7 +295,7 @@ internal readonly ref struct DynamicSqlTemplate
         }
 
         // The text after the variable follows each of its values.
-        if (isFollowed)
+        if (hasTrailingText)
             _optionalBoundaries.Add(_sql.Count);
 
         return startLength == 0;

@@ -19,7 +19,7 @@ internal enum Keyword : byte
     Select,
 
     /// <summary>DISTINCT and OPERATOR, whose parentheses may stand in front of a call.</summary>
-    Prefix,
+    CallPrefix,
 
     /// <summary>INSERT, UPDATE, DELETE, MERGE and UPSERT.</summary>
     Write,
@@ -32,7 +32,7 @@ internal enum Keyword : byte
     SetConfig,
 
     /// <summary>One of <see cref="BuiltIns.ExactEffects"/>.</summary>
-    Function,
+    ExactEffectFunction,
 }
 
 /// <summary>PostgreSQL's keywords, by <see cref="NameKey"/>.</summary>
@@ -89,12 +89,12 @@ internal static class Keywords
 
     private static FrozenDictionary<ulong, Keyword> Build()
     {
-        Dictionary<ulong, Keyword> all = [];
+        Dictionary<ulong, Keyword> keywords = [];
         Add($"{ReservedKeywords} {ReservedInNewerVersions} {OtherKeywords}", Keyword.Other);
         Add("copy table with recursive ordinality", Keyword.BeforeName);
         Add("as", Keyword.As);
         Add("select", Keyword.Select);
-        Add("distinct operator", Keyword.Prefix);
+        Add("distinct operator", Keyword.CallPrefix);
         Add("insert update delete merge upsert", Keyword.Write);
         Add("into", Keyword.Into);
         Add("for", Keyword.For);
@@ -102,14 +102,14 @@ internal static class Keywords
         Add("then loop", Keyword.Then);
         Add("set_config", Keyword.SetConfig);
         foreach (var key in BuiltIns.ExactEffects.Keys)
-            all[key] = Keyword.Function;
+            keywords[key] = Keyword.ExactEffectFunction;
 
-        return all.ToFrozenDictionary();
+        return keywords.ToFrozenDictionary();
 
         void Add(string words, Keyword meaning)
         {
             foreach (var word in words.Split(' '))
-                all[NameKey.From(word)] = meaning;
+                keywords[NameKey.From(word)] = meaning;
         }
     }
 }

@@ -38,7 +38,7 @@ internal struct NameReader
     private Keyword _previousKeyword;
 
     /// <summary>The current token is part of a name that begins with pg_temp.</summary>
-    private bool _isTemporary;
+    private bool _isInTempSchema;
 
     /// <summary>The statement has DISTINCT or OPERATOR, so a call may follow a closing parenthesis.</summary>
     private bool _hasPrefixKeyword;
@@ -54,7 +54,7 @@ internal struct NameReader
             RecordWrite(ref analyzer);
     }
 
-    /// <summary>Reads from the current token to the end of the statement, or to where the context says.</summary>
+    /// <summary>Reads from the current token to the end of the statement, or to the context's stop keyword.</summary>
     internal static void Read(ref SqlLexer lexer, ref SqlAnalyzer analyzer, NameContext context)
     {
         NameReader nameReader = new(context, ref analyzer);
@@ -91,7 +91,7 @@ internal struct NameReader
 
         VisitTable(lexer, key, ref analyzer);
         if (nextByte != '.')
-            (_previousKeyword, _isTemporary) = (keyword, false);
+            (_previousKeyword, _isInTempSchema) = (keyword, false);
 
         _isAfterDot = false;
         return true;
@@ -119,7 +119,7 @@ internal struct NameReader
         var isBeforeName = lexer.IsSymbol(':') ? _isAfterColon : lexer.IsSymbol(')') && !_hasPrefixKeyword;
         _previousKeyword = isBeforeName ? Keyword.BeforeName : Keyword.None;
         _isAfterColon = lexer.IsSymbol(':') && lexer.Remaining is [(byte)':', ..];
-        _isTemporary = false;
+        _isInTempSchema = false;
     }
 
     private bool VisitKeyword(scoped in SqlLexer lexer, Keyword keyword, ref SqlAnalyzer analyzer)
@@ -127,7 +127,7 @@ internal struct NameReader
         var isRoutine = (_context & NameContext.Routine) != 0;
         switch (keyword)
         {
-            case Keyword.Prefix:
+            case Keyword.CallPrefix:
                 _hasPrefixKeyword = true;
                 break;
             case Keyword.Select when _depth <= 0 && (_context & NameContext.Writes) == 0:
@@ -148,9 +148,9 @@ internal struct NameReader
                 break;
             case Keyword.Into
                 when (_previousKeyword != Keyword.Write || (_context & NameContext.Select) != 0) && !isRoutine:
-                var table = lexer;
-                table.Read();
-                if (!DdlReader.ReadPersistence(ref table, ref analyzer))
+                var tableLexer = lexer;
+                tableLexer.Read();
+                if (!DdlReader.TryReadTemporary(ref tableLexer, ref analyzer))
                     analyzer.AddEffects(StateEffects.TempObjects, DdlReader.MayBeTemporaryReason, isIndirect: true);
                 break;
             case Keyword.Execute when isRoutine:
@@ -165,9 +165,9 @@ internal struct NameReader
     {
         if (keyword == Keyword.SetConfig)
         {
-            SettingReader.ReadCall(lexer, ref analyzer);
+            SettingReader.ReadSetConfigCall(lexer, ref analyzer);
         }
-        else if (keyword == Keyword.Function)
+        else if (keyword == Keyword.ExactEffectFunction)
         {
             var effect = BuiltIns.ExactEffects[key];
             analyzer.AddEffects(effect.Effects, effect.Description);
@@ -180,7 +180,7 @@ internal struct NameReader
             keyword == Keyword.None
             && _previousKeyword is not (Keyword.BeforeName or Keyword.As)
             && (_context & NameContext.NoCalls) == 0
-            && !_isTemporary
+            && !_isInTempSchema
             && !lexer.IsDotCall
             && !IsCteName(lexer);
         if (!mayBeUnknownFunction)
@@ -225,7 +225,7 @@ internal struct NameReader
         )
         {
             analyzer.AddEffects(StateEffects.TempObjects, "uses a temporary object");
-            _isTemporary = true;
+            _isInTempSchema = true;
         }
         else if (lexer.IsNamed("pg_prepared_statements"u8) || lexer.IsNamed("pg_prepared_statement"u8))
         {

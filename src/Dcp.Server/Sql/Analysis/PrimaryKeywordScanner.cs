@@ -6,7 +6,7 @@ using System.Runtime.Intrinsics;
 namespace Dcp.Server.Sql;
 
 /// <summary>
-/// Words that can make a SELECT more than a read that any host can answer: INSERT, UPDATE, DELETE, MERGE and FOR, and
+/// Finds words that may require a SELECT to run on the primary: INSERT, UPDATE, DELETE, MERGE and FOR, and
 /// the beginnings of names that describe a host. Most statements have none, so <see cref="QuickScan"/> need not read
 /// them word by word. It looks at sixteen bytes at a time, as <see cref="StateHintScanner"/> does.
 /// </summary>
@@ -18,7 +18,7 @@ internal static class PrimaryKeywordScanner
     private const int Lookahead = 2;
 
     /// <summary>The text may contain such a word, if only in a string or a comment.</summary>
-    internal static bool MayContain(ReadOnlySpan<byte> sql)
+    internal static bool MayContainKeyword(ReadOnlySpan<byte> sql)
     {
         var lastVectorStart = sql.Length - Vector128<byte>.Count - Lookahead;
         if (lastVectorStart < 0)
@@ -53,7 +53,7 @@ internal static class PrimaryKeywordScanner
     }
 
     /// <summary>
-    /// A bit for each byte that may begin a word: the first and the third letter of one of them are there.
+    /// A bit for each position that matches the first and third letter of a keyword.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static uint FindCandidates(ref byte text, int start)

@@ -30,17 +30,17 @@ internal static class QuickScan
         while (start < sql.Length && sql[start] is (byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n')
             start++;
 
-        var word = PackFirstWord(sql[start..], out var length);
+        var packedFirstWord = PackFirstWord(sql[start..], out var length);
         var rest = sql[(start + length)..];
-        switch (word)
+        switch (packedFirstWord)
         {
             case 0x73656c656374
-                when !schema.HasReadEffects && !(schema.RoutesReads && PrimaryKeywordScanner.MayContain(rest)): // select
-                return IsHarmless(rest, rules, schema, ReadTraits, ref analysis);
+                when !schema.HasReadEffects && !(schema.RoutesReads && PrimaryKeywordScanner.MayContainKeyword(rest)): // select
+                return TryAnalyzeHarmless(rest, rules, schema, ReadTraits, ref analysis);
             case 0x757064617465 or 0x64656c657465 when !schema.HasWriteEffects: // update, delete
-                return IsHarmless(rest, rules, schema, WriteTraits, ref analysis);
+                return TryAnalyzeHarmless(rest, rules, schema, WriteTraits, ref analysis);
             case 0x696e73657274 when !schema.HasWriteEffects: // insert
-                return IsHarmless(SkipInsertTable(rest), rules, schema, WriteTraits, ref analysis);
+                return TryAnalyzeHarmless(SkipInsertTable(rest), rules, schema, WriteTraits, ref analysis);
             case 0x626567696e when IsAtEnd(rest): // begin
                 analysis = new(default, default, SqlTraits.Ordinary, s_beginDetails);
                 return true;
@@ -84,7 +84,7 @@ internal static class QuickScan
         return word;
     }
 
-    private static bool IsHarmless(
+    private static bool TryAnalyzeHarmless(
         ReadOnlySpan<byte> sql,
         LexerRules rules,
         SchemaEffects schema,
@@ -106,7 +106,7 @@ internal static class QuickScan
                 (byte)'&' => rest is not [(byte)'"', ..],
                 (byte)'n' or (byte)'N' => at == 0 || !SqlLexer.StartsWithIgnoreCase(sql[(at - 1)..], "into"u8),
                 (byte)'p' or (byte)'P' => !SqlLexer.StartsWithIgnoreCase(rest, "g_"u8),
-                _ => !FollowsValue(sql, at),
+                _ => !DotMayFollowValue(sql, at),
             };
             if (!isHarmless)
                 return false;
@@ -129,7 +129,7 @@ internal static class QuickScan
     }
 
     /// <summary>
-    /// The text after <c>INTO table (</c>, whose parenthesis is no call; all of it if it looks different.
+    /// The text after <c>INTO table (</c>, whose parenthesis is not a call; the whole text if it has another form.
     /// </summary>
     private static ReadOnlySpan<byte> SkipInsertTable(ReadOnlySpan<byte> sql)
     {
@@ -186,7 +186,7 @@ internal static class QuickScan
         text[(text.LastIndexOfAny((byte)'\n', (byte)'\r') + 1)..];
 
     /// <summary>The dot after this hint may follow a value, and is not within a number, a name or a path.</summary>
-    private static bool FollowsValue(ReadOnlySpan<byte> sql, int hintIndex)
+    private static bool DotMayFollowValue(ReadOnlySpan<byte> sql, int hintIndex)
     {
         var dot = sql[hintIndex + 1] == '.' ? hintIndex + 1 : hintIndex + 2;
         return sql[dot - 1] switch

@@ -36,7 +36,7 @@ internal static class RoutineReader
     }
 
     /// <summary>Moves to the beginning of the next statement or declaration. False at the end.</summary>
-    /// <param name="isInDeclare">The reader is between DECLARE and BEGIN.</param>
+    /// <param name="isInDeclare">The lexer is between DECLARE and BEGIN.</param>
     internal static bool SkipBlockSyntax(ref SqlLexer lexer, ref bool isInDeclare)
     {
         while (true)

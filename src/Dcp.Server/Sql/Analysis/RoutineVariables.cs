@@ -22,7 +22,7 @@ internal sealed class RoutineVariables
     {
         RoutineVariables variables = new() { RemainingBytes = 32L * body.Length };
         foreach (var name in (string[])["tg_table_name", "tg_table_schema", "tg_relname", "tg_relid", "tg_op"])
-            variables.Declare(name, isSafe: true);
+            variables.Declare(name, hasSafeType: true);
 
         foreach (var name in arguments.Names)
             variables.Declare(name, arguments.SafeNames.Contains(name)).HasUnknownValue = true;
@@ -32,24 +32,24 @@ internal sealed class RoutineVariables
         lexer.Read();
         while (RoutineReader.SkipBlockSyntax(ref lexer, ref isInDeclare))
         {
-            var start = lexer;
+            var startLexer = lexer;
             RoutineReader.SkipRest(ref lexer, isInDeclare ? NameContext.Routine : RoutineReader.GetContext(lexer));
             if (isInDeclare)
-                variables.ReadDeclaration(start);
+                variables.ReadDeclaration(startLexer);
             else
-                variables.ReadStatement(start, lexer.TokenStart);
+                variables.ReadStatement(startLexer, lexer.TokenStart);
         }
 
         return variables;
     }
 
-    private Variable Declare(string name, bool isSafe)
+    private Variable Declare(string name, bool hasSafeType)
     {
         // An inner block may use the name again. Then either may be meant.
         if (_byName.TryGetValue(name, out var existing))
-            existing.IsSafe &= isSafe;
+            existing.HasSafeType &= hasSafeType;
 
-        return existing ?? (_byName[name] = new Variable { IsSafe = isSafe });
+        return existing ?? (_byName[name] = new Variable { HasSafeType = hasSafeType });
     }
 
     private void ReadDeclaration(SqlLexer lexer)
@@ -57,7 +57,7 @@ internal sealed class RoutineVariables
         var name = lexer.Name;
         lexer.Read();
         lexer.Skip("constant"u8);
-        var isSafe =
+        var hasSafeType =
             StatementReader.GetLowerWord(lexer, stackalloc char[8])
                 is "int"
                     or "int2"
@@ -71,18 +71,18 @@ internal sealed class RoutineVariables
                     or "oid"
                     or "regclass"
             && lexer.NextByte is not ((byte)'%' or (byte)'.');
-        var variable = Declare(name, isSafe);
+        var variable = Declare(name, hasSafeType);
         if (lexer.Is("alias"u8))
         {
             variable.HasUnknownValue = true;
-            ReadTargets(lexer, int.MaxValue, isTarget: true);
+            MarkUnknownTargets(lexer, int.MaxValue, isTarget: true);
         }
 
         while (!lexer.IsStatementEnd && !lexer.IsSymbol('=') && !lexer.Is("default"u8))
             lexer.Read();
 
         if (!lexer.IsStatementEnd)
-            variable.Assignments.Add(lexer.TokenEnd);
+            variable.AssignmentStarts.Add(lexer.TokenEnd);
     }
 
     private void ReadStatement(SqlLexer lexer, int end)
@@ -92,7 +92,7 @@ internal sealed class RoutineVariables
         next.Skip(':');
         if (lexer.IsName && next.IsSymbol('='))
         {
-            this[lexer.Name]?.Assignments.Add(next.TokenEnd);
+            this[lexer.Name]?.AssignmentStarts.Add(next.TokenEnd);
             return;
         }
 
@@ -100,11 +100,11 @@ internal sealed class RoutineVariables
         var isTarget =
             RoutineReader.IsAssignment(lexer)
             || StatementReader.GetLowerWord(lexer, stackalloc char[8]) is "for" or "foreach" or "call" or "get";
-        ReadTargets(lexer, end, isTarget);
+        MarkUnknownTargets(lexer, end, isTarget);
     }
 
     /// <summary>Finds the variables that get a value which the text does not show, as after INTO.</summary>
-    private void ReadTargets(SqlLexer lexer, int end, bool isTarget)
+    private void MarkUnknownTargets(SqlLexer lexer, int end, bool isTarget)
     {
         var isLoop = lexer.Is("for"u8) || lexer.Is("foreach"u8);
         for (; !lexer.IsStatementEnd && lexer.TokenStart < end; lexer.Read())
@@ -122,12 +122,12 @@ internal sealed class RoutineVariables
     internal sealed class Variable
     {
         /// <summary>The value is a number or the name of a table.</summary>
-        internal bool IsSafe { get; set; }
+        internal bool HasSafeType { get; set; }
 
         /// <summary>The variable may have a value that the routine's text does not show.</summary>
         internal bool HasUnknownValue { get; set; }
 
         /// <summary>The positions of the expressions that are assigned to it.</summary>
-        internal List<int> Assignments { get; } = [];
+        internal List<int> AssignmentStarts { get; } = [];
     }
 }

@@ -5,7 +5,7 @@ namespace Dcp.Server.Sql;
 /// <summary>Reads SET, RESET and set_config in all their forms, with the values where the text shows them.</summary>
 internal static class SettingReader
 {
-    /// <summary>PostgreSQL cuts a longer name, also one that is a value.</summary>
+    /// <summary>PostgreSQL truncates longer identifiers, even when they are used as values.</summary>
     internal const int MaxNameLength = 63;
 
     private static readonly ulong s_setConfigKey = NameKey.From("set_config");
@@ -35,13 +35,13 @@ internal static class SettingReader
         }
 
         var tag = lexer.Is("reset"u8) ? "RESET" : "SET";
-        var change = SetStatement.Read(ref lexer);
-        if (change is null)
-            ReadUnnamed(lookahead, isLocal, ref analyzer);
-        else if (change.Value.Name is not { } name)
+        var statement = SetStatement.Read(ref lexer);
+        if (statement is null)
+            ReadUnknownName(lookahead, isLocal, ref analyzer);
+        else if (statement.Value.Name is not { } name)
             ReadResetAll(ref lexer, ref analyzer);
         else if (IsNameUnambiguous(name, analyzer.Rules))
-            ReadValue(ref lexer, SettingNames.Canonicalize(name), change.Value, tag, ref analyzer);
+            ReadValue(ref lexer, SettingNames.Canonicalize(name), statement.Value, tag, ref analyzer);
         else
             analyzer.AddSettingStep(new(StepKind.Set, IsLocal: StepArgument.From(isLocal)));
     }
@@ -56,7 +56,7 @@ internal static class SettingReader
 
     /// <summary>
     /// Reads a SELECT that only calls set_config or pg_advisory_unlock_all, so that each call runs once and in order.
-    /// False for all others; the reader has not moved then.
+    /// False for all others; the lexer has not moved then.
     /// </summary>
     internal static bool TryReadSelect(ref SqlLexer lexer, ref SqlAnalyzer analyzer)
     {
@@ -106,8 +106,8 @@ internal static class SettingReader
         return true;
     }
 
-    /// <summary>Reads a call of set_config that may run any number of times. The reader is on the name.</summary>
-    internal static void ReadCall(SqlLexer lexer, ref SqlAnalyzer analyzer)
+    /// <summary>Reads a call of set_config that may run any number of times. The lexer is on the name.</summary>
+    internal static void ReadSetConfigCall(SqlLexer lexer, ref SqlAnalyzer analyzer)
     {
         analyzer.Traits |= SqlTraits.RequiresPrimary;
         if (!lexer.Read() || !lexer.IsSymbol('('))
@@ -226,18 +226,18 @@ internal static class SettingReader
     }
 
     /// <summary>Records a SET whose name cannot be read.</summary>
-    private static void ReadUnnamed(SqlLexer lexer, bool isLocal, ref SqlAnalyzer analyzer)
+    private static void ReadUnknownName(SqlLexer lexer, bool isLocal, ref SqlAnalyzer analyzer)
     {
         if (lexer.IsStatementEnd)
             return;
 
-        var isHidden = false;
+        var isNameHidden = false;
         for (; !lexer.IsStatementEnd; lexer.Read())
-            isHidden |=
+            isNameHidden |=
                 lexer.Kind == SqlTokenKind.EscapedWord
                 || (analyzer.Depth > 0 && DynamicSqlTemplate.IsPlaceholder(lexer));
 
-        if (isLocal || isHidden)
+        if (isLocal || isNameHidden)
             analyzer.AddSettingStep(new(StepKind.Set, IsLocal: StepArgument.From(isLocal)));
         else
             analyzer.AddEffects(
@@ -249,21 +249,21 @@ internal static class SettingReader
     private static void ReadValue(
         ref SqlLexer lexer,
         string name,
-        SetStatement change,
+        SetStatement statement,
         string tag,
         ref SqlAnalyzer analyzer
     )
     {
         string? value = null;
-        if (!change.IsDefault)
+        if (!statement.IsDefault)
             value = ReadValueText(ref lexer, name, analyzer.Rules);
         else if (tag == "SET")
             lexer.Read();
 
-        var kind = change.IsDefault ? StepKind.Reset : StepKind.Set;
-        var isComplete = lexer.IsStatementEnd && !change.IsLocal && (change.IsDefault || value is not null);
+        var kind = statement.IsDefault ? StepKind.Reset : StepKind.Set;
+        var isComplete = lexer.IsStatementEnd && !statement.IsLocal && (statement.IsDefault || value is not null);
         analyzer.AddSettingStep(
-            new(kind, new(name), new(value), StepArgument.From(change.IsLocal), isComplete ? tag : null)
+            new(kind, new(name), new(value), StepArgument.From(statement.IsLocal), isComplete ? tag : null)
         );
     }
 

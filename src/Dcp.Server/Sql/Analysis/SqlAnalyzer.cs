@@ -28,23 +28,23 @@ internal struct SqlAnalyzer
     private bool _isReasonForUnknown;
     private bool _mayReset;
     private int _statementCount;
-    private int _answerableCount;
+    private int _locallyAnswerableCount;
     private SqlTraits _statementTraits;
 
     /// <summary>A bit for each of the first parameters that the Parse declares with a type other than text.</summary>
-    private ulong _nonTextParameters;
+    private ulong _nonTextParameterBits;
 
     /// <summary>A bit for each of the first parameters that is declared boolean.</summary>
-    private ulong _booleanParameters;
+    private ulong _booleanParameterBits;
 
     private List<SessionStep>? _steps;
     private List<StatementReference>? _references;
     private List<SchemaChange>? _schemaChanges;
-    private List<ulong>? _unknownCalls;
-    private string[]? _settings;
+    private List<ulong>? _unknownCallKeys;
+    private string[]? _settingNames;
 
     /// <summary>The keys of all names in a stored function; null for a client's text.</summary>
-    private HashSet<ulong>? _usedNames;
+    private HashSet<ulong>? _usedNameKeys;
 
     internal LexerRules Rules { get; set; }
 
@@ -70,7 +70,7 @@ internal struct SqlAnalyzer
     /// <summary>The current statement runs exactly once if the text succeeds.</summary>
     internal readonly bool IsTopLevel => Depth == 0 && DefinitionEffects is null;
 
-    /// <summary>The context of a name matters, because the text may go to a standby.</summary>
+    /// <summary>Read routing may be on, so host-dependent names must be detected.</summary>
     internal readonly bool RoutesReads => _schema is not { RoutesReads: false };
 
     /// <summary>
@@ -85,7 +85,7 @@ internal struct SqlAnalyzer
     /// <summary>Reads a client's text token by token.</summary>
     internal static SqlAnalysis Analyze(ReadOnlySpan<byte> sql, LexerRules rules, SchemaEffects schema)
     {
-        var end = sql.IndexOf((byte)0) is >= 0 and var zero ? zero : sql.Length;
+        var end = sql.IndexOf((byte)0) is >= 0 and var terminatorIndex ? terminatorIndex : sql.Length;
         var text = sql[..end];
         SqlAnalyzer analyzer = new() { _schema = schema, Rules = rules };
         analyzer.ReadParameterTypes(sql[end..]);
@@ -104,17 +104,17 @@ internal struct SqlAnalyzer
         RoutineArguments? arguments
     )
     {
-        SqlAnalyzer analyzer = new() { _usedNames = [] };
+        SqlAnalyzer analyzer = new() { _usedNameKeys = [] };
         analyzer.AnalyzeCode(body, arguments);
         analyzer.DetectDynamicReset(body);
         var effects = analyzer._indirectEffects & ~(StateEffects.ReadsCurrval | StateEffects.ReadsPreparedList);
         NameEffect directEffect = new(
             effects,
             analyzer.Traits & SqlTraits.Inherited,
-            analyzer._settings ?? [],
+            analyzer._settingNames ?? [],
             analyzer._reason
         );
-        return (directEffect, [.. analyzer._usedNames!]);
+        return (directEffect, [.. analyzer._usedNameKeys!]);
     }
 
     /// <summary>Reads code within a statement: SQL, or PL/pgSQL if it has <paramref name="arguments"/>.</summary>
@@ -181,8 +181,8 @@ internal struct SqlAnalyzer
     /// <summary>Records a name, or one of the keys of <see cref="NameKey"/> that stand for many.</summary>
     internal void UseName(ulong key)
     {
-        if (_usedNames is not null)
-            _usedNames.Add(key);
+        if (_usedNameKeys is not null)
+            _usedNameKeys.Add(key);
         else if (_schema!.Find(key) is { } effect)
             Inherit(effect);
     }
@@ -198,12 +198,18 @@ internal struct SqlAnalyzer
     }
 
     /// <summary>
-    /// Records the call of a function. One that the database did not have may be new, and do anything.
+    /// Records the call of a function. A function that is missing from the cached catalog may be new, and may have any
+    /// effect.
     /// </summary>
     internal void UseFunction(ulong key, scoped in SqlLexer lexer)
     {
-        var isDeclared = DefinitionEffects is not null && !IsInQuery;
-        if (_usedNames is not null || isDeclared || _schema!.Find(key) is not null || _schema.IsKnownNonFunction(key))
+        var isInDefinition = DefinitionEffects is not null && !IsInQuery;
+        if (
+            _usedNameKeys is not null
+            || isInDefinition
+            || _schema!.Find(key) is not null
+            || _schema.IsKnownNonFunction(key)
+        )
         {
             UseName(key);
             return;
@@ -215,17 +221,21 @@ internal struct SqlAnalyzer
             true
         );
         Traits |= SqlTraits.RequiresPrimary | SqlTraits.UsesSequence;
-        if ((_unknownCalls ??= []).Count < MaxItems)
-            _unknownCalls.Add(key);
+        if ((_unknownCallKeys ??= []).Count < MaxItems)
+            _unknownCallKeys.Add(key);
     }
 
     /// <summary>The database has a function of its own with this key, which may hide PostgreSQL's.</summary>
     internal readonly bool IsRedefined(ulong key) => _schema?.Defines(key) == true;
 
     /// <summary>The value of this parameter arrives as text, or as a truth value if one is wanted.</summary>
-    internal readonly bool IsParameterReadable(int parameter, bool isBoolean) =>
-        parameter is > 0 and <= 64
-        && ((isBoolean ? _nonTextParameters & ~_booleanParameters : _nonTextParameters) >> (parameter - 1) & 1) == 0;
+    internal readonly bool IsParameterReadable(int parameterNumber, bool isBoolean) =>
+        parameterNumber is > 0 and <= 64
+        && (
+            (isBoolean ? _nonTextParameterBits & ~_booleanParameterBits : _nonTextParameterBits)
+                >> (parameterNumber - 1)
+            & 1
+        ) == 0;
 
     /// <summary>Records a step of the text's own statements. A step with a tag completes a statement.</summary>
     internal void AddStep(in SessionStep step)
@@ -244,10 +254,12 @@ internal struct SqlAnalyzer
         }
 
         _steps.Add(step);
-        _answerableCount += step.Tag is null ? 0 : 1;
+        _locallyAnswerableCount += step.Tag is null ? 0 : 1;
     }
 
-    /// <summary>Records a step that changes one setting. Within code, only its name is of use.</summary>
+    /// <summary>
+    /// Records a step that changes one setting. Within nested code, only the setting's name is recorded.
+    /// </summary>
     internal void AddSettingStep(in SessionStep step)
     {
         AddStep(step);
@@ -327,7 +339,7 @@ internal struct SqlAnalyzer
 
     private void AddSettings(string[] names, StateEffects effects, string? reason)
     {
-        _settings = NameEffect.Union(_settings ?? [], names, ref effects);
+        _settingNames = NameEffect.UnionSettings(_settingNames ?? [], names, ref effects);
         AddEffects(effects, reason, isIndirect: true);
     }
 
@@ -345,8 +357,8 @@ internal struct SqlAnalyzer
             traits &= ~SqlTraits.HostDependent;
 
         if (
-            _answerableCount > 0
-            && _answerableCount == _statementCount
+            _locallyAnswerableCount > 0
+            && _locallyAnswerableCount == _statementCount
             && ((_effects | _indirectEffects) & StateEffects.Unknown) == 0
         )
             traits |= SqlTraits.LocallyAnswerable;
@@ -363,11 +375,11 @@ internal struct SqlAnalyzer
         SqlDetails details = new()
         {
             Steps = _steps?.ToArray() ?? [],
-            Settings = _settings ?? [],
+            SettingsChangedByCode = _settingNames ?? [],
             StatementReferences = _references?.ToArray() ?? [],
             DeallocatedName = _statementCount == 1 ? DeallocatedName : null,
             SchemaChanges = _schemaChanges?.ToArray() ?? [],
-            UnknownCalls = _unknownCalls?.ToArray() ?? [],
+            UnknownCallKeys = _unknownCallKeys?.ToArray() ?? [],
             MayReset = _mayReset,
             StateCause = _reason is null ? null : new StateCause(StoredFingerprint.FromSql(sql), _reason),
         };
@@ -391,9 +403,9 @@ internal struct SqlAnalyzer
         var bit = 1UL;
         for (var at = 1 + sizeof(short); at + sizeof(int) <= rest.Length && bit != 0; at += sizeof(int), bit <<= 1)
         {
-            var type = BinaryPrimitives.ReadInt32BigEndian(rest[at..]);
-            _nonTextParameters |= type is 0 or textOid or unknownOid or varcharOid ? 0 : bit;
-            _booleanParameters |= type == booleanOid ? bit : 0;
+            var typeOid = BinaryPrimitives.ReadInt32BigEndian(rest[at..]);
+            _nonTextParameterBits |= typeOid is 0 or textOid or unknownOid or varcharOid ? 0 : bit;
+            _booleanParameterBits |= typeOid == booleanOid ? bit : 0;
         }
     }
 }

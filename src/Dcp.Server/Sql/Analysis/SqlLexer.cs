@@ -20,7 +20,7 @@ internal ref struct SqlLexer(ReadOnlySpan<byte> sql, LexerRules rules = LexerRul
 
     private enum StringEscaping : byte
     {
-        Unreadable,
+        Undecodable,
         Doubled,
         Escaped,
     }
@@ -147,7 +147,7 @@ internal ref struct SqlLexer(ReadOnlySpan<byte> sql, LexerRules rules = LexerRul
         Read();
     }
 
-    /// <summary>Reads a name with all its parts, and ends behind it. Null if there is none.</summary>
+    /// <summary>Reads a name with all its parts, and moves past it. Null if there is none.</summary>
     internal string? ReadName()
     {
         if (!IsName)
@@ -170,7 +170,7 @@ internal ref struct SqlLexer(ReadOnlySpan<byte> sql, LexerRules rules = LexerRul
     internal readonly bool TryGetString(out ReadOnlySpan<byte> text)
     {
         text = Token;
-        if (Kind != SqlTokenKind.EncodedString || _escaping == StringEscaping.Unreadable)
+        if (Kind != SqlTokenKind.EncodedString || _escaping == StringEscaping.Undecodable)
             return Kind == SqlTokenKind.PlainString;
 
         var decoded = new byte[Token.Length];
@@ -237,7 +237,7 @@ internal ref struct SqlLexer(ReadOnlySpan<byte> sql, LexerRules rules = LexerRul
     private bool SetUnterminatedToken(SqlTokenKind kind, int start)
     {
         IsUnterminated = true;
-        _escaping = StringEscaping.Unreadable;
+        _escaping = StringEscaping.Undecodable;
         return SetToken(kind, start, _sql.Length);
     }
 
@@ -299,14 +299,14 @@ internal ref struct SqlLexer(ReadOnlySpan<byte> sql, LexerRules rules = LexerRul
                 return _sql.Length;
 
             position += next;
-            var change = (_sql[position], ByteAt(position + 1)) switch
+            var depthDelta = (_sql[position], ByteAt(position + 1)) switch
             {
                 ((byte)'/', (byte)'*') => 1,
                 ((byte)'*', (byte)'/') => -1,
                 _ => 0,
             };
-            depth += change;
-            position += change == 0 ? 1 : 2;
+            depth += depthDelta;
+            position += depthDelta == 0 ? 1 : 2;
         }
 
         return position;
@@ -320,11 +320,11 @@ internal ref struct SqlLexer(ReadOnlySpan<byte> sql, LexerRules rules = LexerRul
             case ('e', '\'', _):
                 return ReadString(start + 1, hasEscapes: true);
             case ('n', '\'', _):
-                return ReadString(start + 1, (rules & LexerRules.BackslashEscapes) != 0, isReadable: false);
+                return ReadString(start + 1, (rules & LexerRules.BackslashEscapes) != 0, isDecodable: false);
             case ('b' or 'x', '\'', _):
-                return ReadString(start + 1, hasEscapes: false, isReadable: false);
+                return ReadString(start + 1, hasEscapes: false, isDecodable: false);
             case ('u', '&', '\''):
-                return ReadString(start + 2, hasEscapes: false, isReadable: false);
+                return ReadString(start + 2, hasEscapes: false, isDecodable: false);
             case ('u', '&', '"'):
                 return ReadQuotedWord(start + 2, SqlTokenKind.EscapedWord);
             default:
@@ -332,7 +332,7 @@ internal ref struct SqlLexer(ReadOnlySpan<byte> sql, LexerRules rules = LexerRul
         }
     }
 
-    private bool ReadString(int quoteIndex, bool hasEscapes, bool isReadable = true)
+    private bool ReadString(int quoteIndex, bool hasEscapes, bool isDecodable = true)
     {
         var isPlain = true;
         for (var position = quoteIndex + 1; (position = FindQuoteOrEscape(position, hasEscapes)) >= 0; )
@@ -348,17 +348,17 @@ internal ref struct SqlLexer(ReadOnlySpan<byte> sql, LexerRules rules = LexerRul
             var next = SkipTrivia(position + 1, skipBlockComments: false);
             if (ByteAt(next) == '\'' && _sql[position..next].ContainsAny((byte)'\n', (byte)'\r'))
             {
-                isReadable = false;
+                isDecodable = false;
                 position = next + 1;
                 continue;
             }
 
             _escaping =
-                !isReadable ? StringEscaping.Unreadable
+                !isDecodable ? StringEscaping.Undecodable
                 : hasEscapes ? StringEscaping.Escaped
                 : StringEscaping.Doubled;
             return SetToken(
-                isPlain && isReadable ? SqlTokenKind.PlainString : SqlTokenKind.EncodedString,
+                isPlain && isDecodable ? SqlTokenKind.PlainString : SqlTokenKind.EncodedString,
                 quoteIndex + 1,
                 position,
                 suffixLength: 1
@@ -388,12 +388,12 @@ internal ref struct SqlLexer(ReadOnlySpan<byte> sql, LexerRules rules = LexerRul
     {
         for (
             var position = quoteIndex + 1;
-            _sql[position..].IndexOf((byte)'"') is >= 0 and var found;
-            position += found + 2
+            _sql[position..].IndexOf((byte)'"') is >= 0 and var quoteOffset;
+            position += quoteOffset + 2
         )
         {
-            if (ByteAt(position + found + 1) != '"')
-                return SetToken(kind, quoteIndex + 1, position + found, suffixLength: 1);
+            if (ByteAt(position + quoteOffset + 1) != '"')
+                return SetToken(kind, quoteIndex + 1, position + quoteOffset, suffixLength: 1);
         }
 
         return SetUnterminatedToken(SqlTokenKind.Symbol, quoteIndex);

@@ -21,13 +21,13 @@ internal ref struct StateHintScanner(ReadOnlySpan<byte> sql)
     private readonly ReadOnlySpan<byte> _sql = sql;
 
     /// <summary>
-    /// Hints that were found but not returned yet: one bit for each byte, beginning at <see cref="_start"/>.
+    /// Hints that were found but not returned yet: one bit for each byte, beginning at <see cref="_pendingStart"/>.
     /// </summary>
     private uint _pendingHintBits;
-    private int _start;
+    private int _pendingStart;
 
     /// <summary>The first byte that was not searched yet.</summary>
-    private int _next;
+    private int _nextOffset;
 
     /// <summary>Finds the next hint, in order. False if there is none.</summary>
     internal bool TryNext(out int at)
@@ -35,25 +35,25 @@ internal ref struct StateHintScanner(ReadOnlySpan<byte> sql)
         var lastVectorStart = _sql.Length - Vector128<byte>.Count - Lookahead;
         while (_pendingHintBits == 0)
         {
-            if (lastVectorStart < 0 || _next >= lastVectorStart + Vector128<byte>.Count)
+            if (lastVectorStart < 0 || _nextOffset >= lastVectorStart + Vector128<byte>.Count)
                 return TryNextScalar(out at);
             // The last vector may overlap the one before, whose hints were already returned.
-            var start = Math.Min(_next, lastVectorStart);
-            _pendingHintBits = FindHints(ref MemoryMarshal.GetReference(_sql), start) >> (_next - start);
-            _start = _next;
-            _next = start + Vector128<byte>.Count;
+            var start = Math.Min(_nextOffset, lastVectorStart);
+            _pendingHintBits = FindHints(ref MemoryMarshal.GetReference(_sql), start) >> (_nextOffset - start);
+            _pendingStart = _nextOffset;
+            _nextOffset = start + Vector128<byte>.Count;
         }
 
-        at = _start + BitOperations.TrailingZeroCount(_pendingHintBits);
+        at = _pendingStart + BitOperations.TrailingZeroCount(_pendingHintBits);
         _pendingHintBits &= _pendingHintBits - 1;
         return true;
     }
 
     private bool TryNextScalar(out int at)
     {
-        while (_next < _sql.Length)
+        while (_nextOffset < _sql.Length)
         {
-            at = _next++;
+            at = _nextOffset++;
             if (IsHint(_sql[at..]))
                 return true;
         }
@@ -68,28 +68,28 @@ internal ref struct StateHintScanner(ReadOnlySpan<byte> sql)
         {
             [(byte)';' or (byte)'&', ..] or [not (byte)',', (byte)'(', ..] => true,
             [(byte)')' or (byte)']' or (byte)'/' or <= (byte)' ', (byte)'.', ..] => true,
-            [var one, var two, (byte)'.', ..] => char.IsAsciiDigit((char)two)
-                && (one == '$' || char.IsAsciiDigit((char)one)),
-            [var one, _, var three, ..] => (one | CaseBit, three | CaseBit) is ('n', 'o') or ('p', '_' | CaseBit),
+            [var byte1, var byte2, (byte)'.', ..] => char.IsAsciiDigit((char)byte2)
+                && (byte1 == '$' || char.IsAsciiDigit((char)byte1)),
+            [var byte1, _, var byte3, ..] => (byte1 | CaseBit, byte3 | CaseBit) is ('n', 'o') or ('p', '_' | CaseBit),
             _ => false,
         };
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static uint FindHints(ref byte first, int start)
+    private static uint FindHints(ref byte text, int start)
     {
-        var one = Vector128.LoadUnsafe(ref first, (nuint)start);
-        var two = Vector128.LoadUnsafe(ref first, (nuint)start + 1);
-        var letter = one | Vector128.Create(CaseBit);
-        var three = Vector128.LoadUnsafe(ref first, (nuint)start + 2);
-        var third = three | Vector128.Create(CaseBit);
-        var into = Is(letter, 'n') & Is(third, 'o');
-        var pgPrefix = Is(letter, 'p') & Is(third, (char)('_' | CaseBit));
-        var beforeParenthesis = Vector128.AndNot(Is(two, '('), Is(one, ','));
-        var hints = Is(one, ';') | Is(one, '&') | into | pgPrefix | beforeParenthesis;
-        if ((Is(two, '.') | Is(three, '.')) != Vector128<byte>.Zero)
+        var byte1 = Vector128.LoadUnsafe(ref text, (nuint)start);
+        var byte2 = Vector128.LoadUnsafe(ref text, (nuint)start + 1);
+        var lower1 = byte1 | Vector128.Create(CaseBit);
+        var byte3 = Vector128.LoadUnsafe(ref text, (nuint)start + 2);
+        var lower3 = byte3 | Vector128.Create(CaseBit);
+        var intoHints = Is(lower1, 'n') & Is(lower3, 'o');
+        var pgPrefix = Is(lower1, 'p') & Is(lower3, (char)('_' | CaseBit));
+        var beforeParenthesis = Vector128.AndNot(Is(byte2, '('), Is(byte1, ','));
+        var hints = Is(byte1, ';') | Is(byte1, '&') | intoHints | pgPrefix | beforeParenthesis;
+        if ((Is(byte2, '.') | Is(byte3, '.')) != Vector128<byte>.Zero)
         {
-            hints |= Is(two, '.') & (Is(one, ')') | Is(one, ']') | Is(one, '/') | IsBetween(one, '\0', ' '));
-            hints |= Is(three, '.') & IsBetween(two, '0', '9') & (Is(one, '$') | IsBetween(one, '0', '9'));
+            hints |= Is(byte2, '.') & (Is(byte1, ')') | Is(byte1, ']') | Is(byte1, '/') | IsBetween(byte1, '\0', ' '));
+            hints |= Is(byte3, '.') & IsBetween(byte2, '0', '9') & (Is(byte1, '$') | IsBetween(byte1, '0', '9'));
         }
 
         return hints.ExtractMostSignificantBits();

@@ -5,7 +5,7 @@ namespace Dcp.Server.Sql;
 /// <summary>Reads statements by their first words. <see cref="NameReader"/> reads the names in the rest.</summary>
 internal static class StatementReader
 {
-    private const SqlTraits DataTraits = SqlTraits.Ordinary | SqlTraits.Dml;
+    private const SqlTraits DmlTraits = SqlTraits.Ordinary | SqlTraits.Dml;
 
     /// <summary>No first word of a statement is longer.</summary>
     private const int MaxKeywordLength = 12;
@@ -34,7 +34,7 @@ internal static class StatementReader
             : default;
     }
 
-    /// <summary>Reads one statement, at most up to its end. Returns its kind.</summary>
+    /// <summary>Reads one statement, at most up to its end. Returns its traits.</summary>
     /// <param name="context">The context, if the statement is part of a PL/pgSQL routine.</param>
     internal static SqlTraits Read(ref SqlLexer lexer, ref SqlAnalyzer analyzer, NameContext context = default)
     {
@@ -46,16 +46,16 @@ internal static class StatementReader
         switch (word)
         {
             case "select" when analyzer.IsTopLevel && SettingReader.TryReadSelect(ref lexer, ref analyzer):
-                return DataTraits | SqlTraits.Query;
+                return DmlTraits | SqlTraits.Query;
             case "select":
                 NameReader.Read(ref lexer, ref analyzer, context | NameContext.Select);
-                return DataTraits | SqlTraits.Query;
+                return DmlTraits | SqlTraits.Query;
             case "with" or "values" or "table":
                 NameReader.Read(ref lexer, ref analyzer, context);
-                return DataTraits | SqlTraits.Query;
+                return DmlTraits | SqlTraits.Query;
             case "insert" or "update" or "delete" or "merge" or "upsert":
                 NameReader.Read(ref lexer, ref analyzer, context | NameContext.Writes);
-                return DataTraits;
+                return DmlTraits;
             case "copy":
                 return ReadCopy(ref lexer, ref analyzer);
             case "truncate":
@@ -134,10 +134,10 @@ internal static class StatementReader
                 break;
             case "load":
                 // Outside of code, the command tag shows whether it has succeeded.
-                var permanent = analyzer.IsTopLevel
+                var permanentEffects = analyzer.IsTopLevel
                     ? StateEffects.None
                     : StateEffects.NotRestorable | StateEffects.NotResettable;
-                analyzer.AddEffects(StateEffects.Unknown | permanent, "loads a library");
+                analyzer.AddEffects(StateEffects.Unknown | permanentEffects, "loads a library");
                 break;
             case "grant" or "revoke" or "comment" or "security" or "reassign":
                 analyzer.UseName(NameKey.SchemaChange);
@@ -189,16 +189,16 @@ internal static class StatementReader
     private static void ReadDo(ref SqlLexer lexer, ref SqlAnalyzer analyzer)
     {
         var body = lexer;
-        var isReadable = true;
+        var isPlpgsql = true;
         for (; !lexer.IsStatementEnd; lexer.Read())
         {
             if (lexer.Is("language"u8))
-                isReadable = lexer.Read() && DdlReader.IsLanguage(lexer, "plpgsql"u8);
+                isPlpgsql = lexer.Read() && DdlReader.IsLanguage(lexer, "plpgsql"u8);
             else if (lexer.IsString)
                 body = lexer;
         }
 
-        if (isReadable && body.TryGetString(out var code))
+        if (isPlpgsql && body.TryGetString(out var code))
             analyzer.AnalyzeCode(code, RoutineArguments.None);
         else
             analyzer.AddEffects(StateEffects.Unknown, "runs code that is not PL/pgSQL", isIndirect: true);
@@ -211,19 +211,19 @@ internal static class StatementReader
         lexer.Read();
 
         // Parentheses hold the options, or the statement.
-        var options = lexer;
-        if (options.Skip('(') && !IsQuery(options))
+        var lookahead = lexer;
+        if (lookahead.Skip('(') && !IsQuery(lookahead))
         {
             while (!lexer.IsStatementEnd && !lexer.Skip(')'))
                 lexer.Read();
         }
 
         while (lexer.Skip("analyze"u8) || lexer.Skip("analyse"u8) || lexer.Skip("verbose"u8)) { }
-        ReadInner(ref lexer, ref analyzer);
+        ReadInnerStatement(ref lexer, ref analyzer);
     }
 
     /// <summary>Reads the statement within EXPLAIN, PREPARE or DECLARE, which may or may not run.</summary>
-    private static void ReadInner(ref SqlLexer lexer, ref SqlAnalyzer analyzer)
+    private static void ReadInnerStatement(ref SqlLexer lexer, ref SqlAnalyzer analyzer)
     {
         if (lexer.Is("execute"u8))
             ReadExecute(ref lexer, ref analyzer);
@@ -303,14 +303,14 @@ internal static class StatementReader
         analyzer.Traits |= SqlTraits.DeallocatesStatements;
         lexer.Read();
         lexer.Skip("prepare"u8);
-        var name = lexer;
-        if (!name.IsName || (lexer.Read() && !lexer.IsStatementEnd))
+        var nameToken = lexer;
+        if (!nameToken.IsName || (lexer.Read() && !lexer.IsStatementEnd))
             return;
 
-        if (name.Is("all"u8))
+        if (nameToken.Is("all"u8))
             analyzer.AddStep(new(StepKind.DeallocateAll, Tag: "DEALLOCATE ALL"));
         else if (analyzer.IsTopLevel)
-            analyzer.DeallocatedName = Encoding.UTF8.GetBytes(name.Name);
+            analyzer.DeallocatedName = Encoding.UTF8.GetBytes(nameToken.Name);
     }
 
     private static void ReadDeclare(ref SqlLexer lexer, ref SqlAnalyzer analyzer)

@@ -96,7 +96,7 @@ internal static class StateProbeSql
                 sql,
                 SelectExists('t', dialect.HasNativeCatalog ? TempObjectsSource : CockroachTempObjectsSource)
             );
-        if ((effects & StateEffects.AdvisoryLocks) != 0 && dialect.HasSessionLocks)
+        if ((effects & StateEffects.AdvisoryLocks) != 0 && dialect.HasSessionAdvisoryLocks)
             AppendUnion(sql, SelectExists('a', AdvisoryLocksSource));
         if ((effects & StateEffects.HeldCursors) != 0)
             AppendUnion(sql, SelectExists('c', "pg_catalog.pg_cursors WHERE is_holdable"));
@@ -158,12 +158,12 @@ internal static class StateProbeSql
 
     private static string SelectRow(char kind, string name, string value, Dialect dialect)
     {
-        var textType = dialect.TextType;
+        var textType = dialect.TextTypeName;
         return $"SELECT '{kind}'::{textType},{name}::{textType},{value}::{textType}";
     }
 
-    private static string SelectExists(char kind, string from) =>
-        $"SELECT '{kind}','','' WHERE EXISTS(SELECT 1 FROM {from})";
+    private static string SelectExists(char kind, string fromClause) =>
+        $"SELECT '{kind}','','' WHERE EXISTS(SELECT 1 FROM {fromClause})";
 
     private static void AppendUnion(StringBuilder sql, string part) =>
         sql.Append(sql.Length > 0 ? " UNION ALL " : "").Append(part);

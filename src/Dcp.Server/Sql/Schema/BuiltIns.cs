@@ -17,8 +17,8 @@ internal sealed partial class BuiltIns
     /// <summary>Extensions whose functions have effects that only end with the connection.</summary>
     private static readonly string[] s_permanentExtensions = ["dblink", "hypopg", "orafce", "pg_variables", "set_user"];
 
-    private readonly Dictionary<ulong, NameEffect> _byName = [];
-    private readonly Dictionary<uint, NameEffect> _byId = [];
+    private readonly Dictionary<ulong, NameEffect> _effectsByName = [];
+    private readonly Dictionary<uint, NameEffect> _effectsByOid = [];
 
     /// <summary>The settings that need no privilege and those of preloaded modules, with their contexts.</summary>
     private readonly Dictionary<string, string> _contextBySetting = new(StringComparer.OrdinalIgnoreCase);
@@ -28,9 +28,9 @@ internal sealed partial class BuiltIns
     {
         foreach (var row in rows)
         {
-            if (row is [_, { } view, { } settings])
+            if (row is [_, { } viewOid, { } settings])
                 (SettingsViewOid, ChangeableSettings) = (
-                    uint.Parse(view, CultureInfo.InvariantCulture),
+                    uint.Parse(viewOid, CultureInfo.InvariantCulture),
                     settings.Split(' ')
                 );
 
@@ -47,21 +47,21 @@ internal sealed partial class BuiltIns
             var effect = InferEffect(name, volatility == "v", flags, extension: null);
 
             // Only a text shows the arguments of set_config, so that stays unknown here.
-            var indirect = ExactEffects.GetValueOrDefault(key, effect);
-            if (!ReferenceEquals(indirect, NameEffect.None))
-                _byId[uint.Parse(id, CultureInfo.InvariantCulture)] = indirect.WithUsage($"calls {name}");
+            var oidEffect = ExactEffects.GetValueOrDefault(key, effect);
+            if (!ReferenceEquals(oidEffect, NameEffect.None))
+                _effectsByOid[uint.Parse(id, CultureInfo.InvariantCulture)] = oidEffect.WithUsage($"calls {name}");
 
-            var merged = _byName.GetValueOrDefault(key, NameEffect.None).Merge(effect, effect.Description);
-            _byName[key] = merged.WithUsage($"calls {name}");
+            var merged = _effectsByName.GetValueOrDefault(key, NameEffect.None).Merge(effect, effect.Description);
+            _effectsByName[key] = merged.WithUsage($"calls {name}");
         }
 
-        // Their effects are read from the text, so the quick scan has to give up at them.
+        // The effects of these functions are read from the SQL, so the quick scan must not treat them as harmless.
         foreach (var (key, keyword) in Keywords.All)
         {
-            if (keyword is Keyword.Function or Keyword.SetConfig)
-                _byName[key] = new NameEffect(StateEffects.None);
+            if (keyword is Keyword.ExactEffectFunction or Keyword.SetConfig)
+                _effectsByName[key] = new NameEffect(StateEffects.None);
             else
-                _byName.TryAdd(key, NameEffect.None);
+                _effectsByName.TryAdd(key, NameEffect.None);
         }
     }
 
@@ -104,10 +104,10 @@ internal sealed partial class BuiltIns
     /// </summary>
     internal bool IsPlaceholder(string name) => SettingNames.IsCustom(name) && !_contextBySetting.ContainsKey(name);
 
-    internal NameEffect? Find(ulong key) => _byName.GetValueOrDefault(key);
+    internal NameEffect? Find(ulong key) => _effectsByName.GetValueOrDefault(key);
 
     /// <summary>The effect of a function in a view, a default or the like; null if it has none.</summary>
-    internal NameEffect? Find(uint id) => _byId.GetValueOrDefault(id);
+    internal NameEffect? Find(uint id) => _effectsByOid.GetValueOrDefault(id);
 
     /// <summary>The effect of a function whose code dcp cannot read.</summary>
     /// <param name="flags">As in <see cref="CatalogQueries"/>.</param>
@@ -141,7 +141,7 @@ internal sealed partial class BuiltIns
 
     private static FrozenDictionary<ulong, NameEffect> BuildExactEffects()
     {
-        Dictionary<ulong, NameEffect> all = [];
+        Dictionary<ulong, NameEffect> effects = [];
         Add(
             "pg_advisory_lock",
             new(StateEffects.AdvisoryLocks, AdvisoryTraits | SqlTraits.WaitsForAdvisoryLock, "takes an advisory lock")
@@ -157,21 +157,21 @@ internal sealed partial class BuiltIns
             "pg_cancel_backend pg_terminate_backend",
             new(StateEffects.None, SqlTraits.RequiresPrimary | SqlTraits.SignalsBackend)
         );
-        return all.ToFrozenDictionary();
+        return effects.ToFrozenDictionary();
 
         void Add(string names, NameEffect effect)
         {
             foreach (var name in names.Split(' '))
             {
-                all[NameKey.From(name)] = effect;
+                effects[NameKey.From(name)] = effect;
                 if (name.EndsWith("lock", StringComparison.Ordinal))
-                    all[NameKey.From($"{name}_shared")] = effect;
+                    effects[NameKey.From($"{name}_shared")] = effect;
             }
         }
     }
 
     /// <summary>
-    /// Volatile functions that leave nothing: they return numbers, take time, or describe the server.
+    /// Volatile functions that leave no session state: they return numbers, take time, or describe the server.
     /// </summary>
     [GeneratedRegex(
         "^(random|random_normal|normal_rand|array_(sample|shuffle)|clock_timestamp|timeofday|timezone|gen_.*|pgp_.*"

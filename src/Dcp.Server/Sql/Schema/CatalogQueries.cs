@@ -61,8 +61,8 @@ internal static class CatalogQueries
         RelationKind = 'r';
 
     /// <summary>
-    /// All parts but the first two are links: an owner, how it has to be used (<see cref="SchemaRows.Link"/>), and the
-    /// functions and relations that this runs.
+    /// The catalog tables to read. All but the first two yield a <see cref="SchemaRows.Link"/>: an owner, the kind of
+    /// use that triggers the link, and the functions and relations that it runs.
     /// </summary>
     internal static readonly Part[] Parts =
     [
@@ -183,7 +183,7 @@ internal static class CatalogQueries
         SetupSql
         + string.Concat(
                 from part in parts
-                select $"SELECT '{part.Kind}',{part.Id},{part.Columns} FROM {part.Table} x WHERE {part.Filter} AND {ChangedSince(sinceXid)};"
+                select $"SELECT '{part.Kind}',{part.IdColumn},{part.Columns} FROM {part.Table} x WHERE {part.Filter} AND {ChangedSince(sinceXid)};"
             )
             .Replace("{Body}", hasSqlBodies ? "prosqlbody" : "NULL", StringComparison.Ordinal);
 
@@ -192,7 +192,7 @@ internal static class CatalogQueries
         SetupSql
         + string.Concat(
             from part in parts
-            select $"SELECT '{part.Kind}',string_agg(id::text,' ') FROM (SELECT ({part.Id})::int8 AS id "
+            select $"SELECT '{part.Kind}',string_agg(id::text,' ') FROM (SELECT ({part.IdColumn})::int8 AS id "
                 + $"FROM {part.Table} WHERE {part.Filter}) x GROUP BY id%64;"
         );
 
@@ -203,10 +203,10 @@ internal static class CatalogQueries
         sinceXid is { } xid ? $"(age(xmin)<=(SELECT age('{(uint)xid}'::xid)) AND age(xmin)>=0)" : "true";
 
     /// <summary>The ids of the functions in a parsed expression, and with an <c>r</c> those of its relations.</summary>
-    private static string DependencyIds(string tree) =>
-        $"CASE WHEN {tree}::text<>'' THEN (SELECT string_agg(split_part(part,' ',1),' ') FROM unnest((string_to_array("
-        + $"replace(replace({tree}::text,'fnoid ','funcid '),':relid ','funcid r'),'funcid '))[2:]) part) END";
+    private static string DependencyIds(string nodeTree) =>
+        $"CASE WHEN {nodeTree}::text<>'' THEN (SELECT string_agg(split_part(part,' ',1),' ') FROM unnest((string_to_array("
+        + $"replace(replace({nodeTree}::text,'fnoid ','funcid '),':relid ','funcid r'),'funcid '))[2:]) part) END";
 
     /// <summary>One table of the catalog, and the columns that matter.</summary>
-    internal sealed record Part(char Kind, string Table, string Filter, string Columns, string Id = "oid");
+    internal sealed record Part(char Kind, string Table, string Filter, string Columns, string IdColumn = "oid");
 }

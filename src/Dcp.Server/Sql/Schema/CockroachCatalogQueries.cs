@@ -58,7 +58,7 @@ internal sealed partial class CockroachCatalogQueries
         _functionNames = [];
 
     /// <summary>Ids for the rows that the catalog does not have. CockroachDB counts its own upwards.</summary>
-    private uint _lastId = uint.MaxValue;
+    private uint _lastSyntheticId = uint.MaxValue;
 
     private CockroachCatalogQueries(IReadOnlyList<string?[]> rows)
     {
@@ -68,9 +68,9 @@ internal sealed partial class CockroachCatalogQueries
                 (row[0] == "f" ? _functionNames : _relationNames)[id] = name;
         }
 
-        var relations = _relationNames.ToLookup(relation => relation.Value, relation => relation.Key);
+        var relationIdsByName = _relationNames.ToLookup(relation => relation.Value, relation => relation.Key);
         foreach (var row in rows)
-            Add(row, relations);
+            Add(row, relationIdsByName);
 
         if (!rows.Any(row => row is ["t", ..]))
             AddUnlistedTriggers(rows);
@@ -79,11 +79,23 @@ internal sealed partial class CockroachCatalogQueries
     /// <summary>Translates the response to <see cref="SelectAll"/>.</summary>
     internal static List<string?[]> Translate(IReadOnlyList<string?[]> rows) => new CockroachCatalogQueries(rows)._rows;
 
-    private void Add(string?[] row, ILookup<string, string> relations)
+    private void Add(string?[] row, ILookup<string, string> relationIdsByName)
     {
         switch (row)
         {
-            case ["f", { } id, { } name, var volatility, _, var defaults, var language, var source, var names, _, _]:
+            case [
+                "f",
+                { } id,
+                { } name,
+                var volatility,
+                _,
+                var defaults,
+                var language,
+                var source,
+                var argumentNames,
+                _,
+                _,
+            ]:
                 var dependencies = AddExpression($"a default of {name}", defaults);
                 _rows.Add([
                     "f",
@@ -94,7 +106,7 @@ internal sealed partial class CockroachCatalogQueries
                     dependencies,
                     language,
                     NormalizeSource(source),
-                    names,
+                    argumentNames,
                     null,
                     null,
                 ]);
@@ -102,27 +114,35 @@ internal sealed partial class CockroachCatalogQueries
             case ["r", ..]:
                 _rows.Add(row);
                 break;
-            case ["v", { } view, var query]:
+            case ["v", { } viewName, var query]:
                 // Relations with the same name share their effects, so one of them is enough.
-                AddLink(relations[view].FirstOrDefault(), "u", AddFunction($"the query of {view}", query));
-                break;
-            case ["t", { } table, var function, var condition]:
-                AddLink(table, "w", function);
                 AddLink(
-                    table,
-                    "w",
-                    AddExpression($"a condition of {_relationNames.GetValueOrDefault(table)}", condition)
+                    relationIdsByName[viewName].FirstOrDefault(),
+                    "u",
+                    AddFunction($"the query of {viewName}", query)
                 );
                 break;
-            case ["k", var parent, var child]:
-                AddLink(parent, "w", $"r{child}");
+            case ["t", { } tableId, var functionId, var condition]:
+                AddLink(tableId, "w", functionId);
+                AddLink(
+                    tableId,
+                    "w",
+                    AddExpression($"a condition of {_relationNames.GetValueOrDefault(tableId)}", condition)
+                );
+                break;
+            case ["k", var parentId, var childId]:
+                AddLink(parentId, "w", $"r{childId}");
                 break;
             case ["x", "0" or null, _, var expression]:
                 AddLink("0", "e", AddExpression("the check of a domain", expression));
                 break;
-            case ["x", { } table, { } role, var expression]:
+            case ["x", { } tableId, { } role, var expression]:
                 var kind = role == "u" ? "a policy" : "an expression";
-                AddLink(table, role, AddExpression($"{kind} of {_relationNames.GetValueOrDefault(table)}", expression));
+                AddLink(
+                    tableId,
+                    role,
+                    AddExpression($"{kind} of {_relationNames.GetValueOrDefault(tableId)}", expression)
+                );
                 break;
         }
     }
@@ -130,18 +150,18 @@ internal sealed partial class CockroachCatalogQueries
     /// <summary>Up to 25.2 pg_trigger is always empty, so any table may run any trigger function.</summary>
     private void AddUnlistedTriggers(IReadOnlyList<string?[]> rows)
     {
-        var functions = string.Join(
+        var functionIds = string.Join(
             ' ',
             from row in rows
             where row is ["f", _, _, _, TriggerTypeOid, ..]
             select row[1]
         );
-        if (functions.Length == 0)
+        if (functionIds.Length == 0)
             return;
 
-        var anyTriggerId = AddFunction("any trigger function", "", functions);
-        foreach (var table in _relationNames.Keys)
-            AddLink(table, "w", anyTriggerId);
+        var anyTriggerId = AddFunction("any trigger function", "", functionIds);
+        foreach (var tableId in _relationNames.Keys)
+            AddLink(tableId, "w", anyTriggerId);
     }
 
     /// <summary>Adds a function for an expression, and returns its id; null if the expression calls nothing.</summary>
@@ -150,18 +170,18 @@ internal sealed partial class CockroachCatalogQueries
 
     private string AddFunction(string name, string? source, string? dependencies = null)
     {
-        var id = NextId();
+        var id = NextSyntheticId();
         _rows.Add(["f", id, name, "s", "", dependencies, "sql", NormalizeSource(source), null, null, null]);
         return id;
     }
 
-    private void AddLink(string? owner, string role, string? dependencies)
+    private void AddLink(string? ownerId, string role, string? dependencies)
     {
-        if (owner is not null && dependencies is not null)
-            _rows.Add(["t", NextId(), owner, role, dependencies]);
+        if (ownerId is not null && dependencies is not null)
+            _rows.Add(["t", NextSyntheticId(), ownerId, role, dependencies]);
     }
 
-    private string NextId() => (--_lastId).ToString(CultureInfo.InvariantCulture);
+    private string NextSyntheticId() => (--_lastSyntheticId).ToString(CultureInfo.InvariantCulture);
 
     /// <summary>
     /// A stored text may have type annotations, CockroachDB's name for <c>text</c>, and ids in place of the names of
@@ -174,12 +194,12 @@ internal sealed partial class CockroachCatalogQueries
 
         text = text.Replace(":::", "::", StringComparison.Ordinal);
         text = text.Replace("::STRING", "::text", StringComparison.Ordinal);
-        return FunctionById()
+        return FunctionIdPattern()
             .Replace(text, match =>
                 _functionNames.TryGetValue(match.Groups[1].Value, out var name) ? Quote.Identifier(name) : match.Value
             );
     }
 
     [GeneratedRegex(@"\[FUNCTION (\d+)\]")]
-    private static partial Regex FunctionById();
+    private static partial Regex FunctionIdPattern();
 }

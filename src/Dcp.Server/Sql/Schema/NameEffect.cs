@@ -1,6 +1,6 @@
 namespace Dcp.Server.Sql;
 
-/// <summary>The things that the use of a function, a view or a table may do. Immutable.</summary>
+/// <summary>The possible effects of using a function, a view or a table. Immutable.</summary>
 /// <param name="Settings">The names of the settings that it may change.</param>
 /// <param name="Description">The reason for its effects, as the rest of a sentence: "runs LISTEN".</param>
 internal sealed record NameEffect(StateEffects Effects, SqlTraits Traits, string[] Settings, string? Description)
@@ -36,7 +36,7 @@ internal sealed record NameEffect(StateEffects Effects, SqlTraits Traits, string
     internal NameEffect Merge(NameEffect other, string? description)
     {
         var effects = Effects | other.Effects;
-        var settings = Union(Settings, other.Settings, ref effects);
+        var settings = UnionSettings(Settings, other.Settings, ref effects);
         if (effects == Effects && (Traits | other.Traits) == Traits && settings.Length == Settings.Length)
             return this;
 
@@ -50,15 +50,15 @@ internal sealed record NameEffect(StateEffects Effects, SqlTraits Traits, string
     }
 
     /// <summary>The names in either list. If they are too many, <paramref name="effects"/> says so instead.</summary>
-    internal static string[] Union(string[] first, string[] other, ref StateEffects effects)
+    internal static string[] UnionSettings(string[] first, string[] other, ref StateEffects effects)
     {
         if (first.Length == 0 || other.Length == 0)
             return first.Length == 0 ? other : first;
 
-        string[] all = [.. first.Union(other, StringComparer.OrdinalIgnoreCase)];
-        if (all.Length > MaxSettings)
+        string[] names = [.. first.Union(other, StringComparer.OrdinalIgnoreCase)];
+        if (names.Length > MaxSettings)
             effects |= StateEffects.Unknown;
 
-        return all.Length == first.Length || all.Length > MaxSettings ? first : all;
+        return names.Length == first.Length || names.Length > MaxSettings ? first : names;
     }
 }

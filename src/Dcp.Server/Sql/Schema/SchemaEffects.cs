@@ -15,24 +15,24 @@ internal sealed class SchemaEffects
     /// <summary>
     /// Names before parentheses that are not functions; null if no unknown name counts as a function.
     /// </summary>
-    private readonly IReadOnlySet<ulong>? _nonFunctions;
+    private readonly IReadOnlySet<ulong>? _nonFunctionKeys;
 
     /// <summary>
     /// The effects of names that clients have changed since the catalog was read; null if none has.
     /// </summary>
     private readonly ConcurrentDictionary<ulong, NameEffect>? _changedEffects;
 
-    /// <param name="nonFunctions">Names that were called before the catalog was read, and are not in it.</param>
+    /// <param name="nonFunctionKeys">Names that were called before the catalog was read, and are not in it.</param>
     internal SchemaEffects(
         SchemaGraph graph,
         BuiltIns builtIns,
-        IReadOnlySet<ulong>? nonFunctions,
+        IReadOnlySet<ulong>? nonFunctionKeys,
         bool routesReads,
         CustomSettingNames customSettings
     )
         : this(graph.Effects, routesReads, customSettings)
     {
-        (_graph, _builtIns, _nonFunctions) = (graph, builtIns, nonFunctions);
+        (_graph, _builtIns, _nonFunctionKeys) = (graph, builtIns, nonFunctionKeys);
         foreach (var name in graph.Effects.Values.SelectMany(effect => effect.Settings))
             customSettings.AddFromFunction(name);
     }
@@ -49,11 +49,11 @@ internal sealed class SchemaEffects
 
     private SchemaEffects(SchemaEffects other)
     {
-        (_graph, _effects, _builtIns, _nonFunctions) = (
+        (_graph, _effects, _builtIns, _nonFunctionKeys) = (
             other._graph,
             other._effects,
             other._builtIns,
-            other._nonFunctions
+            other._nonFunctionKeys
         );
         _changedEffects = other._changedEffects ?? new();
         (HasReadEffects, HasWriteEffects, RoutesReads, CustomSettings) = (
@@ -79,7 +79,7 @@ internal sealed class SchemaEffects
     internal CustomSettingNames? CustomSettings { get; }
 
     /// <inheritdoc cref="BuiltIns.ChangeableSettings"/>
-    internal string[]? Settings => _builtIns.ChangeableSettings;
+    internal string[]? ChangeableSettings => _builtIns.ChangeableSettings;
 
     internal SqlAnalysisCache AnalysisCache { get; } = new();
 
@@ -95,14 +95,14 @@ internal sealed class SchemaEffects
     /// </summary>
     internal static SchemaEffects CreateUnknown(CustomSettingNames customSettings)
     {
-        NameEffect all = new(
+        NameEffect unknownEffect = new(
             StateEffects.Unknown,
             SqlTraits.RequiresPrimary | SqlTraits.UsesSequence,
             "dcp has not read"
         );
         Dictionary<ulong, NameEffect> effects = new()
         {
-            [NameKey.EveryStatement] = all.WithUsage("depends on the catalog"),
+            [NameKey.EveryStatement] = unknownEffect.WithUsage("depends on the catalog"),
         };
         foreach (var (name, extension) in BuiltIns.PermanentFunctions)
             effects[NameKey.From(name)] = BuiltIns.InferEffect(name, true, "", extension).WithUsage($"calls {name}");
@@ -123,25 +123,25 @@ internal sealed class SchemaEffects
     /// <summary>The effect of a name; null if the database has no such function, or no such table with one.</summary>
     internal NameEffect? Find(ulong key)
     {
-        var loaded = _effects.TryGetValue(key, out var userDefined) ? userDefined : _builtIns.Find(key);
-        if (_changedEffects is null || !_changedEffects.TryGetValue(key, out var changed))
-            return loaded;
+        var loadedEffect = _effects.TryGetValue(key, out var userDefined) ? userDefined : _builtIns.Find(key);
+        if (_changedEffects is null || !_changedEffects.TryGetValue(key, out var changedEffect))
+            return loadedEffect;
 
-        return loaded is null || ReferenceEquals(loaded, NameEffect.None)
-            ? changed
-            : (loaded.Reason is null ? changed : loaded) with
+        return loadedEffect is null || ReferenceEquals(loadedEffect, NameEffect.None)
+            ? changedEffect
+            : (loadedEffect.Reason is null ? changedEffect : loadedEffect) with
             {
-                Effects = loaded.Effects | changed.Effects,
-                Traits = loaded.Traits | changed.Traits,
-                Settings = loaded.Settings,
+                Effects = loadedEffect.Effects | changedEffect.Effects,
+                Traits = loadedEffect.Traits | changedEffect.Traits,
+                Settings = loadedEffect.Settings,
             };
     }
 
     /// <summary>The database has a function of its own with this key.</summary>
     internal bool Defines(ulong key) => _effects.ContainsKey(key) || _changedEffects?.ContainsKey(key) == true;
 
-    /// <summary>A name that <see cref="Find"/> does not know is no function, and not merely a new one.</summary>
-    internal bool IsKnownNonFunction(ulong key) => _nonFunctions is null || _nonFunctions.Contains(key);
+    /// <summary>A name that <see cref="Find"/> does not know is certainly not a function, not even a new one.</summary>
+    internal bool IsKnownNonFunction(ulong key) => _nonFunctionKeys is null || _nonFunctionKeys.Contains(key);
 
     /// <summary>
     /// This schema together with a change that the catalog does not have yet. One thread at a time.
@@ -155,11 +155,11 @@ internal sealed class SchemaEffects
         var traits = change.IsFunction ? HostDependentNames.Traits | SqlTraits.UsesSequence : SqlTraits.None;
         NameEffect effect = new(change.Effects, traits, change.Effects == 0 ? null : "has just been changed");
 
-        foreach (var target in change.Targets)
+        foreach (var target in change.TargetKeys)
         {
-            _graph.Add(updated._changedEffects!, target, effect);
+            _graph.AddEffect(updated._changedEffects!, target, effect);
             if (target != NameKey.EveryStatement && change.Effects != StateEffects.None)
-                _graph.Add(updated._changedEffects!, NameKey.WithUse(target, NameUse.Read), effect);
+                _graph.AddEffect(updated._changedEffects!, NameKey.WithUse(target, NameUse.Read), effect);
         }
 
         // Tables that use a harmless function are only affected if the function matters to standbys.

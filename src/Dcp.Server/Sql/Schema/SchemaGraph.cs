@@ -15,10 +15,10 @@ internal sealed class SchemaGraph
     /// <summary>PostgreSQL's tables have lower ids, and its views this one or higher.</summary>
     private const uint FirstSystemViewOid = 10_000;
 
-    private static readonly NameEffect s_hostDependent = new(StateEffects.None, HostDependentNames.Traits);
+    private static readonly NameEffect s_hostDependentEffect = new(StateEffects.None, HostDependentNames.Traits);
 
     private readonly Dictionary<ulong, List<ulong>> _dependents = [];
-    private readonly Dictionary<ulong, string> _names = [];
+    private readonly Dictionary<ulong, string> _namesByKey = [];
     private readonly HashSet<ulong> _harmlessFunctions;
     private readonly HashSet<ulong> _readFunctions;
     private readonly bool _routesReads;
@@ -31,14 +31,16 @@ internal sealed class SchemaGraph
         HashSet<(ulong, ulong[])> seen = [];
         foreach (var function in rows.Functions)
         {
-            _names[function.Key] = function.Name;
-            var direct = builtIns.Find(function.Key)?.Merge(function.DirectEffect, function.DirectEffect.Description)
+            _namesByKey[function.Key] = function.Name;
+            var directEffect = builtIns
+                .Find(function.Key)
+                ?.Merge(function.DirectEffect, function.DirectEffect.Description)
                 ?? function.DirectEffect;
             Effects.TryAdd(
                 function.Key,
-                Keywords.Classify(function.Key) > Keyword.Then ? direct with { } : NameEffect.None
+                Keywords.Classify(function.Key) > Keyword.Then ? directEffect with { } : NameEffect.None
             );
-            Merge(Effects, function.Key, direct, direct.Description);
+            Merge(Effects, function.Key, directEffect, directEffect.Description);
             foreach (var name in seen.Add((function.Key, function.UsedNames)) ? function.UsedNames : [])
                 AddDependency(name, function.Key, builtIns.Find(name));
 
@@ -48,7 +50,7 @@ internal sealed class SchemaGraph
         }
 
         foreach (var relation in _routesReads ? rows.Relations.Where(relation => relation.IsHostDependent) : [])
-            Merge(Effects, NameKey.WithUse(relation.Key, NameUse.Read), s_hostDependent, null);
+            Merge(Effects, NameKey.WithUse(relation.Key, NameUse.Read), s_hostDependentEffect, null);
 
         foreach (var link in rows.Links)
             AddDependency(rows, builtIns, link);
@@ -58,7 +60,7 @@ internal sealed class SchemaGraph
                 .Merge(new(StateEffects.None, HostDependentNames.Traits | SqlTraits.UsesSequence), null);
 
         foreach (var key in _harmlessFunctions.Concat(_readFunctions))
-            Effects.TryAdd(key, Restrict(key, builtIns.Find(key) ?? NameEffect.None));
+            Effects.TryAdd(key, RestrictEffect(key, builtIns.Find(key) ?? NameEffect.None));
 
         Propagate(Effects, [.. Effects.Keys]);
     }
@@ -66,8 +68,8 @@ internal sealed class SchemaGraph
     /// <summary>The effects of all functions, and of the other names that have any.</summary>
     internal Dictionary<ulong, NameEffect> Effects { get; } = [];
 
-    /// <summary>Gives a name an effect, and with it all names that use it.</summary>
-    internal void Add(IDictionary<ulong, NameEffect> effects, ulong key, NameEffect effect)
+    /// <summary>Adds an effect to a name, and propagates it to all names that depend on it.</summary>
+    internal void AddEffect(IDictionary<ulong, NameEffect> effects, ulong key, NameEffect effect)
     {
         if (Merge(effects, key, effect, effect.Description))
             Propagate(effects, [key]);
@@ -82,41 +84,41 @@ internal sealed class SchemaGraph
         {
             // Operators and casts in C do nothing but return a value.
             var isInC =
-                link is { Role: 'o', Dependencies.Functions: [var id] }
+                link is { Role: 'o', Dependencies.FunctionOids: [var id] }
                 && rows.GetFunction(id) is null or { IsInC: true };
             var dependent =
-                link.Role == 'c' ? rows.GetFunction(link.Owner)?.Key
+                link.Role == 'c' ? rows.GetFunction(link.OwnerOid)?.Key
                 : link.Role == 'd' ? NameKey.SchemaChange
                 : NameKey.EveryStatement;
             if (!isInC && dependent is { } key)
                 AddDependency(rows, builtIns, link.Dependencies, key, isWrite: false);
         }
-        else if (rows.GetRelation(link.Owner) is { } owner)
+        else if (rows.GetRelation(link.OwnerOid) is { } owner)
         {
-            _names[owner.Key] = owner.Name;
+            _namesByKey[owner.Key] = owner.Name;
             var runsOnWrite = link.Role == 'w' || owner.IsMaterialized;
-            var write = NameKey.WithUse(owner.Key, NameUse.Write);
+            var writeKey = NameKey.WithUse(owner.Key, NameUse.Write);
             AddDependency(
                 rows,
                 builtIns,
                 link.Dependencies,
-                runsOnWrite ? write : NameKey.WithUse(owner.Key, NameUse.Read),
+                runsOnWrite ? writeKey : NameKey.WithUse(owner.Key, NameUse.Read),
                 link.Role == 'w'
             );
             if (link.Role == 'v')
-                AddDependency(rows, builtIns, link.Dependencies with { Functions = [] }, write, isWrite: true);
+                AddDependency(rows, builtIns, link.Dependencies with { FunctionOids = [] }, writeKey, isWrite: true);
         }
     }
 
     private void AddDependency(
         SchemaRows rows,
         BuiltIns builtIns,
-        SchemaRows.ObjectIds uses,
+        SchemaRows.ObjectIds dependencies,
         ulong dependent,
         bool isWrite
     )
     {
-        foreach (var id in uses.Functions)
+        foreach (var id in dependencies.FunctionOids)
         {
             if (rows.GetFunction(id) is { } function)
                 AddDependency(function.Key, dependent);
@@ -124,7 +126,7 @@ internal sealed class SchemaGraph
                 Merge(Effects, dependent, effect, effect.Reason);
         }
 
-        foreach (var id in uses.Relations)
+        foreach (var id in dependencies.RelationOids)
         {
             // Writing to pg_settings sets settings, also through a view.
             if (rows.GetRelation(id) is not { } relation)
@@ -134,7 +136,7 @@ internal sealed class SchemaGraph
 
                 // Most of PostgreSQL's own views describe the host.
                 if (_routesReads && id >= FirstSystemViewOid)
-                    Merge(Effects, dependent, s_hostDependent, null);
+                    Merge(Effects, dependent, s_hostDependentEffect, null);
 
                 continue;
             }
@@ -184,7 +186,7 @@ internal sealed class SchemaGraph
     private bool Merge(IDictionary<ulong, NameEffect> effects, ulong key, NameEffect effect, string? description)
     {
         var current = Find(effects, key);
-        var merged = current.Merge(Restrict(key, effect), description);
+        var merged = current.Merge(RestrictEffect(key, effect), description);
         if (!ReferenceEquals(merged, current))
             effects[key] = WithReason(key, merged);
 
@@ -192,7 +194,7 @@ internal sealed class SchemaGraph
     }
 
     /// <summary>The part of an effect that counts for this name.</summary>
-    private NameEffect Restrict(ulong key, NameEffect effect)
+    private NameEffect RestrictEffect(ulong key, NameEffect effect)
     {
         var (effects, traits) = (effect.Effects & ~StateEffects.ReadsCurrval, effect.Traits & SqlTraits.Inherited);
         if (key is NameKey.EveryStatement or NameKey.SchemaChange)
@@ -233,7 +235,7 @@ internal sealed class SchemaGraph
         if (effect.Description is null)
             return effect;
 
-        var name = _names.GetValueOrDefault(
+        var name = _namesByKey.GetValueOrDefault(
             NameKey.WithUse(key, NameUse.Call),
             NameKey.GetUse(key) == NameUse.Call ? "a new function" : "a table"
         );

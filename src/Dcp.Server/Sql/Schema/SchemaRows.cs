@@ -12,25 +12,27 @@ internal sealed class SchemaRows
     /// <summary>Types that cannot hold SQL: boolean, the integers, oid, numeric and regclass.</summary>
     private static readonly string[] s_safeTypeOids = ["16", "20", "21", "23", "26", "1700", "2205"];
 
-    private readonly Dictionary<char, Dictionary<long, Row>> _parts = CatalogQueries.Parts.ToDictionary(
+    private readonly Dictionary<char, Dictionary<long, Row>> _rowsByKind = CatalogQueries.Parts.ToDictionary(
         part => part.Kind,
         _ => new Dictionary<long, Row>()
     );
 
     /// <summary>The number of rows in all parts.</summary>
-    internal int Count => _parts.Values.Sum(part => part.Count);
+    internal int Count => _rowsByKind.Values.Sum(part => part.Count);
 
-    internal IEnumerable<Function> Functions => _parts[CatalogQueries.FunctionKind].Values.Cast<Function>();
+    internal IEnumerable<Function> Functions => _rowsByKind[CatalogQueries.FunctionKind].Values.Cast<Function>();
 
-    internal IEnumerable<Relation> Relations => _parts[CatalogQueries.RelationKind].Values.Cast<Relation>();
+    internal IEnumerable<Relation> Relations => _rowsByKind[CatalogQueries.RelationKind].Values.Cast<Relation>();
 
-    internal IEnumerable<Link> Links => _parts.Values.SelectMany(part => part.Values.OfType<Link>());
+    internal IEnumerable<Link> Links => _rowsByKind.Values.SelectMany(part => part.Values.OfType<Link>());
 
-    internal int CountRows(char kind) => _parts[kind].Count;
+    internal int CountRows(char kind) => _rowsByKind[kind].Count;
 
-    internal Function? GetFunction(uint id) => (Function?)_parts[CatalogQueries.FunctionKind].GetValueOrDefault(id);
+    internal Function? GetFunction(uint id) =>
+        (Function?)_rowsByKind[CatalogQueries.FunctionKind].GetValueOrDefault(id);
 
-    internal Relation? GetRelation(uint id) => (Relation?)_parts[CatalogQueries.RelationKind].GetValueOrDefault(id);
+    internal Relation? GetRelation(uint id) =>
+        (Relation?)_rowsByKind[CatalogQueries.RelationKind].GetValueOrDefault(id);
 
     /// <summary>Adds new rows and replaces changed ones.</summary>
     internal void Add(IEnumerable<string?[]> rows)
@@ -40,10 +42,10 @@ internal sealed class SchemaRows
         Dictionary<string, ObjectIds> dependencyCache = [];
         foreach (var row in rows)
         {
-            if (row is not [[var kind], { } id, ..] || !_parts.TryGetValue(kind, out var part))
+            if (row is not [[var kind], { } id, ..] || !_rowsByKind.TryGetValue(kind, out var part))
                 continue;
 
-            Row? parsed = row switch
+            Row? parsedRow = row switch
             {
                 [
                     _,
@@ -81,8 +83,8 @@ internal sealed class SchemaRows
                 ),
                 _ => null,
             };
-            if (parsed is not null)
-                part[long.Parse(id, CultureInfo.InvariantCulture)] = parsed;
+            if (parsedRow is not null)
+                part[long.Parse(id, CultureInfo.InvariantCulture)] = parsedRow;
         }
 
         ObjectIds GetDependencies(string? text) =>
@@ -103,7 +105,7 @@ internal sealed class SchemaRows
     /// <summary>
     /// Removes the rows of these parts that are not among the rows of <see cref="CatalogQueries.SelectIds"/>.
     /// </summary>
-    internal void Retain(IEnumerable<CatalogQueries.Part> parts, IReadOnlyList<string?[]> rows)
+    internal void RemoveMissing(IEnumerable<CatalogQueries.Part> parts, IReadOnlyList<string?[]> rows)
     {
         foreach (var part in parts)
         {
@@ -114,7 +116,7 @@ internal sealed class SchemaRows
                 from id in row[1]!.Split(' ')
                 select long.Parse(id, CultureInfo.InvariantCulture),
             ];
-            var existing = _parts[part.Kind];
+            var existing = _rowsByKind[part.Kind];
             foreach (var id in existing.Keys.Where(id => !ids.Contains(id)).ToArray())
                 existing.Remove(id);
         }
@@ -131,7 +133,7 @@ internal sealed class SchemaRows
         (NameEffect DirectEffect, ulong[] ObjectIds)? body
     )
     {
-        var direct = body?.DirectEffect.Merge(
+        var directEffect = body?.DirectEffect.Merge(
             new NameEffect(StateEffects.None, BuiltIns.GetTraits(name, isVolatile)),
             null
         )
@@ -139,7 +141,7 @@ internal sealed class SchemaRows
         return new Function(
             name,
             NameKey.From(name),
-            direct,
+            directEffect,
             body?.ObjectIds ?? [],
             flags.Contains('r'),
             language == "c"
@@ -189,10 +191,10 @@ internal sealed class SchemaRows
     /// reaches the relations in it. <c>c</c>: when the aggregate is called. Without an owner, <c>e</c> and <c>o</c>: in
     /// any statement, by a domain or by an operator or cast. <c>d</c>: when the schema changes.
     /// </param>
-    internal sealed record Link(uint Owner, char Role, ObjectIds Dependencies) : Row;
+    internal sealed record Link(uint OwnerOid, char Role, ObjectIds Dependencies) : Row;
 
     /// <summary>The ids of the functions and relations in an expression.</summary>
-    internal sealed record ObjectIds(uint[] Functions, uint[] Relations)
+    internal sealed record ObjectIds(uint[] FunctionOids, uint[] RelationOids)
     {
         internal static ObjectIds None { get; } = new([], []);
 

@@ -60,7 +60,7 @@ internal sealed class OldProcessConsole : IDisposable
 
         channel.SetTimeouts(TransferLink.ResponseTimeout, TransferLink.ResponseTimeout);
         DescriptorStream stream = new(channel);
-        SimpleQuerySettings login = new(
+        SimpleQuerySettings loginSettings = new(
             endPoint,
             DcpConfig.ConsoleDatabase,
             DcpConfig.ConsoleDatabase,
@@ -69,7 +69,7 @@ internal sealed class OldProcessConsole : IDisposable
         );
         try
         {
-            var client = await SimpleQueryClient.LogInAsync(stream, login, CancellationToken.None);
+            var client = await SimpleQueryClient.LogInAsync(stream, loginSettings, CancellationToken.None);
             return new OldProcessConsole(channel, stream, client);
         }
         catch (IOException exception) when (IsTimeout(exception))

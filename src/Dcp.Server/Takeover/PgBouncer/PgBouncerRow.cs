@@ -14,7 +14,7 @@ namespace Dcp.Server.Takeover;
 internal sealed record PgBouncerRow(IReadOnlyDictionary<string, string> Values, int Descriptor)
 {
     /// <summary>The client parameters that PgBouncer keeps, with the names that databases report.</summary>
-    private static readonly (string Column, string Parameter)[] s_parameters =
+    private static readonly (string Column, string Parameter)[] s_parameterColumns =
     [
         ("client_encoding", "client_encoding"),
         ("std_strings", "standard_conforming_strings"),
@@ -24,7 +24,9 @@ internal sealed record PgBouncerRow(IReadOnlyDictionary<string, string> Values, 
 
     internal string this[string column] => Values.GetValueOrDefault(column, "");
 
-    /// <summary>The number of the socket in PgBouncer, and that of the linked one; 0 for none.</summary>
+    /// <summary>
+    /// The socket's descriptor number in PgBouncer. LinkedFd is that of the linked socket, or 0 if there is none.
+    /// </summary>
     internal int PgBouncerFd => ParseNumber("fd");
 
     internal int LinkedFd => ParseNumber("link");
@@ -47,14 +49,14 @@ internal sealed record PgBouncerRow(IReadOnlyDictionary<string, string> Values, 
             : "";
     }
 
-    internal ClientTransferState ToClient() =>
+    internal ClientTransferState ToClientState() =>
         new()
         {
             Database = this["database"],
             User = this["user"],
             StartupParameters =
             [
-                .. from item in s_parameters
+                .. from item in s_parameterColumns
                 where this[item.Column].Length > 0
                 select KeyValuePair.Create(item.Parameter, this[item.Column]),
             ],
@@ -65,7 +67,7 @@ internal sealed record PgBouncerRow(IReadOnlyDictionary<string, string> Values, 
             Age = TimeSpan.Zero,
             Secret = this["password"] is { Length: > 0 } secret ? secret : null,
             Keys =
-                ParseKey("scram_client_key") is { } clientKey && ParseKey("scram_server_key") is { } serverKey
+                ParseScramKey("scram_client_key") is { } clientKey && ParseScramKey("scram_server_key") is { } serverKey
                     ? new ScramKeys(clientKey, serverKey)
                     : null,
             Statements = [],
@@ -73,7 +75,7 @@ internal sealed record PgBouncerRow(IReadOnlyDictionary<string, string> Values, 
         };
 
     /// <summary>The database's process id and secret, as in a cancel request.</summary>
-    internal (int ProcessId, byte[] Secret) GetServerKey()
+    internal (int ProcessId, byte[] Secret) GetServerCancelKey()
     {
         var secret = new byte[sizeof(uint)];
         BinaryPrimitives.WriteUInt32BigEndian(secret, (uint)CancelKey);
@@ -83,7 +85,7 @@ internal sealed record PgBouncerRow(IReadOnlyDictionary<string, string> Values, 
     private int ParseNumber(string column) =>
         int.TryParse(this[column], CultureInfo.InvariantCulture, out var number) ? number : 0;
 
-    private byte[]? ParseKey(string column)
+    private byte[]? ParseScramKey(string column)
     {
         if (this[column] is not ['\\', 'x', .. var digits] || digits.Length != 2 * ScramKeys.KeyLength)
             return null;

@@ -12,7 +12,7 @@ namespace Dcp.Server.Takeover;
 /// Takes over from a running PgBouncer with the protocol of its own <c>-R</c>: SUSPEND, SHOW FDS, and SHUTDOWN when
 /// this process is ready. Clients without a server continue normally. For one with a server, it is unknown whether the
 /// server owes a response or is in a transaction. So the client keeps it until it disconnects, and all bytes are passed
-/// on unchanged. No client is given up: if some cannot be taken over, PgBouncer continues as before.
+/// on unchanged. No client is dropped: if some cannot be taken over, PgBouncer continues as before.
 /// </summary>
 internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
 {
@@ -23,8 +23,8 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
 
     private readonly PoolerSettings _settings;
     private readonly OldProcessConsole _console;
-    private readonly List<PgBouncerRow> _clients = [];
-    private readonly Dictionary<int, PgBouncerRow> _servers = [];
+    private readonly List<PgBouncerRow> _clientRows = [];
+    private readonly Dictionary<int, PgBouncerRow> _serverRowsByFd = [];
     private readonly List<BorrowedSocket> _borrowedListeners = [];
     private SessionHost? _host;
     private RoundRobinIndex _reactorRotation;
@@ -33,13 +33,13 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
         (_settings, _console) = (settings, console);
 
     /// <inheritdoc/>
-    public int? ProcessId => null;
+    public int? OldProcessId => null;
 
     /// <inheritdoc/>
     public List<(string Name, int Descriptor)> Listeners { get; } = [];
 
     /// <inheritdoc/>
-    public HashSet<string> ActivatedSockets { get; } = [];
+    public HashSet<string> ActivatedSocketNames { get; } = [];
 
     private PoolerLog Log => _host!.Log;
 
@@ -124,7 +124,7 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
 
     /// <summary>
     /// Refuses the takeover if there are connections with TLS. PgBouncer does not hand over their sockets, nor the
-    /// clients linked to them, and would close them at its end.
+    /// clients linked to them, and would close them when it exits.
     /// </summary>
     private async Task ThrowIfTlsInUseAsync()
     {
@@ -151,9 +151,9 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
                 Listeners.Add((row.GetListenerName(_settings), row.Descriptor));
                 break;
             case "client" when row["database"].Length > 0 && row["user"].Length > 0:
-                _clients.Add(row);
+                _clientRows.Add(row);
                 break;
-            case "server" when _servers.TryAdd(row.PgBouncerFd, row):
+            case "server" when _serverRowsByFd.TryAdd(row.PgBouncerFd, row):
                 break;
             default:
                 DescriptorChannel.Close(row.Descriptor);
@@ -163,10 +163,10 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
 
     private async Task AbortAsync()
     {
-        foreach (var row in _clients.Concat(_servers.Values))
+        foreach (var row in _clientRows.Concat(_serverRowsByFd.Values))
             DescriptorChannel.Close(row.Descriptor);
-        _clients.Clear();
-        _servers.Clear();
+        _clientRows.Clear();
+        _serverRowsByFd.Clear();
         foreach (var listener in _borrowedListeners)
             listener.RestoreNonBlocking();
         try
@@ -182,7 +182,7 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
     private async Task AdoptAllAsync(Action onOldProcessExited)
     {
         Log.Note("PgBouncer has handed over its sockets, shutting it down");
-        using (SocketFile socketFile = new(SocketPath))
+        using (SocketFileBackup socketFile = new(SocketPath))
         {
             try
             {
@@ -196,26 +196,26 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
 
         onOldProcessExited();
         var linkedCount = 0;
-        foreach (var row in _clients)
+        foreach (var row in _clientRows)
         {
-            PgBouncerRow? server = null;
-            if (row.LinkedFd != 0 && _servers.Remove(row.LinkedFd, out server))
+            PgBouncerRow? serverRow = null;
+            if (row.LinkedFd != 0 && _serverRowsByFd.Remove(row.LinkedFd, out serverRow))
                 linkedCount++;
             var reactor = NextReactor();
             reactor.Post(() =>
                 reactor.Adopt(row.Descriptor, [], connection =>
-                    row.ToClient()
-                        .Restore(_host!, connection, server?.Descriptor, session =>
-                            RestoreServer(session, reactor, server!)
+                    row.ToClientState()
+                        .Restore(_host!, connection, serverRow?.Descriptor, session =>
+                            RestoreServer(session, reactor, serverRow!)
                         )
                 )
             );
         }
 
-        foreach (var idleServer in _servers.Values)
+        foreach (var idleServer in _serverRowsByFd.Values)
             CloseIdleServer(idleServer);
         Log.Note(
-            $"takeover from PgBouncer is complete: {Plural.Format(_clients.Count, "client")}, "
+            $"takeover from PgBouncer is complete: {Plural.Format(_clientRows.Count, "client")}, "
                 + $"{linkedCount} of which stay pinned to their server connection until they disconnect"
         );
     }
@@ -228,20 +228,20 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
         ServerConnection? server = null;
         reactor.Adopt(row.Descriptor, [], connection =>
         {
-            var targets = pool.Set.GetTargets(pool.Database);
+            var targets = pool.PoolSet.GetTargets(pool.Database);
             var endPoint = connection.RemoteEndPoint!;
             var target = targets
                 .Members.FirstOrDefault(targetState => endPoint.Equals(targetState.EndPoint))
                 ?.Entry.Target
                 ?? pool.Database.Config.Targets[0];
-            var (processId, secret) = row.GetServerKey();
+            var (processId, cancelSecret) = row.GetServerCancelKey();
             server = new ServerConnection(pool, reactor)
             {
                 DedicatedStartupParameters = [],
                 Kind = session.Mode == PoolMode.Session ? ServerKind.Dedicated : ServerKind.Inherited,
             };
             server.OnConnected(connection, target, endPoint, "");
-            server.OnLoggedIn([], processId, secret);
+            server.OnLoggedIn([], processId, cancelSecret);
             server.OnTakenOver(TimeSpan.Zero, ParameterValues.Empty);
             if (targets.AcquireExisting(target, endPoint) is { } targetState)
                 server.HoldTarget(targetState);
@@ -262,16 +262,16 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
     }
 
     /// <summary>
-    /// Keeps the Unix socket's file, which PgBouncer removes at its end: the file gets a hard link, from which its
+    /// Keeps the Unix socket's file, which PgBouncer removes when it exits: the file gets a hard link, from which its
     /// original name is restored.
     /// </summary>
-    private sealed partial class SocketFile : IDisposable
+    private sealed partial class SocketFileBackup : IDisposable
     {
         private readonly string _path;
         private readonly string _backupPath;
         private readonly bool _hasBackup;
 
-        internal SocketFile(string path)
+        internal SocketFileBackup(string path)
         {
             _path = path;
             _backupPath = $"{path}.dcp";

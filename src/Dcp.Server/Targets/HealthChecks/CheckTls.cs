@@ -17,7 +17,7 @@ internal static class CheckTls
     /// <summary>Requests encryption. Null if the check can continue.</summary>
     internal static async Task<CheckResult?> NegotiateAsync(CheckRequest request, CheckConnection checkConnection)
     {
-        if (request.Access.Tls is not { } tls || request.Target.IsUnix)
+        if (request.Access.TlsClient is not { } tls || request.Target.IsUnix)
             return null;
         FrontendMessages.WriteSslRequest(checkConnection.Connection);
         checkConnection.Connection.Flush();
@@ -55,11 +55,11 @@ internal static class CheckTls
         var handshake = await TlsConnection.ConnectAsync(
             checkConnection.Connection,
             new TlsTarget(client, host),
-            checkConnection.Remaining
+            checkConnection.RemainingTime
         );
         if (handshake.Connection is not { } encrypted)
             return CheckResult.Fail("L6RSP", handshake.Error ?? "TLS handshake failed");
-        checkConnection.Replace(encrypted);
+        checkConnection.ReplaceConnection(encrypted);
         return null;
     }
 }

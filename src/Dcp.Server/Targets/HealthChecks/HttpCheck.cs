@@ -58,7 +58,7 @@ internal static class HttpCheck
             || !int.TryParse(statusLine.AsSpan(9, 3), NumberStyles.None, CultureInfo.InvariantCulture, out var status)
         )
             return CheckResult.Fail("L7RSP", "not an HTTP response");
-        var isReadiness = request.Config.Method.IsReadiness;
+        var isReadiness = request.Config.Method.IsReadinessCheck;
         if (isReadiness && status == 503 && request.Config.ExpectedStatus != 503)
             return ReadinessResponse.Evaluate(statusLine[9..], response, isComplete, request.WasReady);
         // A node reports its own readiness, so a redirect to another one is a failure.

@@ -72,7 +72,9 @@ internal static class PatroniResponse
             return null;
         TargetRole role = new(isStandby, ReadOnly: false);
         return
-            !isStandby && response.TryGetProperty("timeline", out var number) && number.TryGetUInt32(out var timeline)
+            !isStandby
+            && response.TryGetProperty("timeline", out var timelineElement)
+            && timelineElement.TryGetUInt32(out var timeline)
             ? new HostInfo(role, timeline, GetString(response, "database_system_identifier"))
             : new HostInfo(role);
     }

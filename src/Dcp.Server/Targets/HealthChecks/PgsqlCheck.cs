@@ -12,33 +12,42 @@ internal static class PgsqlCheck
 
     internal static async Task<CheckResult> RunAsync(CheckRequest request)
     {
-        var (check, failure) = await CheckConnection.OpenAsync(request);
-        if (check is null)
+        var (checkConnection, failure) = await CheckConnection.OpenAsync(request);
+        if (checkConnection is null)
             return failure!;
-        using (check)
+        using (checkConnection)
         {
-            if (await CheckTls.NegotiateAsync(request, check) is { } tlsFailure)
+            if (await CheckTls.NegotiateAsync(request, checkConnection) is { } tlsFailure)
                 return tlsFailure;
             FrontendMessages.WriteStartupMessage(
-                check.Connection,
+                checkConnection.Connection,
                 StartupCode.Protocol30,
                 [new("user", request.Access.Credentials.User), new("database", request.Access.DbName)]
             );
-            check.Connection.Flush();
+            checkConnection.Connection.Flush();
             using MessageAssembler assembler = new(MaxMessageLength);
-            for (var isLastRead = false; ; isLastRead = !await check.WaitAsync())
+            for (var isLastRead = false; ; isLastRead = !await checkConnection.WaitAsync())
             {
-                if (ReadResult(request.Access, check, assembler) is { } result)
+                if (ReadResult(request.Access, checkConnection, assembler) is { } result)
                     return result;
                 if (isLastRead)
-                    return check.NoResponseFailure("L7");
+                    return checkConnection.NoResponseFailure("L7");
             }
         }
     }
 
-    private static CheckResult? ReadResult(CheckAccess access, CheckConnection check, MessageAssembler assembler)
+    private static CheckResult? ReadResult(
+        CheckAccess access,
+        CheckConnection checkConnection,
+        MessageAssembler assembler
+    )
     {
-        var assembleResult = assembler.Next(check.Connection.Input, out var consumed, out var type, out var body);
+        var assembleResult = assembler.Next(
+            checkConnection.Connection.Input,
+            out var consumed,
+            out var type,
+            out var body
+        );
         var checkResult = assembleResult switch
         {
             AssembleResult.NeedMore => null,
@@ -52,7 +61,7 @@ internal static class PgsqlCheck
             ),
             _ => CheckResult.Fail("L7RSP", "not a PostgreSQL response"),
         };
-        check.Connection.Consume(consumed);
+        checkConnection.Connection.Consume(consumed);
         return checkResult;
     }
 }

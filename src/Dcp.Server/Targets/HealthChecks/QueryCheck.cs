@@ -15,7 +15,7 @@ internal static class QueryCheck
         {
             RoleProbe probe = new(async query => ToReply(await session.QueryAsync(query)));
             var queryRole = request.Access.QueriesRole;
-            var info = await probe.RunAsync(session.Parameters, queryRole, queryRole && !request.HidesTimeline);
+            var info = await probe.RunAsync(session.LoginParameters, queryRole, queryRole && !request.HidesTimeline);
             var (rows, error) = await session.QueryAsync(request.Config.Query);
             var firstCell = rows is [[var cell, ..], ..] ? cell : null;
             var result = error

@@ -4,9 +4,9 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Targets;
 
 /// <summary>
-/// A <see cref="LagMonitor"/>'s knowledge of one host's log. Nothing is remembered across a lost connection, because a
-/// standby that has crashed replays its log again from an earlier position. On the monitor's reactor, except members
-/// that say otherwise.
+/// The WAL state of one host, as a <see cref="LagMonitor"/> has polled it. Nothing is remembered across a lost
+/// connection, because a standby that has crashed replays its log again from an earlier position. On the monitor's
+/// reactor, except members that say otherwise.
 /// </summary>
 internal sealed class HostWalState(LagMonitor monitor, Reactor reactor) : WalPollConnection.IOwner
 {
@@ -15,19 +15,19 @@ internal sealed class HostWalState(LagMonitor monitor, Reactor reactor) : WalPol
     /// <summary>Pause after a failure. It doubles with each consecutive rejection, up to five times.</summary>
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>Time for which a slow replay counts, if no later commit shows another speed.</summary>
-    private static readonly TimeSpan s_slowPeriod = TimeSpan.FromSeconds(2);
+    /// <summary>Time for which a measured replay delay stays valid, unless a newer one replaces it.</summary>
+    private static readonly TimeSpan s_replayDelayLifetime = TimeSpan.FromSeconds(2);
 
     private WalPollConnection? _connection;
     private long _retryAt = long.MinValue;
     private int _rejectionCount;
-    private long _caughtUpTo = ReplayProgress.Never;
-    private long _answeredPollAt = ReplayProgress.Never;
+    private long _caughtUpToTime = ReplayProgress.Never;
+    private long _answeredPollSentAt = ReplayProgress.Never;
     private long _pollNeededAfter = ReplayProgress.Never;
-    private long _missingSince = NoTimestamp;
-    private long _pollingSince = NoTimestamp;
-    private long _replayDelay;
-    private long _replayDelayUntil = long.MinValue;
+    private long _oldestMissingSampleAt = NoTimestamp;
+    private long _pendingPollSentAt = NoTimestamp;
+    private long _replayDelayTicks;
+    private long _replayDelayExpiresAt = long.MinValue;
     private ulong _replayedLsn;
 
     /// <summary>The entries through which dcp can log in, with their targets for this host.</summary>
@@ -61,8 +61,8 @@ internal sealed class HostWalState(LagMonitor monitor, Reactor reactor) : WalPol
     /// <summary>The last probe that the standby has passed in the current session, or null.</summary>
     internal CommitProbe? PassedProbe { get; private set; }
 
-    /// <inheritdoc cref="WalPollConnection.PollingSince"/>
-    internal long? PollingSince => _connection?.PollingSince;
+    /// <inheritdoc cref="WalPollConnection.PendingPollSentAt"/>
+    internal long? PendingPollSentAt => _connection?.PendingPollSentAt;
 
     internal bool CanPoll => _connection is { CanPoll: true };
 
@@ -74,34 +74,34 @@ internal sealed class HostWalState(LagMonitor monitor, Reactor reactor) : WalPol
     internal bool IsPrimary { get; set; }
 
     /// <summary>The standby has every commit that was confirmed before this time. Any thread.</summary>
-    internal long CaughtUpTo => Volatile.Read(ref _caughtUpTo);
+    internal long CaughtUpToTime => Volatile.Read(ref _caughtUpToTime);
 
     /// <summary>The time of the last poll that was answered in the current session. Any thread.</summary>
-    internal long AnsweredPollAt => Volatile.Read(ref _answeredPollAt);
+    internal long AnsweredPollSentAt => Volatile.Read(ref _answeredPollSentAt);
 
     /// <summary>The position in the last response. Any thread.</summary>
     internal ulong ReplayedLsn => Volatile.Read(ref _replayedLsn);
 
-    /// <summary>The last value of <see cref="WalPosition.MayBeBlocked"/>. Any thread.</summary>
-    internal bool MayBeBlocked { get; private set; }
+    /// <summary>The last value of <see cref="WalPosition.ReplayMayBeBlocked"/>. Any thread.</summary>
+    internal bool ReplayMayBeBlocked { get; private set; }
 
-    /// <summary>Asks for a response to a poll after this time. Any thread.</summary>
+    /// <summary>Requests a poll that is sent after this time. Any thread.</summary>
     internal void RequestPollAfter(long after) => AtomicMax.Update(ref _pollNeededAfter, after);
 
     /// <summary>
     /// The host is connected, and no poll has been outstanding for longer than the timeout. Any thread.
     /// </summary>
-    internal bool IsResponsive(long now, long timeout) =>
-        AnsweredPollAt != ReplayProgress.Never && Volatile.Read(ref _pollingSince) >= now - timeout;
+    internal bool IsResponsive(long now, long timeoutTicks) =>
+        AnsweredPollSentAt != ReplayProgress.Never && Volatile.Read(ref _pendingPollSentAt) >= now - timeoutTicks;
 
     /// <summary>The standby has recently taken longer than the timeout to replay a commit. Any thread.</summary>
-    internal bool IsSlow(long now, long timeout) =>
-        Volatile.Read(ref _missingSince) < now - timeout
-        || (Volatile.Read(ref _replayDelay) > timeout && now < Volatile.Read(ref _replayDelayUntil));
+    internal bool IsSlow(long now, long timeoutTicks) =>
+        Volatile.Read(ref _oldestMissingSampleAt) < now - timeoutTicks
+        || (Volatile.Read(ref _replayDelayTicks) > timeoutTicks && now < Volatile.Read(ref _replayDelayExpiresAt));
 
     /// <summary>The standby lacks a known commit, and is not expected to have it in time. Any thread.</summary>
-    internal bool IsBehind(long now, long timeout) =>
-        Volatile.Read(ref _missingSince) != NoTimestamp && IsSlow(now, timeout);
+    internal bool IsBehind(long now, long timeoutTicks) =>
+        Volatile.Read(ref _oldestMissingSampleAt) != NoTimestamp && IsSlow(now, timeoutTicks);
 
     /// <summary>Logs in if that is due. Otherwise checks the time limit of the current poll.</summary>
     internal void EnsureConnected()
@@ -112,12 +112,12 @@ internal sealed class HostWalState(LagMonitor monitor, Reactor reactor) : WalPol
             monitor.RunInBackground((_connection = new WalPollConnection(reactor, this)).RunAsync());
     }
 
-    internal void Poll(bool isFull, CommitProbe? probe = null)
+    internal void Poll(bool isFullPoll, CommitProbe? probe = null)
     {
         LastProbe = probe;
         PolledAt = monitor.NextPollTimestamp(Volatile.Read(ref _pollNeededAfter));
-        _connection!.Poll(isFull, probe);
-        Volatile.Write(ref _pollingSince, reactor.Now);
+        _connection!.Poll(isFullPoll, probe);
+        Volatile.Write(ref _pendingPollSentAt, reactor.Now);
     }
 
     internal void Close()
@@ -129,22 +129,22 @@ internal sealed class HostWalState(LagMonitor monitor, Reactor reactor) : WalPol
     /// <summary>Compares the last response with the samples, after either has changed.</summary>
     internal void UpdateProgress(WalSamples samples)
     {
-        var (previousMissingSince, now) = (Progress.MissingSince, reactor.Now);
-        Publish(
+        var (previousMissingSince, now) = (Progress.OldestMissingSampleAt, reactor.Now);
+        PublishProgress(
             Position is { InRecovery: true } position
                 ? samples.GetProgress(position, PassedProbe)
                 : ReplayProgress.Unknown
         );
-        if (previousMissingSince is not { } since || Progress.CaughtUpTo < since)
+        if (previousMissingSince is not { } since || Progress.CaughtUpToTime < since)
             return;
-        Volatile.Write(ref _replayDelay, now - since);
-        Volatile.Write(ref _replayDelayUntil, now + reactor.ToTicks(s_slowPeriod));
+        Volatile.Write(ref _replayDelayTicks, now - since);
+        Volatile.Write(ref _replayDelayExpiresAt, now + reactor.ToTicks(s_replayDelayLifetime));
     }
 
     Task<(CheckRequest? Request, string? Problem)> WalPollConnection.IOwner.CreateRequestAsync() =>
         monitor.CreateRequestAsync(this);
 
-    void WalPollConnection.IOwner.OnLoggedIn() => Poll(isFull: true);
+    void WalPollConnection.IOwner.OnLoggedIn() => Poll(isFullPoll: true);
 
     void WalPollConnection.IOwner.OnPosition(in WalPosition position)
     {
@@ -152,14 +152,14 @@ internal sealed class HostWalState(LagMonitor monitor, Reactor reactor) : WalPol
             Position is not { } before
             || (before.InRecovery, before.Timeline) != (position.InRecovery, position.Timeline);
         var hasRecovered = Error is not null;
-        (Position, Error, _rejectionCount, MayBeBlocked) = (position, null, 0, position.MayBeBlocked);
-        Volatile.Write(ref _pollingSince, NoTimestamp);
+        (Position, Error, _rejectionCount, ReplayMayBeBlocked) = (position, null, 0, position.ReplayMayBeBlocked);
+        Volatile.Write(ref _pendingPollSentAt, NoTimestamp);
         Volatile.Write(ref _replayedLsn, position.Lsn);
         if (LastProbe is { CommitsHash: { } commits } && position.CommitsHash == commits)
             PassedProbe = LastProbe;
         monitor.ApplyPosition(this, isNewRole);
         // A reader that sees this time has to see the progress of the same response.
-        Volatile.Write(ref _answeredPollAt, PolledAt);
+        Volatile.Write(ref _answeredPollSentAt, PolledAt);
         monitor.NotifyUpdate(this, isNewRole, hasRecovered);
     }
 
@@ -181,16 +181,16 @@ internal sealed class HostWalState(LagMonitor monitor, Reactor reactor) : WalPol
     private void ClearConnection()
     {
         (_connection, Position, PassedProbe) = (null, null, null);
-        Volatile.Write(ref _answeredPollAt, ReplayProgress.Never);
-        Volatile.Write(ref _pollingSince, NoTimestamp);
-        Publish(ReplayProgress.Unknown);
+        Volatile.Write(ref _answeredPollSentAt, ReplayProgress.Never);
+        Volatile.Write(ref _pendingPollSentAt, NoTimestamp);
+        PublishProgress(ReplayProgress.Unknown);
     }
 
-    private void Publish(ReplayProgress progress)
+    private void PublishProgress(ReplayProgress progress)
     {
         Progress = progress;
-        LagUnknownSince = progress.CaughtUpTo == ReplayProgress.Never ? LagUnknownSince ?? reactor.Now : null;
-        Volatile.Write(ref _missingSince, progress.MissingSince ?? NoTimestamp);
-        Volatile.Write(ref _caughtUpTo, progress.CaughtUpTo);
+        LagUnknownSince = progress.CaughtUpToTime == ReplayProgress.Never ? LagUnknownSince ?? reactor.Now : null;
+        Volatile.Write(ref _oldestMissingSampleAt, progress.OldestMissingSampleAt ?? NoTimestamp);
+        Volatile.Write(ref _caughtUpToTime, progress.CaughtUpToTime);
     }
 }

@@ -9,79 +9,79 @@ internal static class LagEvaluator
     internal static readonly TimeSpan UnknownLagGrace = TimeSpan.FromSeconds(1);
 
     /// <summary>Updates a target's role and status, and tells the log and the pools of changes.</summary>
-    /// <param name="host">Null if the host is not polled for now. </param>
-    /// <param name="primary">The primary's last reported position; null if there is none.</param>
+    /// <param name="walState">Null if the host is not polled for now. </param>
+    /// <param name="primaryPosition">The primary's last reported position; null if there is none.</param>
     internal static void Apply(
         TargetSet set,
         TargetState target,
-        HostWalState? host,
-        WalPosition? primary,
+        HostWalState? walState,
+        WalPosition? primaryPosition,
         Reactor reactor
     )
     {
         var (lagState, wasLagging) = (target.Lag, target.IsLagging);
-        if (host is null || target is not { Entry.Lag: { } config, EffectiveAdmin: not AdminState.Maint })
+        if (walState is null || target is not { Entry.Lag: { } config, EffectiveAdminState: not AdminState.Maint })
         {
             lagState.Status = lagState.Status.AsPaused;
             return;
         }
 
-        var status = Evaluate(host, primary, lagState.Status.IsLagging, config.MaxLag, reactor);
+        var status = Evaluate(walState, primaryPosition, lagState.Status.IsLagging, config.MaxLag, reactor);
         // A host that does not report may have been promoted, so the search for a primary has to try it.
         lagState.Status = status with
         {
-            IsExcluded = status.IsLagging && (host.Position is not null || !set.RequiresPrimary),
+            IsExcluded = status.IsLagging && (walState.Position is not null || !set.RequiresPrimary),
         };
         var hasChanged =
-            host.Position is { } position
+            walState.Position is { } position
             && HasRoleChanged(target, position)
             && set.UpdateHostInfo(target, ToHostInfo(target, position));
-        if (target.IsLagging && !wasLagging && host.Error is null)
+        if (target.IsLagging && !wasLagging && walState.Error is null)
             set.Services.Log.Warn(
                 $"server {set.Name}/{target.Name} is too far behind the primary: {lagState.Status.Reason}"
             );
-        else if (wasLagging && !target.IsLagging && host.Position is { InRecovery: true })
+        else if (wasLagging && !target.IsLagging && walState.Position is { InRecovery: true })
             set.Services.Log.Note($"server {set.Name}/{target.Name} has caught up with the primary");
         if (hasChanged || wasLagging != target.IsLagging)
-            set.Services.OnChanged?.Invoke(target);
+            set.Services.OnTargetChanged?.Invoke(target);
     }
 
     private static LagStatus Evaluate(
-        HostWalState host,
-        WalPosition? primary,
+        HostWalState walState,
+        WalPosition? primaryPosition,
         bool wasLagging,
         TimeSpan maxLag,
         Reactor reactor
     )
     {
-        var (now, position) = (reactor.Now, host.Position);
+        var (now, position) = (reactor.Now, walState.Position);
         LagStatus status = new() { Position = position, IsMeasured = true };
         if (position is { InRecovery: false })
             return status;
-        if (host.Error is { } error)
+        if (walState.Error is { } error)
             return status with { IsLagging = true, Reason = $"position unknown: {error}" };
-        if (position is not null && primary is not null && position?.SystemId != primary?.SystemId)
+        if (position is not null && primaryPosition is not null && position?.SystemId != primaryPosition?.SystemId)
             return status with { IsLagging = true, Reason = "standby of another cluster" };
 
         // A standby that does not answer may lack anything since the poll.
-        var since = Math.Min(host.Progress.LagSince ?? now, host.PollingSince ?? now);
-        var lag = reactor.Elapsed(Math.Min(since, now), now);
-        var isUnknown = host.LagUnknownSince is not null;
+        var lagSince = Math.Min(walState.Progress.LagSince ?? now, walState.PendingPollSentAt ?? now);
+        var lag = reactor.Elapsed(Math.Min(lagSince, now), now);
+        var isUnknown = walState.LagUnknownSince is not null;
         // A standby that catches up is only used again when it is well within the limit, so that its state does not
         // change constantly.
-        var isLagging = host.LagUnknownSince is { } unknownSince
+        var isLagging = walState.LagUnknownSince is { } unknownSince
             ? wasLagging || reactor.Elapsed(unknownSince, now) > (maxLag < UnknownLagGrace ? maxLag : UnknownLagGrace)
             : lag > (wasLagging ? maxLag / 2 : maxLag);
         return status with
         {
-            Lag = position is null || primary is null ? null : lag,
+            Lag = position is null || primaryPosition is null ? null : lag,
             IsLagging = isLagging,
             IsMeasured = isLagging || !isUnknown,
             Reason =
                 !isLagging ? null
                 : position is null ? "position unknown"
-                : primary is null ? "position of the primary unknown"
-                : position?.Timeline != primary?.Timeline ? "old timeline"
+                : primaryPosition is null ? "position of the primary unknown"
+                : position?.Timeline != primaryPosition?.Timeline ? "old timeline"
                 : $"lag {lag.TotalSeconds:F1}s",
         };
     }

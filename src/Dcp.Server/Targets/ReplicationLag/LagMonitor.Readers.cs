@@ -5,30 +5,30 @@ namespace Dcp.Server.Targets;
 /// <content>The members for readers and entries, on any thread. None takes a lock.</content>
 internal sealed partial class LagMonitor
 {
-    private readonly LagWaiters[] _waiters;
+    private readonly LagWaiters[] _waitersByReactor;
 
     /// <summary>
     /// Runs <see cref="SendDuePolls"/> after the sessions that are ready, so that their reads share a poll.
     /// </summary>
     private readonly Signal _pollSignal;
-    private volatile TargetSet[] _sets = [];
+    private volatile TargetSet[] _targetSets = [];
     private volatile HostWalState? _primary;
     private volatile bool _isUnsupported;
-    private long _polledAt = long.MinValue;
+    private long _lastPollAt = long.MinValue;
     private long _sampledAt = ReplayProgress.Never;
     private long _activeUntil = long.MinValue;
     private int _isActive;
     private int _isPollRequested;
     private int _setsChanged;
-    private int _version;
+    private int _updateVersion;
 
     /// <summary>The entries that the monitor measures for. Without any, it disconnects.</summary>
-    internal TargetSet[] Sets
+    internal TargetSet[] TargetSets
     {
-        get => _sets;
+        get => _targetSets;
         set
         {
-            _sets = value;
+            _targetSets = value;
             if (Interlocked.Exchange(ref _setsChanged, 1) == 0)
                 _reactor.Post(RunRound);
         }
@@ -44,14 +44,14 @@ internal sealed partial class LagMonitor
     internal long SampledAt => Volatile.Read(ref _sampledAt);
 
     /// <summary>The current time (timestamp). A poll with a later time than this was sent after the call.</summary>
-    internal long Now => Math.Max(_reactor.Clock.GetTimestamp(), Volatile.Read(ref _polledAt));
+    internal long Now => Math.Max(_reactor.Clock.GetTimestamp(), Volatile.Read(ref _lastPollAt));
 
     /// <summary>
     /// A number that changes with every update. A reader saves it before checking the hosts, to detect a missed update.
     /// </summary>
-    internal int Version => Volatile.Read(ref _version);
+    internal int UpdateVersion => Volatile.Read(ref _updateVersion);
 
-    private bool HasWaiters => Array.Exists(_waiters, static waiters => waiters.HasAny);
+    private bool HasWaiters => Array.Exists(_waitersByReactor, static waiters => waiters.HasAny);
 
     /// <summary>Extends or restarts periodic polling, because a client is reading.</summary>
     internal void KeepActive(long now)
@@ -67,12 +67,13 @@ internal sealed partial class LagMonitor
     /// <summary>
     /// Sends the polls that are wanted, and sets the signal after any response. On the signal's reactor.
     /// </summary>
-    /// <param name="version">The value of <see cref="Version"/> from before the caller's decision to wait.</param>
-    /// <param name="until">The time at which the signal is set in any case.</param>
-    internal void RegisterWaiter(Signal signal, int version, long until)
+    /// <param name="version">The value of <see cref="UpdateVersion"/> from before the caller's decision to
+    /// wait.</param>
+    /// <param name="deadline">The time at which the signal is set in any case.</param>
+    internal void RegisterWaiter(Signal signal, int version, long deadline)
     {
-        _waiters[signal.Reactor.Index].Add(signal, until);
-        if (version != Version)
+        _waitersByReactor[signal.Reactor.Index].Add(signal, deadline);
+        if (version != UpdateVersion)
             signal.Set();
         if (_reactor.IsCurrent)
             _pollSignal.Set();
@@ -85,9 +86,9 @@ internal sealed partial class LagMonitor
     /// moved.</param>
     internal long NextPollTimestamp(long after)
     {
-        var stamp = Math.Max(_reactor.Clock.GetTimestamp(), Math.Max(_polledAt, after) + 1);
-        Interlocked.Exchange(ref _polledAt, stamp);
-        return stamp;
+        var timestamp = Math.Max(_reactor.Clock.GetTimestamp(), Math.Max(_lastPollAt, after) + 1);
+        Interlocked.Exchange(ref _lastPollAt, timestamp);
+        return timestamp;
     }
 
     /// <summary>Returns false if periodic polling should stop. The next <see cref="KeepActive"/> restarts it.</summary>
@@ -113,10 +114,10 @@ internal sealed partial class LagMonitor
         }
     }
 
-    private void Notify()
+    private void NotifyWaiters()
     {
-        Interlocked.Increment(ref _version);
-        foreach (var waiters in _waiters)
+        Interlocked.Increment(ref _updateVersion);
+        foreach (var waiters in _waitersByReactor)
             waiters.Notify();
     }
 }

@@ -31,8 +31,8 @@ internal sealed partial class LagMonitor
     private ReactorTimer? _pollTimer;
 
     /// <summary>The shortest lag_inter of the entries, and their longest reads_wait in ticks.</summary>
-    private TimeSpan _interval;
-    private long _maxReadWait;
+    private TimeSpan _pollInterval;
+    private long _maxReadWaitTicks;
 
     /// <summary>An entry has max_lag without reads, so its standbys have to be judged before any request.</summary>
     private bool _isAlwaysActive;
@@ -40,7 +40,7 @@ internal sealed partial class LagMonitor
     internal LagMonitor(string hostsKey, TargetServices services)
     {
         (HostsKey, _reactor, _log, _sendDuePolls) = (hostsKey, services.Reactors[0], services.Log, SendDuePolls);
-        _waiters = [.. services.Reactors.Select(reactor => new LagWaiters(reactor))];
+        _waitersByReactor = [.. services.Reactors.Select(reactor => new LagWaiters(reactor))];
         _pollSignal = new Signal(_reactor);
         _reactor.Post(() => RunInBackground(RunPollLoopAsync()));
     }
@@ -55,12 +55,15 @@ internal sealed partial class LagMonitor
     {
         var (set, target) = host.Subscribers[host.LoginFailures % host.Subscribers.Count];
         var (access, problem) = await set.Services.GetLagAccess!(target.Entry);
-        var check = target.Entry.Check with
+        var checkConfig = target.Entry.Check with
         {
             Method = new CheckMethod(CheckKind.Query),
             Timeout = WalPollConnection.ResponseTimeout,
         };
-        return (access is null ? null : new(_reactor, target.EndPoint!, target.Entry.Target, check, access), problem);
+        return (
+            access is null ? null : new(_reactor, target.EndPoint!, target.Entry.Target, checkConfig, access),
+            problem
+        );
     }
 
     /// <summary>Applies a host's response to the samples and to the standbys' progress.</summary>
@@ -73,8 +76,8 @@ internal sealed partial class LagMonitor
         if (!ReferenceEquals(host, _primary))
         {
             host.UpdateProgress(_samples);
-            if (position.InRecovery && _maxReadWait > 0)
-                _samples.ConsiderProbe(
+            if (position.InRecovery && _maxReadWaitTicks > 0)
+                _samples.CreateProbeIfNeeded(
                     position,
                     host.PassedProbe,
                     sampledBefore: _reactor.Now - _reactor.ToTicks(s_probeDelay)
@@ -97,11 +100,11 @@ internal sealed partial class LagMonitor
         foreach (var (set, target) in hasRecovered ? [.. host.Subscribers] : Array.Empty<(TargetSet, TargetState)>())
         {
             set.OnConnected(target);
-            set.Services.OnChanged?.Invoke(target);
+            set.Services.OnTargetChanged?.Invoke(target);
         }
 
         SendDuePolls();
-        Notify();
+        NotifyWaiters();
     }
 
     /// <summary>Handles the end of a host's session.</summary>
@@ -121,7 +124,7 @@ internal sealed partial class LagMonitor
             _samples.Clear();
         UpdateAllProgress();
         EvaluateAll();
-        Notify();
+        NotifyWaiters();
     }
 
     /// <summary>
@@ -132,29 +135,29 @@ internal sealed partial class LagMonitor
         _roundTimer?.Cancel();
         Interlocked.Exchange(ref _setsChanged, 0);
         SyncHosts();
-        var isActive = Sets.Length > 0 && (TryStayActive() || _isAlwaysActive);
+        var isActive = TargetSets.Length > 0 && (TryStayActive() || _isAlwaysActive);
         if (isActive)
         {
-            _roundTimer = _reactor.Schedule(_hosts.Count > 0 ? _interval : TimeSpan.FromSeconds(1), RunRound);
+            _roundTimer = _reactor.Schedule(_hosts.Count > 0 ? _pollInterval : TimeSpan.FromSeconds(1), RunRound);
             foreach (var host in _hosts.Values.ToArray())
             {
                 host.EnsureConnected();
                 if (host.CanPoll)
-                    host.Poll(isFull: true);
+                    host.Poll(isFullPoll: true);
             }
         }
 
         EvaluateAll(isActive);
-        Notify();
+        NotifyWaiters();
     }
 
     /// <summary>Finds the hosts of the current entries, and disconnects from the others.</summary>
     private void SyncHosts()
     {
-        (_interval, _maxReadWait, _isAlwaysActive) = (TimeSpan.MaxValue, 0, false);
+        (_pollInterval, _maxReadWaitTicks, _isAlwaysActive) = (TimeSpan.MaxValue, 0, false);
         foreach (var host in _hosts.Values)
             host.Subscribers.Clear();
-        foreach (var set in Sets)
+        foreach (var set in TargetSets)
         {
             foreach (var target in set.Members)
                 target.Lag.WalState = SyncHosts(set, target);
@@ -171,11 +174,14 @@ internal sealed partial class LagMonitor
 
     private HostWalState? SyncHosts(TargetSet set, TargetState target)
     {
-        if (target is not { EndPoint: { } endPoint, Entry.Lag: { } lag, EffectiveAdmin: not AdminState.Maint })
+        if (
+            target
+            is not { EndPoint: { } endPoint, Entry.Lag: { } lagConfig, EffectiveAdminState: not AdminState.Maint }
+        )
             return null;
-        _interval = lag.Interval < _interval ? lag.Interval : _interval;
-        _maxReadWait = Math.Max(_maxReadWait, _reactor.ToTicks(lag.CatchUpTimeout ?? TimeSpan.Zero));
-        _isAlwaysActive |= lag.CatchUpTimeout is null;
+        _pollInterval = lagConfig.PollInterval < _pollInterval ? lagConfig.PollInterval : _pollInterval;
+        _maxReadWaitTicks = Math.Max(_maxReadWaitTicks, _reactor.ToTicks(lagConfig.CatchUpTimeout ?? TimeSpan.Zero));
+        _isAlwaysActive |= lagConfig.CatchUpTimeout is null;
         if (!_hosts.TryGetValue(endPoint, out var host))
             _hosts[endPoint] = host = new HostWalState(this, _reactor);
         host.Subscribers.Add((set, target));
@@ -197,7 +203,10 @@ internal sealed partial class LagMonitor
                 : GetNextPollAt(host, now);
             // The full poll shows why a standby is slow.
             if (dueAt <= now)
-                host.Poll(isFull: probe is null && host.Progress.MissingSince < now - (_maxReadWait / 2), probe);
+                host.Poll(
+                    isFullPoll: probe is null && host.Progress.OldestMissingSampleAt < now - (_maxReadWaitTicks / 2),
+                    probe
+                );
             else
                 nextDueAt = Math.Min(nextDueAt, dueAt);
         }
@@ -224,7 +233,8 @@ internal sealed partial class LagMonitor
     /// reads_wait, to learn whether later reads should wait for it.
     /// </summary>
     private long GetNextPollAt(HostWalState standby, long now) =>
-        standby.Progress.MissingSince is not { } since || (now - since >= _maxReadWait && !HasWaiters) ? long.MaxValue
+        standby.Progress.OldestMissingSampleAt is not { } since || (now - since >= _maxReadWaitTicks && !HasWaiters)
+            ? long.MaxValue
         : standby.PolledAt <= since ? now
         : standby.PolledAt + ((standby.PolledAt - since) / BackoffDivisor);
 
@@ -235,15 +245,15 @@ internal sealed partial class LagMonitor
     private void UpdatePrimary()
     {
         var primaries = _hosts.Values.Where(host => host.Position is { InRecovery: false }).ToArray();
-        var best = Array.FindAll(primaries, candidate =>
+        var newestPrimaries = Array.FindAll(primaries, candidate =>
             Array.TrueForAll(primaries, other => Outranks(candidate, other))
         );
-        var primary = best.Contains(_primary) ? _primary : best.FirstOrDefault();
+        var primary = newestPrimaries.Contains(_primary) ? _primary : newestPrimaries.FirstOrDefault();
         if (!ReferenceEquals(primary, _primary))
             _samples.StartNewEpoch();
         _primary = primary;
         foreach (var host in _hosts.Values)
-            host.IsPrimary = best.Contains(host);
+            host.IsPrimary = newestPrimaries.Contains(host);
         _isUnsupported =
             _hosts.Values.Any(host => host.RejectsPolls)
             && (primary is null || _hosts.Values.All(host => host.RejectsPolls || host.IsPrimary));

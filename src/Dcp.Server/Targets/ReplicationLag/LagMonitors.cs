@@ -16,13 +16,13 @@ internal sealed class LagMonitors
     {
         lock (_gate)
         {
-            if (set.Lag.Monitor is { } existing)
+            if (set.LagSubscription.Monitor is { } existing)
                 return existing;
             var hostsKey = GetHostsKey(set);
             if (!_monitorsByHosts.TryGetValue(hostsKey, out var monitor))
                 _monitorsByHosts[hostsKey] = monitor = new LagMonitor(hostsKey, set.Services);
-            monitor.Sets = [.. monitor.Sets, set];
-            return set.Lag.Monitor = monitor;
+            monitor.TargetSets = [.. monitor.TargetSets, set];
+            return set.LagSubscription.Monitor = monitor;
         }
     }
 
@@ -31,11 +31,11 @@ internal sealed class LagMonitors
     {
         lock (_gate)
         {
-            if (set.Lag.Monitor is not { } monitor || (!force && monitor.HostsKey == GetHostsKey(set)))
+            if (set.LagSubscription.Monitor is not { } monitor || (!force && monitor.HostsKey == GetHostsKey(set)))
                 return;
-            set.Lag.Monitor = null;
-            monitor.Sets = Array.FindAll(monitor.Sets, other => !ReferenceEquals(other, set));
-            if (monitor.Sets.Length == 0)
+            set.LagSubscription.Monitor = null;
+            monitor.TargetSets = Array.FindAll(monitor.TargetSets, other => !ReferenceEquals(other, set));
+            if (monitor.TargetSets.Length == 0)
                 _monitorsByHosts.Remove(monitor.HostsKey);
         }
     }

@@ -24,7 +24,7 @@ internal sealed class LagState
         set => _status = value;
     }
 
-    internal void AddReader(int count) => Interlocked.Add(ref _readerCount, count);
+    internal void AddReaders(int count) => Interlocked.Add(ref _readerCount, count);
 }
 
 /// <summary>The state of a host's replay at one moment.</summary>

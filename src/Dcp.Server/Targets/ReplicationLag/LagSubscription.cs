@@ -37,12 +37,12 @@ internal sealed class LagSubscription(TargetSet set, TargetServices services)
     internal async ValueTask WaitUntilMeasuredAsync(Signal signal)
     {
         var reactor = signal.Reactor;
-        var until = reactor.Now + reactor.ToTicks(LagEvaluator.UnknownLagGrace * 1.5);
-        while (reactor.Now < until && EnsureMonitoring(reactor.Now) is { Version: var version } monitor)
+        var deadline = reactor.Now + reactor.ToTicks(LagEvaluator.UnknownLagGrace * 1.5);
+        while (reactor.Now < deadline && EnsureMonitoring(reactor.Now) is { UpdateVersion: var version } monitor)
         {
             if (set.Members.All(host => host.Lag.Status.IsMeasured || !host.IsUp || host.EndPoint is null))
                 return;
-            monitor.RegisterWaiter(signal, version, until);
+            monitor.RegisterWaiter(signal, version, deadline);
             await signal.WaitAsync();
         }
     }
@@ -51,7 +51,7 @@ internal sealed class LagSubscription(TargetSet set, TargetServices services)
     internal void OnHeartbeat()
     {
         var now = services.Clock.GetTimestamp();
-        var isUsed = IsEnabled && services.IsInUse?.Invoke() == true;
+        var isUsed = IsEnabled && services.HasClients?.Invoke() == true;
         if (isUsed)
             _hadClientsAt = now;
         if (isUsed && _monitor is null)

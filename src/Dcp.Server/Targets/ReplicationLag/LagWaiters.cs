@@ -21,14 +21,14 @@ internal sealed class LagWaiters
     internal bool HasAny => Volatile.Read(ref _hasAny) != 0;
 
     /// <summary>Sets the signal after the next update, and at this time at the latest.</summary>
-    internal void Add(Signal signal, long until)
+    internal void Add(Signal signal, long deadline)
     {
         _signals.Add(signal);
         Interlocked.Exchange(ref _hasAny, 1);
-        if (_timer is { IsPending: true } && _dueAt <= until)
+        if (_timer is { IsPending: true } && _dueAt <= deadline)
             return;
         _timer?.Cancel();
-        _timer = _reactor.Schedule(_reactor.Elapsed(_reactor.Now, _dueAt = until) + TimeSpan.FromTicks(1), _wake);
+        _timer = _reactor.Schedule(_reactor.Elapsed(_reactor.Now, _dueAt = deadline) + TimeSpan.FromTicks(1), _wake);
     }
 
     /// <summary>Any thread.</summary>

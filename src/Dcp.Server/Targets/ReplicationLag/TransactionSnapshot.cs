@@ -24,14 +24,14 @@ internal readonly record struct TransactionSnapshot(long Xmin, long Xmax, int Ru
             || !TryParse(text[(firstColon + 1)..lastColon], out var xmax)
         )
             return null;
-        var list = text[(lastColon + 1)..];
-        if (list.IsEmpty)
+        var runningList = text[(lastColon + 1)..];
+        if (runningList.IsEmpty)
             return new TransactionSnapshot(xmin, xmax, 0);
         RunningTransactions ids = default;
         var runningCount = 0;
-        foreach (var id in list.Split((byte)','))
+        foreach (var range in runningList.Split((byte)','))
         {
-            if (runningCount < RunningTransactions.Capacity && !TryParse(list[id], out ids[runningCount]))
+            if (runningCount < RunningTransactions.Capacity && !TryParse(runningList[range], out ids[runningCount]))
                 return null;
             runningCount++;
         }

@@ -4,8 +4,8 @@ using Dcp.Wire;
 namespace Dcp.Server.Targets;
 
 /// <summary>
-/// A permanent login to one host, in which dcp asks for its position. Reads wait for these responses, so a poll
-/// allocates nothing. On the monitor's reactor.
+/// A persistent connection to one host, over which dcp polls its WAL position. Reads wait for these responses, so a
+/// poll allocates nothing. On the monitor's reactor.
 /// </summary>
 internal sealed class WalPollConnection(Reactor reactor, WalPollConnection.IOwner owner)
 {
@@ -38,10 +38,10 @@ internal sealed class WalPollConnection(Reactor reactor, WalPollConnection.IOwne
     }
 
     /// <summary>The session has logged in, and has no poll outstanding.</summary>
-    internal bool CanPoll => _session is not null && !_isClosed && PollingSince is null;
+    internal bool CanPoll => _session is not null && !_isClosed && PendingPollSentAt is null;
 
     /// <summary>The time of the poll that is not answered yet (timestamp); null if there is none.</summary>
-    internal long? PollingSince { get; private set; }
+    internal long? PendingPollSentAt { get; private set; }
 
     /// <summary>Logs in, and reads responses until the session ends.</summary>
     internal async Task RunAsync()
@@ -51,23 +51,23 @@ internal sealed class WalPollConnection(Reactor reactor, WalPollConnection.IOwne
         {
             var (session, failure) = await CheckSession.OpenAsync(request);
             using (_session = session)
-                problem = session is null ? failure!.Info : await ReadAsync(session.CheckConnection);
+                problem = session is null ? failure!.Info : await ReadLoopAsync(session.CheckConnection);
         }
 
         if (!_isClosed)
             owner.OnClosed(problem, _error?.SqlState is ['0', 'A', ..] or ['4', '2', ..] or ['5', '5', ..]);
     }
 
-    /// <param name="isFull">Also ask for the host's role, timeline and cluster.</param>
+    /// <param name="isFullPoll">Also ask for the host's role, timeline and cluster.</param>
     /// <param name="probe">A probe to append to a short poll, or null.</param>
-    internal void Poll(bool isFull, CommitProbe? probe = null)
+    internal void Poll(bool isFullPoll, CommitProbe? probe = null)
     {
         var sql =
-            isFull || _lastPosition is not { } last ? WalPosition.FullSql
+            isFullPoll || _lastPosition is not { } last ? WalPosition.FullSql
             : last.InRecovery ? WalPosition.StandbySql
             : WalPosition.PrimarySql;
         _session!.Send(probe is null || sql == WalPosition.FullSql ? sql : $"{sql},{probe.ColumnSql}");
-        PollingSince = reactor.Now;
+        PendingPollSentAt = reactor.Now;
     }
 
     /// <summary>Wakes the read loop, which checks the current poll's timeout.</summary>
@@ -81,26 +81,26 @@ internal sealed class WalPollConnection(Reactor reactor, WalPollConnection.IOwne
     }
 
     /// <summary>Returns the reason for the end, as for <see cref="IOwner.OnClosed"/>.</summary>
-    private async Task<string?> ReadAsync(CheckConnection check)
+    private async Task<string?> ReadLoopAsync(CheckConnection checkConnection)
     {
         if (!_isClosed)
             owner.OnLoggedIn();
         while (!_isClosed)
         {
-            if (Read(check.Connection) is { } problem)
+            if (HandleInput(checkConnection.Connection) is { } problem)
                 return problem;
-            if (!check.Connection.IsAlive)
+            if (!checkConnection.Connection.IsAlive)
                 return _lastPosition is null ? _error?.Message ?? "connection closed without a response" : null;
-            if (PollingSince is { } since && reactor.Elapsed(since, reactor.Now) >= ResponseTimeout)
+            if (PendingPollSentAt is { } since && reactor.Elapsed(since, reactor.Now) >= ResponseTimeout)
                 return "response timed out";
-            await check.Signal.WaitAsync();
+            await checkConnection.Signal.WaitAsync();
         }
 
         return null;
     }
 
     /// <summary>Handles the messages that have arrived. Returns the reason to give up; null if there is none.</summary>
-    private string? Read(Connection connection)
+    private string? HandleInput(Connection connection)
     {
         MessageScanner scanner = new(CheckSession.MaxMessageLength);
         while (!_isClosed && scanner.TryReadComplete(connection.Input, out var length))
@@ -114,13 +114,13 @@ internal sealed class WalPollConnection(Reactor reactor, WalPollConnection.IOwne
             connection.Consume(length);
             if (code != BackendCode.ReadyForQuery)
                 continue;
-            if (_receivedPosition is not { } position || _error is not null || PollingSince is null)
+            if (_receivedPosition is not { } position || _error is not null || PendingPollSentAt is null)
                 return _error?.Message ?? "invalid response";
             // A promoted standby has a new timeline, which only the full poll shows.
             var isPromoted = _lastPosition is { InRecovery: true } && !position.InRecovery;
-            (_lastPosition, _receivedPosition, PollingSince) = (isPromoted ? null : position, null, null);
+            (_lastPosition, _receivedPosition, PendingPollSentAt) = (isPromoted ? null : position, null, null);
             if (isPromoted)
-                Poll(isFull: true);
+                Poll(isFullPoll: true);
             else
                 owner.OnPosition(position);
         }

@@ -64,13 +64,13 @@ internal readonly record struct WalPosition(bool InRecovery, ulong Lsn, uint Tim
     /// A standby's replay waits for a transaction to end. Users outside pg_monitor cannot see that, so for them it is
     /// true whenever there is something to replay.
     /// </summary>
-    internal bool MayBeBlocked { get; init; }
+    internal bool ReplayMayBeBlocked { get; init; }
 
     /// <summary>The response to a <see cref="CommitProbe"/>: a hash of the transactions that have committed.</summary>
     internal long? CommitsHash { get; init; }
 
     /// <summary>The position in PostgreSQL's format: <c>16/B374D848</c>.</summary>
-    internal string Text => $"{Lsn >> 32:X}/{(uint)Lsn:X}";
+    internal string LsnText => $"{Lsn >> 32:X}/{(uint)Lsn:X}";
 
     /// <summary>Parses the row of a response, without allocating. Null if it belongs to none of the queries.</summary>
     /// <param name="previous">The last response. It has the columns that a short query leaves out.</param>
@@ -82,7 +82,10 @@ internal readonly record struct WalPosition(bool InRecovery, ulong Lsn, uint Tim
         foreach (var value in row.Values)
         {
             var isProbe = column == 4 && row.Values.Count == 5;
-            if ((isProbe ? parsed.WithCommits(value.Bytes) : parsed.WithColumn(column++, value.Bytes)) is not { } next)
+            if (
+                (isProbe ? parsed.WithCommitsHash(value.Bytes) : parsed.WithColumn(column++, value.Bytes))
+                is not { } next
+            )
                 return null;
             parsed = next;
         }
@@ -112,7 +115,7 @@ internal readonly record struct WalPosition(bool InRecovery, ulong Lsn, uint Tim
             ? TimeSpan.FromMilliseconds(number * (text.EndsWith("ms"u8) ? 1 : 1000))
             : s_maxWriterDelay;
 
-    private WalPosition? WithCommits(ReadOnlySpan<byte> cell) =>
+    private WalPosition? WithCommitsHash(ReadOnlySpan<byte> cell) =>
         long.TryParse(cell, CultureInfo.InvariantCulture, out var hash) ? this with { CommitsHash = hash } : null;
 
     private WalPosition? WithColumn(int column, ReadOnlySpan<byte> cell) =>
@@ -121,13 +124,16 @@ internal readonly record struct WalPosition(bool InRecovery, ulong Lsn, uint Tim
             0 => this with { InRecovery = cell is [(byte)'t', ..] },
             // The position is NULL if a standby has not replayed anything yet.
             1 when TryParse(cell, out var lsn) || InRecovery => this with { Lsn = lsn },
-            2 => this with { FlushedLsn = TryParse(cell, out var flushed) ? flushed : Lsn },
+            2 => this with { FlushedLsn = TryParse(cell, out var flushedLsn) ? flushedLsn : Lsn },
             3 when TransactionSnapshot.Parse(cell) is { } snapshot => this with { Snapshot = snapshot },
             4 => this with { Timeline = ParseHex(cell) ?? 0 },
-            5 when long.TryParse(cell, CultureInfo.InvariantCulture, out var system) => this with { SystemId = system },
+            5 when long.TryParse(cell, CultureInfo.InvariantCulture, out var systemId) => this with
+            {
+                SystemId = systemId,
+            },
             // "At most three times wal_writer_delay", according to PostgreSQL's documentation.
             6 => this with { FlushDelay = 3 * ParseDelay(cell) },
-            7 => this with { MayBeBlocked = cell is [(byte)'t', ..] },
+            7 => this with { ReplayMayBeBlocked = cell is [(byte)'t', ..] },
             _ => null,
         };
 }

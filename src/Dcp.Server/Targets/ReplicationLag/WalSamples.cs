@@ -1,16 +1,16 @@
 namespace Dcp.Server.Targets;
 
 /// <summary>
-/// A state of the primary, during which no transaction has committed. A standby that has reached it has every commit
-/// that was confirmed before <paramref name="Until"/>.
+/// A state of the primary over a period in which no transaction committed. A standby that has reached it has every
+/// commit that was confirmed before <paramref name="LastPolledAt"/>.
 /// </summary>
-/// <param name="Since">The time of the first poll with this response (timestamp).</param>
-/// <param name="Until">The time of the last poll with this response.</param>
+/// <param name="FirstPolledAt">The time of the first poll with this response (timestamp).</param>
+/// <param name="LastPolledAt">The time of the last poll with this response.</param>
 /// <param name="Lsn">All commits are before this position.</param>
 /// <param name="FlushedLsn">The flushed position, up to which standbys can have received WAL.</param>
 internal readonly record struct WalSample(
-    long Since,
-    long Until,
+    long FirstPolledAt,
+    long LastPolledAt,
     ulong Lsn,
     ulong FlushedLsn,
     TransactionSnapshot Snapshot
@@ -29,12 +29,12 @@ internal readonly record struct WalSample(
 }
 
 /// <summary>A standby's position among the samples. All values are timestamps.</summary>
-/// <param name="CaughtUpTo">The standby has every commit confirmed before this time; <see cref="Never"/> if there is no
-/// such time.</param>
-/// <param name="MissingSince">The time of the oldest sample that it has not reached; null if it has reached
+/// <param name="CaughtUpToTime">The standby has every commit confirmed before this time; <see cref="Never"/> if there
+/// is no such time.</param>
+/// <param name="OldestMissingSampleAt">The time of the oldest sample that it has not reached; null if it has reached
 /// all.</param>
-/// <param name="LagSince">Like MissingSince, but counts only WAL that the primary has flushed.</param>
-internal readonly record struct ReplayProgress(long CaughtUpTo, long? MissingSince, long? LagSince)
+/// <param name="LagSince">Like OldestMissingSampleAt, but counts only WAL that the primary has flushed.</param>
+internal readonly record struct ReplayProgress(long CaughtUpToTime, long? OldestMissingSampleAt, long? LagSince)
 {
     internal const long Never = long.MinValue;
 
@@ -75,7 +75,7 @@ internal sealed class WalSamples
         PrimaryPosition = primary;
         if (_flushedAt is not null && _samples[^1].Snapshot.EndedCount == primary.Snapshot.EndedCount)
         {
-            Extend(primary, polledAt);
+            ExtendLastSample(primary, polledAt);
             return;
         }
 
@@ -107,12 +107,12 @@ internal sealed class WalSamples
         {
             var sample = _samples[i];
             if (isComparable && sample.IsReachedBy(standby, passedProbe))
-                return progress with { CaughtUpTo = sample.Until };
+                return progress with { CaughtUpToTime = sample.LastPolledAt };
             var isLagging = !isComparable || sample.FlushedLsn > standby.Lsn;
             progress = new ReplayProgress(
                 ReplayProgress.Never,
-                sample.Since,
-                isLagging ? sample.Since : progress.LagSince
+                sample.FirstPolledAt,
+                isLagging ? sample.FirstPolledAt : progress.LagSince
             );
         }
 
@@ -123,7 +123,7 @@ internal sealed class WalSamples
     /// Makes a <see cref="Probe"/> for the last sample, if a standby has not reached it but seems to have its commits.
     /// </summary>
     /// <param name="sampledBefore">A sample newer than this time gets no probe yet.</param>
-    internal void ConsiderProbe(in WalPosition standby, CommitProbe? passedProbe, long sampledBefore)
+    internal void CreateProbeIfNeeded(in WalPosition standby, CommitProbe? passedProbe, long sampledBefore)
     {
         if (_flushedAt is null || !IsComparable(standby))
             return;
@@ -131,7 +131,7 @@ internal sealed class WalSamples
         var seemsCurrent = standby.Lsn >= last.FlushedLsn || standby.Snapshot.Xmax >= last.Snapshot.Xmax;
         if (
             !seemsCurrent
-            || last.Since > sampledBefore
+            || last.FirstPolledAt > sampledBefore
             || last.IsReachedBy(standby, passedProbe)
             || Probe?.Covers(last) == true
         )
@@ -158,17 +158,17 @@ internal sealed class WalSamples
         PrimaryPosition is { } primary && primary.SystemId == host.SystemId && primary.Timeline == host.Timeline;
 
     /// <summary>Records that nothing has committed since the last sample.</summary>
-    private void Extend(in WalPosition primary, long polledAt)
+    private void ExtendLastSample(in WalPosition primary, long polledAt)
     {
         var last = _samples[^1];
         // While an older transaction runs, a standby's snapshot cannot prove that it has the later commits.
         if (last.Snapshot.RunningCount > 0 && polledAt >= _flushedAt)
             last = last with { Lsn = Math.Min(last.Lsn, primary.FlushedLsn) };
-        var flushed = Math.Min(primary.FlushedLsn, last.Lsn);
-        if (flushed > last.FlushedLsn)
-            Append(last with { Since = polledAt, Until = polledAt, FlushedLsn = flushed });
+        var flushedLsn = Math.Min(primary.FlushedLsn, last.Lsn);
+        if (flushedLsn > last.FlushedLsn)
+            Append(last with { FirstPolledAt = polledAt, LastPolledAt = polledAt, FlushedLsn = flushedLsn });
         else
-            _samples[^1] = last with { Until = polledAt };
+            _samples[^1] = last with { LastPolledAt = polledAt };
     }
 
     private void Append(in WalSample sample)
@@ -181,11 +181,13 @@ internal sealed class WalSamples
     /// <summary>Drops the sample whose neighbors are closest in time, relative to its age.</summary>
     private void DropLeastUseful()
     {
-        var newest = _samples[^1].Since;
+        var newestPolledAt = _samples[^1].FirstPolledAt;
         var (minGap, index) = (double.MaxValue, 1);
         for (var i = 1; i < _samples.Count - 1; i++)
         {
-            var gap = (_samples[i + 1].Since - _samples[i - 1].Since) / (double)Math.Max(1, newest - _samples[i].Since);
+            var gap =
+                (_samples[i + 1].FirstPolledAt - _samples[i - 1].FirstPolledAt)
+                / (double)Math.Max(1, newestPolledAt - _samples[i].FirstPolledAt);
             if (gap < minGap)
                 (minGap, index) = (gap, i);
         }

@@ -9,7 +9,7 @@ namespace Dcp.Server.Web.Dashboard;
 /// </summary>
 internal sealed class ClusterPoller(IClusterManager? manager, PoolerLog log, TimeProvider clock)
 {
-    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_refreshInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_maxAge = TimeSpan.FromSeconds(15);
 
@@ -28,7 +28,7 @@ internal sealed class ClusterPoller(IClusterManager? manager, PoolerLog log, Tim
         {
             if (
                 _queryTask.IsCompleted
-                && (_queriedAt is not { } queriedAt || clock.GetElapsedTime(queriedAt) >= s_interval)
+                && (_queriedAt is not { } queriedAt || clock.GetElapsedTime(queriedAt) >= s_refreshInterval)
             )
             {
                 _queriedAt = clock.GetTimestamp();

@@ -19,7 +19,7 @@ internal sealed class DashboardHistory : IDisposable
     /// <summary>Normal reasons for the end of a client's connection.</summary>
     private static readonly HashSet<string> s_normalCloseReasons =
     [
-        CloseReason.ClientRequest.Label,
+        CloseReason.ClientCloseRequest.Label,
         CloseReason.ClientEof.Label,
         CloseReason.CancelSucceeded.Label,
         CloseReason.TakeoverCommand.Label,
@@ -30,13 +30,13 @@ internal sealed class DashboardHistory : IDisposable
     private readonly Lock _lock = new();
     private readonly Queue<Point> _points = new(MaxPoints);
     private readonly ITimer _timer;
-    private Totals _previous;
+    private Totals _previousTotals;
 
     internal DashboardHistory(IPoolerControl control, TimeProvider clock)
     {
         _control = control;
         _clock = clock;
-        _previous = ReadTotals();
+        _previousTotals = ReadTotals();
         _timer = clock.CreateTimer(_ => AddPoint(), null, Interval, Interval);
     }
 
@@ -48,10 +48,14 @@ internal sealed class DashboardHistory : IDisposable
         lock (_lock)
         {
             var totals = ReadTotals();
-            var seconds = Math.Max(1, (totals.At - _previous.At).TotalSeconds);
+            var seconds = Math.Max(1, (totals.At - _previousTotals.At).TotalSeconds);
             LatencyStats latencies = new();
             latencies.Add(
-                [.. totals.Latencies.Zip(_previous.Latencies, (current, previous) => Math.Max(0, current - previous))],
+                [
+                    .. totals.LatencyBucketCounts.Zip(_previousTotals.LatencyBucketCounts, (current, previous) =>
+                        Math.Max(0, current - previous)
+                    ),
+                ],
                 0
             );
             if (_points.Count == MaxPoints)
@@ -60,15 +64,15 @@ internal sealed class DashboardHistory : IDisposable
                 new Point(
                     totals.At,
                     _control.Host.ClientCount,
-                    _control.Host.Pools.All.Sum(pool => pool.Snapshot().Waiting),
-                    Math.Max(0, totals.Transactions - _previous.Transactions) / seconds,
-                    Math.Max(0, totals.Rejected - _previous.Rejected),
+                    _control.Host.Pools.All.Sum(pool => pool.Snapshot().WaitingCount),
+                    Math.Max(0, totals.Transactions - _previousTotals.Transactions) / seconds,
+                    Math.Max(0, totals.RejectedClients - _previousTotals.RejectedClients),
                     latencies.Quantile(0.5),
                     latencies.Quantile(0.99),
                     GetMaxRequestAge()
                 )
             );
-            _previous = totals;
+            _previousTotals = totals;
         }
     }
 
@@ -107,7 +111,7 @@ internal sealed class DashboardHistory : IDisposable
         foreach (var pool in _control.Host.Pools.All)
         {
             transactions += pool.CountersByReactor.Sum(counters => counters.Transactions);
-            latencies.Add([.. pool.GetLatencies(LatencyKind.Total).Counts], 0);
+            latencies.Add([.. pool.GetLatencies(LatencyKind.Total).BucketCounts], 0);
         }
 
         var rejected =
@@ -118,31 +122,31 @@ internal sealed class DashboardHistory : IDisposable
                 .Sum(entry => entry.Count)
             + _control
                 .Frontends.All.Select(frontend => frontend.Snapshot())
-                .Sum(snapshot => snapshot.Failed + snapshot.Denied);
-        return new Totals(_clock.GetUtcNow(), transactions, rejected, latencies.Counts);
+                .Sum(snapshot => snapshot.FailedCount + snapshot.DeniedCount);
+        return new Totals(_clock.GetUtcNow(), transactions, rejected, latencies.BucketCounts);
     }
 
     /// <summary>The values that only grow, at one moment.</summary>
     private readonly record struct Totals(
         DateTimeOffset At,
         long Transactions,
-        long Rejected,
-        IReadOnlyList<long> Latencies
+        long RejectedClients,
+        IReadOnlyList<long> LatencyBucketCounts
     );
 
-    /// <param name="Rejected">The clients since the previous point that were refused or disconnected.</param>
-    /// <param name="Median">The median duration of transactions as clients see them, in seconds.</param>
-    /// <param name="P99">The duration that 99 % of the transactions did not exceed, in seconds.</param>
+    /// <param name="RejectedClients">The clients since the previous point that were refused or disconnected.</param>
+    /// <param name="MedianSeconds">The median duration of transactions as clients see them, in seconds.</param>
+    /// <param name="P99Seconds">The duration that 99 % of the transactions did not exceed, in seconds.</param>
     /// <param name="MaxRequestAge">The age of the oldest request without a response, in seconds. During a stall no
     /// transaction ends, and this is the only latency there is.</param>
     private readonly record struct Point(
         DateTimeOffset At,
         int Clients,
-        int Waiting,
+        int WaitingClients,
         double TransactionRate,
-        long Rejected,
-        double Median,
-        double P99,
+        long RejectedClients,
+        double MedianSeconds,
+        double P99Seconds,
         double MaxRequestAge
     )
     {
@@ -151,11 +155,11 @@ internal sealed class DashboardHistory : IDisposable
             json.WriteStartArray();
             json.WriteNumberValue(At.ToUnixTimeMilliseconds());
             json.WriteNumberValue(Clients);
-            json.WriteNumberValue(Waiting);
+            json.WriteNumberValue(WaitingClients);
             json.WriteNumberValue(Math.Round(TransactionRate, 1));
-            json.WriteNumberValue(Rejected);
-            json.WriteNumberValue(Median);
-            json.WriteNumberValue(P99);
+            json.WriteNumberValue(RejectedClients);
+            json.WriteNumberValue(MedianSeconds);
+            json.WriteNumberValue(P99Seconds);
             json.WriteNumberValue(Math.Round(MaxRequestAge, 3));
             json.WriteEndArray();
         }

@@ -22,7 +22,7 @@ internal sealed class InstanceInfoWriter(IPoolerControl control)
         json.WriteNumber("readAt", (registry.ReloadedAt ?? control.StartedAt).ToUnixTimeMilliseconds());
         json.WriteObjects(
             "problems",
-            control.Host.Log.Problems.All.Where(problem => problem.Until is null),
+            control.Host.Log.Problems.All.Where(problem => problem.EndedAt is null),
             (json, problem) =>
             {
                 json.WriteString("kind", problem.Kind.ToLabel());

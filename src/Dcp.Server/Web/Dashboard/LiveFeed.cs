@@ -8,7 +8,7 @@ namespace Dcp.Server.Web.Dashboard;
 /// serialized once for all browsers, and only while there are any. Slow readers miss some events, and Kestrel
 /// disconnects browsers that do not read. Any thread.
 /// </summary>
-internal sealed class LiveFeed(StatusWriter status, PoolerLog log, TimeProvider clock) : IDisposable
+internal sealed class LiveFeed(StatusWriter statusWriter, PoolerLog log, TimeProvider clock) : IDisposable
 {
     /// <summary>Limit of simultaneous browsers.</summary>
     internal const int MaxSubscribers = 50;
@@ -18,7 +18,7 @@ internal sealed class LiveFeed(StatusWriter status, PoolerLog log, TimeProvider 
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _stopSource = new();
     private TaskCompletionSource<byte[]> _nextStatus = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Task _loop = Task.CompletedTask;
+    private Task _loopTask = Task.CompletedTask;
     private int _subscriberCount;
 
     /// <summary>Sends events until the browser disconnects, or loses its access.</summary>
@@ -40,7 +40,7 @@ internal sealed class LiveFeed(StatusWriter status, PoolerLog log, TimeProvider 
             );
             context.Response.ContentType = "text/event-stream";
             context.Response.Headers["X-Accel-Buffering"] = "no";
-            await SendAsync(context, status.Write(), linkedSource.Token).ConfigureAwait(false);
+            await SendAsync(context, statusWriter.Write(), linkedSource.Token).ConfigureAwait(false);
             while (hasAccess())
             {
                 var statusJson = await Volatile
@@ -62,7 +62,7 @@ internal sealed class LiveFeed(StatusWriter status, PoolerLog log, TimeProvider 
         await _stopSource.CancelAsync().ConfigureAwait(false);
         Task loop;
         lock (_lock)
-            loop = _loop;
+            loop = _loopTask;
         await loop.ConfigureAwait(false);
     }
 
@@ -75,13 +75,13 @@ internal sealed class LiveFeed(StatusWriter status, PoolerLog log, TimeProvider 
             if (_subscriberCount >= MaxSubscribers || _stopSource.IsCancellationRequested)
                 return false;
             _subscriberCount++;
-            if (_loop.IsCompleted)
-                _loop = log.WatchAsync(Task.Run(LoopAsync), "web: feed");
+            if (_loopTask.IsCompleted)
+                _loopTask = log.WatchAsync(Task.Run(BroadcastLoopAsync), "web: feed");
             return true;
         }
     }
 
-    private async Task LoopAsync()
+    private async Task BroadcastLoopAsync()
     {
         using PeriodicTimer timer = new(s_interval, clock);
         try
@@ -93,12 +93,12 @@ internal sealed class LiveFeed(StatusWriter status, PoolerLog log, TimeProvider 
                     if (_subscriberCount == 0)
                     {
                         // Under the lock, so that the next browser finds that the loop has ended, and starts another.
-                        _loop = Task.CompletedTask;
+                        _loopTask = Task.CompletedTask;
                         return;
                     }
                 }
 
-                var statusJson = status.Write();
+                var statusJson = statusWriter.Write();
                 Interlocked
                     .Exchange(ref _nextStatus, new(TaskCreationOptions.RunContinuationsAsynchronously))
                     .SetResult(statusJson);

@@ -34,7 +34,7 @@ internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
         var shownClients = clients
             .OrderBy(client => client.State)
             .ThenBy(client => client.BlockerProcessId is not null)
-            .ThenByDescending(client => client.SinceMs)
+            .ThenByDescending(client => client.StateAgeMs)
             .Take(MaxClients);
         json.WriteObjects("clients", shownClients, (json, client) => client.Write(json));
     }
@@ -49,8 +49,8 @@ internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
     private sealed record PoolClient(
         long Id,
         State State,
-        double SinceMs,
-        double ConnectedMs,
+        double StateAgeMs,
+        double ConnectionAgeMs,
         string Address,
         string Application,
         int? ServerProcessId,
@@ -114,20 +114,20 @@ internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
                 }
             );
             json.WriteBoolean("transaction", InTransaction);
-            json.WriteNumber("sinceMs", Math.Round(Math.Max(0, SinceMs)));
-            json.WriteNumber("connectedMs", Math.Round(Math.Max(0, ConnectedMs)));
+            json.WriteNumber("sinceMs", Math.Round(Math.Max(0, StateAgeMs)));
+            json.WriteNumber("connectedMs", Math.Round(Math.Max(0, ConnectionAgeMs)));
             json.WriteString("address", Address);
             json.WriteString("application", Application);
             if (ServerProcessId is { } processId)
                 json.WriteNumber("server", processId);
             if (Holder is null)
                 return;
-            json.WriteString("activity", Holder.State);
+            json.WriteString("activity", Holder.UseText);
             json.WriteNumber("activityMs", Math.Round(Math.Max(0, Holder.Duration.TotalMilliseconds)));
             json.WriteString("pinned", Holder.PinReason);
             json.WriteString("statement", Backend?.Statement);
-            if (BlockerProcessId is { } blocker)
-                json.WriteNumber("blockedBy", blocker);
+            if (BlockerProcessId is { } blockerProcessId)
+                json.WriteNumber("blockedBy", blockerProcessId);
         }
     }
 }

@@ -27,7 +27,7 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
         var databases = host.Registry.Databases.OrderBy(database => database.Name, StringComparer.Ordinal);
         json.WriteObjects("databases", databases, WriteDatabase);
         control.Diagnostics.MarkWatched();
-        Problem[] problems = [.. host.Log.Problems.All.Where(problem => problem.Until is null)];
+        Problem[] problems = [.. host.Log.Problems.All.Where(problem => problem.EndedAt is null)];
         json.WriteStartArray("problems");
         foreach (var problem in problems)
             json.WriteStringValue(problem.Text);
@@ -60,38 +60,38 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
         json.WriteNumber("maxClients", host.Settings.MaxClientConn);
         json.WriteStartObject("buckets");
         json.WriteNumber("first", LatencyBuckets.MinExponent);
-        json.WriteNumber("perDoubling", LatencyBuckets.PerDoubling);
+        json.WriteNumber("perDoubling", LatencyBuckets.BucketsPerDoubling);
         json.WriteEndObject();
     }
 
     private void WritePool(Utf8JsonWriter json, Pool pool)
     {
         var snapshot = pool.Snapshot();
-        var sum = Counters.Sum(pool.CountersByReactor);
-        var wait = snapshot.OldestWaitSince is { } since ? clock.GetElapsedTime(since) : TimeSpan.Zero;
+        var counters = Counters.Sum(pool.CountersByReactor);
+        var maxWait = snapshot.OldestWaitSince is { } since ? clock.GetElapsedTime(since) : TimeSpan.Zero;
         json.WriteString("database", pool.Database.Name);
         json.WriteString("user", pool.User.Name);
         json.WriteString("mode", ValueKinds.PoolMode.Format(pool.Settings.PoolMode));
         json.WriteNumber("size", pool.Size);
-        json.WriteNumber("active", Math.Max(0, pool.ClientCount - snapshot.Waiting));
-        json.WriteNumber("waiting", snapshot.Waiting);
-        json.WriteNumber("maxWaitMs", Math.Round(Math.Max(0, wait.TotalMilliseconds), 1));
+        json.WriteNumber("active", Math.Max(0, pool.ClientCount - snapshot.WaitingCount));
+        json.WriteNumber("waiting", snapshot.WaitingCount);
+        json.WriteNumber("maxWaitMs", Math.Round(Math.Max(0, maxWait.TotalMilliseconds), 1));
         json.WriteStartObject("servers");
-        json.WriteNumber("active", snapshot.Active);
-        json.WriteNumber("idle", snapshot.Idle);
-        json.WriteNumber("used", snapshot.Used);
-        json.WriteNumber("tested", snapshot.Tested);
-        json.WriteNumber("login", snapshot.Login);
-        json.WriteNumber("canceled", snapshot.BeingCanceled);
+        json.WriteNumber("active", snapshot.ActiveCount);
+        json.WriteNumber("idle", snapshot.IdleCount);
+        json.WriteNumber("used", snapshot.NeedsCheckCount);
+        json.WriteNumber("tested", snapshot.TestedCount);
+        json.WriteNumber("login", snapshot.LoginCount);
+        json.WriteNumber("canceled", snapshot.BeingCanceledCount);
         json.WriteEndObject();
-        json.WriteNumber("transactions", sum.Transactions);
-        json.WriteNumber("queries", sum.Queries);
-        json.WriteNumber("received", sum.BytesReceived);
-        json.WriteNumber("sent", sum.BytesSent);
-        json.WriteNumber("questions", sum.StateProbes);
-        json.WriteNumber("cleanings", sum.Resets);
-        json.WriteNumber("restores", sum.Restores);
-        json.WriteNumber("ownAnswers", sum.LocalResponses);
+        json.WriteNumber("transactions", counters.Transactions);
+        json.WriteNumber("queries", counters.Queries);
+        json.WriteNumber("received", counters.BytesReceived);
+        json.WriteNumber("sent", counters.BytesSent);
+        json.WriteNumber("questions", counters.StateProbes);
+        json.WriteNumber("cleanings", counters.ServerResets);
+        json.WriteNumber("restores", counters.SettingsRestores);
+        json.WriteNumber("ownAnswers", counters.LocalResponses);
         json.WriteStartObject("latency");
         foreach (var kind in Latencies.Kinds)
             WriteLatency(json, kind, pool.GetLatencies(kind));
@@ -103,12 +103,12 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
     {
         // This key was released without the underscore that the console has.
         json.WriteStartArray(kind == LatencyKind.ServerLogin ? "serverlogin" : kind.ToLabel());
-        for (var i = 0; i < stats.Counts.Count; i++)
+        for (var i = 0; i < stats.BucketCounts.Count; i++)
         {
-            if (stats.Counts[i] == 0)
+            if (stats.BucketCounts[i] == 0)
                 continue;
             json.WriteNumberValue(i);
-            json.WriteNumberValue(stats.Counts[i]);
+            json.WriteNumberValue(stats.BucketCounts[i]);
         }
 
         json.WriteEndArray();

@@ -13,7 +13,7 @@ internal sealed class TargetStatusWriter(IPoolerControl control, TimeProvider cl
     internal void Write(Utf8JsonWriter json)
     {
         var targets =
-            from item in TargetSets.All(control)
+            from item in TargetSets.GetAll(control)
             from member in item.Set.Members
             select (item.Kind, item.Set, member);
         json.WriteObjects("targets", targets, WriteTarget);
@@ -29,12 +29,12 @@ internal sealed class TargetStatusWriter(IPoolerControl control, TimeProvider cl
         json.WriteString("owner", set.Name);
         json.WriteString("name", member.Name);
         json.WriteString("address", member.EndPoint?.ToString());
-        json.WriteString("status", TargetsShow.Status(member));
+        json.WriteString("status", TargetsShow.FormatStatus(member));
         json.WriteBoolean("up", member.IsServing);
-        json.WriteString("admin", member.EffectiveAdmin.ToLabel());
+        json.WriteString("admin", member.EffectiveAdminState.ToLabel());
         json.WriteNumber("weight", Math.Round(member.GetEffectiveWeight(clock, clock.GetTimestamp()), 2));
         json.WriteBoolean("backup", member.Entry.IsBackup);
-        json.WriteNumber("connections", member.ActiveCount);
+        json.WriteNumber("connections", member.ConnectionCount);
         json.WriteNumber("peak", member.PeakConnections);
         json.WriteNumber("max", member.MaxConn);
         json.WriteNumber("total", member.ChosenCount);
@@ -49,7 +49,7 @@ internal sealed class TargetStatusWriter(IPoolerControl control, TimeProvider cl
         json.WriteString("late", member.Lag.Status.Reason);
         json.WriteString("check", member.Entry.Check.IsEnabled ? member.Entry.Check.Method.ToString() : null);
         json.WriteNumber("downs", report?.DownCount ?? 0);
-        json.WriteNumber("failures", report?.Failures ?? 0);
+        json.WriteNumber("failures", report?.FailureCount ?? 0);
         json.WriteNumber("sinceSeconds", (long)member.Uptime.TimeSinceChange.TotalSeconds);
         json.WriteNumber("downSeconds", (long)member.Uptime.Downtime.TotalSeconds);
         json.WriteNumber("rate", member.ConnectionRate.PerSecond);
@@ -68,15 +68,15 @@ internal sealed class TargetStatusWriter(IPoolerControl control, TimeProvider cl
         json.WriteString("name", snapshot.Config.Name);
         json.WriteString("bind", string.Join(", ", snapshot.Config.Binds));
         json.WriteString("balance", ValueKinds.Balance.Format(snapshot.Config.Balance));
-        json.WriteNumber("sessions", snapshot.Sessions);
+        json.WriteNumber("sessions", snapshot.ClientCount);
         json.WriteNumber("peak", snapshot.PeakSessions);
         json.WriteNumber("max", snapshot.Config.MaxConn);
-        json.WriteNumber("waiting", snapshot.Waiting);
+        json.WriteNumber("waiting", snapshot.WaitingCount);
         json.WriteNumber("total", snapshot.TotalConnections);
         json.WriteNumber("received", snapshot.BytesReceived);
         json.WriteNumber("sent", snapshot.BytesSent);
-        json.WriteNumber("denied", snapshot.Denied);
-        json.WriteNumber("errors", snapshot.Failed);
+        json.WriteNumber("denied", snapshot.DeniedCount);
+        json.WriteNumber("errors", snapshot.FailedCount);
         json.WriteNumber("retries", snapshot.Retries);
         json.WriteNumber("rate", snapshot.Counters.SessionRate.PerSecond);
         json.WriteNumber("downSeconds", (long)liveFrontend.Targets.Uptime.Downtime.TotalSeconds);

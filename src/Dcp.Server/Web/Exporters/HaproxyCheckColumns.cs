@@ -37,9 +37,9 @@ internal static class HaproxyCheckColumns
     {
         row["agent_rise"] = row["agent_fall"] = "1";
         row["agent_health"] = target.AgentReport?.IsUp == false ? "0" : "1";
-        row["agent_status"] = target.AgentResult?.Code ?? "INI";
+        row["agent_status"] = target.LastAgentResult?.Code ?? "INI";
         row["agent_desc"] = Describe(row["agent_status"]);
-        if (target.AgentResult is not { } lastResult)
+        if (target.LastAgentResult is not { } lastResult)
             return;
         row["agent_duration"] = Number((long)lastResult.Duration.TotalMilliseconds);
         row["agent_code"] = GetCode(lastResult, CheckKind.Tcp);

@@ -45,11 +45,11 @@ internal static class HaproxyCsv
         foreach (var frontend in control.Frontends.All)
         {
             var snapshot = frontend.Snapshot();
-            WriteLine(text, HaproxyRows.Frontend(snapshot), proxyId, 0);
+            WriteLine(text, HaproxyRows.CreateFrontendRow(snapshot), proxyId, 0);
             WriteBackend(frontend.Targets, snapshot, proxyId++);
         }
 
-        foreach (var (kind, set) in TargetSets.All(control))
+        foreach (var (kind, set) in TargetSets.GetAll(control))
         {
             if (kind == "database")
                 WriteBackend(set, null, proxyId++);
@@ -63,11 +63,11 @@ internal static class HaproxyCsv
             foreach (var target in set.Members)
                 WriteLine(
                     text,
-                    rows.Server(set, target, isFrontendTarget: frontend is not null),
+                    rows.CreateServerRow(set, target, isFrontendTarget: frontend is not null),
                     backendId,
                     ++serverId
                 );
-            WriteLine(text, rows.Backend(set, frontend), backendId, 0);
+            WriteLine(text, rows.CreateBackendRow(set, frontend), backendId, 0);
         }
     }
 

@@ -41,11 +41,11 @@ internal sealed class HaproxyRows(TimeProvider clock)
         "agg_check_status",
     ];
 
-    internal static Dictionary<string, string> Frontend(FrontendSnapshot frontend)
+    internal static Dictionary<string, string> CreateFrontendRow(FrontendSnapshot frontend)
     {
         var counters = frontend.Counters;
         var row = CreateRow(frontend.Config.Name, "FRONTEND", "0", s_zeroProxyColumns, s_zeroFrontendColumns);
-        row["scur"] = Number(frontend.Sessions);
+        row["scur"] = Number(frontend.ClientCount);
         row["smax"] = Number(frontend.PeakSessions);
         row["slim"] = Number(frontend.MaxSessions);
         row["stot"] = Number(Volatile.Read(ref counters.SessionsStarted));
@@ -61,16 +61,16 @@ internal sealed class HaproxyRows(TimeProvider clock)
     }
 
     /// <param name="frontend">Null for the targets of a database.</param>
-    internal Dictionary<string, string> Backend(TargetSet set, FrontendSnapshot? frontend)
+    internal Dictionary<string, string> CreateBackendRow(TargetSet set, FrontendSnapshot? frontend)
     {
         var targets = set.Members;
         var available = targets.Where(target => target.IsAvailable).ToList();
-        var active = GetActive(available, frontend?.Config.UsesAllBackups ?? false);
+        var active = GetActiveTargets(available, frontend?.Config.UsesAllBackups ?? false);
         var chosenCount = targets.Sum(target => target.ChosenCount);
         var row = CreateRow(set.Name, "BACKEND", "1", s_zeroProxyColumns, s_zeroBackendColumns);
-        row["qcur"] = Number(frontend?.Waiting ?? 0);
-        row["qmax"] = Number(frontend?.WaitingPeak ?? 0);
-        row["scur"] = Number(targets.Sum(target => target.ActiveCount));
+        row["qcur"] = Number(frontend?.WaitingCount ?? 0);
+        row["qmax"] = Number(frontend?.PeakWaitingCount ?? 0);
+        row["scur"] = Number(targets.Sum(target => target.ConnectionCount));
         row["smax"] = Number(set.PeakConnections);
         row["stot"] = Number(chosenCount);
         row["rate"] = Number(set.ConnectionRate.PerSecond);
@@ -103,12 +103,12 @@ internal sealed class HaproxyRows(TimeProvider clock)
         return row;
     }
 
-    internal Dictionary<string, string> Server(TargetSet set, TargetState target, bool isFrontendTarget)
+    internal Dictionary<string, string> CreateServerRow(TargetSet set, TargetState target, bool isFrontendTarget)
     {
         var (received, sent) = target.Traffic;
         var row = CreateRow(set.Name, target.Name, "2", s_zeroServerColumns);
         row["qcur"] = row["qmax"] = "0";
-        row["scur"] = Number(target.ActiveCount);
+        row["scur"] = Number(target.ConnectionCount);
         row["smax"] = Number(target.PeakConnections);
         row["slim"] = target.MaxConn > 0 ? Number(target.MaxConn) : "";
         row["stot"] = row["lbtot"] = row["connect"] = Number(target.ChosenCount);
@@ -127,7 +127,7 @@ internal sealed class HaproxyRows(TimeProvider clock)
         row["lastsess"] = target.TimeSinceChosen is { } since ? Seconds(since) : "-1";
         row["addr"] = target.EndPoint?.ToString() ?? "";
         if (isFrontendTarget)
-            AddSessionCounters(row, target.Outcomes);
+            AddSessionCounters(row, target.ProxyOutcomes);
         HaproxyCheckColumns.Add(row, target);
         return row;
     }
@@ -136,11 +136,11 @@ internal sealed class HaproxyRows(TimeProvider clock)
     /// The servers that get connections now. Backups are only included if there is no other, and all of them only if
     /// that is configured.
     /// </summary>
-    private static IEnumerable<TargetState> GetActive(List<TargetState> available, bool allBackups)
+    private static IEnumerable<TargetState> GetActiveTargets(List<TargetState> available, bool usesAllBackups)
     {
         var backups = available.Where(target => target.Entry.IsBackup);
         return backups.Count() < available.Count ? available.Where(target => !target.Entry.IsBackup)
-            : allBackups ? backups
+            : usesAllBackups ? backups
             : backups.Take(1);
     }
 
@@ -181,12 +181,15 @@ internal sealed class HaproxyRows(TimeProvider clock)
     private static string FormatStatus(TargetState target) =>
         target switch
         {
-            { EffectiveAdmin: AdminState.Maint } => "MAINT",
+            { EffectiveAdminState: AdminState.Maint } => "MAINT",
             { AgentReport.IsUp: false } => "DOWN (agent)",
             { UnreachableReason: not null, IsHealthy: true } => "DOWN",
-            { Health: null } => target.EffectiveAdmin == AdminState.Drain ? "DRAIN" : "no check",
-            { IsUp: true, EffectiveAdmin: AdminState.Drain } => "DRAIN",
-            _ => Admin.Shows.TargetsShow.Status(target).Replace("DRAIN (", "", StringComparison.Ordinal).TrimEnd(')'),
+            { Health: null } => target.EffectiveAdminState == AdminState.Drain ? "DRAIN" : "no check",
+            { IsUp: true, EffectiveAdminState: AdminState.Drain } => "DRAIN",
+            _ => Admin
+                .Shows.TargetsShow.FormatStatus(target)
+                .Replace("DRAIN (", "", StringComparison.Ordinal)
+                .TrimEnd(')'),
         };
 
     private static Dictionary<string, string> CreateRow(

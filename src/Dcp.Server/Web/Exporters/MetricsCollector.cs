@@ -17,6 +17,6 @@ internal static class MetricsCollector
                 control.Cluster is { } cluster ? cluster.HasQuorum == true : null,
                 control.ClusterManager?.ReadHealth()
             ),
-            CertificateMetrics.Collect(control.LoadedFiles.Certificates),
+            CertificateMetrics.Collect(control.LoadedFiles.CertificateExpiries),
         ];
 }

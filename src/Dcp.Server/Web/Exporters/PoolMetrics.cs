@@ -20,7 +20,7 @@ internal static class PoolMetrics
             UpDownCounter,
             "Established server connections, idle or in use.",
             ByLabel("db.client.connection.state", p =>
-                [("idle", p.Snapshot.Idle + p.Snapshot.Used), ("used", p.Snapshot.InUse)]
+                [("idle", p.Snapshot.IdleCount + p.Snapshot.NeedsCheckCount), ("used", p.Snapshot.InUseCount)]
             )
         ),
         new("db.client.connection.max", "{connection}", UpDownCounter, "Pool size; 0 is unlimited.", p => p.Pool.Size),
@@ -28,7 +28,7 @@ internal static class PoolMetrics
             p.Pool.Settings.MinServers
         ),
         new("db.client.connection.pending_requests", "{request}", UpDownCounter, "Clients in the wait queue.", p =>
-            p.Snapshot.Waiting
+            p.Snapshot.WaitingCount
         ),
         new(
             "dcp.server.count",
@@ -37,13 +37,13 @@ internal static class PoolMetrics
             "Server connections by state.",
             ByLabel("state", p =>
                 [
-                    ("active", p.Snapshot.Active),
-                    ("idle", p.Snapshot.Idle),
-                    ("used", p.Snapshot.Used),
-                    ("tested", p.Snapshot.Tested),
-                    ("login", p.Snapshot.Login),
-                    ("being_canceled", p.Snapshot.BeingCanceled),
-                    ("listening", p.Snapshot.Listening.Count),
+                    ("active", p.Snapshot.ActiveCount),
+                    ("idle", p.Snapshot.IdleCount),
+                    ("used", p.Snapshot.NeedsCheckCount),
+                    ("tested", p.Snapshot.TestedCount),
+                    ("login", p.Snapshot.LoginCount),
+                    ("being_canceled", p.Snapshot.BeingCanceledCount),
+                    ("listening", p.Snapshot.ListeningServers.Count),
                 ]
             )
         ),
@@ -53,17 +53,20 @@ internal static class PoolMetrics
             UpDownCounter,
             "Logged-in clients by state.",
             ByLabel("state", p =>
-                [("active", Math.Max(0, p.Pool.ClientCount - p.Snapshot.Waiting)), ("waiting", p.Snapshot.Waiting)]
+                [
+                    ("active", Math.Max(0, p.Pool.ClientCount - p.Snapshot.WaitingCount)),
+                    ("waiting", p.Snapshot.WaitingCount),
+                ]
             )
         ),
-        new("dcp.pool.wait.max", "s", Gauge, "Wait time of the oldest queued client.", p => p.MaxWait),
+        new("dcp.pool.wait.max", "s", Gauge, "Wait time of the oldest queued client.", p => p.MaxWaitSeconds),
         new("dcp.pool.paused", "", Gauge, "1 while the database is paused.", p => p.IsPaused ? 1 : 0),
         new(
             "dcp.pool.size.best",
             "{connection}",
             Gauge,
             "Best size so far with automatic sizing. The current size is db.client.connection.max.",
-            p => p.Pool.AutoSizer?.Controller.Center
+            p => p.Pool.AutoSizer?.Controller.CenterSize
         ),
         new("dcp.pool.size.changes", "{change}", Counter, "Changes of the best size.", p =>
             p.Pool.AutoSizer?.ChangeCount
@@ -75,91 +78,95 @@ internal static class PoolMetrics
             "Database load score: 1 or more means overloaded; 0 if not polled.",
             p => p.Pool.AutoSizer?.Load.Pressure
         ),
-        new("dcp.pool.assignments", "{lease}", Counter, "Server connection assignments.", p => p.Sum.ServerAssignments),
-        new("dcp.pool.transactions", "{transaction}", Counter, "Completed transactions.", p => p.Sum.Transactions),
-        new("dcp.pool.queries", "{query}", Counter, "Completed queries.", p => p.Sum.Queries),
-        new("dcp.pool.client.parses", "{message}", Counter, "Statements prepared by clients.", p => p.Sum.ClientParses),
-        new("dcp.pool.server.parses", "{message}", Counter, "Statements prepared on server connections.", p =>
-            p.Sum.ServerParses
+        new("dcp.pool.assignments", "{lease}", Counter, "Server connection assignments.", p =>
+            p.Totals.ServerAssignments
         ),
-        new("dcp.pool.binds", "{message}", Counter, "Executions of prepared statements.", p => p.Sum.Binds),
-        new("dcp.pool.client.logins", "{login}", Counter, "Client logins.", p => p.Sum.ClientLogins),
+        new("dcp.pool.transactions", "{transaction}", Counter, "Completed transactions.", p => p.Totals.Transactions),
+        new("dcp.pool.queries", "{query}", Counter, "Completed queries.", p => p.Totals.Queries),
+        new("dcp.pool.client.parses", "{message}", Counter, "Statements prepared by clients.", p =>
+            p.Totals.ClientParses
+        ),
+        new("dcp.pool.server.parses", "{message}", Counter, "Statements prepared on server connections.", p =>
+            p.Totals.ServerParses
+        ),
+        new("dcp.pool.binds", "{message}", Counter, "Executions of prepared statements.", p => p.Totals.Binds),
+        new("dcp.pool.client.logins", "{login}", Counter, "Client logins.", p => p.Totals.ClientLogins),
         new(
             "dcp.pool.serialization.retries",
             "{statement}",
             Counter,
             "Statement retries after SQLSTATE 40001 (retry_serialization).",
-            p => p.Sum.StatementRetries
+            p => p.Totals.StatementRetries
         ),
         new("dcp.pool.serialization.recovered", "{statement}", Counter, "Statements that succeeded on retry.", p =>
-            p.Sum.RetriesSucceeded
+            p.Totals.RetriesSucceeded
         ),
         new(
             "dcp.pool.serialization.exhausted",
             "{statement}",
             Counter,
             "40001 errors returned to clients although the statement was retryable.",
-            p => p.Sum.RetriesExhausted
+            p => p.Totals.RetriesExhausted
         ),
         new(
             "dcp.pool.transaction.reruns",
             "{transaction}",
             Counter,
             "Transaction retries after SQLSTATE 40001 (retry_transactions).",
-            p => p.Sum.TransactionRetries
+            p => p.Totals.TransactionRetries
         ),
         new("dcp.pool.transaction.recovered", "{transaction}", Counter, "Transactions committed on retry.", p =>
-            p.Sum.TransactionsRecovered
+            p.Totals.TransactionsRecovered
         ),
         new(
             "dcp.pool.transaction.given_up",
             "{transaction}",
             Counter,
             "Transactions that still failed with 40001.",
-            p => p.Sum.TransactionRetriesExhausted
+            p => p.Totals.TransactionRetriesExhausted
         ),
         new(
             "dcp.pool.sessions.moved",
             "{session}",
             Counter,
             "Sessions moved off a server connection that was due to close (move_sessions).",
-            p => p.Sum.SessionsMigrated
+            p => p.Totals.SessionsMigrated
         ),
         new("dcp.pool.sessions.kept", "{session}", Counter, "Sessions that could not be moved.", p =>
-            p.Sum.MigrationsFailed
+            p.Totals.MigrationsFailed
         ),
         new(
             "dcp.pool.reruns",
             "{request}",
             Counter,
             "Requests retried on another connection after theirs was lost.",
-            p => p.Sum.RequestRetries
+            p => p.Totals.RequestRetries
         ),
         new("dcp.pool.state.questions", "{question}", Counter, "Session state queries sent by dcp.", p =>
-            p.Sum.StateProbes
+            p.Totals.StateProbes
         ),
-        new("dcp.pool.state.cleanings", "{cleaning}", Counter, "Server connection resets.", p => p.Sum.Resets),
+        new("dcp.pool.state.cleanings", "{cleaning}", Counter, "Server connection resets.", p => p.Totals.ServerResets),
         new("dcp.pool.state.restores", "{restore}", Counter, "Times that a client's settings were restored.", p =>
-            p.Sum.Restores
+            p.Totals.SettingsRestores
         ),
         new("dcp.pool.state.own_answers", "{request}", Counter, "Resets and SETs that dcp answered itself.", p =>
-            p.Sum.LocalResponses
+            p.Totals.LocalResponses
         ),
         new(
             "dcp.pool.listen.notifications",
             "{notification}",
             Counter,
             "Notifications delivered to clients from the shared LISTEN connection.",
-            p => p.Sum.Notifications
+            p => p.Totals.Notifications
         ),
-        new("dcp.pool.received", "By", Counter, "Bytes from clients to servers.", p => p.Sum.BytesReceived),
-        new("dcp.pool.sent", "By", Counter, "Bytes from servers to clients.", p => p.Sum.BytesSent),
+        new("dcp.pool.received", "By", Counter, "Bytes from clients to servers.", p => p.Totals.BytesReceived),
+        new("dcp.pool.sent", "By", Counter, "Bytes from servers to clients.", p => p.Totals.BytesSent),
         new(
             "dcp.pool.listen.channels",
             "{channel}",
             Gauge,
             "Client subscriptions to channels on the shared LISTEN connection.",
-            p => p.Sum.Subscriptions
+            p => p.Totals.ChannelSubscriptions
         ),
         new(
             "dcp.client.login.duration",
@@ -204,10 +211,16 @@ internal static class PoolMetrics
         [
             .. from pool in control.Host.Pools.All
             let snapshot = pool.Snapshot()
-            let wait = snapshot.OldestWaitSince is { } since ? clock.GetElapsedTime(since).TotalSeconds : 0
+            let waitSeconds = snapshot.OldestWaitSince is { } since ? clock.GetElapsedTime(since).TotalSeconds : 0
             let isPaused = pool.Database.IsPaused || control.Host.Pools.IsAllPaused
             select (
-                new PoolSample(pool, snapshot, Counters.Sum(pool.CountersByReactor), Math.Max(0, wait), isPaused),
+                new PoolSample(
+                    pool,
+                    snapshot,
+                    Counters.Sum(pool.CountersByReactor),
+                    Math.Max(0, waitSeconds),
+                    isPaused
+                ),
                 new[]
                 {
                     ("db.client.connection.pool.name", $"{pool.Database.Name}/{pool.User.Name}"),
@@ -223,14 +236,20 @@ internal static class PoolMetrics
         string label,
         Func<PoolSample, (string Value, double Count)[]> getValues
     ) =>
-        (family, pool, labels) =>
+        (family, sample, labels) =>
         {
-            foreach (var (value, count) in getValues(pool))
+            foreach (var (value, count) in getValues(sample))
                 family.Add(count, [.. labels, (label, value)]);
         };
 
     private static Action<MetricFamily, PoolSample, (string, string)[]> LatencyPoints(LatencyKind kind) =>
-        (family, pool, labels) => family.Points.Add(new MetricPoint(labels, 0, pool.Pool.GetLatencies(kind)));
+        (family, sample, labels) => family.Points.Add(new MetricPoint(labels, 0, sample.Pool.GetLatencies(kind)));
 
-    private sealed record PoolSample(Pool Pool, PoolSnapshot Snapshot, Counters Sum, double MaxWait, bool IsPaused);
+    private sealed record PoolSample(
+        Pool Pool,
+        PoolSnapshot Snapshot,
+        Counters Totals,
+        double MaxWaitSeconds,
+        bool IsPaused
+    );
 }

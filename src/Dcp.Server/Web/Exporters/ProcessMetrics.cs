@@ -14,57 +14,57 @@ internal static class ProcessMetrics
         return
         [
             build,
-            CreateSingle(
+            CreateSingleValue(
                 "process.uptime",
                 "s",
                 MetricType.Gauge,
                 "Time since startup.",
                 (clock.GetUtcNow() - control.StartedAt).TotalSeconds
             ),
-            CreateSingle(
+            CreateSingleValue(
                 "process.cpu.time",
                 "s",
                 MetricType.Counter,
                 "User and system CPU time.",
                 Environment.CpuUsage.TotalTime.TotalSeconds
             ),
-            CreateSingle(
+            CreateSingleValue(
                 "process.memory.usage",
                 "By",
                 MetricType.UpDownCounter,
                 "Physical memory in use.",
                 Environment.WorkingSet
             ),
-            CreateSingle(
+            CreateSingleValue(
                 "dcp.gc.pause.time",
                 "s",
                 MetricType.Counter,
                 "Time spent in garbage collection pauses.",
                 GC.GetTotalPauseDuration().TotalSeconds
             ),
-            CreateSingle("dcp.reactor.count", "{thread}", MetricType.Gauge, "Event loops.", host.Reactors.Count),
-            CreateSingle(
+            CreateSingleValue("dcp.reactor.count", "{thread}", MetricType.Gauge, "Event loops.", host.Reactors.Count),
+            CreateSingleValue(
                 "dcp.client.count",
                 "{connection}",
                 MetricType.UpDownCounter,
                 "Connected clients, including those logging in.",
                 host.ClientCount
             ),
-            CreateSingle(
+            CreateSingleValue(
                 "dcp.client.limit",
                 "{connection}",
                 MetricType.Gauge,
                 "max_client_conn.",
                 host.Settings.MaxClientConn
             ),
-            CreateSingle(
+            CreateSingleValue(
                 "dcp.paused",
                 "",
                 MetricType.Gauge,
                 "1 while all databases are paused.",
                 host.Pools.IsAllPaused ? 1 : 0
             ),
-            CreateSingle(
+            CreateSingleValue(
                 "dcp.ready",
                 "",
                 MetricType.Gauge,
@@ -88,7 +88,7 @@ internal static class ProcessMetrics
         return closed;
     }
 
-    private static MetricFamily CreateSingle(string name, string unit, MetricType type, string help, double value)
+    private static MetricFamily CreateSingleValue(string name, string unit, MetricType type, string help, double value)
     {
         MetricFamily family = new(name, unit, type, help);
         family.Add(value);

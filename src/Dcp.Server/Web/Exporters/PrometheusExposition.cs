@@ -14,15 +14,15 @@ internal static class PrometheusExposition
     internal const string OpenMetricsContentType = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
     /// <summary>The buckets in the text: 2^-14 s (61 µs) to 2^6 s.</summary>
-    private const int FirstPower = -14;
-    private const int LastPower = 6;
+    private const int FirstExponent = -14;
+    private const int LastExponent = 6;
 
     /// <summary>The bounds that are written, as indexes into <see cref="LatencyBuckets"/>.</summary>
-    internal static IEnumerable<int> Bounds { get; } =
+    internal static IEnumerable<int> BoundIndexes { get; } =
     [
         .. Enumerable
-            .Range(FirstPower, LastPower - FirstPower + 1)
-            .Select(power => (power - LatencyBuckets.MinExponent) * LatencyBuckets.PerDoubling),
+            .Range(FirstExponent, LastExponent - FirstExponent + 1)
+            .Select(power => (power - LatencyBuckets.MinExponent) * LatencyBuckets.BucketsPerDoubling),
     ];
 
     internal static byte[] Write(IEnumerable<MetricFamily> families, bool isOpenMetrics)
@@ -71,12 +71,12 @@ internal static class PrometheusExposition
         }
 
         var labelPrefix = labels.Length > 0 ? $"{labels}," : "";
-        foreach (var bound in Bounds)
+        foreach (var boundIndex in BoundIndexes)
             WriteLine(
                 text,
                 $"{family.BaseName}_bucket",
-                $"{labelPrefix}le=\"{LatencyBuckets.BoundSeconds(bound)}\"",
-                histogram.CountUpTo(bound)
+                $"{labelPrefix}le=\"{LatencyBuckets.BoundSeconds(boundIndex)}\"",
+                histogram.CountUpTo(boundIndex)
             );
         WriteLine(text, $"{family.BaseName}_bucket", $"{labelPrefix}le=\"+Inf\"", histogram.Count);
         WriteLine(text, $"{family.BaseName}_sum", labels, histogram.SumSeconds);

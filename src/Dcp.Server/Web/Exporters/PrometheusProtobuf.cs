@@ -12,9 +12,9 @@ internal static class PrometheusProtobuf
     internal const string ContentType =
         "application/vnd.google.protobuf; proto=io.prometheus.client.MetricFamily; encoding=delimited";
 
-    private const ulong Counter = 0;
-    private const ulong Gauge = 1;
-    private const ulong Histogram = 4;
+    private const ulong CounterType = 0;
+    private const ulong GaugeType = 1;
+    private const ulong HistogramType = 4;
 
     internal static byte[] Write(IEnumerable<MetricFamily> families)
     {
@@ -28,9 +28,9 @@ internal static class PrometheusProtobuf
                 3,
                 family.Type switch
                 {
-                    MetricType.Counter => Counter,
-                    MetricType.Gauge or MetricType.UpDownCounter => Gauge,
-                    _ => Histogram,
+                    MetricType.Counter => CounterType,
+                    MetricType.Gauge or MetricType.UpDownCounter => GaugeType,
+                    _ => HistogramType,
                 }
             );
             foreach (var point in family.Points)
@@ -60,9 +60,9 @@ internal static class PrometheusProtobuf
             return metric;
         }
 
-        ProtobufWriter number = new();
-        number.WriteDouble(1, point.Value);
-        metric.WriteMessage(family.Type == MetricType.Counter ? 3 : 2, number);
+        ProtobufWriter valueMessage = new();
+        valueMessage.WriteDouble(1, point.Value);
+        metric.WriteMessage(family.Type == MetricType.Counter ? 3 : 2, valueMessage);
         return metric;
     }
 
@@ -71,11 +71,11 @@ internal static class PrometheusProtobuf
         ProtobufWriter histogram = new();
         histogram.WriteUInt64(1, (ulong)stats.Count);
         histogram.WriteDouble(2, stats.SumSeconds);
-        foreach (var bound in PrometheusExposition.Bounds)
+        foreach (var boundIndex in PrometheusExposition.BoundIndexes)
         {
             ProtobufWriter bucket = new();
-            bucket.WriteUInt64(1, (ulong)stats.CountUpTo(bound));
-            bucket.WriteDouble(2, LatencyBuckets.BoundSeconds(bound));
+            bucket.WriteUInt64(1, (ulong)stats.CountUpTo(boundIndex));
+            bucket.WriteDouble(2, LatencyBuckets.BoundSeconds(boundIndex));
             histogram.WriteMessage(3, bucket);
         }
 
@@ -83,34 +83,34 @@ internal static class PrometheusProtobuf
 
         // Bucket 0 has all values up to the lowest bound, which Prometheus calls the zero bucket.
         histogram.WriteDouble(6, LatencyBuckets.BoundSeconds(0));
-        histogram.WriteUInt64(7, (ulong)stats.Counts[0]);
-        WriteSpans(histogram, stats);
+        histogram.WriteUInt64(7, (ulong)stats.BucketCounts[0]);
+        WriteBucketSpans(histogram, stats);
         return histogram;
     }
 
     /// <summary>
     /// Writes runs of non-empty buckets, each with its distance from the previous one, and the counts as differences.
     /// </summary>
-    private static void WriteSpans(ProtobufWriter histogram, LatencyStats stats)
+    private static void WriteBucketSpans(ProtobufWriter histogram, LatencyStats stats)
     {
-        const int firstIndex = LatencyBuckets.MinExponent * LatencyBuckets.PerDoubling;
+        const int firstIndex = LatencyBuckets.MinExponent * LatencyBuckets.BucketsPerDoubling;
         List<long> deltas = [];
         long previousCount = 0;
         var previousEnd = 0;
         var isFirst = true;
-        for (var i = 1; i < stats.Counts.Count; )
+        for (var i = 1; i < stats.BucketCounts.Count; )
         {
-            if (stats.Counts[i] == 0)
+            if (stats.BucketCounts[i] == 0)
             {
                 i++;
                 continue;
             }
 
             var start = i;
-            for (; i < stats.Counts.Count && stats.Counts[i] > 0; i++)
+            for (; i < stats.BucketCounts.Count && stats.BucketCounts[i] > 0; i++)
             {
-                deltas.Add(stats.Counts[i] - previousCount);
-                previousCount = stats.Counts[i];
+                deltas.Add(stats.BucketCounts[i] - previousCount);
+                previousCount = stats.BucketCounts[i];
             }
 
             ProtobufWriter span = new();

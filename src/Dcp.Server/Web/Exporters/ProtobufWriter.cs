@@ -82,7 +82,7 @@ internal sealed class ProtobufWriter
 
     private static ulong ZigZag(long value) => (ulong)((value << 1) ^ (value >> 63));
 
-    private void WriteTag(int field, int type) => WriteVarint((ulong)((field << 3) | type));
+    private void WriteTag(int field, int wireType) => WriteVarint((ulong)((field << 3) | wireType));
 
     private void WriteVarint(ulong value)
     {

@@ -10,16 +10,16 @@ internal static class TargetMetrics
 {
     private static readonly Metric<FrontendSnapshot>[] s_frontendMetrics =
     [
-        new("dcp.frontend.session.count", "{connection}", Gauge, "Current client connections.", f => f.Sessions),
+        new("dcp.frontend.session.count", "{connection}", Gauge, "Current client connections.", f => f.ClientCount),
         new("dcp.frontend.session.limit", "{connection}", Gauge, "maxconn; 0 is unlimited.", f => f.Config.MaxConn),
         new("dcp.frontend.queue.length", "{connection}", Gauge, "Clients waiting for a backend server.", f =>
-            f.Waiting
+            f.WaitingCount
         ),
         new("dcp.frontend.sessions", "{connection}", Counter, "Total client connections.", f => f.TotalConnections),
         new("dcp.frontend.received", "By", Counter, "Bytes from clients.", f => f.BytesReceived),
         new("dcp.frontend.sent", "By", Counter, "Bytes to clients.", f => f.BytesSent),
-        new("dcp.frontend.denied", "{connection}", Counter, "Rejected clients.", f => f.Denied),
-        new("dcp.frontend.errors", "{connection}", Counter, "Clients that reached no server.", f => f.Failed),
+        new("dcp.frontend.denied", "{connection}", Counter, "Rejected clients.", f => f.DeniedCount),
+        new("dcp.frontend.errors", "{connection}", Counter, "Clients that reached no server.", f => f.FailedCount),
         new("dcp.frontend.retries", "{attempt}", Counter, "Connection retries.", f => f.Retries),
     ];
 
@@ -27,7 +27,7 @@ internal static class TargetMetrics
     [
         new("dcp.target.up", "", Gauge, "1 while the target is up.", t => t.Member.IsServing ? 1 : 0),
         new("dcp.target.connection.count", "{connection}", Gauge, "Current connections to the target.", t =>
-            t.Member.ActiveCount
+            t.Member.ConnectionCount
         ),
         new("dcp.target.weight", "", Gauge, "Effective weight, including slow start.", t =>
             t.Member.GetEffectiveWeight(t.Clock, t.Clock.GetTimestamp())
@@ -39,7 +39,7 @@ internal static class TargetMetrics
             t.Member.ConnectErrors
         ),
         new("dcp.target.check.failures", "{check}", Counter, "Failed health checks.", t =>
-            t.Member.Health?.Report.Failures
+            t.Member.Health?.Report.FailureCount
         ),
         new("dcp.target.downs", "{event}", Counter, "Times that the target was marked down.", t =>
             t.Member.Health?.Report.DownCount
@@ -62,7 +62,7 @@ internal static class TargetMetrics
         ];
         ((TargetState, TimeProvider), (string, string)[])[] targets =
         [
-            .. from owner in TargetSets.All(control)
+            .. from owner in TargetSets.GetAll(control)
             from member in owner.Set.Members
             select (
                 (member, clock),

@@ -20,7 +20,7 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
     private readonly Lock _lock = new();
     private CancellationTokenSource? _stopSource;
     private MetricsConfig? _config;
-    private Task _loop = Task.CompletedTask;
+    private Task _loopTask = Task.CompletedTask;
 
     /// <summary>Starts, changes or stops (null) the export. Returns at once.</summary>
     internal void Configure(MetricsConfig? config)
@@ -35,13 +35,13 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
             if (config is null)
                 return;
             _stopSource = new CancellationTokenSource();
-            var (previousLoop, stop) = (_loop, _stopSource.Token);
-            _loop = control.Host.Log.WatchAsync(
+            var (previousLoop, stopToken) = (_loopTask, _stopSource.Token);
+            _loopTask = control.Host.Log.WatchAsync(
                 Task.Run(
                     async () =>
                     {
                         await previousLoop.ConfigureAwait(false);
-                        await Task.WhenAll(SendMetricsAsync(config, stop), SendSpansAsync(config, stop))
+                        await Task.WhenAll(SendMetricsAsync(config, stopToken), SendSpansAsync(config, stopToken))
                             .ConfigureAwait(false);
                     },
                     CancellationToken.None
@@ -57,13 +57,13 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
         lock (_lock)
         {
             _stopSource?.Cancel();
-            loop = _loop;
+            loop = _loopTask;
         }
 
         await loop.ConfigureAwait(false);
     }
 
-    private async Task SendMetricsAsync(MetricsConfig config, CancellationToken stop)
+    private async Task SendMetricsAsync(MetricsConfig config, CancellationToken stopToken)
     {
         if (config.OtlpEndpoint is not { } endpoint)
             return;
@@ -91,12 +91,12 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
                         timeout,
                         cancellation
                     ),
-                stop
+                stopToken
             )
             .ConfigureAwait(false);
     }
 
-    private async Task SendSpansAsync(MetricsConfig config, CancellationToken stop)
+    private async Task SendSpansAsync(MetricsConfig config, CancellationToken stopToken)
     {
         if (config.TracesEndpoint is not { } endpoint)
             return;
@@ -112,7 +112,7 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
                         await TrySendBatchAsync(sender, batch, resource, timeout, cancellation).ConfigureAwait(false)
                     ) { }
                 },
-                stop
+                stopToken
             )
             .ConfigureAwait(false);
         control.Host.Spans.RecordOutcome(batch.Count, isSent: false);
@@ -143,9 +143,9 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
         {
             if (result is not { IsRetryable: true })
             {
-                var lost = (int)Math.Min(result?.RejectedCount ?? ulong.MaxValue, (ulong)batch.Count);
-                queue.RecordOutcome(lost, isSent: false);
-                queue.RecordOutcome(batch.Count - lost, isSent: true);
+                var lostCount = (int)Math.Min(result?.RejectedCount ?? ulong.MaxValue, (ulong)batch.Count);
+                queue.RecordOutcome(lostCount, isSent: false);
+                queue.RecordOutcome(batch.Count - lostCount, isSent: true);
                 batch.Clear();
             }
         }

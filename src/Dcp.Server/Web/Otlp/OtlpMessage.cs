@@ -45,22 +45,22 @@ internal static class OtlpMessage
     internal static string GetVersionNumber(string version) => version.Split(' ')[1];
 
     internal static ProtobufWriter KeyValue(string name, string value) =>
-        KeyValue(name, any => any.WriteString(1, value));
+        KeyValue(name, anyValue => anyValue.WriteString(1, value));
 
     internal static ProtobufWriter KeyValue(string name, long value) =>
-        KeyValue(name, any => any.WriteUInt64(3, (ulong)value));
+        KeyValue(name, anyValue => anyValue.WriteUInt64(3, (ulong)value));
 
     internal static ProtobufWriter KeyValue(string name, double value) =>
-        KeyValue(name, any => any.WriteDouble(4, value));
+        KeyValue(name, anyValue => anyValue.WriteDouble(4, value));
 
     /// <summary>Nanoseconds since the Unix epoch.</summary>
     internal static ulong ToUnixNanoseconds(DateTimeOffset time) =>
         (ulong)(time - DateTimeOffset.UnixEpoch).Ticks * 100;
 
-    private static ProtobufWriter KeyValue(string name, Action<ProtobufWriter> write)
+    private static ProtobufWriter KeyValue(string name, Action<ProtobufWriter> writeValue)
     {
         ProtobufWriter value = new();
-        write(value);
+        writeValue(value);
         ProtobufWriter pair = new();
         pair.WriteString(1, name);
         pair.WriteMessage(2, value);

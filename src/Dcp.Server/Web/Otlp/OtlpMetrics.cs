@@ -9,7 +9,7 @@ namespace Dcp.Server.Web.Otlp;
 /// </summary>
 internal static class OtlpMetrics
 {
-    private const ulong Cumulative = 2;
+    private const ulong CumulativeTemporality = 2;
 
     /// <summary>
     /// The conventions require this attribute for each duration. All databases behind a pool use PostgreSQL's protocol,
@@ -18,24 +18,24 @@ internal static class OtlpMetrics
     private static readonly (string, string)[] s_systemAttribute = [("db.system.name", "postgresql")];
 
     /// <param name="resource">The description of the process.</param>
-    /// <param name="started">The time at which counting began.</param>
+    /// <param name="startedAt">The time at which counting began.</param>
     internal static byte[] Write(
         IEnumerable<MetricFamily> families,
         IEnumerable<KeyValuePair<string, string>> resource,
         string version,
-        DateTimeOffset started,
+        DateTimeOffset startedAt,
         DateTimeOffset now
     )
     {
-        TimeRange range = new(OtlpMessage.ToUnixNanoseconds(started), OtlpMessage.ToUnixNanoseconds(now));
+        TimeRange range = new(OtlpMessage.ToUnixNanoseconds(startedAt), OtlpMessage.ToUnixNanoseconds(now));
         return OtlpMessage.Write(
-            families.Where(family => family.Points.Count > 0).Select(family => Metric(family, range)),
+            families.Where(family => family.Points.Count > 0).Select(family => EncodeMetric(family, range)),
             resource,
             version
         );
     }
 
-    private static ProtobufWriter Metric(MetricFamily family, TimeRange range)
+    private static ProtobufWriter EncodeMetric(MetricFamily family, TimeRange range)
     {
         ProtobufWriter metric = new();
         metric.WriteString(1, family.Name);
@@ -47,8 +47,8 @@ internal static class OtlpMetrics
             data.WriteMessage(
                 1,
                 point.Histogram is { } histogram
-                    ? HistogramPoint(family, point, histogram, range)
-                    : NumberPoint(family, point, range)
+                    ? EncodeHistogramPoint(family, point, histogram, range)
+                    : EncodeNumberPoint(family, point, range)
             );
         switch (family.Type)
         {
@@ -56,11 +56,11 @@ internal static class OtlpMetrics
                 metric.WriteMessage(5, data);
                 break;
             case MetricType.Histogram:
-                data.WriteUInt64(2, Cumulative);
+                data.WriteUInt64(2, CumulativeTemporality);
                 metric.WriteMessage(10, data);
                 break;
             default:
-                data.WriteUInt64(2, Cumulative);
+                data.WriteUInt64(2, CumulativeTemporality);
                 if (family.Type == MetricType.Counter)
                     data.WriteUInt64(3, 1);
                 metric.WriteMessage(7, data);
@@ -70,19 +70,19 @@ internal static class OtlpMetrics
         return metric;
     }
 
-    private static ProtobufWriter NumberPoint(MetricFamily family, MetricPoint point, TimeRange range)
+    private static ProtobufWriter EncodeNumberPoint(MetricFamily family, MetricPoint point, TimeRange range)
     {
-        ProtobufWriter number = new();
+        ProtobufWriter dataPoint = new();
         if (family.Type != MetricType.Gauge)
-            number.WriteFixed64(2, range.Started);
-        number.WriteFixed64(3, range.Now);
-        number.WriteDouble(4, point.Value);
+            dataPoint.WriteFixed64(2, range.StartNanos);
+        dataPoint.WriteFixed64(3, range.EndNanos);
+        dataPoint.WriteDouble(4, point.Value);
         foreach (var (name, value) in point.Labels)
-            number.WriteMessage(7, OtlpMessage.KeyValue(name, value));
-        return number;
+            dataPoint.WriteMessage(7, OtlpMessage.KeyValue(name, value));
+        return dataPoint;
     }
 
-    private static ProtobufWriter HistogramPoint(
+    private static ProtobufWriter EncodeHistogramPoint(
         MetricFamily family,
         MetricPoint point,
         LatencyStats stats,
@@ -96,25 +96,25 @@ internal static class OtlpMetrics
                 : point.Labels
         )
             histogram.WriteMessage(1, OtlpMessage.KeyValue(name, value));
-        histogram.WriteFixed64(2, range.Started);
-        histogram.WriteFixed64(3, range.Now);
+        histogram.WriteFixed64(2, range.StartNanos);
+        histogram.WriteFixed64(3, range.EndNanos);
         histogram.WriteFixed64(4, (ulong)stats.Count);
         histogram.WriteDouble(5, stats.SumSeconds);
         histogram.WriteSInt64(6, LatencyBuckets.Schema);
-        histogram.WriteFixed64(7, (ulong)stats.Counts[0]);
-        var (first, last) = (1, stats.Counts.Count - 1);
-        while (first < last && stats.Counts[first] == 0)
+        histogram.WriteFixed64(7, (ulong)stats.BucketCounts[0]);
+        var (first, last) = (1, stats.BucketCounts.Count - 1);
+        while (first < last && stats.BucketCounts[first] == 0)
             first++;
-        while (last > first && stats.Counts[last] == 0)
+        while (last > first && stats.BucketCounts[last] == 0)
             last--;
-        if (stats.Counts[last] > 0)
+        if (stats.BucketCounts[last] > 0)
         {
-            // Bucket i is above bound i-1, which is base^(MinExponent * PerDoubling + i - 1).
+            // Bucket i is above bound i-1, which is base^(MinExponent * BucketsPerDoubling + i - 1).
             ProtobufWriter buckets = new();
-            buckets.WriteSInt64(1, (LatencyBuckets.MinExponent * LatencyBuckets.PerDoubling) + first - 1);
+            buckets.WriteSInt64(1, (LatencyBuckets.MinExponent * LatencyBuckets.BucketsPerDoubling) + first - 1);
             buckets.WritePackedUnsigned(
                 2,
-                stats.Counts.Skip(first).Take(last - first + 1).Select(count => (ulong)count)
+                stats.BucketCounts.Skip(first).Take(last - first + 1).Select(count => (ulong)count)
             );
             histogram.WriteMessage(8, buckets);
         }
@@ -124,5 +124,5 @@ internal static class OtlpMetrics
     }
 
     /// <summary>Nanoseconds since the epoch.</summary>
-    private readonly record struct TimeRange(ulong Started, ulong Now);
+    private readonly record struct TimeRange(ulong StartNanos, ulong EndNanos);
 }

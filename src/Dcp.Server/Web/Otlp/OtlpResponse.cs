@@ -30,18 +30,19 @@ internal static class OtlpResponse
     /// </summary>
     internal static OtlpResult Read(ReadOnlySpan<byte> response, string itemName)
     {
-        ulong rejected = 0;
-        var text = "";
+        ulong rejectedCount = 0;
+        var errorMessage = "";
         if (!TryFindField(response, 1, out var partialSuccess, out _))
             return new OtlpResult(Problem: null) { RejectedCount = 0 };
         if (TryFindField(partialSuccess, 1, out _, out var count))
-            rejected = count;
+            rejectedCount = count;
         if (TryFindField(partialSuccess, 2, out var message, out _))
-            text = Encoding.UTF8.GetString(message);
-        if (text.Length > MaxShownLength)
-            text = text[..MaxShownLength];
-        var problem = $"{rejected} of the {itemName} were rejected{(text.Length > 0 ? $": {text}" : "")}";
-        return new OtlpResult(rejected == 0 ? null : problem) { RejectedCount = rejected };
+            errorMessage = Encoding.UTF8.GetString(message);
+        if (errorMessage.Length > MaxShownLength)
+            errorMessage = errorMessage[..MaxShownLength];
+        var problem =
+            $"{rejectedCount} of the {itemName} were rejected{(errorMessage.Length > 0 ? $": {errorMessage}" : "")}";
+        return new OtlpResult(rejectedCount == 0 ? null : problem) { RejectedCount = rejectedCount };
     }
 
     /// <summary>Finds the first field with this number in a message.</summary>
@@ -49,16 +50,16 @@ internal static class OtlpResponse
         ReadOnlySpan<byte> message,
         int fieldNumber,
         out ReadOnlySpan<byte> bytes,
-        out ulong number
+        out ulong varintValue
     )
     {
         bytes = default;
-        number = 0;
+        varintValue = 0;
         while (TryReadVarint(ref message, out var tag))
         {
             switch (tag & 7)
             {
-                case 0 when TryReadVarint(ref message, out number):
+                case 0 when TryReadVarint(ref message, out varintValue):
                     break;
                 case 1 when message.Length >= 8:
                     message = message[8..];

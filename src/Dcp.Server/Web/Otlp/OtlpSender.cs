@@ -40,7 +40,7 @@ internal sealed class OtlpSender(
     private string? _lastProblem;
 
     /// <summary>Minimum time between the last message and the next one.</summary>
-    private TimeSpan _pause;
+    private TimeSpan _nextPause;
 
     /// <summary>The pause after the next retryable failure without Retry-After.</summary>
     private TimeSpan _backoff;
@@ -49,17 +49,17 @@ internal sealed class OtlpSender(
     /// Calls <paramref name="send"/> with its time limit: at each interval, and a last time at the end, unless the
     /// receiver was unreachable before.
     /// </summary>
-    internal async Task RunAsync(Func<TimeSpan, CancellationToken, Task> send, CancellationToken stop)
+    internal async Task RunAsync(Func<TimeSpan, CancellationToken, Task> send, CancellationToken stopToken)
     {
         log.Note($"otlp: sending {itemName} to {endpoint}");
         using PeriodicTimer timer = new(interval, clock);
         try
         {
-            while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
+            while (await timer.WaitForNextTickAsync(stopToken).ConfigureAwait(false))
             {
-                await send(config.OtlpTimeout, stop).ConfigureAwait(false);
-                await Task.Delay(_pause, clock, stop).ConfigureAwait(false);
-                _pause = TimeSpan.Zero;
+                await send(config.OtlpTimeout, stopToken).ConfigureAwait(false);
+                await Task.Delay(_nextPause, clock, stopToken).ConfigureAwait(false);
+                _nextPause = TimeSpan.Zero;
             }
         }
         catch (OperationCanceledException)
@@ -74,12 +74,12 @@ internal sealed class OtlpSender(
     }
 
     /// <summary>Sends a message. If the receiver is overloaded, <see cref="RunAsync"/> pauses afterwards.</summary>
-    internal async Task<OtlpResult> SendAsync(byte[] body, TimeSpan timeout, CancellationToken stop)
+    internal async Task<OtlpResult> SendAsync(byte[] body, TimeSpan timeout, CancellationToken stopToken)
     {
-        var result = await TrySendAsync(body, timeout, stop).ConfigureAwait(false);
+        var result = await TrySendAsync(body, timeout, stopToken).ConfigureAwait(false);
         if (result.IsRetryable)
         {
-            _pause = result.RetryAfter is { } retryAfter ? Clamp(retryAfter, s_maxRetryAfter) : _backoff;
+            _nextPause = result.RetryAfter is { } retryAfter ? Clamp(retryAfter, s_maxRetryAfter) : _backoff;
             _backoff = Clamp((_backoff * 2) + interval, s_maxBackoff);
         }
         else
@@ -87,7 +87,7 @@ internal sealed class OtlpSender(
             _backoff = TimeSpan.Zero;
         }
 
-        var retryDelay = _pause > interval ? _pause : interval;
+        var retryDelay = _nextPause > interval ? _nextPause : interval;
         if (result.Problem is not null && _lastProblem is null)
             log.Warn($"otlp: {endpoint}: {result.Problem}; retrying in {retryDelay.TotalSeconds:0.###} s");
         else if (result.Problem is null && _lastProblem is not null)
@@ -110,15 +110,15 @@ internal sealed class OtlpSender(
                         or HttpStatusCode.BadGateway
                         or HttpStatusCode.ServiceUnavailable
                         or HttpStatusCode.GatewayTimeout,
-            RetryAfter = response.Headers.RetryAfter is { } after
-                ? after.Delta ?? (after.Date - clock.GetUtcNow())
+            RetryAfter = response.Headers.RetryAfter is { } retryAfter
+                ? retryAfter.Delta ?? (retryAfter.Date - clock.GetUtcNow())
                 : null,
         };
 
-    private async Task<OtlpResult> TrySendAsync(byte[] body, TimeSpan timeout, CancellationToken stop)
+    private async Task<OtlpResult> TrySendAsync(byte[] body, TimeSpan timeout, CancellationToken stopToken)
     {
         using CancellationTokenSource deadline = new(timeout, clock);
-        using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(stop, deadline.Token);
+        using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(stopToken, deadline.Token);
         try
         {
             using HttpRequestMessage request = new(HttpMethod.Post, endpoint) { Content = new ByteArrayContent(body) };
@@ -133,7 +133,7 @@ internal sealed class OtlpSender(
                 ? await OtlpResponse.ReadAsync(response, itemName, linkedSource.Token).ConfigureAwait(false)
                 : ReadRejection(response);
         }
-        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (!stopToken.IsCancellationRequested)
         {
             return new OtlpResult($"no response within {timeout.TotalSeconds:0.###} s");
         }

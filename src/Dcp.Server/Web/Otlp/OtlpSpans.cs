@@ -33,20 +33,20 @@ internal static class OtlpSpans
             BinaryPrimitives.WriteUInt128BigEndian(traceId, span.Parent.TraceId);
         else
             Random.Shared.NextBytes(traceId);
-        var id = NewId();
-        var start = span.End - span.WaitTime - span.DatabaseTime - span.SendTime;
+        var spanId = NewSpanId();
+        var start = span.EndedAt - span.WaitTime - span.DatabaseTime - span.SendTime;
         var title = StatementTitle.Parse(span.Fingerprint.Bytes);
         var callSpan = BeginSpan(
             traceId,
-            id,
+            spanId,
             span.Parent.SpanId,
             title.Command.Length > 0 ? $"{title}" : "postgresql",
             KindClient
         );
-        AddTimes(callSpan, start, span.End);
-        foreach (var attribute in Attributes(span, title, config))
+        AddTimes(callSpan, start, span.EndedAt);
+        foreach (var attribute in EncodeAttributes(span, title, config))
             callSpan.WriteMessage(9, attribute);
-        if (span.Error is not null)
+        if (span.ErrorSqlState is not null)
         {
             ProtobufWriter status = new();
             status.WriteUInt64(3, StatusError);
@@ -55,14 +55,18 @@ internal static class OtlpSpans
 
         if (span.WaitTime <= TimeSpan.Zero)
             return [callSpan];
-        var waitSpan = BeginSpan(traceId, NewId(), id, "wait for a server", KindInternal);
+        var waitSpan = BeginSpan(traceId, NewSpanId(), spanId, "wait for a server", KindInternal);
         AddTimes(waitSpan, start, start + span.WaitTime);
         return [callSpan, waitSpan];
     }
 
-    private static IEnumerable<ProtobufWriter> Attributes(StatementSpan span, StatementTitle title, DcpConfig config)
+    private static IEnumerable<ProtobufWriter> EncodeAttributes(
+        StatementSpan span,
+        StatementTitle title,
+        DcpConfig config
+    )
     {
-        yield return OtlpMessage.KeyValue("db.system.name", span.SystemName);
+        yield return OtlpMessage.KeyValue("db.system.name", span.DbSystemName);
         // The real database name, as in other clients' spans. The pool name below uses the entry's name.
         var entryName = span.Owner.Database;
         yield return OtlpMessage.KeyValue("db.namespace", config.FindDatabase(entryName)?.DbName ?? entryName);
@@ -80,11 +84,11 @@ internal static class OtlpSpans
         yield return OtlpMessage.KeyValue("db.response.returned_rows", span.Rows);
         if (span.SendTime > TimeSpan.Zero)
             yield return OtlpMessage.KeyValue("dcp.send.duration", span.SendTime.TotalSeconds);
-        if (span.Error is not { } error)
+        if (span.ErrorSqlState is not { } sqlState)
             yield break;
-        yield return OtlpMessage.KeyValue("error.type", error.Length > 0 ? error : "_OTHER");
-        if (error.Length > 0)
-            yield return OtlpMessage.KeyValue("db.response.status_code", error);
+        yield return OtlpMessage.KeyValue("error.type", sqlState.Length > 0 ? sqlState : "_OTHER");
+        if (sqlState.Length > 0)
+            yield return OtlpMessage.KeyValue("db.response.status_code", sqlState);
     }
 
     /// <param name="parentId">0 for none.</param>
@@ -115,5 +119,5 @@ internal static class OtlpSpans
         span.WriteFixed64(8, OtlpMessage.ToUnixNanoseconds(end));
     }
 
-    private static ulong NewId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+    private static ulong NewSpanId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
 }

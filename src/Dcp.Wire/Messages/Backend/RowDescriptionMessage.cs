@@ -51,15 +51,15 @@ public readonly ref struct RowDescriptionMessage
         {
             if (
                 !_reader.TryReadCString(out var name)
-                || !_reader.TryReadInt32(out var table)
+                || !_reader.TryReadInt32(out var tableOid)
                 || !_reader.TryReadInt16(out var column)
             )
                 return false;
-            if (!_reader.TryReadInt32(out var type) || !_reader.TryReadInt16(out var size))
+            if (!_reader.TryReadInt32(out var typeOid) || !_reader.TryReadInt16(out var size))
                 return false;
             if (!_reader.TryReadInt32(out var modifier) || !_reader.TryReadInt16(out var format))
                 return false;
-            Current = new(Encoding.UTF8.GetString(name), type, size, modifier, format, table, column);
+            Current = new(Encoding.UTF8.GetString(name), typeOid, size, modifier, format, tableOid, column);
             return true;
         }
     }

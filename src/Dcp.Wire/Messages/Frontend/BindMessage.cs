@@ -29,7 +29,7 @@ public readonly ref struct BindMessage
         var afterNames = reader.Rest;
         if (!reader.TryReadFormats(out var formats) || !reader.TryReadValues(out var values))
             return false;
-        if (!reader.TryReadFormats(out var results) || !reader.AtEnd)
+        if (!reader.TryReadFormats(out var resultFormats) || !reader.AtEnd)
             return false;
         if (formats.Count > 1 && formats.Count != values.Count)
             return false;
@@ -39,7 +39,7 @@ public readonly ref struct BindMessage
             Statement = statement,
             ParameterFormats = formats,
             Parameters = values,
-            ResultFormats = results,
+            ResultFormats = resultFormats,
             AfterNames = afterNames,
         };
         return true;

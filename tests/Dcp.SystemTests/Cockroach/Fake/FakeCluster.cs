@@ -14,7 +14,7 @@ namespace Dcp.SystemTests.Cockroach.Fake;
 /// </summary>
 internal sealed class FakeCluster : IDisposable
 {
-    private const int CancelCode = 80877102;
+    private const int CancelRequestCode = 80877102;
     private const int FirstHostOctet = 11;
 
     private readonly ConcurrentDictionary<ulong, (FakeNode Node, FakeSession Session)> _sessionsByKey = new();
@@ -62,7 +62,7 @@ internal sealed class FakeCluster : IDisposable
     /// <summary>The share of statements, 0 to 1, that fail with 40001. May be changed at any time.</summary>
     internal double RetryErrorRate { get; set; }
 
-    /// <summary>Cancel requests that came to another node than the one that had to carry them out.</summary>
+    /// <summary>Number of cancel requests that arrived at a node other than the session's.</summary>
     internal int ForwardedCancelCount => Volatile.Read(ref _forwardedCancelCount);
 
     private int _forwardedCancelCount;
@@ -112,20 +112,20 @@ internal sealed class FakeCluster : IDisposable
 
     internal void Unregister(FakeSession session) => _sessionsByKey.TryRemove(session.CancelKey, out _);
 
-    /// <summary>Any node passes a request on to the one whose id is in the key.</summary>
-    internal async Task CancelAsync(FakeNode receiver, ulong key)
+    /// <summary>Forwards a cancel request from any node to the node whose id is in the key.</summary>
+    internal async Task CancelAsync(FakeNode receivingNode, ulong key)
     {
-        var owner = _nodes.Find(node => node.Id == FakeCancelKey.GetNodeId(key));
+        var owningNode = _nodes.Find(node => node.Id == FakeCancelKey.GetNodeId(key));
         if (
-            owner is null
-            || owner.Phase == FakeNodePhase.Down
+            owningNode is null
+            || owningNode.Phase == FakeNodePhase.Down
             || !_sessionsByKey.TryGetValue(key, out (FakeNode, FakeSession Session) found)
         )
             return;
-        if (!ReferenceEquals(owner, receiver))
+        if (!ReferenceEquals(owningNode, receivingNode))
             Interlocked.Increment(ref _forwardedCancelCount);
         var body = new byte[4 + found.Session.ServerCancelKey.Length];
-        BinaryPrimitives.WriteInt32BigEndian(body, CancelCode);
+        BinaryPrimitives.WriteInt32BigEndian(body, CancelRequestCode);
         found.Session.ServerCancelKey.CopyTo(body, 4);
         using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(IPAddress.Loopback, DatabasePort);

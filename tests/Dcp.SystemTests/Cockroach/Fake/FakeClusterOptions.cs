@@ -27,18 +27,17 @@ public sealed record FakeClusterOptions
     /// <summary>The age of follower_read_timestamp(), which depends on cluster settings.</summary>
     public TimeSpan FollowerReadAge { get; init; } = TimeSpan.FromSeconds(4.8);
 
-    /// <summary>The part of statements, 0 to 1, that fail with 40001 instead of being run.</summary>
+    /// <summary>The fraction of statements, 0 to 1, that fail with 40001 instead of being run.</summary>
     public double RetryErrorRate { get; init; }
 
     /// <summary>
     /// DISCARD ALL fails, as under default_transaction_use_follower_reads (cockroachdb/cockroach#124150). RESET ALL
-    /// does so as well, but not when that setting was reset before it, as dcp does.
+    /// fails too, unless that setting is reset first, as dcp does.
     /// </summary>
     public bool FailsDiscardAll { get; init; }
 
     /// <summary>
-    /// Virtual clusters that <c>--cluster=NAME</c> leads to, with the database that stands for each. Without them the
-    /// option is not looked at.
+    /// Maps each virtual cluster of <c>--cluster=NAME</c> to its database. If empty, the option selects no database.
     /// </summary>
     public IReadOnlyDictionary<string, string> Tenants { get; init; } = new Dictionary<string, string>();
 

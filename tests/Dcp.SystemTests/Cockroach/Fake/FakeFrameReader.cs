@@ -13,7 +13,7 @@ internal sealed class FakeFrameReader(Socket socket)
     private int _end;
 
     /// <summary>Receives more input. Returns false if the peer has closed the connection.</summary>
-    internal async Task<bool> ReceiveAsync(CancellationToken stop = default)
+    internal async Task<bool> ReceiveAsync(CancellationToken cancellationToken = default)
     {
         if (_start > 0)
         {
@@ -23,13 +23,13 @@ internal sealed class FakeFrameReader(Socket socket)
 
         if (_end == _buffer.Length)
             Array.Resize(ref _buffer, _buffer.Length * 2);
-        var count = await socket.ReceiveAsync(_buffer.AsMemory(_end), SocketFlags.None, stop);
+        var count = await socket.ReceiveAsync(_buffer.AsMemory(_end), SocketFlags.None, cancellationToken);
         _end += count;
         return count > 0;
     }
 
     /// <summary>The next whole message with its header; valid until the next <see cref="ReceiveAsync"/>.</summary>
-    internal bool TryNext(out char type, out Memory<byte> message)
+    internal bool TryReadMessage(out char type, out Memory<byte> message)
     {
         (type, message) = ('\0', default);
         if (_end - _start < HeaderLength)

@@ -19,11 +19,11 @@ internal static class FakeHttpServer
     {
         using var key = RSA.Create(2048);
         CertificateRequest request = new("CN=node", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
-        using var created = request.CreateSelfSigned(
+        using var selfSigned = request.CreateSelfSigned(
             DateTimeOffset.UtcNow.AddDays(-1),
             DateTimeOffset.UtcNow.AddDays(2)
         );
-        return X509CertificateLoader.LoadPkcs12(created.Export(X509ContentType.Pkcs12), null);
+        return X509CertificateLoader.LoadPkcs12(selfSigned.Export(X509ContentType.Pkcs12), null);
     });
 
     internal static async Task ServeAsync(FakeNode node, Socket socket)
@@ -31,15 +31,15 @@ internal static class FakeHttpServer
         var firstByte = new byte[1];
         if (await socket.ReceiveAsync(firstByte, SocketFlags.Peek) == 0)
             return;
-        await using NetworkStream plain = new(socket, ownsSocket: true);
+        await using NetworkStream plainStream = new(socket, ownsSocket: true);
         if (firstByte[0] != TlsHandshakeByte || !node.Cluster.Options.IsSecure)
         {
-            await RespondAsync(node, plain, isTls: false);
+            await RespondAsync(node, plainStream, isTls: false);
             socket.Shutdown(SocketShutdown.Send);
             return;
         }
 
-        await using SslStream tlsStream = new(plain);
+        await using SslStream tlsStream = new(plainStream);
         await tlsStream.AuthenticateAsServerAsync(s_certificate.Value);
         await RespondAsync(node, tlsStream, isTls: true);
         await tlsStream.ShutdownAsync();
@@ -51,10 +51,10 @@ internal static class FakeHttpServer
         var count = 0;
         while (count < buffer.Length && !buffer.AsSpan(0, count).EndsWith("\r\n\r\n"u8))
         {
-            var received = await stream.ReadAsync(buffer.AsMemory(count));
-            if (received == 0)
+            var bytesRead = await stream.ReadAsync(buffer.AsMemory(count));
+            if (bytesRead == 0)
                 return;
-            count += received;
+            count += bytesRead;
         }
 
         var path = Encoding.ASCII.GetString(buffer, 0, count).Split(' ') is [_, { } requestedPath, ..]
@@ -64,9 +64,9 @@ internal static class FakeHttpServer
             node.Cluster.Options.IsSecure && !isTls && !path.StartsWith("/health", StringComparison.Ordinal);
         var (status, body) = isRedirect ? (HttpStatusCode.TemporaryRedirect, "") : GetResponse(node, path);
         var location = isRedirect ? $"Location: https://{node.Address}:{node.Cluster.HttpPort}{path}\r\n" : "";
-        var head =
+        var header =
             $"HTTP/1.1 {(int)status} {status}\r\n{location}Content-Length: {Encoding.UTF8.GetByteCount(body)}\r\nConnection: close\r\n\r\n";
-        await stream.WriteAsync(Encoding.UTF8.GetBytes(head + body));
+        await stream.WriteAsync(Encoding.UTF8.GetBytes(header + body));
     }
 
     private static (HttpStatusCode Status, string Body) GetResponse(FakeNode node, string path) =>

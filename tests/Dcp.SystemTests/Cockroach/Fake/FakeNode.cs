@@ -43,7 +43,7 @@ internal sealed class FakeNode(FakeCluster cluster, int id, IPAddress address, s
         : IsStarting ? "node is not accepting SQL clients"
         : null;
 
-    internal IReadOnlyCollection<FakeSession> Sessions => [.. _sessions.Keys.Where(session => session.IsServing)];
+    internal IReadOnlyCollection<FakeSession> Sessions => [.. _sessions.Keys.Where(session => session.IsLoggedIn)];
 
     internal int ConnectionCount => Sessions.Count;
 
@@ -53,7 +53,7 @@ internal sealed class FakeNode(FakeCluster cluster, int id, IPAddress address, s
             cluster.Version,
             ConnectionCount,
             Sessions.Count(session => session.IsInTransaction),
-            Sessions.Count(session => session.IsActive)
+            Sessions.Count(session => session.HasPendingRequest)
         );
 
     /// <summary>The process starts; counters begin at 0.</summary>
@@ -136,7 +136,7 @@ internal sealed class FakeNode(FakeCluster cluster, int id, IPAddress address, s
 
     private async Task ServeAsync(FakeSession session)
     {
-        // The session is in the table before it can end.
+        // Yields so that the session is added to _sessions before it can end.
         await Task.Yield();
         await session.RunAsync();
         cluster.Unregister(session);
@@ -151,7 +151,7 @@ internal sealed class FakeNode(FakeCluster cluster, int id, IPAddress address, s
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // The client that requested it has disconnected.
+            // The HTTP client has disconnected.
         }
     }
 }

@@ -10,12 +10,12 @@ internal sealed class FakeNodeMetrics
     private static readonly string[] s_verbs = ["select", "insert", "update", "delete"];
 
     private readonly long[] _countsByVerb = new long[s_verbs.Length];
-    private long _connections;
-    private long _failures;
-    private long _restarts;
+    private long _connectionCount;
+    private long _rejectionCount;
+    private long _restartCount;
 
     /// <summary>The number of accepted connections.</summary>
-    internal long NewConnections => Volatile.Read(ref _connections);
+    internal long NewConnectionCount => Volatile.Read(ref _connectionCount);
 
     internal long SelectCount => Volatile.Read(ref _countsByVerb[0]);
 
@@ -25,28 +25,34 @@ internal sealed class FakeNodeMetrics
     /// <summary>Goroutines that wait for a CPU, per CPU; set by tests.</summary>
     internal double RunnablePerCpu { get; set; }
 
-    internal void RecordConnection() => Interlocked.Increment(ref _connections);
+    internal void RecordConnection() => Interlocked.Increment(ref _connectionCount);
 
-    internal void RecordRejection() => Interlocked.Increment(ref _failures);
+    internal void RecordRejection() => Interlocked.Increment(ref _rejectionCount);
 
-    internal void RecordRestart() => Interlocked.Increment(ref _restarts);
+    internal void RecordRestart() => Interlocked.Increment(ref _restartCount);
 
     internal void RecordStatement(string sql)
     {
-        var head = sql.TrimStart();
+        var trimmedSql = sql.TrimStart();
         for (var i = 0; i < s_verbs.Length; i++)
         {
-            if (head.StartsWith(s_verbs[i], StringComparison.OrdinalIgnoreCase))
+            if (trimmedSql.StartsWith(s_verbs[i], StringComparison.OrdinalIgnoreCase))
                 Interlocked.Increment(ref _countsByVerb[i]);
         }
     }
 
-    internal string FormatPage(int nodeId, FakeVersion version, int open, int inTransaction, int active)
+    internal string FormatPage(
+        int nodeId,
+        FakeVersion version,
+        int connectionCount,
+        int openTransactions,
+        int activeStatements
+    )
     {
-        var exhausted = version.CountsNanoseconds
+        var exhaustedDuration = version.HasNanosecondMetrics
             ? SlotsExhaustedTime.TotalNanoseconds
             : SlotsExhaustedTime.TotalMicroseconds;
-        var counts = string.Concat(
+        var countLines = string.Concat(
             s_verbs.Select(
                 (verb, i) => $"sql_{verb}_count{{node_id=\"{nodeId}\"}} {Volatile.Read(ref _countsByVerb[i])}\n"
             )
@@ -57,18 +63,18 @@ internal sealed class FakeNodeMetrics
                 # A stand-in for CockroachDB, in front of PostgreSQL.
                 # TYPE build_timestamp gauge
                 build_timestamp{tag="{{version.Tag}}",node_id="{{nodeId}}"} 1
-                sql_conns{node_id="{{nodeId}}"} {{open}}
-                sql_new_conns{node_id="{{nodeId}}"} {{NewConnections}}
-                sql_conn_failures{node_id="{{nodeId}}"} {{Volatile.Read(ref _failures)}}
-                sql_txns_open{node_id="{{nodeId}}"} {{inTransaction}}
-                sql_statements_active{node_id="{{nodeId}}"} {{active}}
-                txn_restarts_serializable{node_id="{{nodeId}}"} {{Volatile.Read(ref _restarts)}}
-                admission_granter_slots_exhausted_duration_kv{node_id="{{nodeId}}"} {{exhausted}}
+                sql_conns{node_id="{{nodeId}}"} {{connectionCount}}
+                sql_new_conns{node_id="{{nodeId}}"} {{NewConnectionCount}}
+                sql_conn_failures{node_id="{{nodeId}}"} {{Volatile.Read(ref _rejectionCount)}}
+                sql_txns_open{node_id="{{nodeId}}"} {{openTransactions}}
+                sql_statements_active{node_id="{{nodeId}}"} {{activeStatements}}
+                txn_restarts_serializable{node_id="{{nodeId}}"} {{Volatile.Read(ref _restartCount)}}
+                admission_granter_slots_exhausted_duration_kv{node_id="{{nodeId}}"} {{exhaustedDuration}}
                 admission_wait_durations_kv_sum{node_id="{{nodeId}}"} 0
                 admission_wait_durations_kv_count{node_id="{{nodeId}}"} 0
                 sys_runnable_goroutines_per_cpu{node_id="{{nodeId}}"} {{RunnablePerCpu}}
 
                 """
-            ) + counts;
+            ) + countLines;
     }
 }

@@ -7,7 +7,7 @@ internal enum FakeNodePhase
 {
     Up,
 
-    /// <summary><c>/health?ready=1</c> says 503; connections are still taken.</summary>
+    /// <summary><c>/health?ready=1</c> returns 503; connections are still accepted.</summary>
     Waiting,
 
     /// <summary>New connections are refused with 57P01.</summary>

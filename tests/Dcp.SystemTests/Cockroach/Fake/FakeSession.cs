@@ -11,12 +11,15 @@ namespace Dcp.SystemTests.Cockroach.Fake;
 /// </summary>
 internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
 {
-    private const int SslRequest = 80877103;
-    private const int GssRequest = 80877104;
-    private const int CancelCode = 80877102;
+    private const int SslRequestCode = 80877103;
+    private const int GssRequestCode = 80877104;
+    private const int CancelRequestCode = 80877102;
 
     private readonly CancellationTokenSource _migrationCancellation = new();
-    private Socket _server = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+    private Socket _serverSocket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)
+    {
+        NoDelay = true,
+    };
     private readonly FakeFrameReader _clientReader = new(client);
     private readonly FakeStatementRewriter _rewriter = new(node);
     private readonly FakeTransactions _transactions = new(node.Cluster.Version);
@@ -27,18 +30,18 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
     private int _pendingResponses;
     private char _transactionStatus = 'I';
     private bool _isClosing;
-    private bool _isServing;
+    private bool _isLoggedIn;
 
     /// <summary>The cancel key of the PostgreSQL session behind this one.</summary>
     internal byte[] ServerCancelKey { get; private set; } = [];
 
     internal ulong CancelKey { get; private set; }
 
-    internal bool IsServing => Volatile.Read(ref _isServing);
+    internal bool IsLoggedIn => Volatile.Read(ref _isLoggedIn);
 
     internal bool IsInTransaction => _transactionStatus != 'I';
 
-    internal bool IsActive => Volatile.Read(ref _pendingResponses) > 0;
+    internal bool HasPendingRequest => Volatile.Read(ref _pendingResponses) > 0;
 
     internal async Task RunAsync()
     {
@@ -46,13 +49,13 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
         {
             if (!await LogInAsync())
                 return;
-            var fromServer = RelayFromServerAsync();
-            await Task.WhenAny(RelayFromClientAsync(), fromServer);
+            var serverRelayTask = RelayFromServerAsync();
+            await Task.WhenAny(RelayFromClientAsync(), serverRelayTask);
             if (_rewriter.ExportedSessionName is { } name)
             {
                 await _migrationCancellation.CancelAsync();
-                await fromServer.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                node.Cluster.ExportSession(name, _server);
+                await serverRelayTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                node.Cluster.ExportSession(name, _serverSocket);
             }
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
@@ -99,7 +102,7 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
         bool wasInUse;
         lock (_lock)
         {
-            wasInUse = IsServing && (_pendingResponses > 0 || _transactionStatus != 'I');
+            wasInUse = IsLoggedIn && (_pendingResponses > 0 || _transactionStatus != 'I');
             _isClosing = true;
         }
 
@@ -122,7 +125,7 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
         _closedSignal.TrySetResult();
         client.Dispose();
         if (_rewriter.ExportedSessionName is null)
-            _server.Dispose();
+            _serverSocket.Dispose();
     }
 
     /// <summary>Handles the startup packet. Returns false if the connection has ended.</summary>
@@ -134,10 +137,10 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
                 return false;
             switch (BinaryPrimitives.ReadInt32BigEndian(packet))
             {
-                case SslRequest or GssRequest:
+                case SslRequestCode or GssRequestCode:
                     await client.SendAsync("N"u8.ToArray(), SocketFlags.None);
                     continue;
-                case CancelCode:
+                case CancelRequestCode:
                     // CockroachDB closes the connection first and passes the request on then.
                     client.Dispose();
                     await node.Cluster.CancelAsync(node, BinaryPrimitives.ReadUInt64BigEndian(packet.AsSpan(4)));
@@ -149,8 +152,8 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
             var (startup, sqlState, rejection) = FakeStartupRouter.Route(packet, node.Cluster);
             if (startup is null)
                 return await RejectAsync(sqlState, rejection);
-            await _server.ConnectAsync(IPAddress.Loopback, node.Cluster.DatabasePort);
-            await _server.SendAsync(startup, SocketFlags.None);
+            await _serverSocket.ConnectAsync(IPAddress.Loopback, node.Cluster.DatabasePort);
+            await _serverSocket.SendAsync(startup, SocketFlags.None);
             node.Metrics.RecordConnection();
             return true;
         }
@@ -170,7 +173,7 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
         ArrayBufferWriter<byte> output = new();
         do
         {
-            while (_clientReader.TryNext(out var type, out var message))
+            while (_clientReader.TryReadMessage(out var type, out var message))
             {
                 // One request at a time, but the data of a COPY belongs to its request.
                 if (type is not ('d' or 'c' or 'f') && _responseSignal is { Task.IsCompleted: false } responseSignal)
@@ -200,7 +203,7 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
                 return false;
 
             // Query, Sync and FunctionCall are each answered by a ReadyForQuery.
-            if (IsServing && type is 'Q' or 'S' or 'F')
+            if (IsLoggedIn && type is 'Q' or 'S' or 'F')
             {
                 _pendingResponses++;
                 _responseSignal = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -219,13 +222,13 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
         if (_rewriter.ImportedSessionName is { } name)
         {
             _rewriter.ImportedSessionName = null;
-            var previousServer = _server;
-            _server = await node.Cluster.ImportSessionAsync(name);
+            var previousServer = _serverSocket;
+            _serverSocket = await node.Cluster.ImportSessionAsync(name);
             previousServer.Dispose();
         }
 
         if (output.WrittenCount > 0)
-            await _server.SendAsync(output.WrittenMemory, SocketFlags.None);
+            await _serverSocket.SendAsync(output.WrittenMemory, SocketFlags.None);
 
         output.Clear();
     }
@@ -234,36 +237,36 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
     {
         while (true)
         {
-            var server = _server;
+            var server = _serverSocket;
             try
             {
                 await RelayFromServerAsync(new FakeFrameReader(server));
             }
             catch (Exception e)
-                when (!ReferenceEquals(server, _server) && e is SocketException or ObjectDisposedException)
+                when (!ReferenceEquals(server, _serverSocket) && e is SocketException or ObjectDisposedException)
             {
                 // Another session has taken the place of this one.
             }
 
-            if (ReferenceEquals(server, _server))
+            if (ReferenceEquals(server, _serverSocket))
                 return;
         }
     }
 
-    private async Task RelayFromServerAsync(FakeFrameReader frames)
+    private async Task RelayFromServerAsync(FakeFrameReader serverReader)
     {
         ArrayBufferWriter<byte> output = new();
-        while (await frames.ReceiveAsync(_migrationCancellation.Token))
+        while (await serverReader.ReceiveAsync(_migrationCancellation.Token))
         {
             // A shutdown error must not overtake the response that has made the session idle.
             await _clientWriteLock.WaitAsync();
             try
             {
                 output.Clear();
-                while (frames.TryNext(out var type, out var message))
+                while (serverReader.TryReadMessage(out var type, out var message))
                 {
-                    if (ForwardResponse(type, message, output) is { } repairSql)
-                        await _server.SendAsync(FakeMessages.Create('Q', repairSql), SocketFlags.None);
+                    if (ForwardResponse(type, message, output) is { } replaySql)
+                        await _serverSocket.SendAsync(FakeMessages.Create('Q', replaySql), SocketFlags.None);
                 }
 
                 if (output.WrittenCount > 0)
@@ -290,25 +293,25 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
         {
             if (type == 'Z')
             {
-                if (_transactions.OnReady((char)message.Span[5], out var reports) is { } repairSql)
-                    return repairSql;
+                if (_transactions.OnReady((char)message.Span[5], out var reports) is { } replaySql)
+                    return replaySql;
 
                 foreach (var report in reports)
-                    output.Write(Rewrite('S', report).Span);
+                    output.Write(RewriteResponse('S', report).Span);
             }
 
             if (type == 'Z' || _transactions.ShouldForward(message.Span))
-                output.Write(Rewrite(type, message).Span);
+                output.Write(RewriteResponse(type, message).Span);
 
             return null;
         }
     }
 
-    private ReadOnlyMemory<byte> Rewrite(char type, Memory<byte> message)
+    private ReadOnlyMemory<byte> RewriteResponse(char type, Memory<byte> message)
     {
         switch (type)
         {
-            case 'S' when !IsServing:
+            case 'S' when !IsLoggedIn:
                 return FakeParameters.RewriteAtLogin(message, node.Cluster.Version);
             case 'S':
                 return FakeParameters.IsReportedOnChange(FakeMessages.ReadText(message.Span, 5)) ? message : default;
@@ -323,9 +326,9 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
                 return _rewriter.RewriteError(message);
             case 'Z':
                 _transactionStatus = (char)message.Span[5];
-                if (IsServing)
+                if (IsLoggedIn)
                     _pendingResponses--;
-                _isServing = true;
+                _isLoggedIn = true;
                 _responseSignal?.TrySetResult();
                 break;
         }

@@ -16,15 +16,15 @@ internal static partial class FakeSettings
     /// <summary>Prefix that makes a name unknown, so that PostgreSQL returns its error for that.</summary>
     private const string UnknownPrefix = "dcp_unknown_";
 
-    internal const string FollowerReads = "default_transaction_use_follower_reads";
-    internal const string UnsafeInternals = "allow_unsafe_internals";
-    internal const string TemporaryTables = "experimental_enable_temp_tables";
+    internal const string FollowerReadsName = "default_transaction_use_follower_reads";
+    internal const string UnsafeInternalsName = "allow_unsafe_internals";
+    internal const string TempTablesName = "experimental_enable_temp_tables";
 
     /// <summary>CockroachDB-only settings: name, default, and whether pg_settings omits the setting.</summary>
     private static readonly (string Name, string Default, bool IsHidden)[] s_cockroachOnly =
     [
-        (FollowerReads, "off", false),
-        (TemporaryTables, "off", false),
+        (FollowerReadsName, "off", false),
+        (TempTablesName, "off", false),
         ("default_transaction_quality_of_service", "regular", false),
         ("default_transaction_priority", "normal", false),
         ("prepared_statements_cache_size", "0 B", false),
@@ -79,25 +79,29 @@ internal static partial class FakeSettings
 
     private static IEnumerable<(string Name, string Default, bool IsHidden)> GetCockroachOnly(FakeVersion version) =>
         version.HasUnsafeInternalsSetting
-            ? s_cockroachOnly.Append((UnsafeInternals, version.RestrictsInternals ? "off" : "on", false))
+            ? s_cockroachOnly.Append((UnsafeInternalsName, version.RestrictsInternals ? "off" : "on", false))
             : s_cockroachOnly;
 
     /// <summary>
     /// Formats startup options that define all CockroachDB-only settings, with the values that the client has
     /// requested.
     /// </summary>
-    internal static string FormatOptions(FakeVersion version, IReadOnlyDictionary<string, string> requested) =>
+    internal static string FormatOptions(FakeVersion version, IReadOnlyDictionary<string, string> requestedValues) =>
         string.Join(
             ' ',
             GetCockroachOnly(version)
                 .Select(setting =>
-                    (setting.Name, Value: Escape(requested.GetValueOrDefault(setting.Name, setting.Default)))
+                    (setting.Name, Value: Escape(requestedValues.GetValueOrDefault(setting.Name, setting.Default)))
                 )
                 .Select(setting =>
                     $"-c {CustomPrefix}{setting.Name}={setting.Value} -c {ResetValuePrefix}{setting.Name}={setting.Value}"
                 )
                 // Follower reads are read-only.
-                .Append(requested.GetValueOrDefault(FollowerReads) == "on" ? "-c default_transaction_read_only=on" : "")
+                .Append(
+                    requestedValues.GetValueOrDefault(FollowerReadsName) == "on"
+                        ? "-c default_transaction_read_only=on"
+                        : ""
+                )
         );
 
     /// <summary>
@@ -109,12 +113,14 @@ internal static partial class FakeSettings
     internal static bool IsCockroachOnly(FakeVersion version, string name) =>
         GetCockroachOnly(version).Any(setting => setting.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Translates the names for PostgreSQL, and the lists in which CockroachDB has other content.</summary>
+    /// <summary>
+    /// Translates setting names for PostgreSQL, and replaces the catalog views whose content differs in CockroachDB.
+    /// </summary>
     internal static string Rewrite(FakeVersion version, string sql)
     {
-        sql = VerbRegex()
+        sql = SetResetShowRegex()
             .Replace(sql, match => match.Groups["head"].Value + TranslateName(version, match.Groups["name"].Value));
-        sql = QuotedRegex()
+        sql = QuotedNameRegex()
             .Replace(sql, match =>
                 IsCockroachOnly(version, match.Groups["name"].Value)
                     ? $"({match.Groups["lead"].Value}'{CustomPrefix}{match.Groups["name"].Value}'"
@@ -122,18 +128,21 @@ internal static partial class FakeSettings
             );
         sql = BoundNameRegex().Replace(sql, match => TranslateParameter(version, match.Value));
         if (sql.Contains("pg_settings", StringComparison.Ordinal))
-            sql = SettingsListRegex()
+            sql = PgSettingsRegex()
                 .Replace(
                     sql.Replace("pg_catalog.current_setting(name)", "shown", StringComparison.Ordinal),
                     BuildSettingsView(version)
                 );
-        return PreparedRegex().Replace(sql, PreparedListSql);
+        return PreparedListRegex().Replace(sql, PreparedListSql);
     }
 
     /// <summary>PostgreSQL's error for an unknown setting, with the name that the client used.</summary>
     internal static string RestoreName(string error) => error.Replace(UnknownPrefix, "", StringComparison.Ordinal);
 
-    /// <summary>An expression that translates a name in a parameter. Only SET knows tracing.</summary>
+    /// <summary>
+    /// Builds an expression that translates a setting name in a bind parameter, except tracing, which only SET can
+    /// change.
+    /// </summary>
     private static string TranslateParameter(FakeVersion version, string parameter)
     {
         var names = string.Join(
@@ -172,11 +181,11 @@ internal static partial class FakeSettings
                     $" UNION ALL SELECT '{setting.Name}',current_setting('{CustomPrefix}{setting.Name}'),current_setting('{CustomPrefix}{setting.Name}'),current_setting('{ResetValuePrefix}{setting.Name}'),'user'"
                 )
         );
-        if (version.ListsBackoff)
+        if (version.ListsRetryBackoff)
             setting += " UNION ALL SELECT 'initial_retry_backoff_for_read_committed','2','2','2ms','user'";
         return $"(SELECT name,setting,pg_catalog.current_setting(name) AS shown,{resetValueSql} AS reset_val,'user' AS context FROM pg_catalog.pg_settings"
             + $" WHERE lower(name) IN ({string.Join(',', s_sharedSettings.Select(name => $"'{name}'"))}) AND name NOT IN ('transaction_read_only')"
-            + $" UNION ALL SELECT 'transaction_read_only',current_setting('{CustomPrefix}{FollowerReads}'),current_setting('{CustomPrefix}{FollowerReads}'),'off','user'"
+            + $" UNION ALL SELECT 'transaction_read_only',current_setting('{CustomPrefix}{FollowerReadsName}'),current_setting('{CustomPrefix}{FollowerReadsName}'),'off','user'"
             + $"{setting}) AS pg_settings";
     }
 
@@ -193,17 +202,17 @@ internal static partial class FakeSettings
         """(?<=^|;)(?<head>\s*(?:set|reset|show)\s+(?:(?:session|local)\s+)?)(?<name>"?[a-z_][\w.]*"?)""",
         RegexOptions.IgnoreCase
     )]
-    private static partial Regex VerbRegex();
+    private static partial Regex SetResetShowRegex();
 
     [GeneratedRegex("""\((?<lead>\s*)'(?<name>\w+)'""")]
-    private static partial Regex QuotedRegex();
+    private static partial Regex QuotedNameRegex();
 
     [GeneratedRegex(@"(?<=\bset_config\()\$\d+")]
     private static partial Regex BoundNameRegex();
 
     [GeneratedRegex(@"(?:pg_catalog\.)?pg_settings\b")]
-    private static partial Regex SettingsListRegex();
+    private static partial Regex PgSettingsRegex();
 
     [GeneratedRegex(@"(?<=from\s+)(?:pg_catalog\.)?pg_prepared_statements\b", RegexOptions.IgnoreCase)]
-    private static partial Regex PreparedRegex();
+    private static partial Regex PreparedListRegex();
 }

@@ -15,8 +15,8 @@ internal static partial class FakeStartupRouter
         var parameters = ReadParameters(body[4..]);
         var tenants = cluster.Options.Tenants;
         var options = parameters.GetValueOrDefault("options", "");
-        var tenant = ClusterRegex().Match(options) is { Success: true } match ? match.Groups[1].Value : "";
-        options = ClusterRegex().Replace(options, "").Trim();
+        var tenant = ClusterOptionRegex().Match(options) is { Success: true } match ? match.Groups[1].Value : "";
+        options = ClusterOptionRegex().Replace(options, "").Trim();
         if (tenants.Count > 0)
         {
             if (!tenants.TryGetValue(tenant, out var database))
@@ -54,10 +54,10 @@ internal static partial class FakeStartupRouter
         return (FakeMessages.CreatePacket(packet.WrittenSpan), "", "");
     }
 
-    private static Dictionary<string, string> ReadParameters(ReadOnlySpan<byte> rest)
+    private static Dictionary<string, string> ReadParameters(ReadOnlySpan<byte> parameterBytes)
     {
         Dictionary<string, string> parameters = [];
-        var words = Encoding.UTF8.GetString(rest).Split('\0');
+        var words = Encoding.UTF8.GetString(parameterBytes).Split('\0');
         for (var i = 0; i + 1 < words.Length && words[i].Length > 0; i += 2)
             parameters[words[i]] = words[i + 1];
         return parameters;
@@ -65,5 +65,5 @@ internal static partial class FakeStartupRouter
 
     // The form that CockroachDB's SQL proxy takes.
     [GeneratedRegex(@"(?:-c\s*|--)cluster=(\S*)")]
-    private static partial Regex ClusterRegex();
+    private static partial Regex ClusterOptionRegex();
 }

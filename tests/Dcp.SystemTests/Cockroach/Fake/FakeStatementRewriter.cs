@@ -17,18 +17,18 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
 
     private const string RetryMarker = "dcp_stand_in_retry";
     private const string DiscardMarker = "dcp_stand_in_discard";
-    private const string HistoryMarker = "dcp_stand_in_history";
+    private const string FollowerReadResetMarker = "dcp_stand_in_history";
     private const string InternalsMarker = "dcp_stand_in_internals";
-    private const string ChannelsMarker = "dcp_stand_in_channels";
-    private const string FunctionMarker = "dcp_stand_in_function";
-    private const string UnmovableMarker = "dcp_stand_in_unmovable";
-    private const string TemporaryMarker = "dcp_stand_in_temporary";
+    private const string ListenNotifyMarker = "dcp_stand_in_channels";
+    private const string UnknownFunctionMarker = "dcp_stand_in_function";
+    private const string SerializeFailureMarker = "dcp_stand_in_unmovable";
+    private const string TempTableMarker = "dcp_stand_in_temporary";
     private const string LocksMarker = "dcp_stand_in_locks";
     private const string RowVersionsMarker = "dcp_stand_in_versions";
     private const string TracingMarker = "dcp_stand_in_tracing";
     private const string AuthorizationMarker = "dcp_stand_in_authorization";
 
-    private static readonly Dictionary<string, (string State, string Message)> s_errors = new()
+    private static readonly Dictionary<string, (string State, string Message)> s_errorsByMarker = new()
     {
         [RetryMarker] = (
             "40001",
@@ -36,19 +36,19 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
         ),
         [DiscardMarker] = ("25006", "cannot execute DISCARD ALL in a read-only transaction"),
         // Issue 124150.
-        [HistoryMarker] = ("42601", "AS OF SYSTEM TIME specified with READ WRITE mode"),
+        [FollowerReadResetMarker] = ("42601", "AS OF SYSTEM TIME specified with READ WRITE mode"),
         // Release notes of 26.1.
         [InternalsMarker] = ("42501", "Access to crdb_internal and system is restricted."),
         // Issue 41522.
-        [ChannelsMarker] = ("0A000", "unimplemented: this syntax"),
-        [FunctionMarker] = ("42883", "unknown function: pg_listening_channels()"),
+        [ListenNotifyMarker] = ("0A000", "unimplemented: this syntax"),
+        [UnknownFunctionMarker] = ("42883", "unknown function: pg_listening_channels()"),
         // Issue 46260.
-        [TemporaryMarker] = ("0A000", "temporary tables are only supported experimentally"),
+        [TempTableMarker] = ("0A000", "temporary tables are only supported experimentally"),
         // logic_test/cluster_locks.
         [LocksMarker] = ("42501", "user does not have VIEWACTIVITY or VIEWACTIVITYREDACTED privilege"),
         // Rows have no transaction ids, so age() has nothing to compare.
         [RowVersionsMarker] = ("42703", "column \"xmin\" does not exist"),
-        [UnmovableMarker] = ("25000", "cannot serialize session with temporary schemas"),
+        [SerializeFailureMarker] = ("25000", "cannot serialize session with temporary schemas"),
         // "Online schema changes", on autocommit_before_ddl.
         [NoTransactionMarker] = ("25P01", "there is no transaction in progress"),
         // Only its own statement, SET TRACING, changes it (vars.go).
@@ -77,7 +77,7 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
             case 'Q':
                 var sql = FakeMessages.ReadText(message.Span, 5);
                 node.Metrics.RecordStatement(sql);
-                if (ShouldFail() && !IsRollback(sql))
+                if (ShouldInjectRetryError() && !IsRollback(sql))
                     return FakeMessages.Create('Q', RetryMarker);
                 var translated = Rewrite(sql);
                 return translated == sql ? message : FakeMessages.Create('Q', translated);
@@ -87,7 +87,7 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
                 TrackSettings(BoundSettingRegex().Matches(Encoding.Latin1.GetString(message.Span)));
                 return message;
             case 'E':
-                return ShouldFail()
+                return ShouldInjectRetryError()
                     ? FakeMessages.Create('P', (byte[])[.. "\0"u8, .. Encoding.ASCII.GetBytes(RetryMarker), 0, 0, 0])
                     : message;
             default:
@@ -109,8 +109,8 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
 
         if (match.Value == RetryMarker)
             node.Metrics.RecordRestart();
-        var (state, errorText) = s_errors[match.Value];
-        return FakeMessages.CreateError("ERROR", state, errorText);
+        var (sqlState, errorText) = s_errorsByMarker[match.Value];
+        return FakeMessages.CreateError("ERROR", sqlState, errorText);
     }
 
     private string? GetLocalResult(string sql) =>
@@ -142,11 +142,13 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
     private string Rewrite(string sql) =>
         GetLocalResult(sql) is { } result
             ? $"SELECT '{result}'::text"
-            : GetRejection(sql) ?? RewriteMigration(sql) ?? FakeSettings.Rewrite(_version, RewriteCatalogQuery(sql));
+            : GetRejectionMarker(sql)
+                ?? RewriteMigration(sql)
+                ?? FakeSettings.Rewrite(_version, RewriteCatalogQuery(sql));
 
     /// <summary>CockroachDB keeps defaults of arguments as texts, and old versions have empty tables.</summary>
     private string RewriteCatalogQuery(string sql) =>
-        TableRegex()
+        EmptyCatalogTableRegex()
             .Replace(
                 sql.Replace("proargdefaults::text", "pg_get_expr(proargdefaults,0)", StringComparison.Ordinal),
                 match =>
@@ -167,37 +169,38 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
             return $"SELECT '{ExportedSessionName}'::text";
         }
 
-        if (DeserializedRegex().Match(sql) is not { Success: true } match)
+        if (DeserializeSessionRegex().Match(sql) is not { Success: true } match)
             return null;
         ImportedSessionName = match.Groups["name"].Value;
         return "SELECT true";
     }
 
-    private string? GetRejection(string sql)
+    private string? GetRejectionMarker(string sql)
     {
         if (node.Cluster.Options.FailsDiscardAll && sql.Contains("DISCARD ALL", StringComparison.OrdinalIgnoreCase))
             return DiscardMarker;
         if (ResetsAllRegex().IsMatch(sql))
         {
-            if (_usesFollowerReads && !_version.CanResetFollowerReads)
-                return HistoryMarker;
+            if (_usesFollowerReads && !_version.CanResetAllInFollowerReads)
+                return FollowerReadResetMarker;
             (_usesFollowerReads, _allowsTempTables, _canReadInternals) = (false, false, !_version.RestrictsInternals);
         }
 
         TrackSettings(SettingRegex().Matches(sql));
-        return ChannelRegex().IsMatch(sql) ? ChannelsMarker
+        return ListenNotifyRegex().IsMatch(sql) ? ListenNotifyMarker
             : ChangesTracingRegex().IsMatch(sql) ? TracingMarker
             : ResetsAuthorizationRegex().IsMatch(sql) ? AuthorizationMarker
-            : sql.Contains("pg_listening_channels", StringComparison.Ordinal) ? FunctionMarker
+            : sql.Contains("pg_listening_channels", StringComparison.Ordinal) ? UnknownFunctionMarker
             : _version.ListsLocks && sql.Contains("pg_locks", StringComparison.Ordinal) ? LocksMarker
             : RowVersionsRegex().IsMatch(sql) ? RowVersionsMarker
             : !_canReadInternals && sql.Contains("crdb_internal.", StringComparison.Ordinal) ? InternalsMarker
-            : MakesTemporaryRegex().IsMatch(sql) && !(_hasCreatedTempTable = _allowsTempTables) ? TemporaryMarker
-            : _hasCreatedTempTable && sql.Contains("serialize_session()", StringComparison.Ordinal) ? UnmovableMarker
+            : CreateTempRegex().IsMatch(sql) && !(_hasCreatedTempTable = _allowsTempTables) ? TempTableMarker
+            : _hasCreatedTempTable && sql.Contains("serialize_session()", StringComparison.Ordinal)
+                ? SerializeFailureMarker
             : null;
     }
 
-    /// <summary>Notes the settings that decide what is refused.</summary>
+    /// <summary>Tracks the settings that determine which statements are rejected.</summary>
     private void TrackSettings(MatchCollection changes)
     {
         foreach (Match match in changes)
@@ -205,13 +208,13 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
             var isOn = match.Groups["value"].Value.ToUpperInvariant() is "ON" or "TRUE" or "'ON'";
             switch (match.Groups["name"].Value)
             {
-                case FakeSettings.FollowerReads:
+                case FakeSettings.FollowerReadsName:
                     _usesFollowerReads = isOn;
                     break;
-                case FakeSettings.TemporaryTables:
+                case FakeSettings.TempTablesName:
                     _allowsTempTables = isOn;
                     break;
-                case FakeSettings.UnsafeInternals when _version.HasUnsafeInternalsSetting:
+                case FakeSettings.UnsafeInternalsName when _version.HasUnsafeInternalsSetting:
                     _canReadInternals = isOn;
                     break;
             }
@@ -222,13 +225,14 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
     private static bool IsRollback(string sql) =>
         sql.TrimStart().StartsWith("rollback", StringComparison.OrdinalIgnoreCase);
 
-    private bool ShouldFail() => node.Cluster.RetryErrorRate is > 0 and var rate && Random.Shared.NextDouble() < rate;
+    private bool ShouldInjectRetryError() =>
+        node.Cluster.RetryErrorRate is > 0 and var rate && Random.Shared.NextDouble() < rate;
 
     [GeneratedRegex(@"crdb_internal\.deserialize_session\(decode\('(?<name>\w+)','hex'\)\)")]
-    private static partial Regex DeserializedRegex();
+    private static partial Regex DeserializeSessionRegex();
 
     [GeneratedRegex(@"(?<=from\s+)(?:pg_catalog\.)?(?<name>pg_trigger|pg_locks)\b", RegexOptions.IgnoreCase)]
-    private static partial Regex TableRegex();
+    private static partial Regex EmptyCatalogTableRegex();
 
     [GeneratedRegex(@"\bxmin\b|\btxid_current_snapshot\b")]
     private static partial Regex RowVersionsRegex();
@@ -259,8 +263,8 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
     private static partial Regex ResetsAuthorizationRegex();
 
     [GeneratedRegex(@"(?<=^|;)\s*(?:listen|notify)\b", RegexOptions.IgnoreCase)]
-    private static partial Regex ChannelRegex();
+    private static partial Regex ListenNotifyRegex();
 
     [GeneratedRegex(@"(?<=^|;)\s*create\s+temp(?:orary)?\b", RegexOptions.IgnoreCase)]
-    private static partial Regex MakesTemporaryRegex();
+    private static partial Regex CreateTempRegex();
 }

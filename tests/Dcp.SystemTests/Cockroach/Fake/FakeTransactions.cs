@@ -21,8 +21,8 @@ internal sealed partial class FakeTransactions(FakeVersion version)
 {
     private const string InternalStatementName = "dcp_stand_in_commit";
 
-    private readonly Dictionary<string, string> _statements = [];
-    private readonly Dictionary<string, string> _portals = [];
+    private readonly Dictionary<string, string> _sqlByStatement = [];
+    private readonly Dictionary<string, string> _sqlByPortal = [];
 
     /// <summary>An entry for each outstanding ParseComplete, BindComplete, CloseComplete and command tag.</summary>
     private readonly Queue<(string Sql, bool IsHidden)> _expectedResponses = [];
@@ -30,63 +30,63 @@ internal sealed partial class FakeTransactions(FakeVersion version)
     /// <summary>The changes of settings that PostgreSQL may still undo.</summary>
     private readonly List<string> _settingChanges = [];
 
-    /// <summary>Reports of values that are about to be corrected.</summary>
-    private readonly Dictionary<string, byte[]> _heldReports = [];
+    /// <summary>ParameterStatus messages held back until the setting changes have been replayed.</summary>
+    private readonly Dictionary<string, byte[]> _heldParameterStatuses = [];
 
     private string? _tracingSql;
     private bool _isInBlock;
     private bool _hasFailed;
-    private bool _needsRepair;
-    private bool _isRepairing;
+    private bool _needsSettingReplay;
+    private bool _isReplayingSettings;
 
     /// <summary>Writes a client's message for PostgreSQL.</summary>
-    internal void Forward(ReadOnlySpan<byte> message, IBufferWriter<byte> server)
+    internal void Forward(ReadOnlySpan<byte> message, IBufferWriter<byte> serverOutput)
     {
         switch ((char)message[0])
         {
             case 'Q':
                 var sql = FakeMessages.ReadText(message, 5);
                 var translated = RewriteQuery(sql);
-                server.Write(translated == sql ? message : FakeMessages.Create('Q', translated));
+                serverOutput.Write(translated == sql ? message : FakeMessages.Create('Q', translated));
                 return;
             case 'P':
                 var (name, text) = ReadFirstTwoStrings(message);
-                _statements[name] = SplitStatements(text).FirstOrDefault("");
+                _sqlByStatement[name] = SplitStatements(text).FirstOrDefault("");
                 _expectedResponses.Enqueue(("", false));
                 break;
             case 'B':
                 var (portal, statement) = ReadFirstTwoStrings(message);
-                _portals[portal] = InlineBindValues(_statements.GetValueOrDefault(statement, ""), message);
-                if (CommitsBefore(_portals[portal]))
-                    WriteCommit(server);
+                _sqlByPortal[portal] = InlineBindValues(_sqlByStatement.GetValueOrDefault(statement, ""), message);
+                if (TryAutocommitBefore(_sqlByPortal[portal]))
+                    WriteCommit(serverOutput);
 
                 _expectedResponses.Enqueue(("", false));
                 break;
             case 'E':
-                Expect(_portals.GetValueOrDefault(FakeMessages.ReadText(message, 5), ""));
+                ExpectCommandTag(_sqlByPortal.GetValueOrDefault(FakeMessages.ReadText(message, 5), ""));
                 break;
             case 'C':
                 _expectedResponses.Enqueue(("", false));
                 break;
         }
 
-        server.Write(message);
+        serverOutput.Write(message);
     }
 
     /// <summary>Checks whether the client gets a message other than ReadyForQuery.</summary>
     internal bool ShouldForward(ReadOnlySpan<byte> message)
     {
         var type = (char)message[0];
-        if (type == 'S' && (_needsRepair || _isRepairing))
+        if (type == 'S' && (_needsSettingReplay || _isReplayingSettings))
         {
-            _heldReports[FakeMessages.ReadText(message, 5)] = message.ToArray();
+            _heldParameterStatuses[FakeMessages.ReadText(message, 5)] = message.ToArray();
             return false;
         }
 
-        if (_isRepairing)
+        if (_isReplayingSettings)
             return false;
 
-        _needsRepair |= type == 'E' && _settingChanges.Count > 0;
+        _needsSettingReplay |= type == 'E' && _settingChanges.Count > 0;
         if (type is not ('1' or '2' or '3' or 'C' or 'I' or 's') || !_expectedResponses.TryDequeue(out var expected))
             return true;
 
@@ -96,7 +96,7 @@ internal sealed partial class FakeTransactions(FakeVersion version)
         return !expected.IsHidden;
     }
 
-    /// <summary>Notes a ReadyForQuery. Returns a query to run before the client gets one, or null.</summary>
+    /// <summary>Handles a ReadyForQuery. Returns a query to run before the client gets one, or null.</summary>
     /// <param name="reports">The ParameterStatus messages that were held back.</param>
     internal string? OnReady(char status, out byte[][] reports)
     {
@@ -106,72 +106,79 @@ internal sealed partial class FakeTransactions(FakeVersion version)
         if (_hasFailed)
             return null;
 
-        (_isRepairing, _needsRepair) = (_needsRepair, false);
-        if (_isRepairing)
+        (_isReplayingSettings, _needsSettingReplay) = (_needsSettingReplay, false);
+        if (_isReplayingSettings)
             return string.Join("\n;", _settingChanges);
 
         if (!_isInBlock)
             _settingChanges.Clear();
 
-        reports = [.. _heldReports.Values];
-        _heldReports.Clear();
+        reports = [.. _heldParameterStatuses.Values];
+        _heldParameterStatuses.Clear();
         return null;
     }
 
     private string RewriteQuery(string sql)
     {
         string[] statements = [.. SplitStatements(sql)];
-        if (!_isInBlock && !version.CommitsBeforeDdl && statements is [var only] && EndsBlockRegex().IsMatch(only))
+        if (
+            !_isInBlock
+            && !version.CommitsBeforeDdl
+            && statements is [var onlyStatement]
+            && EndsBlockRegex().IsMatch(onlyStatement)
+        )
             return FakeStatementRewriter.NoTransactionMarker;
 
         List<string> translated = [];
         foreach (var statement in statements)
         {
-            if (CommitsBefore(statement))
+            if (TryAutocommitBefore(statement))
             {
                 translated.Add("COMMIT");
                 _expectedResponses.Enqueue(("", true));
             }
 
             translated.Add(
-                !_isInBlock && SetsLocallyRegex().IsMatch(statement) ? "SET LOCAL crdb.ignored = 1" : statement
+                !_isInBlock && SetLocalRegex().IsMatch(statement) ? "SET LOCAL crdb.ignored = 1" : statement
             );
-            Expect(translated[^1]);
+            ExpectCommandTag(translated[^1]);
         }
 
         return translated.SequenceEqual(statements) ? sql : string.Join("\n;", translated);
     }
 
-    private bool CommitsBefore(string statement)
+    private bool TryAutocommitBefore(string statement)
     {
         var commits = version.CommitsBeforeDdl && _isInBlock && !_hasFailed && ChangesSchemaRegex().IsMatch(statement);
         _isInBlock &= !commits;
         return commits;
     }
 
-    /// <summary>A simple query would drop the client's unnamed statement.</summary>
-    private void WriteCommit(IBufferWriter<byte> server)
+    /// <summary>
+    /// Writes a COMMIT in the extended protocol, because a simple query would drop the client's unnamed statement.
+    /// </summary>
+    private void WriteCommit(IBufferWriter<byte> serverOutput)
     {
-        FrontendMessages.WriteParse(server, InternalStatementName, "COMMIT", []);
-        FrontendMessages.WriteBind(server, "", InternalStatementName, [], [], []);
-        FrontendMessages.WriteClose(server, ObjectKind.Statement, Encoding.ASCII.GetBytes(InternalStatementName));
-        FrontendMessages.WriteExecute(server, [], 0);
+        FrontendMessages.WriteParse(serverOutput, InternalStatementName, "COMMIT", []);
+        FrontendMessages.WriteBind(serverOutput, "", InternalStatementName, [], [], []);
+        FrontendMessages.WriteClose(serverOutput, ObjectKind.Statement, Encoding.ASCII.GetBytes(InternalStatementName));
+        FrontendMessages.WriteExecute(serverOutput, [], 0);
         for (var i = 0; i < 4; i++)
             _expectedResponses.Enqueue(("", true));
     }
 
     /// <summary>Assumes that the statement succeeds, because otherwise those after it do not run.</summary>
-    private void Expect(string statement)
+    private void ExpectCommandTag(string statement)
     {
         _expectedResponses.Enqueue((statement, false));
-        var ends = EndsBlockRegex().IsMatch(statement);
-        _hasFailed &= !ends && !RollsBackRegex().IsMatch(statement);
-        _isInBlock = BeginsBlockRegex().IsMatch(statement) || (_isInBlock && !ends);
+        var endsBlock = EndsBlockRegex().IsMatch(statement);
+        _hasFailed &= !endsBlock && !RollsBackRegex().IsMatch(statement);
+        _isInBlock = BeginsBlockRegex().IsMatch(statement) || (_isInBlock && !endsBlock);
     }
 
     private void OnCommandComplete(string statement, string tag)
     {
-        _needsRepair |= tag == "ROLLBACK" && _settingChanges.Count > 0;
+        _needsSettingReplay |= tag == "ROLLBACK" && _settingChanges.Count > 0;
         if (
             (tag is "SET" or "RESET" && ChangesSessionRegex().IsMatch(statement))
             || SetsConfigRegex().IsMatch(statement)
@@ -183,16 +190,16 @@ internal sealed partial class FakeTransactions(FakeVersion version)
 
         var resetsAll = tag == "RESET" && ResetsAllRegex().IsMatch(statement);
         if (resetsAll && !version.KeepsRoleInResetAll)
-            QueueRepair("RESET ROLE");
+            QueueSettingReplay("RESET ROLE");
 
         if ((resetsAll || tag == "DISCARD ALL") && _tracingSql is not null)
-            QueueRepair(_tracingSql);
+            QueueSettingReplay(_tracingSql);
     }
 
-    private void QueueRepair(string statement)
+    private void QueueSettingReplay(string statement)
     {
         _settingChanges.Add(statement);
-        _needsRepair = true;
+        _needsSettingReplay = true;
     }
 
     /// <summary>Replaces the parameters of a set_config by the values of a Bind, so that it can be repeated.</summary>
@@ -246,7 +253,7 @@ internal sealed partial class FakeTransactions(FakeVersion version)
     private static partial Regex ChangesSchemaRegex();
 
     [GeneratedRegex(@"^set\s+local\b", RegexOptions.IgnoreCase)]
-    private static partial Regex SetsLocallyRegex();
+    private static partial Regex SetLocalRegex();
 
     [GeneratedRegex(@"^(re)?set\b(?!\s+(local|transaction|constraints)\b)", RegexOptions.IgnoreCase)]
     private static partial Regex ChangesSessionRegex();

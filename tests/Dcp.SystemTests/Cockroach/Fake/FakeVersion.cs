@@ -7,7 +7,7 @@ namespace Dcp.SystemTests.Cockroach.Fake;
 internal sealed class FakeVersion(string tag)
 {
     /// <summary>Representative versions. Version-dependent behavior is tested with each of them.</summary>
-    internal static readonly string[] All = ["v22.2.19", "v24.3.9", "v25.4.2", "v26.3.0"];
+    internal static readonly string[] AllTags = ["v22.2.19", "v24.3.9", "v25.4.2", "v26.3.0"];
 
     private readonly Version _number = Version.Parse(tag.TrimStart('v'));
 
@@ -31,10 +31,10 @@ internal sealed class FakeVersion(string tag)
     /// RESET ALL and DISCARD ALL fail during follower reads in older versions. Fixed in July 2025, for 24.3 and 25.1
     /// too (issue 124150, pull request 148770).
     /// </summary>
-    internal bool CanResetFollowerReads => IsAtLeast(25, 4);
+    internal bool CanResetAllInFollowerReads => IsAtLeast(25, 4);
 
     /// <summary>The same change stopped RESET ALL from resetting the role (release notes of 24.3.16).</summary>
-    internal bool KeepsRoleInResetAll => CanResetFollowerReads;
+    internal bool KeepsRoleInResetAll => CanResetAllInFollowerReads;
 
     /// <summary>autocommit_before_ddl is on by default (release notes of 25.1).</summary>
     internal bool CommitsBeforeDdl => IsAtLeast(25, 1);
@@ -48,7 +48,7 @@ internal sealed class FakeVersion(string tag)
     internal bool RejectsUnknownCluster => IsAtLeast(23, 2);
 
     /// <summary>Exhausted durations are nanoseconds, and were microseconds before (page Metrics of 26.2).</summary>
-    internal bool CountsNanoseconds => IsAtLeast(26, 1);
+    internal bool HasNanosecondMetrics => IsAtLeast(26, 1);
 
     /// <summary>pg_trigger has rows; before, it is empty although triggers exist (pull request 147248).</summary>
     internal bool ListsTriggers => IsAtLeast(25, 3);
@@ -57,7 +57,7 @@ internal sealed class FakeVersion(string tag)
     internal bool ListsLocks => IsAtLeast(26, 3);
 
     /// <summary>A backoff is listed as <c>2</c>, and its default as <c>2ms</c> (logic_test/pg_catalog).</summary>
-    internal bool ListsBackoff => IsAtLeast(25, 4);
+    internal bool ListsRetryBackoff => IsAtLeast(25, 4);
 
     private bool IsAtLeast(int year, int release) => _number >= new Version(year, release);
 }

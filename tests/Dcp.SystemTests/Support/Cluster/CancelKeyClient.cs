@@ -12,7 +12,7 @@ internal sealed class CancelKeyClient : IDisposable
     private readonly Socket _socket;
     private readonly MessageAssembler _assembler = new(1024 * 1024);
     private readonly byte[] _buffer = new byte[4096];
-    private byte[] _key = [];
+    private byte[] _cancelKey = [];
 
     private CancelKeyClient(EndPoint endPoint)
     {
@@ -59,8 +59,8 @@ internal sealed class CancelKeyClient : IDisposable
         await ReadUntilReadyAsync();
     }
 
-    /// <summary>Process id and secret together.</summary>
-    internal int KeyLength => _key.Length;
+    /// <summary>The length of the process id and the secret together.</summary>
+    internal int CancelKeyLength => _cancelKey.Length;
 
     internal async Task SendMessagesAsync(Action<IBufferWriter<byte>> write)
     {
@@ -88,17 +88,21 @@ internal sealed class CancelKeyClient : IDisposable
     /// </summary>
     internal async Task CancelAsync(EndPoint endPoint)
     {
-        using var canceller = await ConnectAsync(endPoint);
-        await CancelViaAsync(canceller);
+        using var cancelConnection = await ConnectAsync(endPoint);
+        await CancelViaAsync(cancelConnection);
     }
 
     /// <summary>As <see cref="CancelAsync"/>, on an open connection that has sent nothing yet.</summary>
-    internal async Task CancelViaAsync(CancelKeyClient canceller)
+    internal async Task CancelViaAsync(CancelKeyClient cancelConnection)
     {
-        await canceller.SendMessagesAsync(output =>
-            FrontendMessages.WriteCancelRequest(output, BinaryPrimitives.ReadInt32BigEndian(_key), _key.AsSpan(4))
+        await cancelConnection.SendMessagesAsync(output =>
+            FrontendMessages.WriteCancelRequest(
+                output,
+                BinaryPrimitives.ReadInt32BigEndian(_cancelKey),
+                _cancelKey.AsSpan(4)
+            )
         );
-        Assert.Equal(0, await canceller._socket.ReceiveAsync(_buffer, TestContext.Current.CancellationToken));
+        Assert.Equal(0, await cancelConnection._socket.ReceiveAsync(_buffer, TestContext.Current.CancellationToken));
     }
 
     public void Dispose()
@@ -109,20 +113,20 @@ internal sealed class CancelKeyClient : IDisposable
 
     private bool HandleInput(ReadOnlySpan<byte> bytes)
     {
-        var ready = false;
+        var isReady = false;
         while (!bytes.IsEmpty)
         {
             var result = _assembler.Next(bytes, out var consumed, out var type, out var body);
             bytes = bytes[consumed..];
             if (result != AssembleResult.Message)
                 continue;
-            ready |= (BackendCode)type == BackendCode.ReadyForQuery;
+            isReady |= (BackendCode)type == BackendCode.ReadyForQuery;
             if ((BackendCode)type == BackendCode.BackendKeyData)
-                _key = body.ToArray();
+                _cancelKey = body.ToArray();
             if ((BackendCode)type == BackendCode.ErrorResponse && ErrorFields.TryParse(body, out var error))
                 SqlState = error!.SqlState;
         }
 
-        return ready;
+        return isReady;
     }
 }

@@ -55,7 +55,7 @@ public sealed class ClusterHosts : IAsyncDisposable
         );
 
     /// <summary>Skips the test where such hosts cannot be made.</summary>
-    public static async Task SkipIfImpossibleAsync()
+    public static async Task SkipIfUnsupportedAsync()
     {
         if (!OperatingSystem.IsLinux() || !File.Exists("/usr/sbin/corosync"))
             Assert.Skip("corosync is not installed");
@@ -69,7 +69,7 @@ public sealed class ClusterHosts : IAsyncDisposable
             Assert.Skip($"namespaces cannot be made here: {result.Error.Trim()}");
     }
 
-    public static async Task<ClusterHosts> StartAsync(int count)
+    public static async Task<ClusterHosts> StartAsync(int nodeCount)
     {
         ClusterHosts hosts = new(
             await StartAsync([
@@ -82,9 +82,9 @@ public sealed class ClusterHosts : IAsyncDisposable
         );
         try
         {
-            for (var node = 1; node <= count; node++)
-                await hosts.AddAsync(node, count);
-            for (var node = 1; node <= count; node++)
+            for (var node = 1; node <= nodeCount; node++)
+                await hosts.AddAsync(node, nodeCount);
+            for (var node = 1; node <= nodeCount; node++)
                 await hosts.WaitForCorosyncAsync(node);
             return hosts;
         }
@@ -159,13 +159,13 @@ public sealed class ClusterHosts : IAsyncDisposable
             command
         );
 
-    private async Task AddAsync(int node, int count)
+    private async Task AddAsync(int node, int nodeCount)
     {
         var hostDirectory = GuardedProcess.CreateDirectory("dcp-test-host-");
         Directory.CreateDirectory(Path.Combine(hostDirectory, "etc"));
         await File.WriteAllTextAsync(
             Path.Combine(hostDirectory, "etc", "corosync.conf"),
-            FormatCorosyncConfig(count, hostDirectory)
+            FormatCorosyncConfig(nodeCount, hostDirectory)
         );
         var host = await StartAsync(
             [
@@ -227,22 +227,23 @@ public sealed class ClusterHosts : IAsyncDisposable
     private async Task WaitForCorosyncAsync(int node)
     {
         var host = _hosts[node - 1];
-        var output = Path.Combine(host.Directory, "corosync.out");
+        var outputFile = Path.Combine(host.Directory, "corosync.out");
         await Eventually.TrueAsync(
             async () => host.HasExited || (await RunAsync(node, "corosync-cfgtool", "-s")).ExitCode == 0,
-            Describe,
+            DescribeFailure,
             (int)s_timeout.TotalSeconds
         );
-        Assert.False(host.HasExited, Describe());
+        Assert.False(host.HasExited, DescribeFailure());
 
-        string Describe() => $"corosync does not start: {(File.Exists(output) ? File.ReadAllText(output) : "")}";
+        string DescribeFailure() =>
+            $"corosync does not start: {(File.Exists(outputFile) ? File.ReadAllText(outputFile) : "")}";
     }
 
-    private static string FormatCorosyncConfig(int count, string hostDirectory)
+    private static string FormatCorosyncConfig(int nodeCount, string hostDirectory)
     {
         var nodes = string.Concat(
             Enumerable
-                .Range(1, count)
+                .Range(1, nodeCount)
                 .Select(node =>
                     string.Create(
                         CultureInfo.InvariantCulture,
@@ -257,7 +258,7 @@ public sealed class ClusterHosts : IAsyncDisposable
                     )
                 )
         );
-        var twoNodeOptions = count == 2 ? "    two_node: 1\n    wait_for_all: 0\n" : "";
+        var twoNodeOptions = nodeCount == 2 ? "    two_node: 1\n    wait_for_all: 0\n" : "";
         return $$"""
             totem {
                 version: 2

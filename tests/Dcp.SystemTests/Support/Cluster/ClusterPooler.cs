@@ -15,12 +15,12 @@ public sealed class ClusterPooler : IAsyncDisposable
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(2);
 
     private readonly GuardedProcess _process;
-    private readonly string _name;
+    private readonly string _nodeName;
 
     private ClusterPooler(GuardedProcess process, string name)
     {
         _process = process;
-        _name = name;
+        _nodeName = name;
     }
 
     public string Directory => _process.Directory;
@@ -44,20 +44,25 @@ public sealed class ClusterPooler : IAsyncDisposable
         var directory = GuardedProcess.CreateDirectory("dcp-test-node-");
         config.ExtraSections = clusterSection;
         await config.WriteAsync(directory, Port);
-        string[] serve = [program ?? await DcpBinary.GetPathAsync(), "serve", Path.Combine(directory, "pooler.ini")];
+        string[] serveCommand =
+        [
+            program ?? await DcpBinary.GetPathAsync(),
+            "serve",
+            Path.Combine(directory, "pooler.ini"),
+        ];
         var process = await GuardedProcess.StartAsync(
             directory,
             null,
             "TERM",
             TimeSpan.FromSeconds(10),
-            [.. hosts?.GetCommandPrefix(node) ?? [], .. serve]
+            [.. hosts?.GetCommandPrefix(node) ?? [], .. serveCommand]
         );
         ClusterPooler pooler = new(process, $"ha{node}");
         await Eventually.TrueAsync(
             () => process.HasExited || File.Exists(Path.Combine(directory, ".s.PGSQL.6432")),
             seconds: (int)s_timeout.TotalSeconds
         );
-        Assert.False(process.HasExited, $"{pooler._name} does not start");
+        Assert.False(process.HasExited, $"{pooler._nodeName} does not start");
         return pooler;
     }
 
@@ -96,7 +101,7 @@ public sealed class ClusterPooler : IAsyncDisposable
         Eventually.MatchAsync(
             () => ConsoleAsync(command),
             result => condition(result.Output),
-            () => $"{_name}, {command}\n{Log}",
+            () => $"{_nodeName}, {command}\n{Log}",
             (int)s_timeout.TotalSeconds
         );
 
@@ -104,7 +109,7 @@ public sealed class ClusterPooler : IAsyncDisposable
     public Task WaitForLogAsync(string text) =>
         Eventually.TrueAsync(
             () => Log.Contains(text, StringComparison.Ordinal),
-            () => $"{_name} has not logged '{text}':\n{Log}",
+            () => $"{_nodeName} has not logged '{text}':\n{Log}",
             (int)s_timeout.TotalSeconds
         );
 

@@ -17,25 +17,25 @@ public sealed class FailoverLoad : IAsyncDisposable
     private readonly PoolerProcess _pooler;
 
     /// <summary>The longest time for which a response may be in flight.</summary>
-    private static readonly TimeSpan s_maxInFlight = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_maxResponseDelay = TimeSpan.FromSeconds(5);
 
     /// <summary>Rows, and when their writers got the acknowledgement.</summary>
-    private readonly ConcurrentDictionary<long, TimeSpan> _acknowledged = new();
+    private readonly ConcurrentDictionary<long, TimeSpan> _acknowledgedAtByRow = new();
     private readonly ConcurrentBag<TimeSpan> _writeTimes = [];
     private readonly ConcurrentBag<TimeSpan> _readTimes = [];
-    private readonly ConcurrentDictionary<string, int> _errors = new();
-    private readonly CancellationTokenSource _stop = new();
+    private readonly ConcurrentDictionary<string, int> _errorCounts = new();
+    private readonly CancellationTokenSource _stopSource = new();
     private readonly Stopwatch _clock = Stopwatch.StartNew();
-    private readonly List<Task> _clients = [];
+    private readonly List<Task> _clientTasks = [];
     private TimeSpan _faultAt;
     private long _lastRowId;
     private int _failedWrites;
     private int _failedReads;
-    private double _maxStaleness;
+    private double _maxStalenessSeconds;
 
     private FailoverLoad(PoolerProcess pooler) => _pooler = pooler;
 
-    /// <summary>Begins when the table is there, and all clients have written or read once.</summary>
+    /// <summary>Creates the table, starts the clients, and waits for their first writes and reads.</summary>
     internal static async Task<FailoverLoad> StartAsync(PoolerProcess pooler)
     {
         await using (var connection = await pooler.ConnectAsync("app", Users.Admin))
@@ -43,10 +43,10 @@ public sealed class FailoverLoad : IAsyncDisposable
                 "create table w(id bigint primary key, at timestamptz default clock_timestamp())"
             );
         FailoverLoad load = new(pooler);
-        load._clients.AddRange(
+        load._clientTasks.AddRange(
             Enumerable.Range(0, WriterCount).Select(_ => load.RunAsync("app", load.WriteAsync, 1000))
         );
-        load._clients.AddRange(
+        load._clientTasks.AddRange(
             Enumerable.Range(0, ReaderCount).Select(_ => load.RunAsync("app_ro", load.ReadAsync, 500))
         );
         await PatroniCluster.WaitUntilAsync("all clients work", () =>
@@ -61,19 +61,19 @@ public sealed class FailoverLoad : IAsyncDisposable
     /// <summary>Waits until new writes are acknowledged again.</summary>
     internal async Task WaitForWritesAsync()
     {
-        var before = _writeTimes.Count;
+        var writesBefore = _writeTimes.Count;
         await PatroniCluster.WaitUntilAsync(
             "clients write",
-            () => Task.FromResult(_writeTimes.Count >= before + (2 * WriterCount)),
-            () => $"{string.Join('\n', _errors)}\n{_pooler.Log}"
+            () => Task.FromResult(_writeTimes.Count >= writesBefore + (2 * WriterCount)),
+            () => $"{string.Join('\n', _errorCounts)}\n{_pooler.Log}"
         );
     }
 
     /// <summary>Ends the load, and compares the acknowledged rows with those on the primary.</summary>
     internal async Task<FailoverStats> FinishAsync(PatroniHost primary)
     {
-        await _stop.CancelAsync();
-        await Task.WhenAll(_clients);
+        await _stopSource.CancelAsync();
+        await Task.WhenAll(_clientTasks);
         HashSet<long> storedRows = [];
         await using var connection = await primary.ConnectAsync("app");
         await using NpgsqlCommand command = new("select id from w", connection);
@@ -83,31 +83,35 @@ public sealed class FailoverLoad : IAsyncDisposable
         return new FailoverStats(
             GetMaxGap(_writeTimes),
             _failedWrites,
-            _acknowledged.Count,
-            _acknowledged.Count(row => !storedRows.Contains(row.Key) && row.Value > _faultAt + s_maxInFlight),
-            _acknowledged.Count(row => !storedRows.Contains(row.Key) && row.Value <= _faultAt + s_maxInFlight),
+            _acknowledgedAtByRow.Count,
+            _acknowledgedAtByRow.Count(row =>
+                !storedRows.Contains(row.Key) && row.Value > _faultAt + s_maxResponseDelay
+            ),
+            _acknowledgedAtByRow.Count(row =>
+                !storedRows.Contains(row.Key) && row.Value <= _faultAt + s_maxResponseDelay
+            ),
             GetMaxGap(_readTimes),
             _failedReads,
-            _maxStaleness,
+            _maxStalenessSeconds,
             string.Join(
                 "; ",
-                _errors.OrderByDescending(error => error.Value).Select(error => $"{error.Value} {error.Key}")
+                _errorCounts.OrderByDescending(error => error.Value).Select(error => $"{error.Value} {error.Key}")
             )
         );
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync();
-        await Task.WhenAll(_clients);
-        _stop.Dispose();
+        await _stopSource.CancelAsync();
+        await Task.WhenAll(_clientTasks);
+        _stopSource.Dispose();
     }
 
     /// <summary>One client, which connects again when its connection is lost.</summary>
     private async Task RunAsync(string database, Func<NpgsqlConnection, Task<bool>> operation, int intervalMs)
     {
         NpgsqlConnection? connection = null;
-        while (!_stop.IsCancellationRequested)
+        while (!_stopSource.IsCancellationRequested)
         {
             var startedAt = _clock.Elapsed;
             try
@@ -118,7 +122,7 @@ public sealed class FailoverLoad : IAsyncDisposable
             catch (Exception e)
                 when (e is NpgsqlException or TimeoutException or IOException or OperationCanceledException)
             {
-                if (!_stop.IsCancellationRequested)
+                if (!_stopSource.IsCancellationRequested)
                     RecordFailure(database, e);
                 if (connection is not null)
                     await connection.DisposeAsync();
@@ -138,7 +142,7 @@ public sealed class FailoverLoad : IAsyncDisposable
     {
         var id = Interlocked.Increment(ref _lastRowId);
         await connection.ExecuteAsync($"insert into w(id) values ({id})");
-        _acknowledged[id] = _clock.Elapsed;
+        _acknowledgedAtByRow[id] = _clock.Elapsed;
         _writeTimes.Add(_clock.Elapsed);
         return true;
     }
@@ -152,7 +156,7 @@ public sealed class FailoverLoad : IAsyncDisposable
         var age = await command.ExecuteScalarAsync(CancellationToken.None) as double? ?? 0;
         _readTimes.Add(_clock.Elapsed);
         lock (_readTimes)
-            _maxStaleness = Math.Max(_maxStaleness, age);
+            _maxStalenessSeconds = Math.Max(_maxStalenessSeconds, age);
         return true;
     }
 
@@ -162,13 +166,13 @@ public sealed class FailoverLoad : IAsyncDisposable
             Interlocked.Increment(ref _failedWrites);
         else
             Interlocked.Increment(ref _failedReads);
-        _errors.AddOrUpdate($"{database}: {error.Message}", 1, (_, count) => count + 1);
+        _errorCounts.AddOrUpdate($"{database}: {error.Message}", 1, (_, count) => count + 1);
     }
 
     private static double GetMaxGap(ConcurrentBag<TimeSpan> times)
     {
         var sorted = times.Order().ToArray();
-        return sorted.Zip(sorted.Skip(1), (one, next) => (next - one).TotalSeconds).DefaultIfEmpty().Max();
+        return sorted.Zip(sorted.Skip(1), (previous, next) => (next - previous).TotalSeconds).DefaultIfEmpty().Max();
     }
 }
 
@@ -190,7 +194,7 @@ internal sealed record FailoverStats(
 )
 {
     /// <summary>The row of a table in Markdown.</summary>
-    internal string Describe(string fault)
+    internal string FormatMarkdownRow(string fault)
     {
         var culture = CultureInfo.InvariantCulture;
         var writes = string.Create(culture, $"no write for {WriteOutage:0.0} s | {FailedWrites} failed writes");

@@ -10,7 +10,7 @@ namespace Dcp.SystemTests.Support.Patroni;
 /// </summary>
 public sealed class PatroniCluster : IAsyncDisposable
 {
-    private static readonly string[] s_names = ["a", "b", "c"];
+    private static readonly string[] s_hostNames = ["a", "b", "c"];
 
     private readonly GuardedProcess _etcd;
 
@@ -31,14 +31,13 @@ public sealed class PatroniCluster : IAsyncDisposable
     public int RestPort { get; }
 
     /// <summary>
-    /// Done when one host is the primary, two follow it, and there is a database app. Without the programs the test is
-    /// skipped.
+    /// Starts a primary and two standbys, and creates the database app. Skips the test if Patroni or etcd is missing.
     /// </summary>
     public static async Task<PatroniCluster> StartAsync()
     {
-        var patroni = PostgresPrograms.FindOnPath("patroni");
-        var etcd = PostgresPrograms.FindOnPath("etcd");
-        Assert.SkipWhen(patroni is null || etcd is null, "patroni and etcd are not on the PATH");
+        var patroniPath = PostgresPrograms.FindOnPath("patroni");
+        var etcdPath = PostgresPrograms.FindOnPath("etcd");
+        Assert.SkipWhen(patroniPath is null || etcdPath is null, "patroni and etcd are not on the PATH");
         var (etcdClientPort, etcdPeerPort, port, restPort) = (
             Ports.Reserve(),
             Ports.Reserve(),
@@ -52,7 +51,7 @@ public sealed class PatroniCluster : IAsyncDisposable
             "TERM",
             TimeSpan.FromSeconds(10),
             [
-                etcd!,
+                etcdPath!,
                 "--data-dir=data",
                 // With etcd's v3 API, Patroni 3.0 returns the leader lock to a frozen primary that resumes, which loses
                 // the new primary's rows.
@@ -69,9 +68,16 @@ public sealed class PatroniCluster : IAsyncDisposable
         try
         {
             await WaitUntilAsync("etcd answers", () => Ports.IsListeningAsync(etcdClientPort));
-            foreach (var (i, name) in s_names.Index())
+            foreach (var (i, name) in s_hostNames.Index())
                 hosts.Add(
-                    await PatroniHost.StartAsync(patroni!, name, $"127.0.0.{11 + i}", port, restPort, etcdClientPort)
+                    await PatroniHost.StartAsync(
+                        patroniPath!,
+                        name,
+                        $"127.0.0.{11 + i}",
+                        port,
+                        restPort,
+                        etcdClientPort
+                    )
                 );
             cluster = new PatroniCluster(etcdProcess, [.. hosts], port, restPort);
             await cluster.WaitUntilHealthyAsync();
@@ -102,16 +108,16 @@ public sealed class PatroniCluster : IAsyncDisposable
     public Task<PatroniHost> WaitForPrimaryAsync() => WaitForNewPrimaryAsync(null);
 
     /// <summary>Waits until there is a primary that is not this host.</summary>
-    public async Task<PatroniHost> WaitForNewPrimaryAsync(PatroniHost? old)
+    public async Task<PatroniHost> WaitForNewPrimaryAsync(PatroniHost? oldPrimary)
     {
-        PatroniHost? found = null;
+        PatroniHost? currentPrimary = null;
         await WaitUntilAsync("there is a new primary", async () =>
-            (found = await FindPrimaryAsync()) is not null && !ReferenceEquals(found, old)
+            (currentPrimary = await FindPrimaryAsync()) is not null && !ReferenceEquals(currentPrimary, oldPrimary)
         );
-        return found!;
+        return currentPrimary!;
     }
 
-    /// <summary>One is the primary, and all others follow.</summary>
+    /// <summary>Waits until one host is the primary and all others stream from it.</summary>
     public Task WaitUntilHealthyAsync() =>
         WaitUntilAsync(
             "the cluster is whole",
@@ -127,23 +133,24 @@ public sealed class PatroniCluster : IAsyncDisposable
             () => string.Join('\n', Hosts.Select(host => $"{host.Name}: {host.Log}"))
         );
 
-    /// <summary>All standbys have replayed what the primary has written up to now.</summary>
+    /// <summary>Waits until all standbys have replayed what the primary has written up to now.</summary>
     public async Task WaitUntilReplayedAsync()
     {
         await using var connection = await (await WaitForPrimaryAsync()).ConnectAsync();
-        var position = await connection.ScalarAsync("select pg_current_wal_insert_lsn()");
+        var walPosition = await connection.ScalarAsync("select pg_current_wal_insert_lsn()");
         await WaitUntilAsync("all standbys have replayed the writes", async () =>
-            await connection.ScalarAsync($"select count(*) from pg_stat_replication where replay_lsn >= '{position}'")
-            == $"{Hosts.Count - 1}"
+            await connection.ScalarAsync(
+                $"select count(*) from pg_stat_replication where replay_lsn >= '{walPosition}'"
+            ) == $"{Hosts.Count - 1}"
         );
     }
 
     /// <summary><c>patronictl switchover</c> to any standby.</summary>
-    public async Task SwitchOverAsync(PatroniHost from) =>
+    public async Task SwitchOverAsync(PatroniHost currentPrimary) =>
         (
             await Tool.RunAsync(
                 "patronictl",
-                ["-c", from.ConfigFile, "switchover", "--master", from.Name, "--force"],
+                ["-c", currentPrimary.ConfigFile, "switchover", "--master", currentPrimary.Name, "--force"],
                 environment: new Dictionary<string, string> { ["LC_ALL"] = "C.UTF-8" }
             )
         ).EnsureSuccess();
@@ -155,7 +162,7 @@ public sealed class PatroniCluster : IAsyncDisposable
         await _etcd.DisposeAsync();
     }
 
-    internal static Task WaitUntilAsync(string description, Func<Task<bool>> condition, Func<string>? log = null) =>
+    internal static Task WaitUntilAsync(string description, Func<Task<bool>> condition, Func<string>? getLog = null) =>
         Eventually.TrueAsync(
             async () =>
             {
@@ -168,7 +175,7 @@ public sealed class PatroniCluster : IAsyncDisposable
                     return false;
                 }
             },
-            log,
+            getLog,
             seconds: 180,
             source: description
         );

@@ -50,7 +50,7 @@ public sealed class PatroniHost : IAsyncDisposable
     public string Log => string.Join('\n', File.ReadLines(Path.Combine(_process.Directory, "log")).TakeLast(20));
 
     internal static async Task<PatroniHost> StartAsync(
-        string patroni,
+        string patroniPath,
         string name,
         string address,
         int port,
@@ -68,7 +68,7 @@ public sealed class PatroniHost : IAsyncDisposable
             UnixAccount.ForDatabase(),
             "TERM",
             TimeSpan.FromSeconds(30),
-            ["sh", "-c", SupervisorScript, "dcp-test-patroni", patroni, "patroni.yml"]
+            ["sh", "-c", SupervisorScript, "dcp-test-patroni", patroniPath, "patroni.yml"]
         );
         return new PatroniHost(process, name, address, port, restPort);
     }
@@ -115,7 +115,7 @@ public sealed class PatroniHost : IAsyncDisposable
     public void FreezePostmaster(bool isFrozen) =>
         Signals.Send(GetPostmasterPid(), isFrozen ? Signals.Stop : Signals.Cont);
 
-    /// <summary>A standby receives everything, and replays none of it.</summary>
+    /// <summary>Stops or resumes WAL replay on a standby, which continues to receive WAL.</summary>
     public void FreezeReplay(bool isFrozen)
     {
         foreach (var pid in GetPostgresPids())
@@ -125,7 +125,7 @@ public sealed class PatroniHost : IAsyncDisposable
         }
     }
 
-    /// <summary>As after a power cut.</summary>
+    /// <summary>Kills Patroni and PostgreSQL, as a power cut would.</summary>
     public void Kill()
     {
         foreach (var pid in (int[])[.. GetPatroniPids(), .. GetPostgresPids()])
@@ -142,8 +142,8 @@ public sealed class PatroniHost : IAsyncDisposable
 
     private int[] GetPostgresPids()
     {
-        var postmaster = GetPostmasterPid();
-        return [postmaster, .. Processes.GetChildren(postmaster)];
+        var postmasterPid = GetPostmasterPid();
+        return [postmasterPid, .. Processes.GetChildren(postmasterPid)];
     }
 
     private int GetPostmasterPid() =>
@@ -152,7 +152,7 @@ public sealed class PatroniHost : IAsyncDisposable
             CultureInfo.InvariantCulture
         );
 
-    /// <summary>Nothing waits for the disk. Patroni's times are shorter than its defaults.</summary>
+    /// <summary>Formats a configuration without fsync, and with shorter timeouts than Patroni's defaults.</summary>
     private static string FormatConfig(
         string directory,
         string name,

@@ -6,17 +6,17 @@ namespace Dcp.SystemTests.Wire.Scripts;
 /// <summary>Messages of eight megabytes in both directions, followed by further requests.</summary>
 internal static class LargeScripts
 {
-    private const int Size = 8 * 1024 * 1024;
+    private const int MessageSize = 8 * 1024 * 1024;
 
     private static readonly string s_largeText = string.Concat(
-        Enumerable.Range(0, Size / 8).Select(n => n.ToString("x8", CultureInfo.InvariantCulture))
+        Enumerable.Range(0, MessageSize / 8).Select(n => n.ToString("x8", CultureInfo.InvariantCulture))
     );
 
-    private static readonly string[] s_values = [.. Enumerable.Repeat("1", 20_000)];
+    private static readonly string[] s_parameterValues = [.. Enumerable.Repeat("1", 20_000)];
 
     private static readonly string s_placeholders = string.Join(
         ',',
-        Enumerable.Range(1, s_values.Length).Select(n => $"${n.ToString(CultureInfo.InvariantCulture)}::int")
+        Enumerable.Range(1, s_parameterValues.Length).Select(n => $"${n.ToString(CultureInfo.InvariantCulture)}::int")
     );
 
     internal static IReadOnlyDictionary<string, WireScript> All { get; } =
@@ -25,7 +25,7 @@ internal static class LargeScripts
             ["a long query and a long row"] = new(
                 [Query($"select '{s_largeText}'"), Query("select 1"), Parse("", "select 2"), Bind(""), Execute, Sync],
                 [Query($"select length('{s_largeText}'); selekt"), Query("select 3")],
-                [Query($"select repeat('x', {Size}), repeat('y', {Size})"), Query("select 4")]
+                [Query($"select repeat('x', {MessageSize}), repeat('y', {MessageSize})"), Query("select 4")]
             )
             {
                 Modes = WireScript.EveryMode,
@@ -79,7 +79,7 @@ internal static class LargeScripts
             // The pooler asks the next server for the description again, without an effect on the client.
             ["more parameters than are described in short"] = new(
                 [Parse("p", $"select coalesce({s_placeholders})"), Describe("p"), Sync],
-                [Bind("p", s_values), Execute, Sync],
+                [Bind("p", s_parameterValues), Execute, Sync],
                 [Bind("p"), Execute, Sync, Query("select 1")]
             )
             {

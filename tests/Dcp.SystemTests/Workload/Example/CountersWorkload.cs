@@ -41,7 +41,7 @@ internal sealed class CountersWorkload : IWorkload
             cancellation
         );
 
-    public async Task<IWorkloadRun> OpenAsync(
+    public async Task<IWorkloadRun> PrepareRunAsync(
         NpgsqlConnection connection,
         Dialect dialect,
         WorkloadArguments arguments,

@@ -17,7 +17,7 @@ public sealed class CountersWorkloadTests(PostgresFixture postgres)
     {
         var database = await postgres.CreateDatabaseAsync();
         var uri = PostgresUri.Parse(FlightsFixture.GetUri(postgres.Port, database));
-        await using ConnectionFactory connections = new(uri, null, prepare: true);
+        await using ConnectionFactory connections = new(uri, null, preparesStatements: true);
         await using var setup = await connections.OpenAsync(TestContext.Current.CancellationToken);
         await Counters.InitializeAsync(
             setup.Connection,
@@ -26,7 +26,7 @@ public sealed class CountersWorkloadTests(PostgresFixture postgres)
             new Progress<string>(),
             TestContext.Current.CancellationToken
         );
-        var run = await Counters.OpenAsync(
+        var run = await Counters.PrepareRunAsync(
             setup.Connection,
             Dialect.PostgreSql,
             GetDefaults(Counters.Arguments),
@@ -37,22 +37,22 @@ public sealed class CountersWorkloadTests(PostgresFixture postgres)
         await Task.WhenAll(Enumerable.Range(0, 4).Select(number => RunClientAsync(connections, run, number)));
 
         Assert.NotEqual("0", await setup.Connection.ScalarAsync("select count(*) from counters where value <> 0"));
-        var intact = Assert.Single(
+        var intactCheck = Assert.Single(
             await Counters.VerifyAsync(setup.Connection, Dialect.PostgreSql, TestContext.Current.CancellationToken)
         );
-        Assert.Equal(0, intact.ViolatingRows);
+        Assert.Equal(0, intactCheck.ViolatingRows);
 
         await setup.Connection.ExecuteAsync("update counters set value = value + 5 where id = 1");
-        var broken = Assert.Single(
+        var brokenCheck = Assert.Single(
             await Counters.VerifyAsync(setup.Connection, Dialect.PostgreSql, TestContext.Current.CancellationToken)
         );
-        Assert.Equal((1, "5"), (broken.ViolatingRows, Assert.Single(broken.Examples)));
+        Assert.Equal((1, "5"), (brokenCheck.ViolatingRows, Assert.Single(brokenCheck.Examples)));
     }
 
-    private static async Task RunClientAsync(ConnectionFactory connections, IWorkloadRun run, int number)
+    private static async Task RunClientAsync(ConnectionFactory connections, IWorkloadRun run, int clientNumber)
     {
-        Random random = new(number);
-        var client = run.CreateClient(number, random, TimeProvider.System);
+        Random random = new(clientNumber);
+        var client = run.CreateClient(clientNumber, random, TimeProvider.System);
         await using var connection = await connections.OpenAsync(TestContext.Current.CancellationToken);
         TransactionRunner runner = new(
             RetryPolicy.Default,
@@ -71,13 +71,13 @@ public sealed class CountersWorkloadTests(PostgresFixture postgres)
                         transaction,
                         connection,
                         isMeasured: true,
-                        lag: TimeSpan.Zero,
+                        scheduleLag: TimeSpan.Zero,
                         TestContext.Current.CancellationToken
                     )
                 );
         }
     }
 
-    private static WorkloadArguments GetDefaults(IReadOnlyList<WorkloadArgument> known) =>
-        WorkloadArguments.Validate(known, new Dictionary<string, string>());
+    private static WorkloadArguments GetDefaults(IReadOnlyList<WorkloadArgument> definitions) =>
+        WorkloadArguments.Validate(definitions, new Dictionary<string, string>());
 }

@@ -101,13 +101,13 @@ public sealed class FlightsInteractionTests(PostgresFixture postgres)
         var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, "flights", ("flights", "50"));
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         await connection.ExecuteAsync(damageSql);
-        var found = Assert.Single(
+        var failedCheck = Assert.Single(
             await WorkloadVerification.RunAsync("flights", uri, TestContext.Current.CancellationToken),
             c => c.ViolatingRows > 0
         );
 
-        Assert.Equal((invariant, violatingRows), (found.Invariant, found.ViolatingRows));
-        Assert.Equal(Math.Min(violatingRows, 5), found.Examples.Count);
+        Assert.Equal((invariant, violatingRows), (failedCheck.Invariant, failedCheck.ViolatingRows));
+        Assert.Equal(Math.Min(violatingRows, 5), failedCheck.Examples.Count);
     }
 
     private static Dictionary<string, string> ArgumentsWithFrequency(int frequency) =>

@@ -182,26 +182,26 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task Scripts_are_chosen_by_weight_and_the_same_seed_chooses_the_same()
+    public async Task Scripts_are_chosen_by_weight_and_reproducibly_by_seed()
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         await connection.ExecuteAsync(
             "create table drawn (client int, what text, number bigint); grant all on drawn to public"
         );
-        var often = WriteScript(
+        var frequentScript = WriteScript(
             "often.sql",
             "\\set n random(1, 1000000)\ninsert into drawn values (:client_id, 'often', :n);"
         );
-        var seldom = WriteScript(
+        var rareScript = WriteScript(
             "seldom.sql",
             "\\set n random_zipfian(1, 1000, 1.5)\ninsert into drawn values (:client_id, 'seldom', :n);"
         );
-        List<string?> runs = [];
+        List<string?> runDigests = [];
         for (var run = 0; run < 2; run++)
         {
             var result = await RunAsync(
-                $"{often}@9,{seldom}",
+                $"{frequentScript}@9,{rareScript}",
                 GetUri(database),
                 connections: 4,
                 iterations: 200,
@@ -211,7 +211,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
             Assert.Equal(["__cycle__", "often", "seldom"], result.Operations.Select(o => o.Id));
             Assert.Equal(200, result.Operations[1].Count + result.Operations[2].Count);
             Assert.InRange(result.Operations[2].Count, 5, 40);
-            runs.Add(
+            runDigests.Add(
                 await connection.ScalarAsync(
                     "select md5(string_agg(client || what || number, ' ' order by client, what, number)) || count(distinct client) from drawn"
                 )
@@ -219,8 +219,8 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
             await connection.ExecuteAsync("truncate drawn");
         }
 
-        Assert.Equal(runs[0], runs[1]);
-        Assert.EndsWith("4", runs[0], StringComparison.Ordinal);
+        Assert.Equal(runDigests[0], runDigests[1]);
+        Assert.EndsWith("4", runDigests[0], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -248,8 +248,8 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
     public async Task A_directory_runs_its_files_as_a_cycle_with_init_and_verify_scripts()
     {
         var database = await postgres.CreateDatabaseAsync();
-        var shop = Path.Combine(_directory, "shop");
-        Directory.CreateDirectory(shop);
+        var shopDirectory = Path.Combine(_directory, "shop");
+        Directory.CreateDirectory(shopDirectory);
         WriteScript(
             "shop/init.sql",
             """
@@ -262,8 +262,8 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         WriteScript("shop/10-order.sql", "INSERT INTO orders (client) VALUES (:client_id) RETURNING id \\gset\n");
         WriteScript("shop/20-pay.sql", "UPDATE orders SET paid = true WHERE id = :id;");
         WriteScript("shop/verify.sql", "-- every order is paid\nSELECT id, client FROM orders WHERE NOT paid;");
-        await WorkloadDatabase.InitAsync(shop, GetUri(database), ("scale", "3"));
-        var result = await RunAsync(shop, GetUri(database), connections: 3, iterations: 30);
+        await WorkloadDatabase.InitAsync(shopDirectory, GetUri(database), ("scale", "3"));
+        var result = await RunAsync(shopDirectory, GetUri(database), connections: 3, iterations: 30);
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
 
         Assert.Equal("shop", result.Workload);
@@ -277,7 +277,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         async Task<long> CountViolationsAsync()
         {
             var checks = await WorkloadVerification.RunAsync(
-                shop,
+                shopDirectory,
                 GetUri(database),
                 TestContext.Current.CancellationToken
             );
@@ -293,9 +293,9 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         var second = WriteScript("then.sql", "select :one;");
         var result = await RunAsync($"{first}+{second}", GetUri("app"), iterations: 40);
 
-        var failed = Assert.Single(result.Errors).Count;
+        var failedCount = Assert.Single(result.Errors).Count;
         Assert.Equal("22012", result.Errors[0].SqlState);
-        Assert.Equal((40 - failed, failed), (result.Operations[2].Count, result.Operations[2].Skipped));
+        Assert.Equal((40 - failedCount, failedCount), (result.Operations[2].Count, result.Operations[2].Skipped));
     }
 
     [Theory]
@@ -312,24 +312,24 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
     public async Task An_error_in_a_script_ends_the_run_and_names_the_line(string text, string expectedError)
     {
         var script = WriteScript("wrong.sql", text);
-        var failed = await Assert.ThrowsAsync<ExternalFailureException>(() =>
+        var error = await Assert.ThrowsAsync<ExternalFailureException>(() =>
             RunAsync(script, GetUri("app"), iterations: 3)
         );
 
-        Assert.Contains($"{script}:{expectedError}", failed.Message, StringComparison.Ordinal);
+        Assert.Contains($"{script}:{expectedError}", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_script_that_begins_transactions_is_not_run_inside_of_another()
+    public async Task A_script_with_its_own_BEGIN_is_rejected_without_autocommit()
     {
         var script = WriteScript("begins.sql", "begin;\nselect 1;\nend;");
-        var rejected = await Assert.ThrowsAsync<BadInputException>(() =>
+        var error = await Assert.ThrowsAsync<BadInputException>(() =>
             RunAsync(script, GetUri("app"), autocommit: false)
         );
 
         Assert.EndsWith(
             "begins its own transaction, so it cannot run with --no-autocommit",
-            rejected.Message,
+            error.Message,
             StringComparison.Ordinal
         );
     }
@@ -353,14 +353,14 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
     [InlineData("a.sql", "select 1;", "init", 1, "scripts do not create tables")]
     [InlineData("a.sql", "select 1;", "verify", 1, "there is nothing to verify: ")]
     public async Task An_error_is_one_line_and_an_exit_code(
-        string name,
+        string fileName,
         string text,
         string verb,
         int exitCode,
         string expectedError
     )
     {
-        var script = WriteScript(name, text);
+        var script = WriteScript(fileName, text);
         var result = await Tool.RunAsync(
             await DcpBinary.GetPathAsync(),
             ["workload", verb, script, "--uri", GetUri("app"), .. (string[])(verb == "run" ? ["-i", "1"] : [])]
@@ -375,7 +375,7 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
     }
 
     [Fact]
-    public async Task The_list_shows_what_a_script_needs()
+    public async Task Workload_list_shows_the_arguments_of_a_script()
     {
         var script = WriteScript("a.sql", "\\set b :a * :scale\nselect :b;");
         var list = await Tool.RunAsync(await DcpBinary.GetPathAsync(), ["workload", "list", script]);

@@ -22,18 +22,18 @@ public sealed class TrainTests(PostgresFixture postgres)
 
     [Theory]
     [MemberData(nameof(Variants))]
-    public async Task Events_are_consistent_after_many_clients_moved_them(string name)
+    public async Task Events_are_consistent_after_many_clients_moved_them(string workload)
     {
         // With this many events, clients conflict, but not so often that one runs out of retries.
-        var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, name, ("events", "2000"));
-        var result = await RunAsync(name, uri, connections: 6, iterations: 120);
-        var variant = TrainVariant.All.Single(v => v.Name == name);
+        var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, workload, ("events", "2000"));
+        var result = await RunAsync(workload, uri, connections: 6, iterations: 120);
+        var variant = TrainVariant.All.Single(v => v.Name == workload);
 
         Assert.Null(result.Partial);
         Assert.Empty(result.Errors);
         Assert.Equal(["__cycle__", "add", "process", "archive"], result.Operations.Select(o => o.Id));
         Assert.All(result.Operations, o => Assert.Equal(120, o.Count));
-        AssertConsistent(await VerifyAsync(name, uri));
+        AssertConsistent(await VerifyAsync(workload, uri));
 
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         Assert.Equal(
@@ -46,7 +46,7 @@ public sealed class TrainTests(PostgresFixture postgres)
         Assert.NotEqual(
             "0",
             await connection.ScalarAsync(
-                $"select count(*) from {variant.LedgerTable}, unnest(event_ids) as id where id not in (select id from {variant.Table})"
+                $"select count(*) from {variant.LedgerTable}, unnest(event_ids) as id where id not in (select id from {variant.EventsTable})"
             )
         );
 
@@ -56,14 +56,14 @@ public sealed class TrainTests(PostgresFixture postgres)
             await connection.ScalarAsync(
                 $"""
                 select count(*)
-                from (select payload from {variant.Table} union all select payload from {variant.ArchiveTable}) as event
+                from (select payload from {variant.EventsTable} union all select payload from {variant.ArchiveTable}) as event
                 where payload::jsonb->>'state' <> 'NEW'
                 """
             )
         );
 
         // The other columns must have the same values as the payload, also after changes and in the archive.
-        foreach (var table in (string[])[variant.Table, variant.ArchiveTable])
+        foreach (var table in (string[])[variant.EventsTable, variant.ArchiveTable])
         {
             Assert.Equal(
                 "0",
@@ -82,7 +82,7 @@ public sealed class TrainTests(PostgresFixture postgres)
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(false, false)]
-    public async Task Every_way_to_send_statements_gives_the_same_transactions(bool prepare, bool autocommit)
+    public async Task Events_are_consistent_without_prepare_or_autocommit(bool prepare, bool autocommit)
     {
         var (_, uri) = await WorkloadDatabase.CreateAsync(postgres, "train-jsonb", ("events", "100"));
         var result = await RunAsync("train-jsonb", uri, connections: 4, iterations: 20, prepare, autocommit);
@@ -109,7 +109,7 @@ public sealed class TrainTests(PostgresFixture postgres)
         AssertConsistent(await VerifyAsync("train-text", uri));
         Assert.Equal(skipLocked == "false", result.Retries > 20);
 
-        // As many events end as are added: without that there would be 200 x 11.5 more.
+        // Events are archived as fast as they are added; otherwise there would be 200 x 11.5 more.
         var remainingEvents = await connection.ScalarAsync("select count(*) from events_text");
         Assert.InRange(int.Parse(remainingEvents!, System.Globalization.CultureInfo.InvariantCulture), 200, 1200);
     }
@@ -125,10 +125,10 @@ public sealed class TrainTests(PostgresFixture postgres)
             null,
             stop.Token
         );
-        for (var killed = 0; killed < 4 && !run.IsCompleted; )
+        for (var killedCount = 0; killedCount < 4 && !run.IsCompleted; )
         {
             // Terminates one backend at a time, at any point of its transaction.
-            killed += int.Parse(
+            killedCount += int.Parse(
                 (
                     await connection.ScalarAsync(
                         "select count(pg_terminate_backend(pid)) from (select pid from pg_stat_activity where application_name = 'torn' and xact_start is not null and query like '%$1%' order by random() limit 1) as one"
@@ -181,7 +181,7 @@ public sealed class TrainTests(PostgresFixture postgres)
             crash,
             stop.Token
         );
-        await crash.Completion!;
+        await crash.RestartTask!;
 
         Assert.True(result.Reconnects > 0);
         AssertConsistent(await VerifyAsync("train-text", uri));
@@ -229,12 +229,12 @@ public sealed class TrainTests(PostgresFixture postgres)
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         await connection.ExecuteAsync("alter type event_type add value 'LANDSLIDE'");
 
-        var rejected = await Assert.ThrowsAsync<BadInputException>(() =>
+        var error = await Assert.ThrowsAsync<BadInputException>(() =>
             WorkloadDatabase.InitAsync("train-text", uri, ("events", "6"))
         );
         Assert.Contains(
             "type event_type already exists with different values",
-            rejected.Message,
+            error.Message,
             StringComparison.Ordinal
         );
         Assert.Equal("5", await connection.ScalarAsync("select count(*) from events_text"));
@@ -244,7 +244,7 @@ public sealed class TrainTests(PostgresFixture postgres)
     public async Task Batch_sizes_that_contradict_each_other_are_rejected()
     {
         var (_, uri) = await WorkloadDatabase.CreateAsync(postgres, "train-text", ("events", "0"));
-        var rejected = await Assert.ThrowsAsync<BadInputException>(() =>
+        var error = await Assert.ThrowsAsync<BadInputException>(() =>
             new WorkloadRunner(TimeProvider.System).RunAsync(
                 new RunOptions
                 {
@@ -258,11 +258,11 @@ public sealed class TrainTests(PostgresFixture postgres)
             )
         );
 
-        Assert.Equal("argument min_batch_size: 200 exceeds max_batch_size (100)", rejected.Message);
+        Assert.Equal("argument min_batch_size: 200 exceeds max_batch_size (100)", error.Message);
     }
 
     private static Task<RunResult> RunAsync(
-        string name,
+        string workload,
         string uri,
         int connections,
         long iterations,
@@ -273,7 +273,7 @@ public sealed class TrainTests(PostgresFixture postgres)
         new WorkloadRunner(TimeProvider.System).RunAsync(
             new RunOptions
             {
-                Workload = name,
+                Workload = workload,
                 Uri = uri,
                 Arguments = arguments ?? FastArguments,
                 Connections = connections,
@@ -289,10 +289,10 @@ public sealed class TrainTests(PostgresFixture postgres)
         );
 
     /// <summary>Options for a run that the test ends; its open transactions may take any time to finish.</summary>
-    private static RunOptions CreateEndlessOptions(string name, string uri, int connections) =>
+    private static RunOptions CreateEndlessOptions(string workload, string uri, int connections) =>
         new()
         {
-            Workload = name,
+            Workload = workload,
             Uri = uri,
             Arguments = FastArguments,
             Connections = connections,
@@ -302,8 +302,8 @@ public sealed class TrainTests(PostgresFixture postgres)
             Launcher = new InProcessLauncher(),
         };
 
-    private static Task<IReadOnlyList<WorkloadCheck>> VerifyAsync(string name, string uri) =>
-        WorkloadVerification.RunAsync(name, uri, TestContext.Current.CancellationToken);
+    private static Task<IReadOnlyList<WorkloadCheck>> VerifyAsync(string workload, string uri) =>
+        WorkloadVerification.RunAsync(workload, uri, TestContext.Current.CancellationToken);
 
     private static void AssertConsistent(IReadOnlyList<WorkloadCheck> checks)
     {

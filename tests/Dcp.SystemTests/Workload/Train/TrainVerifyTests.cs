@@ -70,26 +70,26 @@ public sealed class TrainVerifyTests(PostgresFixture postgres)
         await using var connection = await postgres.ConnectAsync(database, Users.Admin);
         await connection.ExecuteAsync(damageSql);
 
-        var found = Assert.Single(
+        var failedCheck = Assert.Single(
             await WorkloadVerification.RunAsync("train-text", uri, TestContext.Current.CancellationToken),
             c => c.ViolatingRows > 0
         );
 
-        Assert.Equal((invariant, violatingRows), (found.Invariant, found.ViolatingRows));
-        Assert.Equal(Math.Min(violatingRows, 5), found.Examples.Count);
-        Assert.All(found.Examples, e => Assert.True(Guid.TryParse(e.AsSpan(0, 36), out _), e));
+        Assert.Equal((invariant, violatingRows), (failedCheck.Invariant, failedCheck.ViolatingRows));
+        Assert.Equal(Math.Min(violatingRows, 5), failedCheck.Examples.Count);
+        Assert.All(failedCheck.Examples, e => Assert.True(Guid.TryParse(e.AsSpan(0, 36), out _), e));
     }
 
     [Fact]
     public async Task Verify_lists_its_checks_and_exits_with_4_on_a_violation()
     {
         var (database, uri) = await WorkloadDatabase.CreateAsync(postgres, "train-text", ("events", "40"));
-        var intact = await VerifyAsync("train-text", uri);
+        var intactResult = await VerifyAsync("train-text", uri);
 
-        Assert.Equal(0, intact.ExitCode);
+        Assert.Equal(0, intactResult.ExitCode);
         Assert.Contains(
             "ok: every event that was added is in events_text or in events_text_archive (40 checked)",
-            intact.Output,
+            intactResult.Output,
             StringComparison.Ordinal
         );
 
@@ -97,29 +97,37 @@ public sealed class TrainVerifyTests(PostgresFixture postgres)
         var id = await connection.ScalarAsync(
             "delete from events_text where id = (select id from events_text limit 1) returning id::text"
         );
-        var broken = await VerifyAsync("train-text", uri);
+        var brokenResult = await VerifyAsync("train-text", uri);
 
-        Assert.Equal(4, broken.ExitCode);
+        Assert.Equal(4, brokenResult.ExitCode);
         Assert.Contains(
             $"WRONG: every event that was added is in events_text or in events_text_archive: violated by 1 of 40: {id}",
-            broken.Error,
+            brokenResult.Error,
             StringComparison.Ordinal
         );
-        Assert.Contains("dcp: train-text: 1 of 7 checks found a violation", broken.Error, StringComparison.Ordinal);
-        Assert.Contains("ok: no event was added twice (40 checked)", broken.Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "dcp: train-text: 1 of 7 checks found a violation",
+            brokenResult.Error,
+            StringComparison.Ordinal
+        );
+        Assert.Contains("ok: no event was added twice (40 checked)", brokenResult.Output, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData(1, "unknown workload 'nope'", "nope")]
     [InlineData(3, "run 'dcp workload init train-jsonb' to create the tables", "train-jsonb")]
-    public async Task A_verification_that_cannot_run_is_not_a_violation(int exitCode, string expectedError, string name)
+    public async Task A_verification_that_cannot_run_is_not_a_violation(
+        int exitCode,
+        string expectedError,
+        string workload
+    )
     {
-        var result = await VerifyAsync(name, FlightsFixture.GetUri(postgres.Port, "postgres"));
+        var result = await VerifyAsync(workload, FlightsFixture.GetUri(postgres.Port, "postgres"));
 
         Assert.Contains(expectedError, result.Error, StringComparison.Ordinal);
         Assert.Equal(exitCode, result.ExitCode);
     }
 
-    private static async Task<ToolResult> VerifyAsync(string name, string uri) =>
-        await Tool.RunAsync(await DcpBinary.GetPathAsync(), ["workload", "verify", name, "--uri", uri]);
+    private static async Task<ToolResult> VerifyAsync(string workload, string uri) =>
+        await Tool.RunAsync(await DcpBinary.GetPathAsync(), ["workload", "verify", workload, "--uri", uri]);
 }

@@ -15,38 +15,38 @@ public sealed class BudgetSimulationTests
     [InlineData(3, 100_000)]
     [InlineData(4, 200_000)]
     [InlineData(5, 300_000)]
-    public void The_sum_is_never_above_the_budget(int nodes, int firstSeed)
+    public void The_sum_is_never_above_the_budget(int nodeCount, int firstSeed)
     {
         for (var seed = firstSeed; seed < firstSeed + 1000; seed++)
-            new Schedule(seed, nodes).Run();
+            new Schedule(seed, nodeCount).Run();
     }
 
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(5)]
-    public void A_stable_group_hands_out_the_whole_budget(int nodes)
+    public void A_stable_group_hands_out_the_whole_budget(int nodeCount)
     {
         for (var seed = 0; seed < 60; seed++)
         {
-            Schedule schedule = new(seed, nodes);
+            Schedule schedule = new(seed, nodeCount);
             schedule.Run();
-            schedule.Heal();
+            schedule.HealCluster();
             schedule.SetDemand(1, TotalBudget);
-            for (var node = 2; node <= nodes; node++)
+            for (var node = 2; node <= nodeCount; node++)
                 schedule.SetDemand(node, 0);
             schedule.RunUntilQuiet();
             Assert.True(
-                schedule.GetOpenCount(1) == TotalBudget - ((nodes - 1) * schedule.Guaranteed),
+                schedule.GetOpenCount(1) == TotalBudget - ((nodeCount - 1) * schedule.GuaranteedPerNode),
                 $"seed {seed}: node 1 has {schedule.GetOpenCount(1)}"
             );
 
-            for (var node = 1; node <= nodes; node++)
+            for (var node = 1; node <= nodeCount; node++)
                 schedule.SetDemand(node, TotalBudget);
             schedule.RunUntilQuiet();
-            for (var node = 1; node <= nodes; node++)
+            for (var node = 1; node <= nodeCount; node++)
                 Assert.True(
-                    schedule.GetOpenCount(node) >= TotalBudget / nodes - 1,
+                    schedule.GetOpenCount(node) >= TotalBudget / nodeCount - 1,
                     $"seed {seed}: node {node} has {schedule.GetOpenCount(node)}"
                 );
         }
@@ -62,18 +62,18 @@ public sealed class BudgetSimulationTests
         private int _step;
         private int _lastRoll;
 
-        internal Schedule(int seed, int nodes)
+        internal Schedule(int seed, int nodeCount)
         {
             _seed = seed;
-            _nodeCount = nodes;
+            _nodeCount = nodeCount;
             _random = new Random(seed);
-            _group = new SimGroup(_random, nodes);
-            _limits = new BudgetLimits(TotalBudget, TotalBudget / nodes / (1 + _random.Next(3)));
-            for (var id = 1; id <= nodes; id++)
-                Start(id);
+            _group = new SimGroup(_random, nodeCount);
+            _limits = new BudgetLimits(TotalBudget, TotalBudget / nodeCount / (1 + _random.Next(3)));
+            for (var id = 1; id <= nodeCount; id++)
+                StartNode(id);
         }
 
-        internal int Guaranteed => _limits.Guaranteed;
+        internal int GuaranteedPerNode => _limits.Guaranteed;
 
         internal void Run()
         {
@@ -85,19 +85,19 @@ public sealed class BudgetSimulationTests
             }
         }
 
-        internal void Heal()
+        internal void HealCluster()
         {
             _group.Repartition(new int[_nodeCount + 1]);
             for (var id = 1; id <= _nodeCount; id++)
             {
-                if (Find(id) is null)
-                    Start(id);
+                if (FindNode(id) is null)
+                    StartNode(id);
             }
         }
 
-        internal void SetDemand(int id, int demand) => Find(id)!.Demand = demand;
+        internal void SetDemand(int id, int demand) => FindNode(id)!.Demand = demand;
 
-        internal int GetOpenCount(int id) => Find(id)!.OpenCount;
+        internal int GetOpenCount(int id) => FindNode(id)!.OpenCount;
 
         /// <summary>Delivers all messages and lets the nodes settle, without further faults.</summary>
         internal void RunUntilQuiet()
@@ -133,25 +133,25 @@ public sealed class BudgetSimulationTests
                     _group.TryDeliverOne();
                     break;
                 case < 62:
-                    if (PickNode(node => node.Inbox.Count > 0 && node.StalledUntil <= _step) is { } receiver)
+                    if (PickNode(node => node.Inbox.Count > 0 && node.StalledUntilStep <= _step) is { } receiver)
                         DeliverInbox(receiver, 1 + _random.Next(12));
                     break;
                 case < 80:
-                    if (PickNode(_ => true) is { } busy)
+                    if (PickNode(_ => true) is { } busyNode)
                     {
                         for (var i = _random.Next(TotalBudget); i > 0; i--)
-                            busy.OpenConnection();
+                            busyNode.OpenConnection();
                         for (var i = _random.Next(6); i > 0; i--)
-                            busy.ReleaseConnection();
+                            busyNode.ReleaseConnection();
                     }
 
                     break;
                 case < 89:
-                    if (PickNode(_ => true) is not { } ticking)
+                    if (PickNode(_ => true) is not { } tickingNode)
                         break;
                     if (_random.Next(3) == 0)
-                        ticking.Demand = _random.Next(TotalBudget + 10);
-                    ticking.Tick();
+                        tickingNode.Demand = _random.Next(TotalBudget + 10);
+                    tickingNode.Tick();
                     break;
                 case < 91:
                     // The worst moment for a partition: only the nodes on its own side receive a node's request, and
@@ -163,58 +163,58 @@ public sealed class BudgetSimulationTests
                     ]);
                     while (requester.Inbox.TryPeek(out var next) && next is GroupEvent.Message)
                         DeliverInbox(requester, 1);
-                    requester.StalledUntil = _step + _random.Next(200);
+                    requester.StalledUntilStep = _step + _random.Next(200);
                     break;
                 case < 92:
                     _group.Repartition([.. Enumerable.Range(0, _nodeCount + 1).Select(_ => _random.Next(2))]);
-                    if (PickNode(_ => _random.Next(2) == 0) is { } stalled)
-                        stalled.StalledUntil = _step + _random.Next(200);
+                    if (PickNode(_ => _random.Next(2) == 0) is { } stalledNode)
+                        stalledNode.StalledUntilStep = _step + _random.Next(200);
                     break;
                 case < 93:
                     _group.Repartition(new int[_nodeCount + 1]);
                     break;
                 case < 95:
                     // Killed: its connections go with it.
-                    if (PickNode(_ => true) is { } killed)
-                        _group.Remove(killed);
+                    if (PickNode(_ => true) is { } killedNode)
+                        _group.Remove(killedNode);
                     break;
                 case < 97:
                     var id = 1 + _random.Next(_nodeCount);
-                    if (Find(id) is null)
-                        Start(id);
+                    if (FindNode(id) is null)
+                        StartNode(id);
                     break;
                 case < 98:
                     Fence();
                     break;
                 case < 99:
                     // A graceful shutdown.
-                    if (PickNode(_ => true) is { } departing)
+                    if (PickNode(_ => true) is { } departingNode)
                     {
-                        departing.ShutDown();
-                        while (departing.Outbox.Count > 0 && _random.Next(4) > 0)
+                        departingNode.ShutDown();
+                        while (departingNode.Outbox.Count > 0 && _random.Next(4) > 0)
                             _group.TryDeliverOne();
-                        _group.Remove(departing);
+                        _group.Remove(departingNode);
                     }
 
                     break;
                 default:
                     // The node's Corosync dies, but its connections stay open. It rejoins as a new member.
-                    if (PickNode(_ => true) is { } isolated)
+                    if (PickNode(_ => true) is { } isolatedNode)
                     {
-                        _group.Remove(isolated);
-                        isolated.LoseContact();
-                        isolated.Ledger.OnConnected(isolated.Id);
-                        _group.Add(isolated);
-                        isolated.IsAlive = true;
+                        _group.Remove(isolatedNode);
+                        isolatedNode.LoseContact();
+                        isolatedNode.Ledger.OnConnected(isolatedNode.Id);
+                        _group.Add(isolatedNode);
+                        isolatedNode.IsAlive = true;
                     }
 
                     break;
             }
         }
 
-        private void DeliverInbox(SimNode node, int max)
+        private void DeliverInbox(SimNode node, int maxEvents)
         {
-            for (; max > 0 && node.Inbox.Count > 0; max--)
+            for (; maxEvents > 0 && node.Inbox.Count > 0; maxEvents--)
             {
                 node.HandleNextEvent();
                 AssertInvariant();
@@ -228,24 +228,24 @@ public sealed class BudgetSimulationTests
         {
             if (PickNode(node => node.Ledger.IsQuorate && node.Ledger.NodesInDoubt.Any()) is not { } fencer)
                 return;
-            var view = fencer.Ledger.ViewId;
-            var target = fencer.Ledger.NodesInDoubt.ElementAt(_random.Next(fencer.Ledger.NodesInDoubt.Count()));
-            if (_group.PartitionByHost[target] == _group.PartitionByHost[fencer.Id] && Find(target) is not null)
+            var viewId = fencer.Ledger.ViewId;
+            var targetId = fencer.Ledger.NodesInDoubt.ElementAt(_random.Next(fencer.Ledger.NodesInDoubt.Count()));
+            if (_group.PartitionByHost[targetId] == _group.PartitionByHost[fencer.Id] && FindNode(targetId) is not null)
                 return;
-            if (Find(target) is { } victim)
+            if (FindNode(targetId) is { } victim)
                 _group.Remove(victim);
-            fencer.Ledger.OnNodeOff(target, view);
+            fencer.Ledger.OnNodeOff(targetId, viewId);
         }
 
-        private void Start(int id) =>
+        private void StartNode(int id) =>
             _group.Add(new SimNode(id, _nodeCount, _limits) { Demand = _random.Next(TotalBudget + 10) });
 
-        private SimNode? Find(int id) => _group.Nodes.Find(node => node.Id == id);
+        private SimNode? FindNode(int id) => _group.Nodes.Find(node => node.Id == id);
 
         private SimNode? PickNode(Predicate<SimNode> predicate)
         {
-            var found = _group.Nodes.FindAll(predicate);
-            return found.Count == 0 ? null : found[_random.Next(found.Count)];
+            var candidates = _group.Nodes.FindAll(predicate);
+            return candidates.Count == 0 ? null : candidates[_random.Next(candidates.Count)];
         }
 
         /// <summary>Runs after each event, millions of times: the message is made only for a failure.</summary>
@@ -257,7 +257,7 @@ public sealed class BudgetSimulationTests
             if (sum <= TotalBudget)
                 return;
             Assert.Fail(
-                $"seed {_seed}, {_nodeCount} nodes, step {_step}, dice {_lastRoll}: {sum} of {TotalBudget}: {string.Join(", ", _group.Nodes.Select(node => $"{node.Id} limit {node.Limit} open {node.OpenCount}"))}"
+                $"seed {_seed}, {_nodeCount} nodes, step {_step}, dice {_lastRoll}: {sum} of {TotalBudget}: {string.Join(", ", _group.Nodes.Select(node => $"{node.Id} limit {node.CurrentLimit} open {node.OpenCount}"))}"
             );
         }
     }

@@ -20,7 +20,9 @@ public sealed class GroupCodecTests
         new Goodbye(),
     ];
 
-    /// <summary>As 0.1.0 writes them. Nodes of both versions are in one group during an upgrade.</summary>
+    /// <summary>
+    /// Messages as version 0.1.0 encodes them. Nodes of both versions are in one group during an upgrade.
+    /// </summary>
     private static readonly (string Hex, GroupMessage Message)[] s_releasedEncodings =
     [
         ("dc010100000005302e312e300000000000000007", new Hello("0.1.0", 7)),
@@ -35,10 +37,10 @@ public sealed class GroupCodecTests
     ];
 
     [Fact]
-    public void The_encoding_is_compatible_with_released_versions() => Assert.All(s_releasedEncodings, released =>
+    public void The_encoding_is_compatible_with_released_versions() => Assert.All(s_releasedEncodings, encoding =>
         {
-            Assert.Equal(released.Message, GroupCodec.Decode(Convert.FromHexString(released.Hex), out _));
-            Assert.Equal(released.Hex, Convert.ToHexStringLower(GroupCodec.Encode(released.Message)));
+            Assert.Equal(encoding.Message, GroupCodec.Decode(Convert.FromHexString(encoding.Hex), out _));
+            Assert.Equal(encoding.Hex, Convert.ToHexStringLower(GroupCodec.Encode(encoding.Message)));
         });
 
     [Fact]
@@ -60,11 +62,11 @@ public sealed class GroupCodecTests
             [new(true, false), new(false, true)],
             [new("b", new BudgetLimits(9, 2), 4, [1, 2])]
         );
-        var read = Assert.IsType<BudgetSync>(GroupCodec.Decode(GroupCodec.Encode(sync), out _));
+        var decodedSync = Assert.IsType<BudgetSync>(GroupCodec.Decode(GroupCodec.Encode(sync), out _));
 
-        Assert.Equal(sync.Nodes, read.Nodes);
-        Assert.Equal(sync.Lines[0].HeldByNode, read.Lines[0].HeldByNode);
-        Assert.Equal(sync.Lines[0].Limits, read.Lines[0].Limits);
+        Assert.Equal(sync.Nodes, decodedSync.Nodes);
+        Assert.Equal(sync.Lines[0].HeldByNode, decodedSync.Lines[0].HeldByNode);
+        Assert.Equal(sync.Lines[0].Limits, decodedSync.Lines[0].Limits);
         var cancelRequest = Assert.IsType<NodeCancelRequest>(
             GroupCodec.Decode(GroupCodec.Encode(new NodeCancelRequest(7, 8, [1, 2])), out _)
         );
@@ -88,8 +90,8 @@ public sealed class GroupCodecTests
             .Seeded()
             .Sample(bytes =>
             {
-                byte[] all = [0xDC, 1, .. bytes];
-                return GroupCodec.Decode(all, out var problem) is null == problem.Length > 0;
+                byte[] encoded = [0xDC, 1, .. bytes];
+                return GroupCodec.Decode(encoded, out var problem) is null == problem.Length > 0;
             });
 
     [Fact]

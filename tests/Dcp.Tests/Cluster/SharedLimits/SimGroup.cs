@@ -8,7 +8,7 @@ namespace Dcp.Tests.Cluster.SharedLimits;
 /// same messages, but others may not have, and unsent messages are sent in the next membership. The seed determines
 /// everything.
 /// </summary>
-internal sealed class SimGroup(Random random, int nodes)
+internal sealed class SimGroup(Random random, int hostCount)
 {
     private sealed class NetworkPartition
     {
@@ -21,7 +21,7 @@ internal sealed class SimGroup(Random random, int nodes)
     internal List<SimNode> Nodes { get; } = [];
 
     /// <summary>The network's partitions: a number for each host, equal for hosts that can communicate.</summary>
-    internal int[] PartitionByHost { get; private set; } = new int[nodes + 1];
+    internal int[] PartitionByHost { get; private set; } = new int[hostCount + 1];
 
     internal void Add(SimNode node)
     {
@@ -47,26 +47,26 @@ internal sealed class SimGroup(Random random, int nodes)
         return true;
     }
 
-    /// <summary>A change of membership at all hosts that it concerns.</summary>
+    /// <summary>Changes the partitions, and queues membership events at the affected nodes.</summary>
     internal void Repartition(int[] partitionByHost)
     {
         PartitionByHost = partitionByHost;
-        var parts = Nodes
+        var newPartitions = Nodes
             .GroupBy(node => partitionByHost[node.Id])
             .Select(group =>
             {
-                NetworkPartition part = new();
-                part.Members.AddRange(group);
-                return part;
+                NetworkPartition partition = new();
+                partition.Members.AddRange(group);
+                return partition;
             })
             .ToArray();
-        foreach (var part in parts)
+        foreach (var partition in newPartitions)
         {
-            var oldPartitions = _partitions.Where(other => other.Members.Exists(part.Members.Contains)).ToList();
+            var oldPartitions = _partitions.Where(other => other.Members.Exists(partition.Members.Contains)).ToList();
             if (
                 oldPartitions.Count == 1
-                && oldPartitions[0].Members.Count == part.Members.Count
-                && oldPartitions[0].Members.TrueForAll(part.Members.Contains)
+                && oldPartitions[0].Members.Count == partition.Members.Count
+                && oldPartitions[0].Members.TrueForAll(partition.Members.Contains)
             )
                 continue;
 
@@ -74,8 +74,8 @@ internal sealed class SimGroup(Random random, int nodes)
             // together.
             foreach (var oldPartition in oldPartitions)
             {
-                var survivors = oldPartition.Members.Where(part.Members.Contains).ToList();
-                for (var extra = random.Next(4); extra > 0; extra--)
+                var survivors = oldPartition.Members.Where(partition.Members.Contains).ToList();
+                for (var lateMessages = random.Next(4); lateMessages > 0; lateMessages--)
                 {
                     var senders = survivors.Where(node => node.Outbox.Count > 0).ToList();
                     if (senders.Count == 0)
@@ -89,8 +89,8 @@ internal sealed class SimGroup(Random random, int nodes)
                 }
             }
 
-            GroupMember[] members = [.. part.Members.Select(node => new GroupMember(node.Id, node.ProcessId))];
-            foreach (var node in part.Members)
+            GroupMember[] members = [.. partition.Members.Select(node => new GroupMember(node.Id, node.ProcessId))];
+            foreach (var node in partition.Members)
             {
                 // Quorum events are not ordered relative to membership changes.
                 if (random.Next(2) == 0)
@@ -98,28 +98,30 @@ internal sealed class SimGroup(Random random, int nodes)
                 node.Inbox.Enqueue(new GroupEvent.Quorum(HasQuorum(node, partitionByHost)));
                 if (
                     node.Inbox.All(groupEvent =>
-                        groupEvent is not GroupEvent.MembershipChange last || last.Members != members
+                        groupEvent is not GroupEvent.MembershipChange change || change.Members != members
                     )
                 )
                     node.Inbox.Enqueue(new GroupEvent.MembershipChange(members));
             }
         }
 
-        _partitions = parts;
+        _partitions = newPartitions;
     }
 
     /// <summary>Counts hosts, whether or not their dcp runs. With two hosts, two_node always grants quorum.</summary>
     private bool HasQuorum(SimNode node, int[] partitionByHost)
     {
-        var survivors = Enumerable.Range(1, nodes).Count(host => partitionByHost[host] == partitionByHost[node.Id]);
-        return nodes == 2 || 2 * survivors > nodes;
+        var hostsInPartition = Enumerable
+            .Range(1, hostCount)
+            .Count(host => partitionByHost[host] == partitionByHost[node.Id]);
+        return hostCount == 2 || 2 * hostsInPartition > hostCount;
     }
 
     private void Deliver(SimNode sender)
     {
-        var part = _partitions.First(found => found.Members.Contains(sender));
+        var partition = _partitions.First(candidate => candidate.Members.Contains(sender));
         var message = sender.Outbox.Dequeue();
-        foreach (var node in part.Members)
+        foreach (var node in partition.Members)
             node.Inbox.Enqueue(new GroupEvent.Message(new GroupMember(sender.Id, sender.ProcessId), message));
     }
 }

@@ -11,12 +11,12 @@ internal sealed class SimNode : IBudgetGate
 
     private readonly BudgetLedger _ledger;
 
-    internal SimNode(int id, int nodes, BudgetLimits limits)
+    internal SimNode(int id, int nodeCount, BudgetLimits limits)
     {
         Id = id;
         Limits = limits;
-        Limit = limits.Guaranteed;
-        _ledger = new BudgetLedger(nodes, message => Outbox.Enqueue(GroupCodec.Encode(message)));
+        CurrentLimit = limits.Guaranteed;
+        _ledger = new BudgetLedger(nodeCount, message => Outbox.Enqueue(GroupCodec.Encode(message)));
         _ledger.OnConnected(id);
     }
 
@@ -33,14 +33,14 @@ internal sealed class SimNode : IBudgetGate
     /// <summary>Connections that are open.</summary>
     internal int OpenCount { get; private set; }
 
-    internal int Limit { get; private set; }
+    internal int CurrentLimit { get; private set; }
 
     /// <summary>
     /// Until this step the node receives nothing, and continues to open the connections that it considers permitted.
     /// </summary>
-    internal int StalledUntil { get; set; }
+    internal int StalledUntilStep { get; set; }
 
-    /// <summary>A request of its own waits to be sent.</summary>
+    /// <summary>True if the outbox holds a budget request.</summary>
     internal bool HasPendingRequest => Outbox.Any(bytes => GroupCodec.Decode(bytes, out _) is BudgetRequest);
 
     internal BudgetLedger Ledger => _ledger;
@@ -50,11 +50,11 @@ internal sealed class SimNode : IBudgetGate
     internal Queue<GroupEvent> Inbox { get; } = [];
 
     /// <summary>The connections that it has, or may open without asking another node.</summary>
-    internal int AllowedCount => Math.Max(OpenCount, Limit);
+    internal int AllowedCount => Math.Max(OpenCount, CurrentLimit);
 
     public int SetLimit(int limit)
     {
-        Limit = limit;
+        CurrentLimit = limit;
         return OpenCount;
     }
 
@@ -78,20 +78,20 @@ internal sealed class SimNode : IBudgetGate
 
     internal void Tick()
     {
-        _ledger.Report(BudgetName, Limits, Demand, this);
+        _ledger.ReportLocalBudget(BudgetName, Limits, Demand, this);
         _ledger.Rebalance();
     }
 
     internal void OpenConnection()
     {
-        if (OpenCount < Limit && OpenCount < Demand)
+        if (OpenCount < CurrentLimit && OpenCount < Demand)
             OpenCount++;
     }
 
     /// <summary>A client returns a connection: it is kept if another client of this node needs it.</summary>
     internal void ReleaseConnection()
     {
-        if (OpenCount > 0 && (OpenCount > Limit || OpenCount > Demand))
+        if (OpenCount > 0 && (OpenCount > CurrentLimit || OpenCount > Demand))
             OpenCount--;
     }
 
@@ -105,7 +105,7 @@ internal sealed class SimNode : IBudgetGate
     internal void ShutDown()
     {
         OpenCount = 0;
-        Limit = 0;
+        CurrentLimit = 0;
         _ledger.ReleaseAll();
     }
 }

@@ -76,7 +76,7 @@ public sealed class HaproxyImporterTests
     }
 
     [Fact]
-    public void Checks_addresses_and_words_are_translated_or_reported()
+    public void Checks_addresses_and_server_options_are_translated_or_reported()
     {
         var (text, problems) = HaproxyImporter.TranslateText(
             """
@@ -123,7 +123,7 @@ public sealed class HaproxyImporterTests
             StringComparison.Ordinal
         );
         Assert.Contains("server c = /run/c.sock disabled\n", text, StringComparison.Ordinal);
-        string[] skipped =
+        string[] warnings =
         [
             .. problems
                 .Where(problem => problem.Severity == ProblemSeverity.Warning)
@@ -139,7 +139,7 @@ public sealed class HaproxyImporterTests
                 "16: not imported: verify none",
                 "17: not imported: acl x src 1.2.3.4",
             ],
-            skipped
+            warnings
         );
     }
 
@@ -259,9 +259,9 @@ public sealed class HaproxyImporterTests
     [InlineData("frontend pg\n  bind *:80\n  default_backend gone\n", "nothing to import")]
     [InlineData("listen pg\n  bind *:80\n", "has no server")]
     [InlineData("listen p<g\n  bind *:80\n  server a 1.2.3.4:5\n", "a frontend needs a name")]
-    public void A_file_that_cannot_be_imported_is_an_error(string file, string error)
+    public void A_file_that_cannot_be_imported_is_an_error(string haproxyConfig, string error)
     {
-        var (text, problems) = HaproxyImporter.TranslateText(file, "h.cfg");
+        var (text, problems) = HaproxyImporter.TranslateText(haproxyConfig, "h.cfg");
 
         Assert.Null(text);
         Assert.Contains(problems, problem =>
@@ -270,20 +270,22 @@ public sealed class HaproxyImporterTests
     }
 
     [Fact]
-    public void Anything_is_translated_into_a_good_file_or_rejected()
+    public void Any_input_is_translated_into_a_valid_file_or_rejected()
     {
         var lines = TypicalFile.Split('\n');
         Gen.Select(Gen.Int[0, lines.Length - 1].Array[0, 40], Gen.String.Array[0, 5])
             .Seeded()
             .Sample(
-                (picks, junk) =>
+                (lineIndexes, junk) =>
                 {
                     var file = string.Join(
                         '\n',
-                        picks
-                            .Select(pick => lines[pick])
+                        lineIndexes
+                            .Select(lineIndex => lines[lineIndex])
                             .Concat(junk)
-                            .Concat(picks.Take(5).Select(pick => lines[pick] + " " + string.Concat(junk)))
+                            .Concat(
+                                lineIndexes.Take(5).Select(lineIndex => lines[lineIndex] + " " + string.Concat(junk))
+                            )
                     );
                     var (text, _) = HaproxyImporter.TranslateText(file, "h.cfg");
                     if (text is not null)
@@ -333,18 +335,18 @@ public sealed class HaproxyImporterTests
         "5: not imported: tcp-request connection reject if !inside"
     )]
     public void Checks_keep_TLS_and_lost_options_are_reported(
-        string option,
-        string options,
-        string check,
+        string checkLines,
+        string serverOptions,
+        string expectedCheck,
         params string[] expectedNotes
     )
     {
         var (text, problems) = HaproxyImporter.TranslateText(
-            $"defaults\n  timeout connect 4s\nlisten in\n  bind *:1\n  {option}\n  server a 10.0.0.1:5432 {options}\n",
+            $"defaults\n  timeout connect 4s\nlisten in\n  bind *:1\n  {checkLines}\n  server a 10.0.0.1:5432 {serverOptions}\n",
             "h.cfg"
         );
 
-        Assert.Contains($"server a = 10.0.0.1:5432 {check}\n", text, StringComparison.Ordinal);
+        Assert.Contains($"server a = 10.0.0.1:5432 {expectedCheck}\n", text, StringComparison.Ordinal);
         Assert.Equal(expectedNotes, problems.Select(problem => $"{problem.Line}: {problem.Text.Split(" (")[0]}"));
     }
 

@@ -47,7 +47,7 @@ public sealed class MergedImportTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void Behind_PgBouncer_the_entry_gets_the_servers_and_HAProxy_s_ports()
+    public void HAProxy_behind_PgBouncer_gives_the_entry_its_servers_and_ports()
     {
         var (config, text, _) = Merge(
             """
@@ -73,11 +73,11 @@ public sealed class MergedImportTests : IDisposable
             StringComparison.Ordinal
         );
         Assert.Empty(config.Frontends);
-        Assert.Equal("app_ro", config.Addresses[new BindAddress("*", 5001)].Find("app"));
+        Assert.Equal("app_ro", config.EntryAddresses[new BindAddress("*", 5001)].Find("app"));
     }
 
     [Fact]
-    public void Entries_that_led_to_either_port_keep_their_names()
+    public void Existing_entries_for_the_primary_and_standby_ports_keep_their_names()
     {
         var (config, text, _) = Merge(
             "[databases]\napp = host=localhost port=5000\nreading = host=localhost port=5001 dbname=app\n[pgbouncer]\n",
@@ -86,7 +86,7 @@ public sealed class MergedImportTests : IDisposable
 
         Assert.Equal(["app", "reading"], config.Databases.Keys);
         Assert.Equal(SessionAttrs.Standby, config.Databases["reading"].SessionAttrs);
-        Assert.Equal("reading", config.Addresses[new BindAddress("*", 5001)].Find("app"));
+        Assert.Equal("reading", config.EntryAddresses[new BindAddress("*", 5001)].Find("app"));
         Assert.DoesNotContain("_ro", text, StringComparison.Ordinal);
     }
 
@@ -106,7 +106,7 @@ public sealed class MergedImportTests : IDisposable
         );
 
         Assert.Equal(["app", "app_ro", "app_sync"], config.Databases.Keys);
-        Assert.Equal("app_sync", config.Addresses[new BindAddress("*", 5002)].Find("app"));
+        Assert.Equal("app_sync", config.EntryAddresses[new BindAddress("*", 5002)].Find("app"));
     }
 
     [Fact]
@@ -124,16 +124,16 @@ public sealed class MergedImportTests : IDisposable
             text,
             StringComparison.Ordinal
         );
-        Assert.Equal("any", config.Addresses[new BindAddress("*", 5000)].Find("any"));
-        Assert.Equal("any_ro", config.Addresses[new BindAddress("*", 5001)].Find("any"));
-        var reads = config.FindDatabase("any_ro")!;
-        Assert.Equal(("any", SessionAttrs.Standby), (reads.DbName, reads.SessionAttrs));
+        Assert.Equal("any", config.EntryAddresses[new BindAddress("*", 5000)].Find("any"));
+        Assert.Equal("any_ro", config.EntryAddresses[new BindAddress("*", 5001)].Find("any"));
+        var standbyEntry = config.FindDatabase("any_ro")!;
+        Assert.Equal(("any", SessionAttrs.Standby), (standbyEntry.DbName, standbyEntry.SessionAttrs));
         Assert.Contains("15: not imported: maxconn", notes);
         Assert.Contains("; haproxy.cfg:15: warning: not imported: maxconn (", text, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void PgBouncers_that_all_lead_to_the_same_hosts_keep_them()
+    public void A_remote_database_host_is_kept_when_HAProxy_fronts_PgBouncers()
     {
         var (config, text, _) = Merge(
             "[databases]\napp = host=db.example port=26257\n[pgbouncer]\nlisten_port = 6432\n",
@@ -181,24 +181,24 @@ public sealed class MergedImportTests : IDisposable
     [InlineData("scram-sha-256", "user=owner password=secret", "", true)]
     [InlineData("hba", "", "local all all trust", false)]
     [InlineData("scram-sha-256", "", "host all all all trust", false)]
-    public void A_port_of_the_database_never_gets_a_weaker_login(
-        string type,
+    public void An_HAProxy_port_stays_a_frontend_if_merging_weakens_authentication(
+        string authType,
         string entryOptions,
         string rule,
         bool remainsFrontend
     )
     {
-        var rules = _folder.Write("hba", $"{rule}\nhost all all all scram-sha-256\n");
+        var hbaFile = _folder.Write("hba", $"{rule}\nhost all all all scram-sha-256\n");
         var (config, _, notes) = Merge(
             $"[databases]\napp = host=127.0.0.1 port=5000 {entryOptions}\nother = host=127.0.0.1 port=5000\n"
-                + $"[pgbouncer]\nauth_type = {type}\nauth_hba_file = {rules}\n",
+                + $"[pgbouncer]\nauth_type = {authType}\nauth_hba_file = {hbaFile}\n",
             PatroniHaproxyConfig.Replace("PORT", "5432", StringComparison.Ordinal)
         );
 
         Assert.Equal("10.0.0.11,10.0.0.12", config.Databases["app"].Host);
         Assert.Equal(
             remainsFrontend ? (2, 0, 2) : (0, 2, 4),
-            (config.Frontends.Count, config.Addresses.Count, config.Databases.Count)
+            (config.Frontends.Count, config.EntryAddresses.Count, config.Databases.Count)
         );
         Assert.Equal(
             remainsFrontend,
@@ -209,14 +209,14 @@ public sealed class MergedImportTests : IDisposable
     [Fact]
     public void Frontends_remain_if_merging_would_expose_a_trust_rule()
     {
-        var rules = _folder.Write("hba", "host all all 10.0.0.5/32 scram-sha-256\nhost all all 10.0.0.0/8 trust\n");
+        var hbaFile = _folder.Write("hba", "host all all 10.0.0.5/32 scram-sha-256\nhost all all 10.0.0.0/8 trust\n");
         var (config, _, _) = Merge(
-            $"[databases]\napp = host=127.0.0.1\n[pgbouncer]\nauth_type = hba\nauth_hba_file = {rules}\n",
+            $"[databases]\napp = host=127.0.0.1\n[pgbouncer]\nauth_type = hba\nauth_hba_file = {hbaFile}\n",
             PatroniHaproxyConfig.Replace("PORT", "6432", StringComparison.Ordinal)
         );
 
         Assert.Equal(["primary", "standbys"], config.Frontends.Select(frontend => frontend.Name));
-        Assert.Empty(config.Addresses);
+        Assert.Empty(config.EntryAddresses);
     }
 
     [Theory]

@@ -132,7 +132,7 @@ public sealed class HbaRulesTests
     [InlineData("map=staff", "erin@ELSEWHERE.ORG", "erin", false)]
     [InlineData("map=staff", "erin@EXAMPLE.ORG", "bob", false)]
     [InlineData("map=staff include_realm=0", "erin@EXAMPLE.ORG", "erin", false)]
-    public void A_principal_stands_for_the_users_that_the_rule_says(
+    public void A_Kerberos_principal_maps_to_users_by_the_rule_s_options(
         string options,
         string principal,
         string user,
@@ -158,17 +158,20 @@ public sealed class HbaRulesTests
     }
 
     [Fact]
-    public void A_network_holds_exactly_the_addresses_that_begin_like_it() =>
+    public void A_network_matches_exactly_the_addresses_with_its_prefix() =>
         Gen.Select(Gen.UInt, Gen.UInt, Gen.Int[0, 32])
             .Seeded()
             .Sample(
-                (network, address, bits) =>
+                (network, address, prefixLength) =>
                 {
-                    var mask = bits == 0 ? 0 : uint.MaxValue << (32 - bits);
+                    var mask = prefixLength == 0 ? 0 : uint.MaxValue << (32 - prefixLength);
                     var expected = (network & mask) == (address & mask);
                     Assert.Equal(
                         expected,
-                        FindMethod($"host all all {FormatAddress(network)}/{bits} trust", FormatAddress(address))
+                        FindMethod(
+                            $"host all all {FormatAddress(network)}/{prefixLength} trust",
+                            FormatAddress(address)
+                        )
                             is not null
                     );
                     Assert.Equal(
@@ -233,7 +236,7 @@ public sealed class HbaRulesTests
         );
 
         Assert.Equal(method, rules.Find(new HbaClient(IPAddress.Loopback, false, false, "app", user))?.Method);
-        Assert.Equal(problem, string.Join('\n', problems.ToList().Select(one => one.Text)));
+        Assert.Equal(problem, string.Join('\n', problems.ToList().Select(actual => actual.Text)));
     }
 
     private static string FormatAddress(uint address) =>

@@ -85,25 +85,29 @@ public sealed class DcpVariablesTests : IDisposable
     [InlineData("postgresql://b:y@two/b", "two URLs differ in sslmode")]
     [InlineData("postgresql://b:y@two/a?sslmode=require", "two URLs use the database name \"a\"")]
     [InlineData("postgresql://a:y@two/b?sslmode=require", "different passwords")]
-    public void A_second_URL_cannot_silently_change_the_first(string second, string expected) =>
+    public void A_second_URL_cannot_silently_change_the_first(string secondUrl, string expected) =>
         Assert.Contains(
             expected,
-            Assert.Single(Load($"DCP_COMMAND_LINE=postgresql://a:x@one/a?sslmode=require\n{second}").Problems),
+            Assert.Single(Load($"DCP_COMMAND_LINE=postgresql://a:x@one/a?sslmode=require\n{secondUrl}").Problems),
             StringComparison.Ordinal
         );
 
     [Fact]
     public void Every_setting_with_a_default_has_a_variable()
     {
-        Setting[] settings = [.. SettingsTable.All.Where(setting => setting.Default is not null)];
+        Setting[] settings = [.. SettingsTable.All.Where(setting => setting.DefaultText is not null)];
 
         var config = Load([
             UrlVariable,
-            .. settings.Select(one => $"{DcpVariables.GetName(one.Name)}={one.Default}"),
+            .. settings.Select(setting => $"{DcpVariables.GetVariableName(setting.Name)}={setting.DefaultText}"),
         ]).Config!;
 
-        Assert.All(settings, one => Assert.Equal(DcpVariables.GetName(one.Name), config.DescribeSource(one.Name)));
-        Assert.All(settings, one => Assert.True(one.HasSameValue(PoolerSettings.Default, config.Pooler), one.Name));
+        Assert.All(settings, setting =>
+            Assert.Equal(DcpVariables.GetVariableName(setting.Name), config.DescribeSource(setting.Name))
+        );
+        Assert.All(settings, setting =>
+            Assert.True(setting.HasSameValue(PoolerSettings.Default, config.Pooler), setting.Name)
+        );
     }
 
     [Fact]
@@ -163,7 +167,11 @@ public sealed class DcpVariablesTests : IDisposable
     [InlineData("DCP_OVERRIDE=0", PoolMode.Session, ":4")]
     [InlineData("DCP_OVERRIDE=1", PoolMode.Statement, "DCP_POOL_MODE")]
     [InlineData("DCP_CONTAINER=1", PoolMode.Statement, "DCP_POOL_MODE")]
-    public void Variables_change_a_file_only_on_request(string request, PoolMode mode, string source)
+    public void Variables_override_a_file_only_with_DCP_OVERRIDE_or_in_a_container(
+        string overrideVariable,
+        PoolMode mode,
+        string source
+    )
     {
         var file = _folder.Write(
             "dcp.ini",
@@ -171,7 +179,15 @@ public sealed class DcpVariablesTests : IDisposable
         );
 
         var config = EnvironmentConfig
-            .Load(file, EnvironmentConfig.Variables(_folder.Path, UrlVariable, "DCP_POOL_MODE=statement", request))
+            .Load(
+                file,
+                EnvironmentConfig.CreateVariables(
+                    _folder.Path,
+                    UrlVariable,
+                    "DCP_POOL_MODE=statement",
+                    overrideVariable
+                )
+            )
             .Config!;
 
         Assert.Equal((mode, "mine", 0), (config.Pooler.PoolMode, config.Entries.Single().Name, config.Secrets.Count));
@@ -183,15 +199,19 @@ public sealed class DcpVariablesTests : IDisposable
     public void Check_lists_the_origin_of_each_value()
     {
         using StringWriter output = new() { NewLine = "\n" };
-        var variables = EnvironmentConfig.Variables("", $"{UrlVariable}?sslmode=require", "DCP_DEFAULT_POOL_SIZE=5");
+        var variables = EnvironmentConfig.CreateVariables(
+            "",
+            $"{UrlVariable}?sslmode=require",
+            "DCP_DEFAULT_POOL_SIZE=5"
+        );
 
-        var code = DcpCommand
+        var exitCode = DcpCommand
             .Create([], variables)
             .Parse(["check"])
             .Invoke(new InvocationConfiguration { Output = output });
 
         var lines = output.ToString().Split('\n');
-        Assert.Equal(0, code);
+        Assert.Equal(0, exitCode);
         Assert.Contains("default_pool_size = 5 (DCP_DEFAULT_POOL_SIZE)", lines);
         Assert.Contains("server_tls_sslmode = require (DATABASE_URL)", lines);
         Assert.Contains("pool_mode = transaction (default without a file)", lines);
@@ -199,8 +219,8 @@ public sealed class DcpVariablesTests : IDisposable
     }
 
     private static DcpConfig LoadValid(params string[] variables) =>
-        EnvironmentConfig.LoadValid(null, EnvironmentConfig.Variables("", variables));
+        EnvironmentConfig.LoadValid(null, EnvironmentConfig.CreateVariables("", variables));
 
     private static (DcpConfig? Config, string[] Problems) Load(params string[] variables) =>
-        EnvironmentConfig.Load(null, EnvironmentConfig.Variables("", variables));
+        EnvironmentConfig.Load(null, EnvironmentConfig.CreateVariables("", variables));
 }

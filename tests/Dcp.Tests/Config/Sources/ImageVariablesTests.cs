@@ -26,7 +26,7 @@ public sealed class ImageVariablesTests : IDisposable
     [InlineData("MAX_CLIENT_CONN=50", PoolMode.Session, 5432, "0.0.0.0:6432")]
     [InlineData("LISTEN_PORT=7000", PoolMode.Session, 7000, "")]
     [InlineData("DCP_LISTEN_PORT=7000", PoolMode.Transaction, 7000, "")]
-    public void A_URL_has_edoburus_defaults_together_with_its_variables(
+    public void A_URL_gets_the_edoburu_image_s_defaults_only_if_its_variables_are_set(
         string variable,
         PoolMode mode,
         int port,
@@ -36,7 +36,7 @@ public sealed class ImageVariablesTests : IDisposable
         var config = EnvironmentConfig.LoadValid(null, ContainerVariables(UrlVariable, variable));
 
         Assert.Equal((mode, port), (config.Pooler.PoolMode, config.Pooler.ListenPort));
-        Assert.Equal(extraAddresses, string.Join(',', config.Addresses.Keys));
+        Assert.Equal(extraAddresses, string.Join(',', config.EntryAddresses.Keys));
         Assert.Equal(("app", "secret"), (config.Databases["shop"].AuthUser, config.Secrets.Find("app")!.Text));
     }
 
@@ -60,10 +60,10 @@ public sealed class ImageVariablesTests : IDisposable
             )
         );
 
-        Assert.Equal([new Target("db", 5433)], config.Fallback!.Targets);
+        Assert.Equal([new Target("db", 5433)], config.FallbackEntry!.Targets);
         Assert.Equal(
             (3, AuthType.ScramSha256, null),
-            (config.GetSettings(config.Fallback).PoolSize, config.Pooler.AuthType, config.Pooler.User)
+            (config.GetSettings(config.FallbackEntry).PoolSize, config.Pooler.AuthType, config.Pooler.User)
         );
         Assert.Equal(("it's", "hers"), (config.Secrets.Find("app")!.Text, config.Secrets.Find("anna")!.Text));
     }
@@ -91,7 +91,7 @@ public sealed class ImageVariablesTests : IDisposable
 
         Assert.Equal(
             ["first a one:5432", "second b two:5433"],
-            config.Entries.Select(one => $"{one.Name} {one.AuthUser} {one.Targets[0]}")
+            config.Entries.Select(entry => $"{entry.Name} {entry.AuthUser} {entry.Targets[0]}")
         );
         Assert.Equal(2, config.Secrets.Count);
     }
@@ -174,7 +174,7 @@ public sealed class ImageVariablesTests : IDisposable
     [InlineData(" ")]
     [InlineData("\n")]
     [InlineData("\r")]
-    public void White_space_counts_only_in_a_password(string end)
+    public void Values_are_trimmed_except_for_passwords(string trailingSpace)
     {
         string[] variables =
         [
@@ -188,7 +188,7 @@ public sealed class ImageVariablesTests : IDisposable
 
         var config = EnvironmentConfig.LoadValid(
             null,
-            ContainerVariables([.. variables.Select(one => one + end), "DB_PASSWORD=x "])
+            ContainerVariables([.. variables.Select(variable => variable + trailingSpace), "DB_PASSWORD=x "])
         );
 
         Assert.Equal(
@@ -230,14 +230,14 @@ public sealed class ImageVariablesTests : IDisposable
     [InlineData("etc/pgbouncer/pgbouncer.ini", 1)]
     [InlineData("bitnami/pgbouncer/conf/pgbouncer.ini", 1)]
     [InlineData("etc/dcp/dcp.ini", 0)]
-    public void A_mounted_file_comes_before_the_variables_of_other_images(string path, int users)
+    public void A_mounted_file_comes_before_the_variables_of_other_images(string path, int userCount)
     {
         Mount(path, MountedConfig);
 
         var (config, problems) = EnvironmentConfig.Load(null, ContainerVariables(UrlVariable, "POOL_MODE=statement"));
 
         Assert.Equal(
-            ("mounted", PoolMode.Session, users),
+            ("mounted", PoolMode.Session, userCount),
             (config!.Entries.Single().Name, config.Pooler.PoolMode, config.Secrets.Count)
         );
         Assert.Contains("POOL_MODE: warning: this variable is ignored: to set pool_mode, use DCP_POOL_MODE", problems);
@@ -245,7 +245,7 @@ public sealed class ImageVariablesTests : IDisposable
 
     [Fact]
     public void Without_variables_the_images_own_file_applies() =>
-        Assert.Equal("postgres", EnvironmentConfig.LoadValid(null, ContainerVariables()).Fallback!.Host);
+        Assert.Equal("postgres", EnvironmentConfig.LoadValid(null, ContainerVariables()).FallbackEntry!.Host);
 
     [Fact]
     public void The_file_in_the_command_of_edoburus_image_need_not_exist() =>
@@ -258,7 +258,7 @@ public sealed class ImageVariablesTests : IDisposable
         );
 
     private EnvironmentVariables ContainerVariables(params string[] variables) =>
-        EnvironmentConfig.Variables(_root.Path, ["DCP_CONTAINER=1", .. variables]);
+        EnvironmentConfig.CreateVariables(_root.Path, ["DCP_CONTAINER=1", .. variables]);
 
     private string Mount(string path, string text)
     {

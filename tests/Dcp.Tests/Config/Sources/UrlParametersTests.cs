@@ -6,7 +6,7 @@ namespace Dcp.Tests.Config.Sources;
 /// <summary>The translation of a URL's parameters. LibpqUrlTests compares their effect with psql.</summary>
 public sealed class UrlParametersTests : IDisposable
 {
-    private const string Url = "DATABASE_URL=postgresql://app:hunter2@one,two/shop";
+    private const string UrlVariable = "DATABASE_URL=postgresql://app:hunter2@one,two/shop";
 
     private readonly TempFolder _folder = new();
 
@@ -20,20 +20,23 @@ public sealed class UrlParametersTests : IDisposable
     public void Hosts_are_tried_in_order_unless_the_URL_asks_for_balancing(string query, string algorithm) =>
         Assert.Equal(
             algorithm,
-            ValueKinds.LoadBalanceHosts.Format(LoadValid($"{Url}?{query}").Entries.Single().LoadBalanceHosts)
+            ValueKinds.LoadBalanceHosts.Format(LoadValid($"{UrlVariable}?{query}").Entries.Single().LoadBalanceHosts)
         );
 
     [Theory]
     [InlineData("3", 6)]
     [InlineData("-1", 0)]
     public void The_connect_timeout_is_for_each_host(string timeout, int seconds) =>
-        Assert.Equal(seconds, LoadValid($"{Url}?connect_timeout={timeout}").Pooler.ServerConnectTimeout.TotalSeconds);
+        Assert.Equal(
+            seconds,
+            LoadValid($"{UrlVariable}?connect_timeout={timeout}").Pooler.ServerConnectTimeout.TotalSeconds
+        );
 
     [Theory]
     [InlineData("postgres://app:x@db/*")]
     [InlineData("postgis://app:x@db")]
     public void A_star_or_no_database_serves_every_database(string url) =>
-        Assert.Equal("other", LoadValid($"DATABASE_URL={url}").Fallback!.ForDatabase("other").DbName);
+        Assert.Equal("other", LoadValid($"DATABASE_URL={url}").FallbackEntry!.ForDatabase("other").DbName);
 
     [Theory]
     [InlineData("", "PGSSLMODE=verify-full", SslMode.VerifyFull, "PGSSLMODE")]
@@ -47,7 +50,7 @@ public sealed class UrlParametersTests : IDisposable
         string source
     )
     {
-        var config = LoadValid($"{Url}?{query}", variable);
+        var config = LoadValid($"{UrlVariable}?{query}", variable);
 
         Assert.Equal((mode, source), (config.Pooler.ServerTlsSslMode, config.DescribeSource("server_tls_sslmode")));
     }
@@ -56,7 +59,12 @@ public sealed class UrlParametersTests : IDisposable
     public void The_environment_does_not_weaken_a_file()
     {
         var file = _folder.Write("dcp.ini", "[pgbouncer]\nserver_tls_sslmode = verify-full");
-        var variables = EnvironmentConfig.Variables("", $"DCP_{Url}", "DCP_OVERRIDE=1", "PGSSLMODE=require");
+        var variables = EnvironmentConfig.CreateVariables(
+            "",
+            $"DCP_{UrlVariable}",
+            "DCP_OVERRIDE=1",
+            "PGSSLMODE=require"
+        );
 
         Assert.Equal(SslMode.VerifyFull, EnvironmentConfig.Load(file, variables).Config!.Pooler.ServerTlsSslMode);
     }
@@ -74,9 +82,12 @@ public sealed class UrlParametersTests : IDisposable
     [InlineData("host=/run/pg&requirepeer=postgres", "cannot check requirepeer")]
     [InlineData("service=hunter2", "does not read service files")]
     [InlineData("ssl_max_protocol_version=TLSv1.1", "must be a range")]
-    public void A_check_that_dcp_would_not_make_is_an_error(string query, string expected)
+    public void An_unsupported_or_invalid_security_parameter_is_an_error(string query, string expected)
     {
-        var (config, problems) = EnvironmentConfig.Load(null, EnvironmentConfig.Variables("", $"{Url}?{query}"));
+        var (config, problems) = EnvironmentConfig.Load(
+            null,
+            EnvironmentConfig.CreateVariables("", $"{UrlVariable}?{query}")
+        );
 
         Assert.Null(config);
         Assert.Contains(expected, Assert.Single(problems), StringComparison.Ordinal);
@@ -92,7 +103,10 @@ public sealed class UrlParametersTests : IDisposable
     [InlineData("oauth_issuer oauth_client_id oauth_client_secret oauth_scope")]
     public void Each_other_parameter_of_libpq_gets_a_warning(string names) => Assert.All(names.Split(' '), name =>
         {
-            var (_, problems) = EnvironmentConfig.Load(null, EnvironmentConfig.Variables("", $"{Url}?{name}=2"));
+            var (_, problems) = EnvironmentConfig.Load(
+                null,
+                EnvironmentConfig.CreateVariables("", $"{UrlVariable}?{name}=2")
+            );
             Assert.Contains(
                 $"warning: URL parameter {name} is ignored",
                 Assert.Single(problems),
@@ -101,5 +115,5 @@ public sealed class UrlParametersTests : IDisposable
         });
 
     private static DcpConfig LoadValid(params string[] variables) =>
-        EnvironmentConfig.LoadValid(null, EnvironmentConfig.Variables("", variables));
+        EnvironmentConfig.LoadValid(null, EnvironmentConfig.CreateVariables("", variables));
 }

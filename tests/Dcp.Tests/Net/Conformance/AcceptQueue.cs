@@ -12,8 +12,8 @@ public sealed class AcceptQueue
 
     public async Task<Connection> TakeAsync()
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(TimeSpan.FromMinutes(1));
-        return await _channel.Reader.ReadAsync(limit.Token);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        timeout.CancelAfter(TimeSpan.FromMinutes(1));
+        return await _channel.Reader.ReadAsync(timeout.Token);
     }
 }

@@ -30,7 +30,7 @@ internal static class ConnectionScripts
 
     internal static void Echo(Connection connection) => _ = EchoAsync(connection);
 
-    /// <summary>A signal that is the connection's owner.</summary>
+    /// <summary>Makes a new signal the connection's owner, so that any activity sets it.</summary>
     internal static Signal AttachSignal(Connection connection)
     {
         Signal activity = new(connection.Reactor);
@@ -54,10 +54,10 @@ internal static class ConnectionScripts
                 await activity.WaitAsync();
             if (connection.Error != SocketError.Success)
                 return false;
-            var part = bytes[..Math.Min(bytes.Length, NextChunkSize(random))];
-            connection.Write(part.Span);
+            var chunk = bytes[..Math.Min(bytes.Length, NextChunkSize(random))];
+            connection.Write(chunk.Span);
             connection.Flush();
-            bytes = bytes[part.Length..];
+            bytes = bytes[chunk.Length..];
         }
 
         return true;
@@ -75,12 +75,12 @@ internal static class ConnectionScripts
         var length = 0;
         while (true)
         {
-            var part = Math.Min(count - length, connection.Input.Length);
+            var chunkLength = Math.Min(count - length, connection.Input.Length);
             if (random is not null)
-                part = Math.Min(part, NextChunkSize(random));
-            connection.Input[..part].CopyTo(bytes.AsSpan(length));
-            connection.Consume(part);
-            length += part;
+                chunkLength = Math.Min(chunkLength, NextChunkSize(random));
+            connection.Input[..chunkLength].CopyTo(bytes.AsSpan(length));
+            connection.Consume(chunkLength);
+            length += chunkLength;
             if (length == count)
                 return bytes;
             if (connection.Input.Length > 0)
@@ -91,7 +91,7 @@ internal static class ConnectionScripts
         }
     }
 
-    /// <summary>Waits until nothing more will come; what came is dropped.</summary>
+    /// <summary>Discards input until the connection ends.</summary>
     internal static async Task DrainAsync(Connection connection, Signal activity)
     {
         while (true)
@@ -106,9 +106,9 @@ internal static class ConnectionScripts
     /// <summary>Completes after a while on the reactor's own clock.</summary>
     internal static async Task PauseAsync(Reactor reactor, TimeSpan duration)
     {
-        Signal due = new(reactor);
-        reactor.Schedule(duration, due.Set);
-        await due.WaitAsync();
+        Signal elapsed = new(reactor);
+        reactor.Schedule(duration, elapsed.Set);
+        await elapsed.WaitAsync();
     }
 
     internal static byte[] RandomBytes(int size, int seed)

@@ -14,37 +14,37 @@ public sealed class ContainedFailureTests
     [Theory]
     [MemberData(nameof(Kinds))]
     public Task An_exception_while_a_connection_is_accepted_ends_no_other(TransportKind kind) =>
-        FailFirstAsync(kind, _ => throw new InvalidOperationException("a fault"));
+        AssertOnlyFirstFailsAsync(kind, _ => throw new InvalidOperationException("a fault"));
 
     [Theory]
     [MemberData(nameof(Kinds))]
     public async Task An_exception_in_the_owner_of_a_connection_ends_no_other(TransportKind kind)
     {
         ThrowingOwner owner = new();
-        await FailFirstAsync(kind, connection => connection.Owner = owner);
+        await AssertOnlyFirstFailsAsync(kind, connection => connection.Owner = owner);
 
         Assert.Equal(SocketError.ConnectionAborted, owner.ReportedError);
     }
 
-    private static async Task FailFirstAsync(TransportKind kind, Action<Connection> accept)
+    private static async Task AssertOnlyFirstFailsAsync(TransportKind kind, Action<Connection> onFirstAccepted)
     {
         await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, ReactorCount = 1 });
-        var accepted = 0;
+        var acceptedCount = 0;
         List<string> failures = [];
         transport.Reactors[0].ExceptionHandler = (_, exception) => failures.Add(exception.Message);
         var listener = transport.Listen(new IPEndPoint(IPAddress.Loopback, 0), ListenSettings.Default, connection =>
         {
-            if (accepted++ == 0)
-                accept(connection);
+            if (acceptedCount++ == 0)
+                onFirstAccepted(connection);
             else
                 ConnectionScripts.Echo(connection);
         });
-        var (first, second) = (
+        var (firstEchoLength, secondEchoLength) = (
             await EchoOneByteAsync(listener.LocalEndPoint),
             await EchoOneByteAsync(listener.LocalEndPoint)
         );
 
-        Assert.Equal((0, 1), (first, second));
+        Assert.Equal((0, 1), (firstEchoLength, secondEchoLength));
         Assert.Equal(["a fault"], failures);
     }
 

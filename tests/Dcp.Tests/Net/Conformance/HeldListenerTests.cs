@@ -13,7 +13,7 @@ namespace Dcp.Tests.Net.Conformance;
 public sealed class HeldListenerTests
 {
     private const int FcntlDupFdCloexec = 1030;
-    private const int Handovers = 100;
+    private const int HandoverCount = 100;
 
     public static TheoryData<TransportKind, TransportKind> Kinds
     {
@@ -32,32 +32,36 @@ public sealed class HeldListenerTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task A_held_listener_accepts_nothing_before_it_is_started(TransportKind from, TransportKind to)
+    public async Task A_paused_listener_accepts_nothing_before_it_is_started(TransportKind from, TransportKind to)
     {
-        await using var old = Start(from);
-        await using var next = Start(to);
-        AcceptQueue oldAccepted = new(),
-            newAccepted = new();
-        var first = old.Listen(
+        await using var oldTransport = CreateTransport(from);
+        await using var newTransport = CreateTransport(to);
+        AcceptQueue oldQueue = new(),
+            newQueue = new();
+        var oldListener = oldTransport.Listen(
             new IPEndPoint(IPAddress.Loopback, Ports.Reserve()),
             ListenSettings.Default,
-            oldAccepted.Add
+            oldQueue.Add
         );
-        var second = next.Listen(first.LocalEndPoint, CreateHeldSettings(first), newAccepted.Add);
+        var newListener = newTransport.Listen(
+            oldListener.LocalEndPoint,
+            CreatePausedSettings(oldListener),
+            newQueue.Add
+        );
 
-        using (await ConnectAsync(first.LocalEndPoint))
-            Assert.Same(old.Reactors[0], (await oldAccepted.TakeAsync()).Reactor);
-        await first.HandOffAsync();
-        using (await ConnectAsync(second.LocalEndPoint))
+        using (await ConnectAsync(oldListener.LocalEndPoint))
+            Assert.Same(oldTransport.Reactors[0], (await oldQueue.TakeAsync()).Reactor);
+        await oldListener.HandOffAsync();
+        using (await ConnectAsync(newListener.LocalEndPoint))
         {
-            second.Start();
-            second.Start();
-            Assert.Same(next.Reactors[0], (await newAccepted.TakeAsync()).Reactor);
+            newListener.Start();
+            newListener.Start();
+            Assert.Same(newTransport.Reactors[0], (await newQueue.TakeAsync()).Reactor);
         }
 
-        await second.UnbindAsync();
-        second.Start();
-        await Assert.ThrowsAsync<SocketException>(() => ConnectAsync(second.LocalEndPoint));
+        await newListener.UnbindAsync();
+        newListener.Start();
+        await Assert.ThrowsAsync<SocketException>(() => ConnectAsync(newListener.LocalEndPoint));
     }
 
     /// <summary>
@@ -68,39 +72,39 @@ public sealed class HeldListenerTests
     [MemberData(nameof(Kinds))]
     public async Task Connections_during_a_handover_are_accepted_by_one_of_the_two(TransportKind from, TransportKind to)
     {
-        await using var one = Start(from);
-        await using var other = Start(to);
-        AcceptQueue accepted = new();
-        var listener = one.Listen(
+        await using var firstTransport = CreateTransport(from);
+        await using var secondTransport = CreateTransport(to);
+        AcceptQueue acceptQueue = new();
+        var listener = firstTransport.Listen(
             new IPEndPoint(IPAddress.Loopback, Ports.Reserve()),
             ListenSettings.Default,
-            accepted.Add
+            acceptQueue.Add
         );
-        for (var i = 0; i < Handovers; i++)
+        for (var i = 0; i < HandoverCount; i++)
         {
-            var next = (i % 2 == 0 ? other : one).Listen(
+            var nextListener = (i % 2 == 0 ? secondTransport : firstTransport).Listen(
                 listener.LocalEndPoint,
-                CreateHeldSettings(listener),
-                accepted.Add
+                CreatePausedSettings(listener),
+                acceptQueue.Add
             );
             var handOffTask = listener.HandOffAsync();
             using (await ConnectAsync(listener.LocalEndPoint))
             {
                 await handOffTask;
-                next.Start();
-                _ = await accepted.TakeAsync();
+                nextListener.Start();
+                _ = await acceptQueue.TakeAsync();
             }
 
-            listener = next;
+            listener = nextListener;
         }
 
         await listener.UnbindAsync();
     }
 
-    private static Transport Start(TransportKind kind) =>
+    private static Transport CreateTransport(TransportKind kind) =>
         TransportFactory.Create(new TransportSettings { Kind = kind, ReactorCount = 1 });
 
-    private static ListenSettings CreateHeldSettings(Listener listener) =>
+    private static ListenSettings CreatePausedSettings(Listener listener) =>
         new() { Descriptor = Libc.Fcntl(listener.Descriptor!.Value, FcntlDupFdCloexec, 0), StartsPaused = true };
 
     private static async Task<Socket> ConnectAsync(EndPoint endPoint)

@@ -1,17 +1,17 @@
 namespace Dcp.Tests.Net.Conformance;
 
 /// <summary>
-/// The system's time, which a test may put forward instead of waiting for a limit. A reactor that sleeps notices when
-/// something wakes it.
+/// The system's time, which a test can advance instead of waiting for a timeout. A sleeping reactor sees the change
+/// only when something wakes it.
 /// </summary>
 public sealed class OffsetTime : TimeProvider
 {
-    private long _offset;
+    private long _offsetTicks;
 
     public override long TimestampFrequency => System.TimestampFrequency;
 
-    public override long GetTimestamp() => System.GetTimestamp() + Interlocked.Read(ref _offset);
+    public override long GetTimestamp() => System.GetTimestamp() + Interlocked.Read(ref _offsetTicks);
 
     internal void Advance(TimeSpan time) =>
-        Interlocked.Add(ref _offset, (long)(time.TotalSeconds * TimestampFrequency));
+        Interlocked.Add(ref _offsetTicks, (long)(time.TotalSeconds * TimestampFrequency));
 }

@@ -27,19 +27,19 @@ public sealed class SocketOptionTests
         };
         await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, ReactorCount = 1 });
         var reactor = transport.Reactors[0];
-        TaskCompletionSource<int[]> near = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        TaskCompletionSource<int[]> far = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource<int[]> outgoingOptions = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource<int[]> acceptedOptions = new(TaskCreationOptions.RunContinuationsAsynchronously);
         var listener = transport.Listen(
             new IPEndPoint(IPAddress.Loopback, 0),
-            new ListenSettings { Sockets = settings, ReusePort = true },
-            connection => far.SetResult(ReadOptions(connection))
+            new ListenSettings { SocketSettings = settings, ReusePort = true },
+            connection => acceptedOptions.SetResult(ReadOptions(connection))
         );
         reactor.Post(() => _ = ConnectAsync());
 
         int[] expected = [1, 1, 7, 33, 11, 44_000];
-        foreach (var end in (Task<int[]>[])[near.Task, far.Task])
+        foreach (var optionsTask in (Task<int[]>[])[outgoingOptions.Task, acceptedOptions.Task])
         {
-            var options = await end.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+            var options = await optionsTask.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
             Assert.Equal(expected, options[..6]);
 
             // The kernel doubles the requested size, for its own overhead.
@@ -51,13 +51,13 @@ public sealed class SocketOptionTests
         async Task ConnectAsync()
         {
             var result = await reactor.ConnectAsync(listener.LocalEndPoint, settings, TimeSpan.FromSeconds(20));
-            near.SetResult(ReadOptions(result.Connection!));
+            outgoingOptions.SetResult(ReadOptions(result.Connection!));
         }
     }
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task All_addresses_of_both_families_can_share_a_port(TransportKind kind)
+    public async Task IPv4_and_IPv6_wildcard_listeners_can_share_a_port(TransportKind kind)
     {
         Assert.SkipUnless(Socket.OSSupportsIPv6, "no IPv6 here");
         await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, ReactorCount = 1 });

@@ -8,20 +8,20 @@ public sealed class TransportFactoryTests
     [Fact]
     public async Task Auto_means_io_uring_where_it_works_and_reports_why_not_elsewhere()
     {
-        List<string> lines = [];
-        var rejection = UringProbe.GetUnavailableReason();
+        List<string> logLines = [];
+        var unavailableReason = UringProbe.GetUnavailableReason();
         await using var transport = TransportFactory.Create(
-            new TransportSettings { Log = lines.Add, ReactorCount = 1 }
+            new TransportSettings { Log = logLines.Add, ReactorCount = 1 }
         );
-        if (rejection is null)
+        if (unavailableReason is null)
         {
             Assert.Equal("io_uring", transport.Name);
-            Assert.Empty(lines);
+            Assert.Empty(logLines);
         }
         else
         {
             Assert.Equal("sockets", transport.Name);
-            Assert.Equal([$"using sockets instead of io_uring: {rejection}"], lines);
+            Assert.Equal([$"using sockets instead of io_uring: {unavailableReason}"], logLines);
         }
     }
 
@@ -42,7 +42,7 @@ public sealed class TransportFactoryTests
     [InlineData(38, "no io_uring")]
     [InlineData(22, "too old")]
     [InlineData(12, "memlock")]
-    public void A_refusal_reports_what_to_do(int errno, string expected) =>
+    public void An_io_uring_setup_error_is_explained(int errno, string expected) =>
         Assert.Contains(
             expected,
             UringProbe.DescribeError(new UringException("io_uring_setup", errno)),

@@ -14,8 +14,8 @@ internal static class TransportKinds
     /// <summary>A transport on io_uring; the calling test is skipped, with the reason, where there is none.</summary>
     internal static Transport UringOrSkip(int reactors, TimeProvider clock)
     {
-        if (UringProbe.GetUnavailableReason() is { } rejection)
-            Assert.Skip(rejection);
+        if (UringProbe.GetUnavailableReason() is { } unavailableReason)
+            Assert.Skip(unavailableReason);
         return TransportFactory.Create(
             new TransportSettings
             {

@@ -27,7 +27,7 @@ public abstract partial class TransportTests
     }
 
     [Fact]
-    public async Task A_connection_breaks_once_and_then_drops_what_is_written()
+    public async Task A_broken_connection_discards_further_writes()
     {
         var (near, far) = await ConnectPairAsync();
         await RunOn(near.Reactor, near.Abort);
@@ -50,7 +50,7 @@ public abstract partial class TransportTests
             far.Flush();
             Assert.False(far.IsCongested);
 
-            // A send that was under way when receiving failed is still the kernel's for a moment.
+            // The kernel may briefly still hold a send that was in flight when the receive failed.
             Assert.InRange(far.UnsentBytes, 0, 1000);
             for (var i = 0; i < 1000 && far.UnsentBytes > 0; i++)
                 await PauseAsync(far.Reactor, TimeSpan.FromMilliseconds(1));

@@ -23,28 +23,28 @@ public abstract partial class TransportTests
     }
 
     [Fact]
-    public async Task Connecting_takes_no_longer_than_allowed()
+    public async Task Connecting_to_a_black_hole_times_out()
     {
-        using var hole = NewBlackHole(out var endPoint);
+        using var blackHole = NewBlackHole(out var endPoint);
         var result = await RunOn(FirstReactor, async () =>
         {
-            ConnectResult last = default;
+            ConnectResult lastResult = default;
 
             // The kernel completes a few connections by itself; the test is about the first one that it does not
             // complete.
             for (var i = 0; i < 50; i++)
             {
-                last = await FirstReactor.ConnectAsync(
+                lastResult = await FirstReactor.ConnectAsync(
                     endPoint,
                     SocketSettings.Default,
                     TimeSpan.FromMilliseconds(500)
                 );
-                if (last.Connection is null)
+                if (lastResult.Connection is null)
                     break;
-                last.Connection.Abort();
+                lastResult.Connection.Abort();
             }
 
-            return last;
+            return lastResult;
         });
         Assert.Null(result.Connection);
         Assert.Equal(SocketError.TimedOut, result.Error);
@@ -74,9 +74,9 @@ public abstract partial class TransportTests
     [Fact]
     public async Task Accepted_connections_outlive_their_listener()
     {
-        var (listener, accepted) = ListenWithQueue();
+        var (listener, acceptQueue) = ListenWithQueue();
         var near = await RunOn(FirstReactor, () => ConnectAsync(FirstReactor, listener.LocalEndPoint));
-        var far = await accepted.TakeAsync();
+        var far = await acceptQueue.TakeAsync();
         await listener.UnbindAsync();
         await RunOn(far.Reactor, () => Echo(far));
         await RunOn(near.Reactor, async () =>
@@ -91,12 +91,12 @@ public abstract partial class TransportTests
     [Fact]
     public async Task Reactors_take_turns_in_accepting()
     {
-        var (listener, accepted) = ListenWithQueue();
+        var (listener, acceptQueue) = ListenWithQueue();
         List<Reactor> reactors = [];
         for (var i = 0; i < 2 * Transport.Reactors.Count; i++)
         {
             var near = await RunOn(FirstReactor, () => ConnectAsync(FirstReactor, listener.LocalEndPoint));
-            var far = await accepted.TakeAsync();
+            var far = await acceptQueue.TakeAsync();
             reactors.Add(far.Reactor);
             await RunOn(far.Reactor, far.Close);
             await RunOn(near.Reactor, near.Close);
@@ -108,13 +108,13 @@ public abstract partial class TransportTests
     [Fact]
     public async Task Both_ends_know_their_addresses()
     {
-        var (listener, accepted) = ListenWithQueue();
+        var (listener, acceptQueue) = ListenWithQueue();
         var near = await RunOn(FirstReactor, () => ConnectAsync(FirstReactor, listener.LocalEndPoint));
-        var far = await accepted.TakeAsync();
-        var local = await RunOn(near.Reactor, () => near.LocalEndPoint);
+        var far = await acceptQueue.TakeAsync();
+        var nearEndPoint = await RunOn(near.Reactor, () => near.LocalEndPoint);
         Assert.Equal(listener.LocalEndPoint, await RunOn(near.Reactor, () => near.RemoteEndPoint));
         Assert.Equal(listener.LocalEndPoint, await RunOn(far.Reactor, () => far.LocalEndPoint));
-        Assert.Equal(local, await RunOn(far.Reactor, () => far.RemoteEndPoint));
+        Assert.Equal(nearEndPoint, await RunOn(far.Reactor, () => far.RemoteEndPoint));
         await RunOn(near.Reactor, near.Close);
         await RunOn(far.Reactor, far.Close);
     }

@@ -30,7 +30,7 @@ public abstract partial class TransportTests
         Assert.True(done);
     }
 
-    /// <summary>Bytes taken at once, so that there are moves with much input left.</summary>
+    /// <summary>Maximum bytes per read, so that some moves happen with much unread input.</summary>
     private const int MaxReadBytes = 64 * 1024;
 
     [Fact]
@@ -43,7 +43,7 @@ public abstract partial class TransportTests
             await SendAsync(far, AttachSignal(far), sent, new Random(1));
             far.Close();
         });
-        var moves = 0;
+        var moveCount = 0;
         var received = await RunOn(FirstReactor, async () =>
         {
             Random random = new(2);
@@ -51,14 +51,14 @@ public abstract partial class TransportTests
             var activity = AttachSignal(near);
             while (near.IsAlive || near.Input.Length > 0)
             {
-                var part = random.Next(Math.Min(near.Input.Length, MaxReadBytes) + 1);
-                bytes.AddRange(near.Input[..part]);
-                near.Consume(part);
-                if (moves < 200 && random.Next(4) == 0)
+                var readLength = random.Next(Math.Min(near.Input.Length, MaxReadBytes) + 1);
+                bytes.AddRange(near.Input[..readLength]);
+                near.Consume(readLength);
+                if (moveCount < 200 && random.Next(4) == 0)
                 {
-                    await Duplex.MoveAsync(near, moves % 2 == 0 ? LastReactor : FirstReactor);
+                    await Duplex.MoveAsync(near, moveCount % 2 == 0 ? LastReactor : FirstReactor);
                     activity = AttachSignal(near);
-                    moves++;
+                    moveCount++;
                 }
                 else if (near.Input.Length == 0 && near.IsAlive)
                 {
@@ -70,18 +70,18 @@ public abstract partial class TransportTests
             return bytes.ToArray();
         });
         await sendTask;
-        Assert.InRange(moves, 20, 200);
+        Assert.InRange(moveCount, 20, 200);
         Assert.True(sent.AsSpan().SequenceEqual(received));
     }
 
     [Fact]
-    public async Task An_end_that_comes_during_a_move_is_found_after_it()
+    public async Task EOF_during_a_move_is_seen_on_the_new_reactor()
     {
-        var (listener, accepted) = ListenWithQueue();
+        var (listener, acceptQueue) = ListenWithQueue();
         for (var round = 0; round < 100; round++)
         {
             var near = await RunOn(FirstReactor, () => ConnectAsync(FirstReactor, listener.LocalEndPoint));
-            var far = await accepted.TakeAsync();
+            var far = await acceptQueue.TakeAsync();
             var closeTask = RunOn(far.Reactor, () =>
             {
                 far.Write("end"u8);

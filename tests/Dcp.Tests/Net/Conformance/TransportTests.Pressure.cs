@@ -9,48 +9,48 @@ public abstract partial class TransportTests
     /// <summary>
     /// Maximum number of bytes between two ends that do not read: the kernel's buffers, ours, and the data of one turn.
     /// </summary>
-    private const int MaxInFlight = 24_000_000;
+    private const int MaxInFlightBytes = 24_000_000;
 
     private static readonly ListenSettings SmallBuffers = new()
     {
-        Sockets = new SocketSettings { BufferSize = 64 * 1024 },
+        SocketSettings = new SocketSettings { BufferSize = 64 * 1024 },
     };
 
     /// <summary>
     /// Maximum number of unsent bytes in a congested connection and in those below it, with writes of 10,000 bytes.
     /// </summary>
-    protected virtual int MaxUnsent => Connection.HighWaterMark + 10_000;
+    protected virtual int MaxUnsentBytes => Connection.HighWaterMark + 10_000;
 
     /// <summary>Maximum number of unread bytes in a connection: the limit, and the data of one turn.</summary>
-    protected virtual int MaxInput => MaxInFlight / 2;
+    protected virtual int MaxInput => MaxInFlightBytes / 2;
 
     [Fact]
     public async Task A_slow_reader_stops_its_writer()
     {
         var (near, far) = await ConnectPairAsync(SmallBuffers);
-        var sent = RandomBytes(2 * MaxInFlight, 1);
-        var progress = 0;
+        var sent = RandomBytes(2 * MaxInFlightBytes, 1);
+        var sentBytes = 0;
         var sendTask = RunOn(near.Reactor, async () =>
         {
             var activity = AttachSignal(near);
-            while (progress < sent.Length)
+            while (sentBytes < sent.Length)
             {
                 while (near.IsCongested)
                     await activity.WaitAsync();
-                var part = Math.Min(10_000, sent.Length - progress);
-                near.Write(sent.AsSpan(progress, part));
+                var chunkLength = Math.Min(10_000, sent.Length - sentBytes);
+                near.Write(sent.AsSpan(sentBytes, chunkLength));
                 near.Flush();
-                progress += part;
+                sentBytes += chunkLength;
             }
 
             near.Close();
         });
 
-        await WaitUntilStalledAsync(near, () => progress, far);
+        await WaitUntilStalledAsync(near, () => sentBytes, far);
         Assert.False(sendTask.IsCompleted);
-        var (congested, unsent) = await RunOn(near.Reactor, () => (near.IsCongested, near.UnsentBytes));
-        Assert.True(congested);
-        Assert.InRange(unsent, Connection.LowWaterMark, MaxUnsent);
+        var (isCongested, unsentBytes) = await RunOn(near.Reactor, () => (near.IsCongested, near.UnsentBytes));
+        Assert.True(isCongested);
+        Assert.InRange(unsentBytes, Connection.LowWaterMark, MaxUnsentBytes);
         Assert.InRange(await RunOn(far.Reactor, () => far.Input.Length), Connection.MaxUnreadBytes, MaxInput);
         foreach (var reactor in Transport.Reactors)
             Assert.InRange(await RunOn(reactor, () => reactor.BlockPool.RentedCount), 0, 10);
@@ -69,25 +69,25 @@ public abstract partial class TransportTests
     public async Task A_relay_stops_reading_when_it_cannot_write()
     {
         var (source, relayIn) = await ConnectPairAsync(SmallBuffers);
-        var (relayOut, sink) = await PairOnAsync(relayIn.Reactor, SmallBuffers);
+        var (relayOut, sink) = await ConnectPairOnAsync(relayIn.Reactor, SmallBuffers);
         var relayTask = RunOn(relayIn.Reactor, () => RelayAsync(relayIn, relayOut));
-        var progress = 0;
+        var sentBytes = 0;
         var sendTask = RunOn(source.Reactor, async () =>
         {
             var activity = AttachSignal(source);
-            while (progress < 3 * MaxInFlight)
+            while (sentBytes < 3 * MaxInFlightBytes)
             {
                 while (source.IsCongested)
                     await activity.WaitAsync();
                 source.Write(new byte[10_000]);
                 source.Flush();
-                progress += 10_000;
+                sentBytes += 10_000;
             }
 
             source.Close();
         });
 
-        await WaitUntilStalledAsync(relayOut, () => progress, relayIn);
+        await WaitUntilStalledAsync(relayOut, () => sentBytes, relayIn);
         Assert.False(sendTask.IsCompleted);
         Assert.True(await RunOn(relayOut.Reactor, () => relayOut.IsCongested));
         Assert.InRange(await RunOn(relayIn.Reactor, () => relayIn.Input.Length), Connection.MaxUnreadBytes, MaxInput);
@@ -98,7 +98,7 @@ public abstract partial class TransportTests
             sink.Close();
         });
         await sendTask;
-        Assert.Equal(progress, await relayTask);
+        Assert.Equal(sentBytes, await relayTask);
     }
 
     [Theory]
@@ -128,9 +128,9 @@ public abstract partial class TransportTests
                 }
 
                 // Pieces around the limit, with pauses: receiving is stopped and started at every moment.
-                var part = Math.Min(far.Input.Length, random.Next(3 * Connection.MaxUnreadBytes / 2));
-                bytes.AddRange(far.Input[..part]);
-                far.Consume(part);
+                var chunkLength = Math.Min(far.Input.Length, random.Next(3 * Connection.MaxUnreadBytes / 2));
+                bytes.AddRange(far.Input[..chunkLength]);
+                far.Consume(chunkLength);
                 if (random.Next(3) == 0)
                     await PauseAsync(far.Reactor, TimeSpan.FromMilliseconds(random.Next(3)));
             }
@@ -163,11 +163,11 @@ public abstract partial class TransportTests
             });
         }
 
-        Assert.Equal(0, await CountRentedAsync());
+        Assert.Equal(0, await CountRentedBlocksAsync());
         await RunOn(near.Reactor, near.Close);
     }
 
-    private async Task<int> CountRentedAsync()
+    private async Task<int> CountRentedBlocksAsync()
     {
         var rented = 0;
         foreach (var reactor in Transport.Reactors)
@@ -203,28 +203,28 @@ public abstract partial class TransportTests
     }
 
     /// <summary>A connection that lives on the given reactor, and its other end.</summary>
-    private async Task<(Connection Near, Connection Far)> PairOnAsync(Reactor reactor, ListenSettings? settings)
+    private async Task<(Connection Near, Connection Far)> ConnectPairOnAsync(Reactor reactor, ListenSettings? settings)
     {
-        var (listener, accepted) = ListenWithQueue(settings);
-        var near = await RunOn(reactor, () => ConnectAsync(reactor, listener.LocalEndPoint, settings?.Sockets));
-        return (near, await accepted.TakeAsync());
+        var (listener, acceptQueue) = ListenWithQueue(settings);
+        var near = await RunOn(reactor, () => ConnectAsync(reactor, listener.LocalEndPoint, settings?.SocketSettings));
+        return (near, await acceptQueue.TakeAsync());
     }
 
     /// <summary>
     /// Waits until both ends are full and the writer's progress has not changed for a while. Progress alone is not
     /// enough, because it also stops while the receiving thread is not scheduled.
     /// </summary>
-    private static async Task WaitUntilStalledAsync(Connection output, Func<int> progress, Connection input)
+    private static async Task WaitUntilStalledAsync(Connection output, Func<int> getSentBytes, Connection input)
     {
-        var last = -1;
+        var sentNow = -1;
         for (var attempt = 0; attempt < 300; attempt++)
         {
-            var before = last;
-            last = progress();
+            var sentBefore = sentNow;
+            sentNow = getSentBytes();
             var isFull =
                 await RunOn(output.Reactor, () => output.IsCongested)
                 && await RunOn(input.Reactor, () => input.Input.Length >= Connection.MaxUnreadBytes);
-            if (isFull && last == before)
+            if (isFull && sentNow == sentBefore)
                 return;
             await RunOn(output.Reactor, () => PauseAsync(output.Reactor, TimeSpan.FromMilliseconds(200)));
         }

@@ -10,9 +10,9 @@ public abstract partial class TransportTests
         List<int> order = [];
         await RunOn(FirstReactor, async () =>
         {
-            Signal last = new(FirstReactor);
+            Signal allFired = new(FirstReactor);
             var startedAt = FirstReactor.Clock.GetTimestamp();
-            var timers = ScheduleAll(last);
+            var timers = ScheduleAll(allFired);
 
             // A timer is due some time after the call that makes it. Were the thread held up between two calls, they
             // would be due in another order.
@@ -22,14 +22,14 @@ public abstract partial class TransportTests
                 foreach (var timer in timers)
                     timer.Cancel();
                 startedAt = FirstReactor.Clock.GetTimestamp();
-                timers = ScheduleAll(last);
+                timers = ScheduleAll(allFired);
             }
 
-            await last.WaitAsync();
+            await allFired.WaitAsync();
         });
         Assert.Equal([0, 1, 2, 3], order);
 
-        ReactorTimer[] ScheduleAll(Signal last)
+        ReactorTimer[] ScheduleAll(Signal allFired)
         {
             FirstReactor.Schedule(TimeSpan.FromMilliseconds(10), () => order.Add(-1)).Cancel();
             return
@@ -38,7 +38,7 @@ public abstract partial class TransportTests
                 FirstReactor.Schedule(TimeSpan.FromMilliseconds(20), () => order.Add(1)),
                 FirstReactor.Schedule(TimeSpan.FromMilliseconds(30), () => order.Add(2)),
                 FirstReactor.Schedule(TimeSpan.Zero, () => order.Add(0)),
-                FirstReactor.Schedule(TimeSpan.FromMilliseconds(80), last.Set),
+                FirstReactor.Schedule(TimeSpan.FromMilliseconds(80), allFired.Set),
             ];
         }
     }
@@ -46,30 +46,30 @@ public abstract partial class TransportTests
     [Fact]
     public async Task Posted_work_runs_in_the_order_in_which_each_thread_posted_it()
     {
-        const int Threads = 8;
-        const int Posts = 10_000;
-        var last = new int[Threads];
-        var reordered = 0;
+        const int ThreadCount = 8;
+        const int PostsPerThread = 10_000;
+        var lastByThread = new int[ThreadCount];
+        var reorderedCount = 0;
         var threads = Enumerable
-            .Range(0, Threads)
+            .Range(0, ThreadCount)
             .Select(index =>
                 Task.Run(() =>
                 {
-                    for (var i = 1; i <= Posts; i++)
+                    for (var i = 1; i <= PostsPerThread; i++)
                     {
                         var number = i;
                         LastReactor.Post(() =>
                         {
-                            if (number != last[index] + 1)
-                                reordered++;
-                            last[index] = number;
+                            if (number != lastByThread[index] + 1)
+                                reorderedCount++;
+                            lastByThread[index] = number;
                         });
                     }
                 })
             );
         await Task.WhenAll(threads);
-        await RunOn(LastReactor, () => Assert.All(last, number => Assert.Equal(Posts, number)));
-        Assert.Equal(0, reordered);
+        await RunOn(LastReactor, () => Assert.All(lastByThread, number => Assert.Equal(PostsPerThread, number)));
+        Assert.Equal(0, reorderedCount);
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public abstract partial class TransportTests
     }
 
     /// <summary>Bytes that an echo may allocate, both ends together.</summary>
-    protected virtual int AllocatedPerEcho => 0;
+    protected virtual int AllocatedBytesPerEcho => 0;
 
     /// <summary>
     /// Every round has an echo's own allocations. Some rounds have more, because a garbage collection, which other
@@ -97,28 +97,28 @@ public abstract partial class TransportTests
     {
         const int Rounds = 10;
         const int Echoes = 2000;
-        var (near, far) = await PairOnOneReactorAsync();
+        var (near, far) = await ConnectPairOnOneReactorAsync();
         var reactor = near.Reactor;
         var (allocated, turns, syscalls) = await RunOn(reactor, async () =>
         {
             Signal done = new(reactor);
             far.Owner = new EchoOwner();
-            PingOwner caller = new(done);
-            near.Owner = caller;
-            await caller.CallAsync(near, Echoes);
-            var (min, turns, syscalls) = (long.MaxValue, reactor.TurnCount, reactor.SyscallCount);
+            PingOwner pinger = new(done);
+            near.Owner = pinger;
+            await pinger.PingAsync(near, Echoes);
+            var (minAllocated, turns, syscalls) = (long.MaxValue, reactor.TurnCount, reactor.SyscallCount);
             for (var round = 0; round < Rounds; round++)
             {
-                var before = GC.GetAllocatedBytesForCurrentThread();
-                await caller.CallAsync(near, Echoes);
-                min = Math.Min(min, caller.AllocatedAtEnd - before);
+                var allocatedBefore = GC.GetAllocatedBytesForCurrentThread();
+                await pinger.PingAsync(near, Echoes);
+                minAllocated = Math.Min(minAllocated, pinger.AllocatedAtEnd - allocatedBefore);
             }
 
-            return (min, reactor.TurnCount - turns, reactor.SyscallCount - syscalls);
+            return (minAllocated, reactor.TurnCount - turns, reactor.SyscallCount - syscalls);
         });
 
         // The async method that measures costs its own state machine, once.
-        Assert.InRange(allocated, 0, 500 + (Echoes * AllocatedPerEcho));
+        Assert.InRange(allocated, 0, 500 + (Echoes * AllocatedBytesPerEcho));
         Assert.InRange(syscalls, 0, turns + 2);
         await RunOn(reactor, () =>
         {
@@ -127,13 +127,13 @@ public abstract partial class TransportTests
         });
     }
 
-    private async Task<(Connection Near, Connection Far)> PairOnOneReactorAsync()
+    private async Task<(Connection Near, Connection Far)> ConnectPairOnOneReactorAsync()
     {
-        var (listener, accepted) = ListenWithQueue();
+        var (listener, acceptQueue) = ListenWithQueue();
         while (true)
         {
             var near = await RunOn(FirstReactor, () => ConnectAsync(FirstReactor, listener.LocalEndPoint));
-            var far = await accepted.TakeAsync();
+            var far = await acceptQueue.TakeAsync();
             if (far.Reactor == near.Reactor)
                 return (near, far);
             await RunOn(near.Reactor, near.Close);
@@ -158,7 +158,7 @@ public abstract partial class TransportTests
 
         internal long AllocatedAtEnd { get; private set; }
 
-        internal ValueTask CallAsync(Connection connection, int rounds)
+        internal ValueTask PingAsync(Connection connection, int rounds)
         {
             _remaining = rounds;
             Send(connection);

@@ -57,32 +57,32 @@ public abstract partial class TransportTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task One_direction_can_end_before_the_other(bool nearEnds)
+    public async Task One_direction_can_end_before_the_other(bool nearShutsDownFirst)
     {
         var (near, far) = await ConnectPairAsync();
-        var (ending, other) = nearEnds ? (near, far) : (far, near);
+        var (requester, responder) = nearShutsDownFirst ? (near, far) : (far, near);
         var request = RandomBytes(300_000, 1);
         var response = RandomBytes(2_000_000, 2);
 
-        var requestTask = RunOn(ending.Reactor, async () =>
+        var requestTask = RunOn(requester.Reactor, async () =>
         {
-            var activity = AttachSignal(ending);
-            ending.Write(request);
-            ending.ShutdownOutput();
-            var received = await ReceiveAsync(ending, activity, response.Length + 1);
-            Assert.True(ending.InputEnded);
-            ending.Close();
+            var activity = AttachSignal(requester);
+            requester.Write(request);
+            requester.ShutdownOutput();
+            var received = await ReceiveAsync(requester, activity, response.Length + 1);
+            Assert.True(requester.InputEnded);
+            requester.Close();
             return received;
         });
-        var responseTask = RunOn(other.Reactor, async () =>
+        var responseTask = RunOn(responder.Reactor, async () =>
         {
-            var activity = AttachSignal(other);
-            var received = await ReceiveAsync(other, activity, request.Length + 1);
-            Assert.True(other.InputEnded);
-            Assert.Equal(SocketError.Success, other.Error);
-            Assert.True(await SendAsync(other, activity, response, new Random(3)));
-            other.ShutdownOutput();
-            other.Close();
+            var activity = AttachSignal(responder);
+            var received = await ReceiveAsync(responder, activity, request.Length + 1);
+            Assert.True(responder.InputEnded);
+            Assert.Equal(SocketError.Success, responder.Error);
+            Assert.True(await SendAsync(responder, activity, response, new Random(3)));
+            responder.ShutdownOutput();
+            responder.Close();
             return received;
         });
 
@@ -91,7 +91,7 @@ public abstract partial class TransportTests
     }
 
     [Fact]
-    public async Task Bytes_written_into_spans_arrive_like_others()
+    public async Task Bytes_written_with_GetSpan_and_Advance_arrive()
     {
         var (near, far) = await ConnectPairAsync();
         await RunOn(near.Reactor, () =>

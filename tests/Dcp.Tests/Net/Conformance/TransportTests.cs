@@ -17,7 +17,7 @@ public abstract partial class TransportTests : IAsyncLifetime
 
     protected OffsetTime Clock { get; } = new();
 
-    /// <summary>Another reactor than the first where there is one.</summary>
+    /// <summary>The last reactor; it differs from the first if there are several.</summary>
     protected Reactor LastReactor => Transport.Reactors[^1];
 
     protected Reactor FirstReactor => Transport.Reactors[0];
@@ -26,7 +26,7 @@ public abstract partial class TransportTests : IAsyncLifetime
 
     protected abstract Transport CreateTransport();
 
-    /// <summary>An address to listen on, other for every call.</summary>
+    /// <summary>Returns a new address to listen on.</summary>
     protected abstract EndPoint NewEndPoint();
 
     public ValueTask InitializeAsync()
@@ -46,9 +46,9 @@ public abstract partial class TransportTests : IAsyncLifetime
         await Transport.DisposeAsync();
     }
 
-    protected Listener Listen(Action<Connection> accepted, ListenSettings? settings = null)
+    protected Listener Listen(Action<Connection> onAccepted, ListenSettings? settings = null)
     {
-        var listener = Transport.Listen(NewEndPoint(), settings ?? ListenSettings.Default, accepted);
+        var listener = Transport.Listen(NewEndPoint(), settings ?? ListenSettings.Default, onAccepted);
         _listeners.Add(listener);
         return listener;
     }
@@ -56,8 +56,8 @@ public abstract partial class TransportTests : IAsyncLifetime
     /// <summary>A listener whose accepted connections wait to be taken, one by one.</summary>
     protected (Listener Listener, AcceptQueue Accepted) ListenWithQueue(ListenSettings? settings = null)
     {
-        AcceptQueue accepted = new();
-        return (Listen(accepted.Add, settings), accepted);
+        AcceptQueue acceptQueue = new();
+        return (Listen(acceptQueue.Add, settings), acceptQueue);
     }
 
     /// <summary>Runs an async method on a reactor. The task ends when it does.</summary>
@@ -109,7 +109,7 @@ public abstract partial class TransportTests : IAsyncLifetime
 
     /// <summary>A connection of the first reactor and the accepted one at its other end.</summary>
     protected Task<(Connection Near, Connection Far)> ConnectPairAsync(ListenSettings? settings = null) =>
-        PairOnAsync(FirstReactor, settings);
+        ConnectPairOnAsync(FirstReactor, settings);
 
     /// <summary>Waits until the reactors say that all connections are gone and no buffer block is rented.</summary>
     private async Task AssertNothingIsLeftAsync()

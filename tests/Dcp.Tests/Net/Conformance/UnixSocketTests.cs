@@ -31,7 +31,7 @@ public sealed class UnixSocketTests
     {
         await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, ReactorCount = 1 });
         var endPoint = UnixSockets.NewFile();
-        LeaveFileBehind(endPoint);
+        CreateStaleSocketFile(endPoint);
         Assert.True(File.Exists(endPoint.ToString()));
 
         var listener = transport.Listen(endPoint, ListenSettings.Default, Echo);
@@ -61,11 +61,11 @@ public sealed class UnixSocketTests
     {
         await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, ReactorCount = 1 });
         var endPoint = UnixSockets.NewFile();
-        using Socket frozen = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        frozen.Bind(endPoint);
-        frozen.Listen(0);
-        using Socket waiting = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        await waiting.ConnectAsync(endPoint, TestContext.Current.CancellationToken);
+        using Socket frozenListener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        frozenListener.Bind(endPoint);
+        frozenListener.Listen(0);
+        using Socket waitingClient = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        await waitingClient.ConnectAsync(endPoint, TestContext.Current.CancellationToken);
 
         var error = Assert.Throws<SocketException>(() => transport.Listen(endPoint, ListenSettings.Default, Echo));
 
@@ -87,19 +87,19 @@ public sealed class UnixSocketTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task The_peer_of_a_file_socket_is_known(TransportKind kind)
+    public async Task The_peer_s_user_and_process_IDs_are_known(TransportKind kind)
     {
         await using var transport = TransportFactory.Create(new TransportSettings { Kind = kind, ReactorCount = 1 });
-        TaskCompletionSource<(uint?, int?)> peer = new();
+        TaskCompletionSource<(uint?, int?)> peerCredentials = new();
         var listener = transport.Listen(UnixSockets.NewFile(), ListenSettings.Default, connection =>
         {
-            peer.SetResult((connection.PeerUserId, connection.PeerProcessId));
+            peerCredentials.SetResult((connection.PeerUserId, connection.PeerProcessId));
             connection.Close();
         });
         await ConnectAsync(transport.Reactors[0], listener.LocalEndPoint);
-        var (user, process) = await peer.Task;
-        Assert.NotNull(user);
-        Assert.Equal(Environment.ProcessId, process);
+        var (userId, processId) = await peerCredentials.Task;
+        Assert.NotNull(userId);
+        Assert.Equal(Environment.ProcessId, processId);
         await listener.UnbindAsync();
     }
 
@@ -111,13 +111,13 @@ public sealed class UnixSocketTests
 
         async Task RunAsync()
         {
-            var connected = await reactor.ConnectAsync(endPoint, SocketSettings.Default, TimeSpan.FromSeconds(20));
-            connected.Connection?.Close();
-            result.SetResult(connected);
+            var connectResult = await reactor.ConnectAsync(endPoint, SocketSettings.Default, TimeSpan.FromSeconds(20));
+            connectResult.Connection?.Close();
+            result.SetResult(connectResult);
         }
     }
 
-    private static void LeaveFileBehind(EndPoint endPoint)
+    private static void CreateStaleSocketFile(EndPoint endPoint)
     {
         using Socket socket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         socket.Bind(endPoint);

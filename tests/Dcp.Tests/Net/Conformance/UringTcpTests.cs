@@ -15,55 +15,54 @@ public sealed class UringTcpTests : TransportTests
     protected override EndPoint NewEndPoint() => new IPEndPoint(IPAddress.Loopback, Ports.Reserve());
 
     [Fact]
-    public async Task One_turn_brings_no_more_than_the_limit_of_what_waits_in_the_kernel()
+    public async Task One_turn_receives_at_most_MaxReceivedPerTurn_bytes()
     {
-        var (listener, accepted) = ListenWithQueue();
+        var (listener, acceptQueue) = ListenWithQueue();
         using Socket peer = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await peer.ConnectAsync(listener.LocalEndPoint, Cancellation);
         peer.Blocking = false;
-        var connection = await accepted.TakeAsync();
+        var connection = await acceptQueue.TakeAsync();
 
-        // The loop stands still meanwhile, so that all of it waits for one turn.
-        var sent = await RunOn(connection.Reactor, () => Fill(peer));
-        Assert.InRange(sent, MaxInput + 1, int.MaxValue);
+        // Sending on the reactor blocks its loop, so all bytes are pending at the next turn.
+        var sentBytes = await RunOn(connection.Reactor, () => FillSocketBuffers(peer));
+        Assert.InRange(sentBytes, MaxInput + 1, int.MaxValue);
         Assert.InRange(await WaitUntilStalledAsync(connection), Connection.MaxUnreadBytes, MaxInput);
 
-        var taken = 0;
-        for (var turn = 0; turn < 1_000_000 && taken < sent; turn++)
-            taken += await RunOn(connection.Reactor, () => Drain(connection));
-        Assert.Equal(sent, taken);
+        var consumedBytes = 0;
+        for (var turn = 0; turn < 1_000_000 && consumedBytes < sentBytes; turn++)
+            consumedBytes += await RunOn(connection.Reactor, () => Drain(connection));
+        Assert.Equal(sentBytes, consumedBytes);
         await RunOn(connection.Reactor, connection.Close);
     }
 
     /// <summary>Sends until the kernel takes no more; returns how many bytes it took.</summary>
-    private static int Fill(Socket peer)
+    private static int FillSocketBuffers(Socket peer)
     {
         var bytes = new byte[64 * 1024];
-        for (var sent = 0; ; )
+        for (var sentBytes = 0; ; )
         {
-            sent += peer.Send(bytes, SocketFlags.None, out var error);
+            sentBytes += peer.Send(bytes, SocketFlags.None, out var error);
             if (error == SocketError.WouldBlock)
-                return sent;
+                return sentBytes;
             Assert.Equal(SocketError.Success, error);
         }
     }
 
     /// <summary>
-    /// Bytes that the connection holds when it has stopped receiving, and ten turns, with pauses for the kernel, have
-    /// brought no more.
+    /// Waits until the connection has stopped receiving for ten polls, and returns the length of its input.
     /// </summary>
     private static async Task<int> WaitUntilStalledAsync(Connection connection)
     {
-        var (stalledPolls, last) = (0, -1);
+        var (stalledPolls, lastLength) = (0, -1);
         for (var turn = 0; turn < 6_000 && stalledPolls < 10; turn++)
         {
             await Task.Delay(10, Cancellation);
             var length = await RunOn(connection.Reactor, () => connection.Input.Length);
-            stalledPolls = length == last && length >= Connection.MaxUnreadBytes ? stalledPolls + 1 : 0;
-            last = length;
+            stalledPolls = length == lastLength && length >= Connection.MaxUnreadBytes ? stalledPolls + 1 : 0;
+            lastLength = length;
         }
 
-        return last;
+        return lastLength;
     }
 
     private int Drain(Connection connection)

@@ -5,8 +5,8 @@ using Dcp.Tests.Net.Conformance;
 namespace Dcp.Tests.Net.Epoll;
 
 /// <summary>
-/// The kernel watches no more descriptors for a user than <c>fs.epoll.max_user_watches</c>. Here it refuses because it
-/// cannot watch such a file.
+/// Registering with epoll fails beyond <c>fs.epoll.max_user_watches</c>. These tests provoke a failure with a file that
+/// epoll cannot watch.
 /// </summary>
 public sealed class EpollRefusalTests
 {
@@ -20,19 +20,19 @@ public sealed class EpollRefusalTests
         using var device = File.OpenHandle("/dev/null");
         var descriptor = (int)device.DangerousGetHandle();
         device.SetHandleAsInvalid();
-        TaskCompletionSource<SocketError> notified = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource<SocketError> reportedError = new(TaskCreationOptions.RunContinuationsAsynchronously);
         reactor.Post(() => _ = RunAsync());
 
-        Assert.Equal(SocketError.AccessDenied, await notified.Task);
+        Assert.Equal(SocketError.AccessDenied, await reportedError.Task);
 
         async Task RunAsync()
         {
-            EpollConnection rejected = new(reactor, descriptor, AddressFamily.InterNetwork);
-            var activity = ConnectionScripts.AttachSignal(rejected);
-            rejected.EnsureReceiving();
-            await ConnectionScripts.DrainAsync(rejected, activity);
-            notified.SetResult(rejected.Error);
-            rejected.Abort();
+            EpollConnection connection = new(reactor, descriptor, AddressFamily.InterNetwork);
+            var activity = ConnectionScripts.AttachSignal(connection);
+            connection.EnsureReceiving();
+            await ConnectionScripts.DrainAsync(connection, activity);
+            reportedError.SetResult(connection.Error);
+            connection.Abort();
         }
     }
 }

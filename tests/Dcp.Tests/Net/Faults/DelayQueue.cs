@@ -1,6 +1,8 @@
 namespace Dcp.Tests.Net.Faults;
 
-/// <summary>Remembers when bytes may pass, and how many. Times are timestamps of the reactor's clock.</summary>
+/// <summary>
+/// Tracks how many delayed bytes become due at which time. Times are timestamps of the reactor's clock.
+/// </summary>
 internal sealed class DelayQueue
 {
     private readonly Queue<(long DueAt, int Length)> _parts = new();
@@ -9,9 +11,9 @@ internal sealed class DelayQueue
     /// <summary>The number of bytes that are waiting, or due but not taken.</summary>
     internal int Length { get; private set; }
 
-    internal void Add(long due, int length)
+    internal void Add(long dueAt, int length)
     {
-        _parts.Enqueue((due, length));
+        _parts.Enqueue((dueAt, length));
         Length += length;
     }
 
@@ -28,7 +30,7 @@ internal sealed class DelayQueue
     }
 
     /// <summary>The time at which more bytes are due, or null. Call it after <see cref="GetDueBytes"/>.</summary>
-    internal long? NextDue => _parts.TryPeek(out var part) ? part.DueAt : null;
+    internal long? NextDueAt => _parts.TryPeek(out var part) ? part.DueAt : null;
 
     /// <summary>Removes bytes that are due.</summary>
     internal void Remove(int count)

@@ -14,7 +14,7 @@ public sealed class FaultConformanceTests : TransportTests
     private MemoryTransport? _memory;
 
     /// <summary>The connection below may be full up to its own limit, and accept one more block.</summary>
-    protected override int MaxUnsent => (2 * Connection.HighWaterMark) + (64 * 1024);
+    protected override int MaxUnsentBytes => (2 * Connection.HighWaterMark) + (64 * 1024);
 
     protected override Transport CreateTransport() =>
         new FaultTransport(_memory = MemoryConformanceTests.Start(Clock), _ => SmallReads);

@@ -16,11 +16,11 @@ public sealed class FaultConnectTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _memory.DisposeAsync();
 
-    private void Start(FaultPlan plan)
+    private void StartConnect(FaultPlan plan)
     {
         FaultTransport transport = new(_memory, _ => plan);
         MemoryPeer.Listen(_memory, ServerEndPoint, peer =>
-            peer.Activity = _ => peer.Write(peer.ReadBuffered(peer.Available))
+            peer.ActivityHandler = _ => peer.Write(peer.ReadBuffered(peer.Available))
         );
         async Task ConnectAsync() =>
             _result = await transport.Reactors[0].ConnectAsync(ServerEndPoint, SocketSettings.Default, Timeout);
@@ -31,7 +31,7 @@ public sealed class FaultConnectTests : IAsyncDisposable
     [Fact]
     public void A_failure_comes_after_its_delay()
     {
-        Start(
+        StartConnect(
             new FaultPlan { ConnectError = SocketError.HostUnreachable, ConnectDelay = TimeSpan.FromMilliseconds(300) }
         );
         _memory.Advance(TimeSpan.FromMilliseconds(299));
@@ -41,9 +41,9 @@ public sealed class FaultConnectTests : IAsyncDisposable
     }
 
     [Fact]
-    public void A_delay_beyond_the_limit_is_a_timeout_at_the_limit()
+    public void A_connect_delay_beyond_the_timeout_times_out()
     {
-        Start(new FaultPlan { ConnectDelay = TimeSpan.FromSeconds(5) });
+        StartConnect(new FaultPlan { ConnectDelay = TimeSpan.FromSeconds(5) });
         _memory.Advance(TimeSpan.FromMilliseconds(999));
         Assert.Null(_result);
         _memory.Advance(TimeSpan.FromMilliseconds(1));
@@ -54,7 +54,7 @@ public sealed class FaultConnectTests : IAsyncDisposable
     [Fact]
     public void Outgoing_connections_have_their_faults_too()
     {
-        Start(new FaultPlan { ConnectDelay = TimeSpan.FromMilliseconds(10), ReadSize = 1 });
+        StartConnect(new FaultPlan { ConnectDelay = TimeSpan.FromMilliseconds(10), ReadSize = 1 });
         _memory.Advance(TimeSpan.FromMilliseconds(10));
         RecordingOwner recorder = new();
         recorder.Attach(_result!.Value.Connection!);

@@ -19,7 +19,7 @@ public sealed class FaultConnection : WrappedConnection
     {
         Plan = plan;
         _timer = new FaultTimer(Pump);
-        _output = new FaultOutput(inner, plan, Cut);
+        _output = new FaultOutput(inner, plan, ResetBothEnds);
         _cutAt = plan.CutAtAge is { } age ? Reactor.Clock.GetTimestamp() + Reactor.ToTicks(age) : long.MaxValue;
         SetTimer();
     }
@@ -37,12 +37,12 @@ public sealed class FaultConnection : WrappedConnection
     {
         var now = Reactor.Clock.GetTimestamp();
         if (now >= _cutAt)
-            Cut();
+            ResetBothEnds();
         if (!Inner.IsClosed)
         {
-            var arrived = Inner.Input.Length - _inputQueue.Length;
-            if (arrived > 0)
-                _inputQueue.Add(now + Reactor.ToTicks(Plan.InputDelay), arrived);
+            var arrivedBytes = Inner.Input.Length - _inputQueue.Length;
+            if (arrivedBytes > 0)
+                _inputQueue.Add(now + Reactor.ToTicks(Plan.InputDelay), arrivedBytes);
             if (Inner.InputEnded || Inner.Error != SocketError.Success)
                 _inputEndDueAt ??= now + Reactor.ToTicks(Plan.InputDelay);
             _inputQueue.GetDueBytes(now);
@@ -63,14 +63,14 @@ public sealed class FaultConnection : WrappedConnection
         }
 
         var now = Reactor.Clock.GetTimestamp();
-        var ready = Math.Min(_inputQueue.GetDueBytes(now), GetRemaining(Plan.EndInputAfter));
-        if (ready > 0)
+        var readyBytes = Math.Min(_inputQueue.GetDueBytes(now), GetInputBytesUntil(Plan.EndInputAfterBytes));
+        if (readyBytes > 0)
         {
-            DeliverInput(Plan.ReadSize > 0 ? Math.Min(ready, Plan.ReadSize) : ready);
+            DeliverInput(Plan.ReadSize > 0 ? Math.Min(readyBytes, Plan.ReadSize) : readyBytes);
             return true;
         }
 
-        if (GetRemaining(Plan.EndInputAfter) == 0)
+        if (GetInputBytesUntil(Plan.EndInputAfterBytes) == 0)
             DeliverEnd();
         else if (_inputQueue.Length == 0 && _inputEndDueAt <= now)
             DeliverInnerEnd();
@@ -81,16 +81,16 @@ public sealed class FaultConnection : WrappedConnection
     {
         if (IsBroken)
             return -1;
-        var taken = _output.Accept(Reactor, bytes.Span, Reactor.Clock.GetTimestamp());
+        var acceptedBytes = _output.Accept(Reactor, bytes.Span, Reactor.Clock.GetTimestamp());
         SetTimer();
-        return taken;
+        return acceptedBytes;
     }
 
     private protected override void ShutdownSend() => _output.End();
 
-    private protected override void ReleaseInner(bool aborted)
+    private protected override void ReleaseInner(bool isAborted)
     {
-        if (aborted || IsBroken)
+        if (isAborted || IsBroken)
         {
             _output.Drop(Reactor);
             Inner.Abort();
@@ -122,16 +122,16 @@ public sealed class FaultConnection : WrappedConnection
 
     private void DeliverInput(int count)
     {
-        if (Plan.CutAfterInput is not null)
-            count = Math.Min(count, GetRemaining(Plan.CutAfterInput));
+        if (Plan.CutAfterInputBytes is not null)
+            count = Math.Min(count, GetInputBytesUntil(Plan.CutAfterInputBytes));
         _receivedBytes += count;
         _inputQueue.Remove(count);
         if (count > 0)
             Deliver(Inner.Input[..count]);
         if (!Inner.IsClosed)
             Inner.Consume(count);
-        if (GetRemaining(Plan.CutAfterInput) == 0)
-            Cut();
+        if (GetInputBytesUntil(Plan.CutAfterInputBytes) == 0)
+            ResetBothEnds();
     }
 
     private void DeliverInnerEnd()
@@ -142,11 +142,11 @@ public sealed class FaultConnection : WrappedConnection
             DeliverEnd();
     }
 
-    private int GetRemaining(long? limit) =>
+    private int GetInputBytesUntil(long? limit) =>
         limit is { } bytes ? (int)Math.Clamp(bytes - _receivedBytes, 0, int.MaxValue) : int.MaxValue;
 
     /// <summary>Breaks both ends, as if the network or a firewall had done it.</summary>
-    private void Cut()
+    private void ResetBothEnds()
     {
         if (IsBroken || IsReleased)
             return;
@@ -165,12 +165,12 @@ public sealed class FaultConnection : WrappedConnection
         }
 
         var now = Reactor.Clock.GetTimestamp();
-        var due = Math.Min(_inputQueue.NextDue ?? long.MaxValue, _output.NextDue(now));
-        if (_inputEndDueAt is { } end && end > now)
-            due = Math.Min(due, end);
+        var dueAt = Math.Min(_inputQueue.NextDueAt ?? long.MaxValue, _output.GetNextDueAt(now));
+        if (_inputEndDueAt is { } endDueAt && endDueAt > now)
+            dueAt = Math.Min(dueAt, endDueAt);
         if (_cutAt > now)
-            due = Math.Min(due, _cutAt);
-        if (due != long.MaxValue)
-            _timer.Set(Reactor, due);
+            dueAt = Math.Min(dueAt, _cutAt);
+        if (dueAt != long.MaxValue)
+            _timer.Set(Reactor, dueAt);
     }
 }

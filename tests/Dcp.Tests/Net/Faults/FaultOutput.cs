@@ -8,7 +8,7 @@ namespace Dcp.Tests.Net.Faults;
 /// </summary>
 internal sealed class FaultOutput(Connection inner, FaultPlan plan, Action onCut)
 {
-    private const int TurnsToCut = 16;
+    private const int MaxTurnsBeforeCut = 16;
 
     private readonly DelayQueue _delays = new();
     private OutputQueue _queue;
@@ -21,33 +21,33 @@ internal sealed class FaultOutput(Connection inner, FaultPlan plan, Action onCut
     internal long QueuedBytes => _queue.Length;
 
     /// <summary>The next time after <paramref name="now"/> at which something may change, or never.</summary>
-    internal long NextDue(long now) =>
-        _stalledUntil is { } until && until > now ? until : _delays.NextDue ?? long.MaxValue;
+    internal long GetNextDueAt(long now) =>
+        _stalledUntil is { } until && until > now ? until : _delays.NextDueAt ?? long.MaxValue;
 
     /// <summary>Accepts bytes. 0 if the queue is full or the reader accepts none.</summary>
     internal int Accept(Reactor reactor, ReadOnlySpan<byte> bytes, long now)
     {
         if (plan.OutputDelay <= TimeSpan.Zero)
             return Forward(reactor, bytes, now);
-        var taken = (int)Math.Min(bytes.Length, Connection.HighWaterMark - _queue.Length);
-        if (taken <= 0)
+        var queuedCount = (int)Math.Min(bytes.Length, Connection.HighWaterMark - _queue.Length);
+        if (queuedCount <= 0)
             return 0;
-        _queue.Write(bytes[..taken], reactor.BlockPool);
-        _delays.Add(now + reactor.ToTicks(plan.OutputDelay), taken);
-        return taken;
+        _queue.Write(bytes[..queuedCount], reactor.BlockPool);
+        _delays.Add(now + reactor.ToTicks(plan.OutputDelay), queuedCount);
+        return queuedCount;
     }
 
     /// <summary>Passes on output that has waited long enough.</summary>
     internal void FlushDue(Reactor reactor, long now)
     {
-        for (var due = _delays.GetDueBytes(now); due > 0; due = _delays.GetDueBytes(now))
+        for (var dueBytes = _delays.GetDueBytes(now); dueBytes > 0; dueBytes = _delays.GetDueBytes(now))
         {
             var head = _queue.Head!.WrittenSpan;
-            var passed = Forward(reactor, head[..Math.Min(head.Length, due)], now);
-            if (passed == 0)
+            var forwardedCount = Forward(reactor, head[..Math.Min(head.Length, dueBytes)], now);
+            if (forwardedCount == 0)
                 break;
-            _queue.OnSent(passed, reactor.BlockPool);
-            _delays.Remove(passed);
+            _queue.OnSent(forwardedCount, reactor.BlockPool);
+            _delays.Remove(forwardedCount);
         }
 
         if (_isEndRequested && _queue.IsEmpty)
@@ -82,7 +82,7 @@ internal sealed class FaultOutput(Connection inner, FaultPlan plan, Action onCut
             return 0;
         var limit = Math.Min(
             BytesUntilStall,
-            Math.Min(BytesUntil(plan.EndOutputAfter), BytesUntil(plan.CutAfterOutput))
+            Math.Min(BytesUntil(plan.EndOutputAfterBytes), BytesUntil(plan.CutAfterOutputBytes))
         );
         var count = (int)Math.Min(bytes.Length, limit);
         inner.Write(bytes[..count]);
@@ -90,24 +90,24 @@ internal sealed class FaultOutput(Connection inner, FaultPlan plan, Action onCut
         _forwardedBytes += count;
         if (IsEnded)
             inner.ShutdownOutput(); // Directly, not with the next write.
-        if (BytesUntil(plan.CutAfterOutput) == 0)
+        if (BytesUntil(plan.CutAfterOutputBytes) == 0)
         {
             _isCutting = true;
-            CutWhenSent(reactor, TurnsToCut);
+            CutWhenSent(reactor, MaxTurnsBeforeCut);
         }
 
         return count;
     }
 
-    private bool IsEnded => BytesUntil(plan.EndOutputAfter) == 0;
+    private bool IsEnded => BytesUntil(plan.EndOutputAfterBytes) == 0;
 
-    private long BytesUntilStall => _stalledUntil is null ? BytesUntil(plan.StallOutputAfter) : long.MaxValue;
+    private long BytesUntilStall => _stalledUntil is null ? BytesUntil(plan.StallOutputAfterBytes) : long.MaxValue;
 
     private long BytesUntil(long? limit) => limit is { } bytes ? Math.Max(0, bytes - _forwardedBytes) : long.MaxValue;
 
     private bool IsStalled(Reactor reactor, long now)
     {
-        if (plan.StallOutputAfter is null || _forwardedBytes < plan.StallOutputAfter)
+        if (plan.StallOutputAfterBytes is null || _forwardedBytes < plan.StallOutputAfterBytes)
             return false;
         _stalledUntil ??= plan.StallFor < TimeSpan.Zero ? long.MaxValue : now + reactor.ToTicks(plan.StallFor);
         return now < _stalledUntil;
@@ -117,12 +117,12 @@ internal sealed class FaultOutput(Connection inner, FaultPlan plan, Action onCut
     /// Cuts the connection after the passed bytes have left, or after a few turns. So the bytes before the cut usually
     /// arrive, as on a real network.
     /// </summary>
-    private void CutWhenSent(Reactor reactor, int turns) =>
+    private void CutWhenSent(Reactor reactor, int turnsLeft) =>
         reactor.Post(() =>
         {
-            if (inner.UnsentBytes == 0 || turns == 0)
+            if (inner.UnsentBytes == 0 || turnsLeft == 0)
                 onCut();
             else
-                CutWhenSent(reactor, turns - 1);
+                CutWhenSent(reactor, turnsLeft - 1);
         });
 }

@@ -32,22 +32,22 @@ public sealed record FaultPlan
     public int ReadSize { get; init; }
 
     /// <summary>Resets both ends once this many bytes have arrived.</summary>
-    public long? CutAfterInput { get; init; }
+    public long? CutAfterInputBytes { get; init; }
 
     /// <summary>Resets both ends once this many bytes were sent. No more than these arrive.</summary>
-    public long? CutAfterOutput { get; init; }
+    public long? CutAfterOutputBytes { get; init; }
 
     /// <summary>Resets both ends at this age of the connection.</summary>
     public TimeSpan? CutAtAge { get; init; }
 
     /// <summary>Ends the input after this many bytes.</summary>
-    public long? EndInputAfter { get; init; }
+    public long? EndInputAfterBytes { get; init; }
 
     /// <summary>Ends the output after this many bytes. Later output is lost.</summary>
-    public long? EndOutputAfter { get; init; }
+    public long? EndOutputAfterBytes { get; init; }
 
     /// <summary>The peer stops reading after this many bytes, for <see cref="StallFor"/>.</summary>
-    public long? StallOutputAfter { get; init; }
+    public long? StallOutputAfterBytes { get; init; }
 
     /// <summary>The duration of a stall; <see cref="Timeout.InfiniteTimeSpan"/> for no end.</summary>
     public TimeSpan StallFor { get; init; } = Timeout.InfiniteTimeSpan;
@@ -79,15 +79,15 @@ public sealed record FaultPlan
         AddIf(InputDelay > TimeSpan.Zero, $"input {InputDelay.TotalMilliseconds} ms later");
         AddIf(OutputDelay > TimeSpan.Zero, $"output {OutputDelay.TotalMilliseconds} ms later");
         AddIf(ReadSize > 0, $"reads of {ReadSize}");
-        AddIf(CutAfterInput is not null, $"cut after {CutAfterInput} bytes in");
-        AddIf(CutAfterOutput is not null, $"cut after {CutAfterOutput} bytes out");
+        AddIf(CutAfterInputBytes is not null, $"cut after {CutAfterInputBytes} bytes in");
+        AddIf(CutAfterOutputBytes is not null, $"cut after {CutAfterOutputBytes} bytes out");
         AddIf(CutAtAge is not null, $"cut after {CutAtAge?.TotalMilliseconds} ms");
-        AddIf(EndInputAfter is not null, $"input ends after {EndInputAfter} bytes");
-        AddIf(EndOutputAfter is not null, $"output ends after {EndOutputAfter} bytes");
-        AddIf(StallOutputAfter is not null, $"output stalls after {StallOutputAfter} bytes");
-        AddIf(StallOutputAfter is not null && StallFor >= TimeSpan.Zero, $"for {StallFor.TotalMilliseconds} ms");
-        var all = faults.Count == 0 ? "no faults" : string.Join(", ", faults);
-        return Seed is { } seed ? string.Create(CultureInfo.InvariantCulture, $"seed {seed}: {all}") : all;
+        AddIf(EndInputAfterBytes is not null, $"input ends after {EndInputAfterBytes} bytes");
+        AddIf(EndOutputAfterBytes is not null, $"output ends after {EndOutputAfterBytes} bytes");
+        AddIf(StallOutputAfterBytes is not null, $"output stalls after {StallOutputAfterBytes} bytes");
+        AddIf(StallOutputAfterBytes is not null && StallFor >= TimeSpan.Zero, $"for {StallFor.TotalMilliseconds} ms");
+        var summary = faults.Count == 0 ? "no faults" : string.Join(", ", faults);
+        return Seed is { } seed ? string.Create(CultureInfo.InvariantCulture, $"seed {seed}: {summary}") : summary;
     }
 
     private static FaultPlan AddRandomFault(FaultPlan plan, Random random)
@@ -101,14 +101,14 @@ public sealed record FaultPlan
             2 => plan with { InputDelay = NextDelay() },
             3 => plan with { OutputDelay = NextDelay() },
             4 => plan with { ReadSize = random.Next(2) == 0 ? 1 : random.Next(1, 100) },
-            5 => plan with { CutAfterInput = NextOffset() },
-            6 => plan with { CutAfterOutput = NextOffset() },
+            5 => plan with { CutAfterInputBytes = NextOffset() },
+            6 => plan with { CutAfterOutputBytes = NextOffset() },
             7 => plan with { CutAtAge = TimeSpan.FromMilliseconds(random.Next(1, 5000)) },
-            8 => plan with { EndInputAfter = NextOffset() },
-            9 => plan with { EndOutputAfter = NextOffset() },
+            8 => plan with { EndInputAfterBytes = NextOffset() },
+            9 => plan with { EndOutputAfterBytes = NextOffset() },
             _ => plan with
             {
-                StallOutputAfter = NextOffset(),
+                StallOutputAfterBytes = NextOffset(),
                 StallFor = random.Next(2) == 0 ? Timeout.InfiniteTimeSpan : NextDelay(),
             },
         };

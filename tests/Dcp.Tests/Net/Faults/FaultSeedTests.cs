@@ -16,7 +16,7 @@ public sealed class FaultSeedTests
     /// </summary>
     private static (ulong Fingerprint, string Plans) RunScenario(int seed)
     {
-        MemoryTransport memory = new(new MemorySettings { Reactors = 2, Seed = seed });
+        MemoryTransport memory = new(new MemorySettings { ReactorCount = 2, Seed = seed });
         FaultTransport transport = new(memory, seed);
         transport.Listen(ServerEndPoint, ListenSettings.Default, Sessions.Echo);
         var peers = Enumerable.Range(0, 6).Select(_ => MemoryPeer.Connect(memory, ServerEndPoint)).ToArray();
@@ -34,7 +34,7 @@ public sealed class FaultSeedTests
 
         memory.Advance(TimeSpan.FromMinutes(1));
         Sessions.AssertNothingLeft(memory);
-        return (memory.Fingerprint, transport.Describe());
+        return (memory.EventHash, transport.Describe());
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class FaultSeedTests
         Gen.Int.Seeded().Sample(seed => Assert.Equal(RunScenario(seed), RunScenario(seed)), iter: 10, threads: 1);
 
     [Fact]
-    public void A_plan_reports_what_it_does()
+    public void A_plan_s_ToString_describes_its_faults()
     {
         Assert.Equal("no faults", FaultPlan.None.ToString());
         Assert.Equal(
@@ -55,8 +55,8 @@ public sealed class FaultSeedTests
             {
                 InputDelay = TimeSpan.FromMilliseconds(2.5),
                 ReadSize = 1,
-                CutAfterOutput = 3,
-                StallOutputAfter = 9,
+                CutAfterOutputBytes = 3,
+                StallOutputAfterBytes = 9,
             }.ToString()
         );
         Assert.StartsWith("seed 7: ", FaultPlan.Random(7).ToString(), StringComparison.Ordinal);
@@ -66,7 +66,10 @@ public sealed class FaultSeedTests
     [Fact]
     public void Every_fault_is_drawn_by_some_seed()
     {
-        var all = string.Join('\n', Enumerable.Range(0, 300).Select(seed => FaultPlan.Random(seed).ToString()));
+        var descriptions = string.Join(
+            '\n',
+            Enumerable.Range(0, 300).Select(seed => FaultPlan.Random(seed).ToString())
+        );
         string[] words =
         [
             "connects",
@@ -80,6 +83,6 @@ public sealed class FaultSeedTests
             "stalls",
             "no faults",
         ];
-        Assert.All(words, word => Assert.Contains(word, all, StringComparison.Ordinal));
+        Assert.All(words, word => Assert.Contains(word, descriptions, StringComparison.Ordinal));
     }
 }

@@ -14,19 +14,23 @@ public sealed class FaultSocketTests
 
     public static TheoryData<string> Kinds => ["io_uring", "sockets"];
 
-    private static Transport Create(string kind) =>
+    private static Transport CreateTransport(string kind) =>
         kind == "sockets"
             ? TransportFactory.Create(new TransportSettings { Kind = TransportKind.Sockets, ReactorCount = 1 })
             : TransportKinds.UringOrSkip(1, TimeProvider.System);
 
-    /// <summary>Sends to an echo that has a plan, and says what came back and how it ended.</summary>
-    private static async Task<(byte[] Received, SocketError Error, bool Ended)> EchoOnceAsync(
+    /// <summary>
+    /// Sends bytes to an echo server with a fault plan, and returns what came back and how the connection ended.
+    /// </summary>
+    private static async Task<(byte[] Received, SocketError Error, bool InputEnded)> EchoOnceAsync(
         string kind,
         FaultPlan plan,
         int size
     )
     {
-        await using FaultTransport transport = new(Create(kind), subject => subject.IsAccepted ? plan : FaultPlan.None);
+        await using FaultTransport transport = new(CreateTransport(kind), info =>
+            info.IsAccepted ? plan : FaultPlan.None
+        );
         var listener = transport.Listen(AnyPort, ListenSettings.Default, Echo);
         var reactor = transport.Reactors[0];
         TaskCompletionSource<(byte[], SocketError, bool)> done = new(
@@ -34,11 +38,11 @@ public sealed class FaultSocketTests
         );
         async Task RunAsync()
         {
-            var opened = await reactor.ConnectAsync(listener.LocalEndPoint, SocketSettings.Default, TestTimeout);
-            if (opened.Connection is not { } connection)
+            var connectResult = await reactor.ConnectAsync(listener.LocalEndPoint, SocketSettings.Default, TestTimeout);
+            if (connectResult.Connection is not { } connection)
             {
                 // The connection was closed before this end learned that it was established.
-                done.SetResult(([], opened.Error, false));
+                done.SetResult(([], connectResult.Error, false));
                 return;
             }
 
@@ -58,7 +62,7 @@ public sealed class FaultSocketTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task Small_reads_and_delays_only_take_time(string kind)
+    public async Task Small_reads_and_delays_lose_no_bytes(string kind)
     {
         FaultPlan plan = new()
         {
@@ -73,9 +77,9 @@ public sealed class FaultSocketTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task A_cut_by_output_is_a_reset_and_no_further_byte_arrives(string kind)
+    public async Task A_cut_after_some_output_is_a_reset_and_no_further_byte_arrives(string kind)
     {
-        var (received, error, _) = await EchoOnceAsync(kind, new FaultPlan { CutAfterOutput = 300 }, 1000);
+        var (received, error, _) = await EchoOnceAsync(kind, new FaultPlan { CutAfterOutputBytes = 300 }, 1000);
         Assert.InRange(received.Length, 0, 300);
         Assert.Equal(SocketError.ConnectionReset, error);
     }
@@ -86,7 +90,7 @@ public sealed class FaultSocketTests
     {
         var (_, error, _) = await EchoOnceAsync(
             kind,
-            new FaultPlan { CutAtAge = TimeSpan.FromMilliseconds(20), StallOutputAfter = 0 },
+            new FaultPlan { CutAtAge = TimeSpan.FromMilliseconds(20), StallOutputAfterBytes = 0 },
             1000
         );
         Assert.Equal(SocketError.ConnectionReset, error);
@@ -94,19 +98,23 @@ public sealed class FaultSocketTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task Output_that_ends_early_is_an_end(string kind)
+    public async Task Output_that_ends_early_is_EOF_and_not_an_error(string kind)
     {
-        var (received, error, ended) = await EchoOnceAsync(kind, new FaultPlan { EndOutputAfter = 300 }, 1000);
+        var (received, error, inputEnded) = await EchoOnceAsync(
+            kind,
+            new FaultPlan { EndOutputAfterBytes = 300 },
+            1000
+        );
         Assert.Equal(300, received.Length);
         Assert.Equal(SocketError.Success, error);
-        Assert.True(ended);
+        Assert.True(inputEnded);
     }
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task A_stall_passes(string kind)
+    public async Task All_bytes_arrive_after_a_temporary_stall(string kind)
     {
-        FaultPlan plan = new() { StallOutputAfter = 100, StallFor = TimeSpan.FromMilliseconds(30) };
+        FaultPlan plan = new() { StallOutputAfterBytes = 100, StallFor = TimeSpan.FromMilliseconds(30) };
         var (received, _, _) = await EchoOnceAsync(kind, plan, 400_000);
         Assert.Equal(400_000, received.Length);
     }
@@ -115,7 +123,7 @@ public sealed class FaultSocketTests
     [MemberData(nameof(Kinds))]
     public async Task A_failing_connect_fails_as_planned(string kind)
     {
-        await using FaultTransport transport = new(Create(kind), _ => new FaultPlan
+        await using FaultTransport transport = new(CreateTransport(kind), _ => new FaultPlan
         {
             ConnectError = SocketError.HostUnreachable,
         });

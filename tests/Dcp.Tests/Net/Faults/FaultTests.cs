@@ -6,7 +6,9 @@ using Dcp.Tests.Net.Memory;
 
 namespace Dcp.Tests.Net.Faults;
 
-/// <summary>Each fault on a connection in memory, where it shows to the byte and to the millisecond.</summary>
+/// <summary>
+/// Each fault on a connection in memory, where its effect can be checked to the byte and millisecond.
+/// </summary>
 public sealed class FaultTests : IAsyncDisposable
 {
     private static readonly IPEndPoint ServerEndPoint = new(IPAddress.Loopback, 5432);
@@ -100,7 +102,7 @@ public sealed class FaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public void One_byte_reads_are_one_activity_each()
+    public void A_read_size_of_1_delivers_each_byte_separately()
     {
         var peer = Connect(new FaultPlan { ReadSize = 1 });
         peer.Write("seven..");
@@ -113,7 +115,7 @@ public sealed class FaultTests : IAsyncDisposable
     [Fact]
     public void A_cut_by_input_resets_both_ends_after_exactly_so_many_bytes()
     {
-        var peer = Connect(new FaultPlan { CutAfterInput = 5 });
+        var peer = Connect(new FaultPlan { CutAfterInputBytes = 5 });
         peer.Write("12345678");
         _memory.Run();
         Assert.Equal("12345", _serverSide.Text);
@@ -125,7 +127,7 @@ public sealed class FaultTests : IAsyncDisposable
     [Fact]
     public void A_cut_by_output_resets_both_ends_and_no_further_byte_arrives()
     {
-        var peer = Connect(new FaultPlan { CutAfterOutput = 5 });
+        var peer = Connect(new FaultPlan { CutAfterOutputBytes = 5 });
         _serverSide.Write("12345678"u8);
         Assert.Equal("12345"u8, peer.ReadAll());
         Assert.Equal(SocketError.ConnectionReset, _serverSide.Connection.Error);
@@ -148,7 +150,7 @@ public sealed class FaultTests : IAsyncDisposable
     [Fact]
     public void Input_that_ends_early_leaves_the_output_alone()
     {
-        var peer = Connect(new FaultPlan { EndInputAfter = 3 });
+        var peer = Connect(new FaultPlan { EndInputAfterBytes = 3 });
         peer.Write("abcdef");
         _memory.Run();
         Assert.Equal("abc", _serverSide.Text);
@@ -161,11 +163,11 @@ public sealed class FaultTests : IAsyncDisposable
     [Theory]
     [InlineData(0)]
     [InlineData(3)]
-    public void Output_that_ends_early_leaves_the_input_alone(int after)
+    public void Output_that_ends_early_leaves_the_input_alone(int byteCount)
     {
-        var peer = Connect(new FaultPlan { EndOutputAfter = after });
+        var peer = Connect(new FaultPlan { EndOutputAfterBytes = byteCount });
         _serverSide.Write("abcdef"u8);
-        Assert.Equal("abcdef"u8[..after], peer.ReadAll());
+        Assert.Equal("abcdef"u8[..byteCount], peer.ReadAll());
         Assert.True(peer.InputEnded);
         peer.Write("go on");
         _memory.Run();
@@ -176,7 +178,7 @@ public sealed class FaultTests : IAsyncDisposable
     [Fact]
     public void A_stalled_reader_congests_the_writer_until_it_continues()
     {
-        var peer = Connect(new FaultPlan { StallOutputAfter = 1000, StallFor = TimeSpan.FromSeconds(2) });
+        var peer = Connect(new FaultPlan { StallOutputAfterBytes = 1000, StallFor = TimeSpan.FromSeconds(2) });
         _serverSide.Write(new byte[100_000]);
         Assert.Equal(1000, peer.ReadAll().Length);
         Assert.True(_serverSide.Connection.IsCongested);
@@ -189,9 +191,9 @@ public sealed class FaultTests : IAsyncDisposable
     }
 
     [Fact]
-    public void A_reader_that_stalls_forever_costs_a_closing_connection_its_linger_time()
+    public void Closing_with_a_stalled_reader_resets_after_the_linger_timeout()
     {
-        var peer = Connect(new FaultPlan { StallOutputAfter = 0 });
+        var peer = Connect(new FaultPlan { StallOutputAfterBytes = 0 });
         _serverSide.Write("never"u8);
         _serverSide.RunOnReactor(connection => connection.Close());
         _memory.Advance(Connection.LingerTimeout);
@@ -203,7 +205,7 @@ public sealed class FaultTests : IAsyncDisposable
     [Fact]
     public void A_decorated_connection_moves_with_its_delays()
     {
-        MemoryTransport memory = new(new MemorySettings { Reactors = 2 });
+        MemoryTransport memory = new(new MemorySettings { ReactorCount = 2 });
         FaultTransport transport = new(memory, _ => new FaultPlan
         {
             InputDelay = TimeSpan.FromMilliseconds(10),
@@ -213,8 +215,8 @@ public sealed class FaultTests : IAsyncDisposable
         var peer = MemoryPeer.Connect(memory, ServerEndPoint);
         peer.Write("on the way");
         memory.Run();
-        var from = _serverSide.Connection.Reactor;
-        var target = memory.Reactors[1 - from.Index];
+        var sourceReactor = _serverSide.Connection.Reactor;
+        var target = memory.Reactors[1 - sourceReactor.Index];
         Reactor? arrivedOn = null;
         _serverSide.RunOnReactor(connection => connection.MoveTo(target, moved =>
             {
@@ -226,7 +228,7 @@ public sealed class FaultTests : IAsyncDisposable
         Assert.Equal("", _serverSide.Text);
         memory.Advance(TimeSpan.FromMilliseconds(10));
         Assert.Equal("on the way", _serverSide.Text);
-        Assert.Equal((0, 1), (from.ConnectionCount, target.ConnectionCount));
+        Assert.Equal((0, 1), (sourceReactor.ConnectionCount, target.ConnectionCount));
         peer.Close();
         _serverSide.RunOnReactor(connection => connection.Close());
         memory.Run();

@@ -8,22 +8,25 @@ namespace Dcp.Tests.Net.Faults;
 internal sealed class FaultTimer(Action callback)
 {
     private ReactorTimer? _timer;
-    private long _due = long.MaxValue;
+    private long _dueAt = long.MaxValue;
 
-    internal void Set(Reactor reactor, long due)
+    internal void Set(Reactor reactor, long dueAt)
     {
-        if (due >= _due)
+        if (dueAt >= _dueAt)
             return;
         _timer?.Cancel();
-        _due = due;
-        var wait = due - reactor.Clock.GetTimestamp();
+        _dueAt = dueAt;
+        var waitTicks = dueAt - reactor.Clock.GetTimestamp();
         // Rounded up, because a timer that is early would find nothing to do, again and again.
         var delay = TimeSpan.FromTicks(
-            Math.Max(0, (long)Math.Ceiling((double)wait * TimeSpan.TicksPerSecond / reactor.Clock.TimestampFrequency))
+            Math.Max(
+                0,
+                (long)Math.Ceiling((double)waitTicks * TimeSpan.TicksPerSecond / reactor.Clock.TimestampFrequency)
+            )
         );
         _timer = reactor.Schedule(delay, () =>
         {
-            _due = long.MaxValue;
+            _dueAt = long.MaxValue;
             callback();
         });
     }
@@ -31,6 +34,6 @@ internal sealed class FaultTimer(Action callback)
     internal void Cancel()
     {
         _timer?.Cancel();
-        _due = long.MaxValue;
+        _dueAt = long.MaxValue;
     }
 }

@@ -17,11 +17,11 @@ public sealed class FaultTransport : Transport
     private readonly ConcurrentQueue<string> _planDescriptions = new();
     private int _lastConnectionNumber = -1;
 
-    /// <param name="choose">Returns the plan for a connection. Called on its reactor.</param>
-    public FaultTransport(Transport inner, Func<FaultConnectionInfo, FaultPlan> choose)
+    /// <param name="choosePlan">Returns the plan for a connection. Called on its reactor.</param>
+    public FaultTransport(Transport inner, Func<FaultConnectionInfo, FaultPlan> choosePlan)
     {
         _inner = inner;
-        _choosePlan = choose;
+        _choosePlan = choosePlan;
         foreach (var reactor in inner.Reactors)
             reactor.Connector = ConnectAsync;
     }
@@ -34,22 +34,22 @@ public sealed class FaultTransport : Transport
 
     public override IReadOnlyList<Reactor> Reactors => _inner.Reactors;
 
-    /// <summary>The plans so far, one per line, for a failing test's message. Any thread.</summary>
+    /// <summary>The plans so far, one per line, for a failing test's message. Thread-safe.</summary>
     public string Describe() => string.Join(Environment.NewLine, _planDescriptions);
 
     public override Listener Listen(EndPoint endPoint, ListenSettings settings, Action<Connection> onAccepted) =>
         _inner.Listen(endPoint, settings, connection =>
         {
-            var plan = Choose(
+            var plan = ChooseAndRecordPlan(
                 new FaultConnectionInfo(
                     Interlocked.Increment(ref _lastConnectionNumber),
                     true,
                     connection.RemoteEndPoint
                 )
             );
-            var decorated = Decorate(connection, plan);
-            onAccepted(decorated);
-            decorated.EnsureReceiving();
+            var faultyConnection = Decorate(connection, plan);
+            onAccepted(faultyConnection);
+            faultyConnection.EnsureReceiving();
         });
 
     public override async ValueTask DisposeAsync()
@@ -64,9 +64,9 @@ public sealed class FaultTransport : Transport
 
     private static Task DelayAsync(Reactor reactor, TimeSpan time)
     {
-        TaskCompletionSource passed = new();
-        reactor.Schedule(time, passed.SetResult);
-        return passed.Task;
+        TaskCompletionSource elapsed = new();
+        reactor.Schedule(time, elapsed.SetResult);
+        return elapsed.Task;
     }
 
     private async ValueTask<ConnectResult> ConnectAsync(
@@ -76,7 +76,9 @@ public sealed class FaultTransport : Transport
         TimeSpan timeout
     )
     {
-        var plan = Choose(new FaultConnectionInfo(Interlocked.Increment(ref _lastConnectionNumber), false, endPoint));
+        var plan = ChooseAndRecordPlan(
+            new FaultConnectionInfo(Interlocked.Increment(ref _lastConnectionNumber), false, endPoint)
+        );
         if (plan.ConnectDelay > TimeSpan.Zero)
         {
             var timesOut = timeout > TimeSpan.Zero && plan.ConnectDelay >= timeout;
@@ -94,12 +96,12 @@ public sealed class FaultTransport : Transport
         );
         if (result.Connection is not { } connection)
             return result;
-        var decorated = Decorate(connection, plan);
-        decorated.EnsureReceiving();
-        return ConnectResult.Connected(decorated);
+        var faultyConnection = Decorate(connection, plan);
+        faultyConnection.EnsureReceiving();
+        return ConnectResult.Connected(faultyConnection);
     }
 
-    private FaultPlan Choose(FaultConnectionInfo info)
+    private FaultPlan ChooseAndRecordPlan(FaultConnectionInfo info)
     {
         var plan = _choosePlan(info);
         _planDescriptions.Enqueue($"{info.Number} {(info.IsAccepted ? "from" : "to")} {info.EndPoint}: {plan}");

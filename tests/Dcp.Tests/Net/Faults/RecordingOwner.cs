@@ -4,7 +4,7 @@ using Dcp.Simulation;
 
 namespace Dcp.Tests.Net.Faults;
 
-/// <summary>An owner that notes what comes, and in which pieces.</summary>
+/// <summary>A connection owner that records the input and the length of each piece.</summary>
 internal sealed class RecordingOwner : IConnectionOwner
 {
     private readonly StringBuilder _text = new();

@@ -23,7 +23,7 @@ public sealed class DescriptorChannelTests
         using var receiver = DescriptorChannel.FromSocket(listener.Accept());
         sender.Send([1], [(int)listener.Handle]);
         var buffer = new byte[1];
-        List<int> arrived = new(1);
+        List<int> receivedDescriptors = new(1);
 
         Libc.ResourceLimit originalLimit;
         Assert.Equal(0, Libc.GetLimit(Libc.LimitOpenFiles, &originalLimit));
@@ -34,7 +34,7 @@ public sealed class DescriptorChannelTests
         _ = Libc.SetLimit(Libc.LimitOpenFiles, &exhaustedLimit);
         try
         {
-            receiver.Receive(buffer, arrived);
+            receiver.Receive(buffer, receivedDescriptors);
         }
         catch (SocketException exception)
         {
@@ -46,6 +46,6 @@ public sealed class DescriptorChannelTests
         }
 
         Assert.Equal(SocketError.TooManyOpenSockets, error);
-        Assert.Empty(arrived);
+        Assert.Empty(receivedDescriptors);
     }
 }

@@ -17,12 +17,12 @@ public sealed class SlotTableTests
     public void A_stale_token_does_not_find_the_next_handler_in_its_slot()
     {
         SlotTable<string> table = new();
-        var first = table.Add("first");
-        table.Remove(first);
-        Assert.Null(table.Find(first));
-        var second = table.Add("second");
-        Assert.Null(table.Find(first));
-        Assert.Equal("second", table.Find(second));
+        var firstToken = table.Add("first");
+        table.Remove(firstToken);
+        Assert.Null(table.Find(firstToken));
+        var secondToken = table.Add("second");
+        Assert.Null(table.Find(firstToken));
+        Assert.Equal("second", table.Find(secondToken));
         Assert.Equal(["second"], table.Snapshot());
         Assert.Equal(1, table.Count);
     }

@@ -24,7 +24,7 @@ public sealed class MemoryConformanceTests : TransportTests
     /// <summary>A running transport of two reactors.</summary>
     internal static MemoryTransport Start(TimeProvider? clock = null)
     {
-        MemoryTransport transport = new(new MemorySettings { Reactors = 2, Clock = clock ?? TimeProvider.System });
+        MemoryTransport transport = new(new MemorySettings { ReactorCount = 2, Clock = clock ?? TimeProvider.System });
         transport.StartThreads();
         return transport;
     }

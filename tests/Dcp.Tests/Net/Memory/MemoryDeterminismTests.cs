@@ -15,7 +15,7 @@ public sealed class MemoryDeterminismTests
         MemoryTransport transport = new(
             new MemorySettings
             {
-                Reactors = 3,
+                ReactorCount = 3,
                 Seed = seed,
                 PipeCapacity = 1000,
             }
@@ -49,8 +49,10 @@ public sealed class MemoryDeterminismTests
             connection.Close();
         }
 
-        var served = 0;
-        transport.Listen(ServerEndPoint, ListenSettings.Default, connection => _ = ServeAsync(connection, served++));
+        var clientCount = 0;
+        transport.Listen(ServerEndPoint, ListenSettings.Default, connection =>
+            _ = ServeAsync(connection, clientCount++)
+        );
         var peers = Enumerable.Range(0, 5).Select(_ => MemoryPeer.Connect(transport, ServerEndPoint)).ToArray();
         for (var round = 0; round < 4; round++)
         {
@@ -69,7 +71,7 @@ public sealed class MemoryDeterminismTests
             peer.Close();
         transport.Run();
         Sessions.AssertNothingLeft(transport);
-        return (transport.Fingerprint, string.Join(' ', trace));
+        return (transport.EventHash, string.Join(' ', trace));
     }
 
     [Fact]
@@ -82,7 +84,7 @@ public sealed class MemoryDeterminismTests
     [Fact]
     public void Different_seeds_give_different_runs()
     {
-        var runs = Enumerable.Range(0, 20).Select(seed => RunScenario(seed).Trace).Distinct().Count();
-        Assert.Equal(20, runs);
+        var distinctRunCount = Enumerable.Range(0, 20).Select(seed => RunScenario(seed).Trace).Distinct().Count();
+        Assert.Equal(20, distinctRunCount);
     }
 }

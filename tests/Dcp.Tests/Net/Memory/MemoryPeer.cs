@@ -8,13 +8,13 @@ namespace Dcp.Tests;
 
 /// <summary>
 /// The other end of a connection, for a test: a client of the tested code, or a server behind it. Received data is
-/// collected, and <see cref="Read"/> runs the transport. For the thread that drives the transport.
+/// collected, and <see cref="Read"/> runs the transport. Use it only on the thread that drives the transport.
 /// </summary>
 public sealed class MemoryPeer : IConnectionOwner
 {
     private readonly MemoryTransport _transport;
-    private readonly List<byte> _received = [];
-    private bool _paused;
+    private readonly List<byte> _receivedBytes = [];
+    private bool _isPaused;
 
     internal MemoryPeer(MemoryTransport transport, Connection connection)
     {
@@ -29,10 +29,10 @@ public sealed class MemoryPeer : IConnectionOwner
     public Connection Connection { get; }
 
     /// <summary>Called after each event, on the test reactor, so that a script can respond.</summary>
-    public Action<MemoryPeer>? Activity { get; set; }
+    public Action<MemoryPeer>? ActivityHandler { get; set; }
 
     /// <summary>The number of unread bytes.</summary>
-    public int Available => _received.Count;
+    public int Available => _receivedBytes.Count;
 
     /// <summary>The other side has ended its direction, and all its data was received.</summary>
     public bool InputEnded => Connection.InputEnded;
@@ -57,10 +57,10 @@ public sealed class MemoryPeer : IConnectionOwner
     }
 
     /// <summary>
-    /// Listens as a server behind the tested code. Calls <paramref name="accepted"/> on the test reactor.
+    /// Listens as a server behind the tested code. Calls <paramref name="onAccepted"/> on the test reactor.
     /// </summary>
-    public static Listener Listen(MemoryTransport transport, EndPoint endPoint, Action<MemoryPeer> accepted) =>
-        transport.ListenOnTestReactor(endPoint, connection => accepted(new MemoryPeer(transport, connection)));
+    public static Listener Listen(MemoryTransport transport, EndPoint endPoint, Action<MemoryPeer> onAccepted) =>
+        transport.ListenOnTestReactor(endPoint, connection => onAccepted(new MemoryPeer(transport, connection)));
 
     /// <summary>Sends bytes, which travel when the transport runs.</summary>
     public void Write(ReadOnlySpan<byte> bytes)
@@ -82,12 +82,12 @@ public sealed class MemoryPeer : IConnectionOwner
     /// <exception cref="InvalidOperationException">The transport has stopped with fewer.</exception>
     public byte[] Read(int count)
     {
-        if (_received.Count < count)
+        if (_receivedBytes.Count < count)
             _transport.Run();
-        if (_received.Count < count)
+        if (_receivedBytes.Count < count)
         {
             throw new InvalidOperationException(
-                $"{count} bytes were awaited, {_received.Count} came{(InputEnded ? ", then the end" : "")}{(Error == SocketError.Success ? "" : $", then {Error}")}."
+                $"{count} bytes were awaited, {_receivedBytes.Count} came{(InputEnded ? ", then the end" : "")}{(Error == SocketError.Success ? "" : $", then {Error}")}."
             );
         }
 
@@ -98,25 +98,25 @@ public sealed class MemoryPeer : IConnectionOwner
     public byte[] ReadAll()
     {
         _transport.Run();
-        return ReadBuffered(_received.Count);
+        return ReadBuffered(_receivedBytes.Count);
     }
 
     /// <summary>Returns bytes that were already received, without running anything.</summary>
     public byte[] ReadBuffered(int count)
     {
-        var taken = _received.GetRange(0, count).ToArray();
-        _received.RemoveRange(0, count);
-        return taken;
+        var bytes = _receivedBytes.GetRange(0, count).ToArray();
+        _receivedBytes.RemoveRange(0, count);
+        return bytes;
     }
 
     /// <summary>
     /// Stops reading, so that the pipe and this connection's input fill up, and the other side's output has to wait.
     /// </summary>
-    public void Pause() => _paused = true;
+    public void Pause() => _isPaused = true;
 
     public void Resume()
     {
-        _paused = false;
+        _isPaused = false;
         RunOnReactor(CollectInput);
     }
 
@@ -129,7 +129,7 @@ public sealed class MemoryPeer : IConnectionOwner
     void IConnectionOwner.OnActivity(Connection connection)
     {
         CollectInput();
-        Activity?.Invoke(this);
+        ActivityHandler?.Invoke(this);
     }
 
     private void RunOnReactor(Action action)
@@ -148,9 +148,9 @@ public sealed class MemoryPeer : IConnectionOwner
 
     private void CollectInput()
     {
-        if (_paused)
+        if (_isPaused)
             return;
-        _received.AddRange(Connection.Input);
+        _receivedBytes.AddRange(Connection.Input);
         Connection.Consume(Connection.Input.Length);
     }
 }

@@ -15,30 +15,30 @@ public sealed class MemoryThreadsTests
     /// <summary>Sends numbered bytes as fast as they are taken, and counts those that come back in order.</summary>
     private static async Task<int> RunClientAsync(Reactor reactor)
     {
-        var opened = await reactor.ConnectAsync(ServerEndPoint, SocketSettings.Default, TimeSpan.FromMinutes(1));
-        var connection = opened.Connection!;
+        var connectResult = await reactor.ConnectAsync(ServerEndPoint, SocketSettings.Default, TimeSpan.FromMinutes(1));
+        var connection = connectResult.Connection!;
         Signal signal = new(reactor);
         connection.Owner = signal;
-        var sent = 0;
-        var received = 0;
-        while (received < TotalBytes && connection.IsAlive)
+        var sentBytes = 0;
+        var receivedBytes = 0;
+        while (receivedBytes < TotalBytes && connection.IsAlive)
         {
-            for (; sent < TotalBytes && !connection.IsCongested; sent += Piece.Length)
+            for (; sentBytes < TotalBytes && !connection.IsCongested; sentBytes += Piece.Length)
                 connection.Write(Piece);
             connection.Flush();
             foreach (var b in connection.Input)
             {
-                if (b == received % 250)
-                    received++;
+                if (b == receivedBytes % 250)
+                    receivedBytes++;
             }
 
             connection.Consume(connection.Input.Length);
-            if (received < TotalBytes)
+            if (receivedBytes < TotalBytes)
                 await signal.WaitAsync();
         }
 
         connection.Close();
-        return received;
+        return receivedBytes;
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class MemoryThreadsTests
         MemoryTransport transport = new(
             new MemorySettings
             {
-                Reactors = 3,
+                ReactorCount = 3,
                 Clock = TimeProvider.System,
                 PipeCapacity = 5000,
             }

@@ -5,35 +5,35 @@ namespace Dcp.Tests.Net.Memory;
 
 public sealed class MemoryTimeTests : IAsyncDisposable
 {
-    private readonly MemoryTransport _transport = new(new MemorySettings { Reactors = 2 });
+    private readonly MemoryTransport _transport = new(new MemorySettings { ReactorCount = 2 });
 
     public ValueTask DisposeAsync() => _transport.DisposeAsync();
 
     [Fact]
     public void Timers_fire_in_order_whichever_reactor_has_them()
     {
-        List<string> fired = [];
-        void ScheduleAt(int reactor, int seconds, string name) =>
+        List<string> firedTimers = [];
+        void ScheduleAt(int reactorIndex, int seconds, string name) =>
             _transport
-                .Reactors[reactor]
+                .Reactors[reactorIndex]
                 .Schedule(TimeSpan.FromSeconds(seconds), () =>
-                    fired.Add($"{name}@{_transport.Clock.GetTimestamp() / 10_000_000}")
+                    firedTimers.Add($"{name}@{_transport.Clock.GetTimestamp() / 10_000_000}")
                 );
         ScheduleAt(0, 3, "c");
         ScheduleAt(1, 1, "a");
         ScheduleAt(0, 2, "b");
         using var timer = _transport.Clock.CreateTimer(
-            _ => fired.Add("clock"),
+            _ => firedTimers.Add("clock"),
             null,
             TimeSpan.FromSeconds(2.5),
             Timeout.InfiniteTimeSpan
         );
-        var cancelled = _transport.Reactors[0].Schedule(TimeSpan.FromSeconds(1), () => fired.Add("never"));
-        cancelled.Cancel();
+        var canceledTimer = _transport.Reactors[0].Schedule(TimeSpan.FromSeconds(1), () => firedTimers.Add("never"));
+        canceledTimer.Cancel();
         _transport.Advance(TimeSpan.FromSeconds(2.6));
-        Assert.Equal(["a@1", "b@2", "clock"], fired);
+        Assert.Equal(["a@1", "b@2", "clock"], firedTimers);
         _transport.Advance(TimeSpan.FromSeconds(0.4));
-        Assert.Equal("c@3", fired[^1]);
+        Assert.Equal("c@3", firedTimers[^1]);
     }
 
     [Fact]
@@ -64,22 +64,22 @@ public sealed class MemoryTimeTests : IAsyncDisposable
     }
 
     [Fact]
-    public void A_closing_connection_waits_for_a_slow_reader_only_so_long()
+    public void Closing_waits_for_a_slow_reader_until_the_linger_timeout()
     {
         System.Net.IPEndPoint endPoint = new(System.Net.IPAddress.Loopback, 1);
-        Connection? accepted = null;
-        _transport.Listen(endPoint, ListenSettings.Default, connection => accepted = connection);
+        Connection? serverSide = null;
+        _transport.Listen(endPoint, ListenSettings.Default, connection => serverSide = connection);
         var peer = MemoryPeer.Connect(_transport, endPoint);
         peer.Pause();
-        MemoryTransport.RunInContext(accepted!.Reactor, () =>
+        MemoryTransport.RunInContext(serverSide!.Reactor, () =>
         {
-            accepted.Write(new byte[1_000_000]);
-            accepted.Close();
+            serverSide.Write(new byte[1_000_000]);
+            serverSide.Close();
         });
         _transport.Advance(Connection.LingerTimeout - TimeSpan.FromMilliseconds(1));
-        Assert.Equal(1, accepted.Reactor.ConnectionCount);
+        Assert.Equal(1, serverSide.Reactor.ConnectionCount);
         _transport.Advance(TimeSpan.FromMilliseconds(1));
-        Assert.Equal(0, accepted.Reactor.ConnectionCount);
-        Assert.Equal(0, accepted.Reactor.BlockPool.RentedCount);
+        Assert.Equal(0, serverSide.Reactor.ConnectionCount);
+        Assert.Equal(0, serverSide.Reactor.BlockPool.RentedCount);
     }
 }

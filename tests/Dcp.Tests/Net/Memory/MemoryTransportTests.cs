@@ -59,21 +59,21 @@ public sealed class MemoryTransportTests : IAsyncDisposable
     [Fact]
     public void The_accepting_side_sees_address_and_credentials_of_the_other()
     {
-        Connection? accepted = null;
-        _transport.Credentials = (1000, 4711);
+        Connection? serverSide = null;
+        _transport.PeerCredentials = (1000, 4711);
         _transport.Listen(new UnixDomainSocketEndPoint("/run/s.5432"), ListenSettings.Default, connection =>
-            accepted = connection
+            serverSide = connection
         );
         var peer = MemoryPeer.Connect(_transport, new UnixDomainSocketEndPoint("/run/s.5432"));
-        Assert.Equal(1000u, accepted!.PeerUserId);
-        Assert.Equal(4711, accepted.PeerProcessId);
+        Assert.Equal(1000u, serverSide!.PeerUserId);
+        Assert.Equal(4711, serverSide.PeerProcessId);
         peer.Abort();
 
         IPEndPoint from = new(IPAddress.Parse("192.0.2.7"), 999);
-        _transport.Listen(ServerEndPoint, ListenSettings.Default, connection => accepted = connection);
+        _transport.Listen(ServerEndPoint, ListenSettings.Default, connection => serverSide = connection);
         peer = MemoryPeer.Connect(_transport, ServerEndPoint, from);
-        Assert.Equal(from, accepted.RemoteEndPoint);
-        Assert.Null(accepted.PeerUserId);
+        Assert.Equal(from, serverSide.RemoteEndPoint);
+        Assert.Null(serverSide.PeerUserId);
         peer.Abort();
     }
 
@@ -88,25 +88,25 @@ public sealed class MemoryTransportTests : IAsyncDisposable
         for (var seed = 1; seed <= 40; seed++)
         {
             await using MemoryTransport transport = new(new MemorySettings { Seed = seed });
-            Connection? accepted = null;
-            transport.Listen(ServerEndPoint, ListenSettings.Default, connection => accepted = connection);
+            Connection? serverSide = null;
+            transport.Listen(ServerEndPoint, ListenSettings.Default, connection => serverSide = connection);
             var peer = MemoryPeer.Connect(transport, ServerEndPoint);
             peer.Write("last words");
             peer.Close();
-            MemoryTransport.RunInContext(accepted!.Reactor, () =>
+            MemoryTransport.RunInContext(serverSide!.Reactor, () =>
             {
-                accepted.Write("too late"u8);
-                accepted.Flush();
+                serverSide.Write("too late"u8);
+                serverSide.Flush();
             });
             transport.Run();
 
-            MemoryTransport.RunInContext(accepted.Reactor, () =>
+            MemoryTransport.RunInContext(serverSide.Reactor, () =>
             {
-                Assert.Equal("last words"u8, accepted.Input);
-                Assert.False(accepted.IsAlive);
-                if (accepted.Error != SocketError.Success)
+                Assert.Equal("last words"u8, serverSide.Input);
+                Assert.False(serverSide.IsAlive);
+                if (serverSide.Error != SocketError.Success)
                     failedSendCount++;
-                accepted.Close();
+                serverSide.Close();
             });
             RunAndAssertClean(transport);
         }
@@ -131,10 +131,10 @@ public sealed class MemoryTransportTests : IAsyncDisposable
     [Fact]
     public void An_abort_is_a_reset_at_the_other_end()
     {
-        Connection? accepted = null;
-        _transport.Listen(ServerEndPoint, ListenSettings.Default, connection => accepted = connection);
+        Connection? serverSide = null;
+        _transport.Listen(ServerEndPoint, ListenSettings.Default, connection => serverSide = connection);
         var peer = MemoryPeer.Connect(_transport, ServerEndPoint);
-        MemoryTransport.RunInContext(accepted!.Reactor, accepted.Abort);
+        MemoryTransport.RunInContext(serverSide!.Reactor, serverSide.Abort);
         _transport.Run();
         Assert.Equal(SocketError.ConnectionReset, peer.Error);
         Assert.False(peer.InputEnded);
@@ -159,15 +159,15 @@ public sealed class MemoryTransportTests : IAsyncDisposable
     [Fact]
     public void Closing_with_unread_bytes_resets_but_what_was_sent_arrives()
     {
-        Connection? accepted = null;
-        _transport.Listen(ServerEndPoint, ListenSettings.Default, connection => accepted = connection);
+        Connection? serverSide = null;
+        _transport.Listen(ServerEndPoint, ListenSettings.Default, connection => serverSide = connection);
         var peer = MemoryPeer.Connect(_transport, ServerEndPoint);
         peer.Write(new byte[200_000]); // more than input and pipe hold
         _transport.Run();
-        MemoryTransport.RunInContext(accepted!.Reactor, () =>
+        MemoryTransport.RunInContext(serverSide!.Reactor, () =>
         {
-            accepted.Write("too much"u8);
-            accepted.Close();
+            serverSide.Write("too much"u8);
+            serverSide.Close();
         });
         Assert.Equal("too much"u8, peer.Read(8));
         Assert.Equal(SocketError.ConnectionReset, peer.Error);
@@ -178,28 +178,28 @@ public sealed class MemoryTransportTests : IAsyncDisposable
     [Fact]
     public void A_peer_that_does_not_read_congests_the_writer_and_memory_stays_bounded()
     {
-        Connection? accepted = null;
+        Connection? serverSide = null;
         _transport.Listen(ServerEndPoint, ListenSettings.Default, connection =>
         {
-            accepted = connection;
+            serverSide = connection;
             Sessions.Echo(connection);
         });
         var peer = MemoryPeer.Connect(_transport, ServerEndPoint);
         peer.Pause();
-        var sent = 0;
-        while (sent < 4_000_000 && peer.Connection.UnsentBytes == 0)
+        var sentBytes = 0;
+        while (sentBytes < 4_000_000 && peer.Connection.UnsentBytes == 0)
         {
             peer.Write(new byte[10_000]);
-            sent += 10_000;
+            sentBytes += 10_000;
             _transport.Run();
         }
 
-        Assert.True(accepted!.IsCongested);
+        Assert.True(serverSide!.IsCongested);
         // Two pipes, two inputs, one congested output with the last read on top of it.
-        Assert.InRange(sent, 200_000, (2 * 16 * 1024) + (4 * Connection.HighWaterMark) + 20_000);
+        Assert.InRange(sentBytes, 200_000, (2 * 16 * 1024) + (4 * Connection.HighWaterMark) + 20_000);
         peer.Resume();
-        Assert.Equal(sent, peer.Read(sent).Length);
-        Assert.False(accepted.IsCongested);
+        Assert.Equal(sentBytes, peer.Read(sentBytes).Length);
+        Assert.False(serverSide.IsCongested);
         peer.Close();
         RunAndAssertClean(_transport);
     }
@@ -220,10 +220,10 @@ public sealed class MemoryTransportTests : IAsyncDisposable
     [Fact]
     public void An_endless_run_is_an_error_that_names_the_busy_reactor()
     {
-        var left = 1000;
+        var remainingPosts = 1000;
         void Repost()
         {
-            if (left-- > 0)
+            if (remainingPosts-- > 0)
                 _transport.Reactors[0].Post(Repost);
         }
 

@@ -10,7 +10,7 @@ public sealed class CertificateStrengthTests : IDisposable
     /// <summary>
     /// .NET can no longer create such a certificate. Made with: openssl req -x509 -sha1 -newkey ec ...
     /// </summary>
-    private const string SignedWithSha1 = """
+    private const string Sha1CertificatePem = """
         -----BEGIN CERTIFICATE-----
         MIIBeTCCASCgAwIBAgIUVFUQR+l8fXYi7RJRwHdtGeezTKowCQYHKoZIzj0EATAS
         MRAwDgYDVQQDDAdzb21lb25lMCAXDTI2MTIyNDA4MDYxMloYDzIxMjYxMTMwMDgw
@@ -27,7 +27,11 @@ public sealed class CertificateStrengthTests : IDisposable
 
     public void Dispose() => _files.Dispose();
 
-    private static X509Certificate2 Create(int bits, HashAlgorithmName hash, RSASignaturePadding? padding = null)
+    private static X509Certificate2 CreateRsaCertificate(
+        int bits,
+        HashAlgorithmName hash,
+        RSASignaturePadding? padding = null
+    )
     {
         using var key = RSA.Create(bits);
         CertificateRequest request = new("CN=someone", key, hash, padding ?? RSASignaturePadding.Pkcs1);
@@ -42,7 +46,7 @@ public sealed class CertificateStrengthTests : IDisposable
     [InlineData(3072, "SHA256", 3, null)]
     public void A_certificate_must_meet_the_security_level(int bits, string hash, int level, string? problem)
     {
-        using var certificate = Create(bits, new HashAlgorithmName(hash));
+        using var certificate = CreateRsaCertificate(bits, new HashAlgorithmName(hash));
         var result = SecurityLevel.Check([certificate, Certificates.Authority], level);
 
         Assert.Equal(problem is null, result is null);
@@ -52,7 +56,7 @@ public sealed class CertificateStrengthTests : IDisposable
     [Fact]
     public void A_SHA1_signature_is_too_weak_except_on_a_trusted_authority()
     {
-        using var sha1Certificate = X509Certificate2.CreateFromPem(SignedWithSha1);
+        using var sha1Certificate = X509Certificate2.CreateFromPem(Sha1CertificatePem);
 
         Assert.Contains(
             "its signature is too weak",
@@ -66,9 +70,9 @@ public sealed class CertificateStrengthTests : IDisposable
     [InlineData("SHA256")]
     [InlineData("SHA384")]
     [InlineData("SHA512")]
-    public void A_login_can_be_bound_to_a_certificate_signed_with_RSA_PSS(string hash)
+    public void Channel_binding_works_with_an_RSA_PSS_certificate(string hash)
     {
-        using var certificate = Create(2048, new HashAlgorithmName(hash), RSASignaturePadding.Pss);
+        using var certificate = CreateRsaCertificate(2048, new HashAlgorithmName(hash), RSASignaturePadding.Pss);
 
         Assert.Equal(
             CryptographicOperations.HashData(new HashAlgorithmName(hash), certificate.RawData),
@@ -80,6 +84,6 @@ public sealed class CertificateStrengthTests : IDisposable
     [InlineData("1\n", true)]
     [InlineData("0\n", false)]
     [InlineData(null, false)]
-    public void The_kernel_reports_whether_a_host_is_in_FIPS_mode(string? text, bool isOn) =>
-        Assert.Equal(isOn, FipsMode.IsSet(text is null ? _files.GetPath("none") : _files.Write("fips", text)));
+    public void FIPS_mode_is_read_from_the_kernel_s_flag_file(string? text, bool isOn) =>
+        Assert.Equal(isOn, FipsMode.IsFlagFileSet(text is null ? _files.GetPath("none") : _files.Write("fips", text)));
 }

@@ -18,7 +18,7 @@ internal static class Certificates
 
     internal static X509Certificate2 Client { get; } = Issue(Authority, "app");
 
-    internal static X509Certificate2 Foreign { get; } = Issue(OtherAuthority, "db.example.com");
+    internal static X509Certificate2 UntrustedServer { get; } = Issue(OtherAuthority, "db.example.com");
 
     internal static X509Certificate2 Expired { get; } = Issue(Authority, "db.example.com", NotBefore.AddYears(1));
 
@@ -33,7 +33,7 @@ internal static class Certificates
         return request.CreateSelfSigned(NotBefore, NotAfter);
     }
 
-    private static X509Certificate2 Issue(X509Certificate2 authority, string name, DateTimeOffset? end = null)
+    private static X509Certificate2 Issue(X509Certificate2 authority, string name, DateTimeOffset? notAfter = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         CertificateRequest request = new($"CN={name}", key, HashAlgorithmName.SHA256);
@@ -41,7 +41,12 @@ internal static class Certificates
         names.AddDnsName(name);
         names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
-        using var issued = request.Create(authority, NotBefore, end ?? NotAfter, RandomNumberGenerator.GetBytes(8));
+        using var issued = request.Create(
+            authority,
+            NotBefore,
+            notAfter ?? NotAfter,
+            RandomNumberGenerator.GetBytes(8)
+        );
         return issued.CopyWithPrivateKey(key);
     }
 }

@@ -13,7 +13,7 @@ public abstract class TlsConformanceTests : TransportTests
 #endif
 
     /// <summary>The inner connection may be full up to its own limit, and accept one more block.</summary>
-    protected override int MaxUnsent => (2 * Connection.HighWaterMark) + (64 * 1024);
+    protected override int MaxUnsentBytes => (2 * Connection.HighWaterMark) + (64 * 1024);
 
     /// <summary>Handshakes cost milliseconds.</summary>
     protected override int ConcurrentConnections => 100;

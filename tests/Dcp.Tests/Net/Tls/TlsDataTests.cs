@@ -64,16 +64,16 @@ public sealed class TlsDataTests : IDisposable
     public void Either_side_may_close_first_and_the_other_sees_an_end(bool clientFirst)
     {
         var pair = NewPair().Handshake();
-        var (first, second) = clientFirst ? (pair.Client, pair.Server) : (pair.Server, pair.Client);
-        pair.RunOn(first, () =>
+        var (closer, peer) = clientFirst ? (pair.Client, pair.Server) : (pair.Server, pair.Client);
+        pair.RunOn(closer, () =>
         {
-            first.Write("bye"u8);
-            first.Close();
+            closer.Write("bye"u8);
+            closer.Close();
         });
-        Assert.True(second.InputEnded);
-        Assert.Equal(SocketError.Success, second.Error);
-        Assert.Null(second.Problem);
-        Assert.Equal("bye"u8, pair.ReadAvailable(second));
+        Assert.True(peer.InputEnded);
+        Assert.Equal(SocketError.Success, peer.Error);
+        Assert.Null(peer.Problem);
+        Assert.Equal("bye"u8, pair.ReadAvailable(peer));
         pair.CloseAndAssertClean();
     }
 
@@ -83,7 +83,7 @@ public sealed class TlsDataTests : IDisposable
     public void One_direction_may_end_before_the_other(SslProtocols protocol)
     {
         var pair = NewPair();
-        pair.Listen(pair.NewServer(adapt: files => files with { Protocols = protocol }));
+        pair.Listen(pair.NewServer(configure: files => files with { Protocols = protocol }));
         pair.Connect(pair.NewTarget());
         pair.RunOn(pair.Client, () =>
         {
@@ -114,7 +114,7 @@ public sealed class TlsDataTests : IDisposable
         // The client's output ends somewhere in its data: the server sees a clean end of the inner connection.
         var cutAfterBytes = 5000;
         var pair = NewPair(null, memory => new FaultTransport(memory, info =>
-                info.IsAccepted ? FaultPlan.None : new FaultPlan { EndOutputAfter = cutAfterBytes }
+                info.IsAccepted ? FaultPlan.None : new FaultPlan { EndOutputAfterBytes = cutAfterBytes }
             ))
             .Handshake();
         var sent = RandomBytes(3000);
@@ -128,7 +128,7 @@ public sealed class TlsDataTests : IDisposable
     }
 
     [Fact]
-    public void Bytes_that_were_changed_on_the_way_break_the_connection()
+    public void A_forged_record_breaks_the_connection()
     {
         var pair = NewPair();
         Connection? inner = null;
@@ -194,10 +194,10 @@ public sealed class TlsDataTests : IDisposable
     }
 
     [Fact]
-    public void A_reader_that_stalls_forever_costs_a_closing_connection_its_linger_time()
+    public void Closing_with_a_stalled_reader_resets_after_the_linger_timeout()
     {
         var pair = NewPair(null, memory => new FaultTransport(memory, info =>
-                info.IsAccepted ? new FaultPlan { StallOutputAfter = 20_000 } : FaultPlan.None
+                info.IsAccepted ? new FaultPlan { StallOutputAfterBytes = 20_000 } : FaultPlan.None
             ))
             .Handshake();
         pair.RunOn(pair.Server, () =>
@@ -225,7 +225,7 @@ public sealed class TlsDataTests : IDisposable
     [Fact]
     public void A_TLS_connection_moves_between_reactors_with_its_inner_connection()
     {
-        var pair = NewPair(new MemorySettings { Reactors = 2 }).Handshake();
+        var pair = NewPair(new MemorySettings { ReactorCount = 2 }).Handshake();
         var client = pair.Client;
         for (var round = 0; round < 6; round++)
         {
@@ -233,9 +233,9 @@ public sealed class TlsDataTests : IDisposable
             if (round % 2 == 0)
                 pair.Send(pair.Server, "early"u8.ToArray());
             var target = pair.Memory.Reactors[1 - client.Reactor.Index];
-            Reactor? arrived = null;
-            pair.RunOn(client, () => client.MoveTo(target, _ => arrived = Reactor.Current));
-            Assert.Same(target, arrived);
+            Reactor? arrivedOn = null;
+            pair.RunOn(client, () => client.MoveTo(target, _ => arrivedOn = Reactor.Current));
+            Assert.Same(target, arrivedOn);
             Assert.Same(target, client.Reactor);
             if (round % 2 == 0)
                 Assert.Equal("early"u8, pair.ReadAvailable(client));

@@ -6,22 +6,22 @@ namespace Dcp.Tests.Net.Tls;
 
 public sealed class TlsFilesTests : IDisposable
 {
-    private readonly PemDirectory _files = new();
+    private readonly PemDirectory _directory = new();
 
-    public void Dispose() => _files.Dispose();
+    public void Dispose() => _directory.Dispose();
 
-    private static void AssertProblem<T>(string file, string description, TlsLoadResult<T> loaded)
+    private static void AssertProblem<T>(string file, string description, TlsLoadResult<T> loadResult)
         where T : class
     {
-        Assert.Null(loaded.Value);
-        Assert.Contains(loaded.Problems, problem =>
+        Assert.Null(loadResult.Value);
+        Assert.Contains(loadResult.Problems, problem =>
             problem.StartsWith(file, StringComparison.Ordinal)
             && problem.Contains(description, StringComparison.Ordinal)
         );
     }
 
     private string WriteCertificate(X509Certificate2 certificate) =>
-        _files.Write("some.crt", certificate.ExportCertificatePem());
+        _directory.Write("some.crt", certificate.ExportCertificatePem());
 
     [Fact]
     public void A_certificate_with_its_chain_and_its_key_are_loaded()
@@ -29,8 +29,8 @@ public sealed class TlsFilesTests : IDisposable
         var chain = Certificates.Server.ExportCertificatePem() + "\n" + Certificates.Authority.ExportCertificatePem();
         TlsFiles files = new()
         {
-            CertificateFile = _files.Write("chain.crt", chain),
-            KeyFile = _files.Write("a.key", Certificates.GetKeyPem(Certificates.Server)),
+            CertificateFile = _directory.Write("chain.crt", chain),
+            KeyFile = _directory.Write("a.key", Certificates.GetKeyPem(Certificates.Server)),
         };
         Assert.Empty(files.LoadServer(false).Problems);
         var certificate = files.LoadCertificate().Value!.TargetCertificate;
@@ -44,7 +44,7 @@ public sealed class TlsFilesTests : IDisposable
         var combinedPem =
             Certificates.GetKeyPem(Certificates.Server) + "\n" + Certificates.Server.ExportCertificatePem();
         Assert.Empty(
-            new TlsFiles { CertificateFile = _files.Write("both.pem", combinedPem) }
+            new TlsFiles { CertificateFile = _directory.Write("both.pem", combinedPem) }
                 .LoadServer(false)
                 .Problems
         );
@@ -62,27 +62,27 @@ public sealed class TlsFilesTests : IDisposable
     {
         var files = new TlsFiles
         {
-            CertificateFile = _files.GetPath("no.crt"),
-            KeyFile = _files.GetPath("no.key"),
-            AuthoritiesFile = _files.GetPath("no.ca"),
+            CertificateFile = _directory.GetPath("no.crt"),
+            KeyFile = _directory.GetPath("no.key"),
+            AuthoritiesFile = _directory.GetPath("no.ca"),
         };
-        var loaded = files.LoadServer(true);
-        AssertProblem(files.CertificateFile, "No such file or directory", loaded);
-        AssertProblem(files.AuthoritiesFile, "No such file or directory", loaded);
+        var loadResult = files.LoadServer(true);
+        AssertProblem(files.CertificateFile, "No such file or directory", loadResult);
+        AssertProblem(files.AuthoritiesFile, "No such file or directory", loadResult);
     }
 
     [Fact]
     public void A_directory_in_place_of_a_file_is_reported() =>
         AssertProblem(
-            _files.GetPath(""),
+            _directory.GetPath(""),
             "cannot be read",
-            new TlsFiles { AuthoritiesFile = _files.GetPath("") }.LoadClient(TlsVerifyMode.Authority)
+            new TlsFiles { AuthoritiesFile = _directory.GetPath("") }.LoadClient(TlsVerifyMode.Authority)
         );
 
     [Fact]
     public void Text_that_is_no_PEM_is_reported_as_such()
     {
-        var file = _files.Write("readme.crt", "hello");
+        var file = _directory.Write("readme.crt", "hello");
         AssertProblem(
             file,
             "no certificate in PEM format",
@@ -93,7 +93,7 @@ public sealed class TlsFilesTests : IDisposable
     [Fact]
     public void A_damaged_certificate_is_reported_as_such()
     {
-        var file = _files.Write("bad.crt", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n");
+        var file = _directory.Write("bad.crt", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n");
         AssertProblem(
             file,
             "invalid certificate",
@@ -104,11 +104,13 @@ public sealed class TlsFilesTests : IDisposable
     [Fact]
     public void A_key_of_another_certificate_is_detected()
     {
-        var key = _files.Write("other.key", Certificates.GetKeyPem(Certificates.Client));
+        var keyFile = _directory.Write("other.key", Certificates.GetKeyPem(Certificates.Client));
         AssertProblem(
-            key,
+            keyFile,
             "does not match",
-            new TlsFiles { CertificateFile = WriteCertificate(Certificates.Server), KeyFile = key }.LoadServer(false)
+            new TlsFiles { CertificateFile = WriteCertificate(Certificates.Server), KeyFile = keyFile }.LoadServer(
+                false
+            )
         );
     }
 
@@ -116,11 +118,13 @@ public sealed class TlsFilesTests : IDisposable
     public void A_key_of_another_kind_is_detected()
     {
         using var rsa = RSA.Create(2048);
-        var key = _files.Write("rsa.key", rsa.ExportPkcs8PrivateKeyPem());
+        var keyFile = _directory.Write("rsa.key", rsa.ExportPkcs8PrivateKeyPem());
         AssertProblem(
-            key,
+            keyFile,
             "of the wrong type",
-            new TlsFiles { CertificateFile = WriteCertificate(Certificates.Server), KeyFile = key }.LoadServer(false)
+            new TlsFiles { CertificateFile = WriteCertificate(Certificates.Server), KeyFile = keyFile }.LoadServer(
+                false
+            )
         );
     }
 
@@ -133,11 +137,13 @@ public sealed class TlsFilesTests : IDisposable
                 "secret",
                 new PbeParameters(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1000)
             );
-        var key = _files.Write("locked.key", pem);
+        var keyFile = _directory.Write("locked.key", pem);
         AssertProblem(
-            key,
+            keyFile,
             "encrypted",
-            new TlsFiles { CertificateFile = WriteCertificate(Certificates.Server), KeyFile = key }.LoadServer(false)
+            new TlsFiles { CertificateFile = WriteCertificate(Certificates.Server), KeyFile = keyFile }.LoadServer(
+                false
+            )
         );
     }
 

@@ -9,7 +9,7 @@ namespace Dcp.Tests.Net.Tls;
 
 public sealed class TlsHandshakeTests : IDisposable
 {
-    private readonly TlsPair _pair = new(new MemorySettings { Reactors = 2 });
+    private readonly TlsPair _pair = new(new MemorySettings { ReactorCount = 2 });
 
     public void Dispose() => _pair.Dispose();
 
@@ -19,8 +19,8 @@ public sealed class TlsHandshakeTests : IDisposable
     public void Both_sides_report_the_same_negotiated_parameters(SslProtocols protocol)
     {
         SslApplicationProtocol alpn = new("postgresql");
-        _pair.Listen(_pair.NewServer(adapt: files => files with { Protocols = protocol, AlpnProtocol = alpn }));
-        _pair.Connect(_pair.NewTarget(protocol: alpn));
+        _pair.Listen(_pair.NewServer(configure: files => files with { Protocols = protocol, AlpnProtocol = alpn }));
+        _pair.Connect(_pair.NewTarget(alpnProtocol: alpn));
 
         Assert.Equal(protocol, _pair.Client.Protocol);
         Assert.Equal(protocol, _pair.Server.Protocol);
@@ -56,7 +56,7 @@ public sealed class TlsHandshakeTests : IDisposable
     public void A_client_without_a_valid_certificate_is_rejected_with_an_alert(bool hasCertificate, string reason)
     {
         _pair.Listen(_pair.NewServer(requestClientCertificate: true));
-        _pair.Connect(_pair.NewTarget(certificate: hasCertificate ? Certificates.Foreign : null));
+        _pair.Connect(_pair.NewTarget(certificate: hasCertificate ? Certificates.UntrustedServer : null));
         Assert.Equal(TlsFailure.Certificate, _pair.ServerResult.Failure);
         Assert.Contains(reason, _pair.ServerResult.Error, StringComparison.Ordinal);
 
@@ -70,7 +70,7 @@ public sealed class TlsHandshakeTests : IDisposable
     [Fact]
     public void A_certificate_of_an_unknown_authority_is_rejected()
     {
-        _pair.Listen(_pair.NewServer(Certificates.Foreign));
+        _pair.Listen(_pair.NewServer(Certificates.UntrustedServer));
         _pair.Connect(_pair.NewTarget());
         Assert.Equal(TlsFailure.Certificate, _pair.ClientResult.Failure);
         Assert.Contains("CN=db.example.com", _pair.ClientResult.Error, StringComparison.Ordinal);
@@ -92,12 +92,12 @@ public sealed class TlsHandshakeTests : IDisposable
     [InlineData(TlsVerifyMode.None, true)]
     [InlineData(TlsVerifyMode.Authority, true)]
     [InlineData(TlsVerifyMode.AuthorityAndName, false)]
-    public void A_wrong_name_matters_only_to_a_full_check(TlsVerifyMode check, bool accepted)
+    public void A_wrong_host_name_fails_only_with_name_verification(TlsVerifyMode verifyMode, bool isAccepted)
     {
         _pair.Listen(_pair.NewServer());
-        _pair.Connect(_pair.NewTarget(check, host: "elsewhere.example.com"));
-        Assert.Equal(accepted, _pair.ClientResult.Connection is not null);
-        if (!accepted)
+        _pair.Connect(_pair.NewTarget(verifyMode, host: "elsewhere.example.com"));
+        Assert.Equal(isAccepted, _pair.ClientResult.Connection is not null);
+        if (!isAccepted)
         {
             Assert.Equal(TlsFailure.Name, _pair.ClientResult.Failure);
             Assert.Contains(
@@ -111,7 +111,7 @@ public sealed class TlsHandshakeTests : IDisposable
     }
 
     [Fact]
-    public void A_certificate_can_be_for_an_address()
+    public void A_certificate_for_an_IP_address_is_accepted()
     {
         _pair.Listen(_pair.NewServer());
         _pair.Connect(_pair.NewTarget(host: "127.0.0.1"));
@@ -122,7 +122,7 @@ public sealed class TlsHandshakeTests : IDisposable
     [Fact]
     public void Without_verification_any_certificate_is_accepted()
     {
-        _pair.Listen(_pair.NewServer(Certificates.Foreign));
+        _pair.Listen(_pair.NewServer(Certificates.UntrustedServer));
         _pair.Connect(_pair.NewTarget(TlsVerifyMode.None));
         Assert.Equal("CN=db.example.com", _pair.Client.PeerCertificate?.Subject);
         _pair.CloseAndAssertClean();
@@ -131,8 +131,8 @@ public sealed class TlsHandshakeTests : IDisposable
     [Fact]
     public void No_common_version_is_a_failure_at_both_ends()
     {
-        _pair.Listen(_pair.NewServer(adapt: files => files with { Protocols = SslProtocols.Tls13 }));
-        _pair.Connect(_pair.NewTarget(adapt: files => files with { Protocols = SslProtocols.Tls12 }));
+        _pair.Listen(_pair.NewServer(configure: files => files with { Protocols = SslProtocols.Tls13 }));
+        _pair.Connect(_pair.NewTarget(configure: files => files with { Protocols = SslProtocols.Tls12 }));
         Assert.Equal(TlsFailure.Protocol, _pair.ServerResult.Failure);
         Assert.Equal(TlsFailure.Alert, _pair.ClientResult.Failure);
         _pair.CloseAndAssertClean();
@@ -225,20 +225,20 @@ public sealed class TlsHandshakeTests : IDisposable
     }
 
     [Fact]
-    public void Bytes_that_came_before_the_handshake_belong_to_it()
+    public void The_handshake_uses_input_that_is_already_buffered()
     {
-        Connection? accepted = null;
+        Connection? serverSide = null;
         _pair.Transport.Listen(
             new System.Net.IPEndPoint(System.Net.IPAddress.Loopback, 5432),
             ListenSettings.Default,
-            connection => accepted = connection
+            connection => serverSide = connection
         );
         _pair.Connect(_pair.NewTarget());
-        Assert.NotEqual(0, accepted!.Input.Length);
+        Assert.NotEqual(0, serverSide!.Input.Length);
         TlsResult? result = null;
         async Task AcceptAsync() =>
-            result = await TlsConnection.AcceptAsync(accepted, _pair.NewServer(), TimeSpan.Zero);
-        _pair.RunOn(accepted, () => _ = AcceptAsync());
+            result = await TlsConnection.AcceptAsync(serverSide, _pair.NewServer(), TimeSpan.Zero);
+        _pair.RunOn(serverSide, () => _ = AcceptAsync());
         _pair.Send(_pair.Client, "hello"u8.ToArray());
         Assert.Equal("hello"u8, _pair.ReadAvailable(result!.Value.Connection!));
         _pair.RunOn(result.Value.Connection!, result.Value.Connection!.Close);

@@ -14,9 +14,10 @@ namespace Dcp.Tests.Net.Tls;
 [Collection<StartsProcesses>]
 public sealed class TlsInteropTests : IDisposable
 {
-    private const string OpenSsl = "openssl s_client -tls1_3 -connect 127.0.0.1:{0}";
-    private const string GnuTls = "gnutls-cli --insecure --priority NORMAL:-VERS-ALL:+VERS-TLS1.3 -p {0} 127.0.0.1";
-    private const string Nss = "tstclnt -D -o -f -V tls1.3:tls1.3 -h 127.0.0.1 -p {0}";
+    private const string OpenSslCommand = "openssl s_client -tls1_3 -connect 127.0.0.1:{0}";
+    private const string GnuTlsCommand =
+        "gnutls-cli --insecure --priority NORMAL:-VERS-ALL:+VERS-TLS1.3 -p {0} 127.0.0.1";
+    private const string NssCommand = "tstclnt -D -o -f -V tls1.3:tls1.3 -h 127.0.0.1 -p {0}";
 
     /// <summary>Longer than two records.</summary>
     private const int LongLineLength = 40_000;
@@ -31,20 +32,20 @@ public sealed class TlsInteropTests : IDisposable
     public void Dispose() => _files.Dispose();
 
     /// <param name="command">With the port in place of {0}.</param>
-    /// <param name="rekeyCommand">An input line that makes the program send a KeyUpdate, which may request
+    /// <param name="rekeyCommand">An input line that makes the program send a KeyUpdateType, which may request
     /// ours.</param>
     /// <param name="rekeyOutput">The program's output after success.</param>
     [Theory]
-    [InlineData(OpenSsl)]
-    [InlineData(OpenSsl, false)]
-    [InlineData(OpenSsl + " -maxfraglen 512")]
-    [InlineData(OpenSsl, true, "k", "KEYUPDATE")]
-    [InlineData(OpenSsl, true, "K", "KEYUPDATE")]
-    [InlineData(GnuTls)]
-    [InlineData(GnuTls + " --recordsize=512")]
-    [InlineData(GnuTls + " --inline-commands", true, "^rekey1^", "- Rekey was completed")]
-    [InlineData(GnuTls + " --inline-commands", true, "^rekey^", "- Rekey was completed")]
-    [InlineData(Nss)]
+    [InlineData(OpenSslCommand)]
+    [InlineData(OpenSslCommand, false)]
+    [InlineData(OpenSslCommand + " -maxfraglen 512")]
+    [InlineData(OpenSslCommand, true, "k", "KEYUPDATE")]
+    [InlineData(OpenSslCommand, true, "K", "KEYUPDATE")]
+    [InlineData(GnuTlsCommand)]
+    [InlineData(GnuTlsCommand + " --recordsize=512")]
+    [InlineData(GnuTlsCommand + " --inline-commands", true, "^rekey1^", "- Rekey was completed")]
+    [InlineData(GnuTlsCommand + " --inline-commands", true, "^rekey^", "- Rekey was completed")]
+    [InlineData(NssCommand)]
     public async Task Records_interoperate_with_other_TLS_implementations(
         string command,
         bool usesBuiltinRecords = true,
@@ -52,8 +53,8 @@ public sealed class TlsInteropTests : IDisposable
         string rekeyOutput = ""
     )
     {
-        var name = command.Split(' ')[0];
-        Assert.SkipUnless(File.Exists($"/usr/bin/{name}"), $"there is no {name}");
+        var programName = command.Split(' ')[0];
+        Assert.SkipUnless(File.Exists($"/usr/bin/{programName}"), $"there is no {programName}");
         await using var transport = TransportFactory.Create(new TransportSettings { Kind = TransportKind.Sockets });
         var files = _files.WriteTlsFiles(Certificates.Server) with { UsesBuiltinRecords = usesBuiltinRecords };
         var server = TlsPair.AssertLoaded(files.LoadServer(false));
@@ -62,15 +63,15 @@ public sealed class TlsInteropTests : IDisposable
         );
         var port = ((IPEndPoint)listener.LocalEndPoint).Port;
         command = string.Format(CultureInfo.InvariantCulture, command, port);
-        ProcessStartInfo start = new("sh", ["-c", $"exec {command} 2>&1"])
+        ProcessStartInfo startInfo = new("sh", ["-c", $"exec {command} 2>&1"])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
         };
-        using var program = Process.Start(start)!;
+        using var program = Process.Start(startInfo)!;
         try
         {
-            // GnuTLS takes eight new keys a second, and no more.
+            // GnuTLS accepts at most eight key updates per second.
             for (var round = 0; round < 6; round++)
             {
                 var size = command.Contains("--recordsize=", StringComparison.Ordinal)
@@ -97,10 +98,11 @@ public sealed class TlsInteropTests : IDisposable
         List<string> received = [];
         while (received is [] || !received[^1].EndsWith(response, StringComparison.Ordinal))
         {
-            var next = program.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken).AsTask();
+            var readTask = program.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken).AsTask();
             var hasArrived =
-                await Task.WhenAny(next, Task.Delay(TestTimeout, TestContext.Current.CancellationToken)) == next;
-            if (!hasArrived || await next is not { } text)
+                await Task.WhenAny(readTask, Task.Delay(TestTimeout, TestContext.Current.CancellationToken))
+                == readTask;
+            if (!hasArrived || await readTask is not { } text)
             {
                 Assert.Fail($"instead of {response.Length} characters came: {string.Join('\n', received)}");
                 return;
@@ -113,7 +115,7 @@ public sealed class TlsInteropTests : IDisposable
     private static async Task ServeAsync(Connection connection, TlsServer server)
     {
         var result = await TlsConnection.AcceptAsync(connection, server, TestTimeout);
-        if (result.Connection is { } encrypted)
-            await ConnectionScripts.EchoAsync(encrypted);
+        if (result.Connection is { } tlsConnection)
+            await ConnectionScripts.EchoAsync(tlsConnection);
     }
 }

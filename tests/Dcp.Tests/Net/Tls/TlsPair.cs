@@ -43,33 +43,37 @@ internal sealed class TlsPair : IDisposable
 
     public void Dispose() => _files.Dispose();
 
-    internal static T AssertLoaded<T>(TlsLoadResult<T> loaded)
+    internal static T AssertLoaded<T>(TlsLoadResult<T> loadResult)
         where T : class
     {
-        Assert.Empty(loaded.Problems);
-        return loaded.Value!;
+        Assert.Empty(loadResult.Problems);
+        return loadResult.Value!;
     }
 
     internal TlsServer NewServer(
         X509Certificate2? certificate = null,
         bool requestClientCertificate = false,
-        Func<TlsFiles, TlsFiles>? adapt = null
+        Func<TlsFiles, TlsFiles>? configure = null
     )
     {
         var files = _files.WriteTlsFiles(certificate ?? Certificates.Server, Certificates.Authority);
-        return AssertLoaded((adapt?.Invoke(files) ?? files).LoadServer(requestClientCertificate));
+        return AssertLoaded((configure?.Invoke(files) ?? files).LoadServer(requestClientCertificate));
     }
 
     internal TlsTarget NewTarget(
         TlsVerifyMode verifyMode = TlsVerifyMode.AuthorityAndName,
         string host = "db.example.com",
         X509Certificate2? certificate = null,
-        SslApplicationProtocol? protocol = null,
-        Func<TlsFiles, TlsFiles>? adapt = null
+        SslApplicationProtocol? alpnProtocol = null,
+        Func<TlsFiles, TlsFiles>? configure = null
     )
     {
         var files = _files.WriteTlsFiles(certificate, Certificates.Authority);
-        return new TlsTarget(AssertLoaded((adapt?.Invoke(files) ?? files).LoadClient(verifyMode)), host, protocol);
+        return new TlsTarget(
+            AssertLoaded((configure?.Invoke(files) ?? files).LoadClient(verifyMode)),
+            host,
+            alpnProtocol
+        );
     }
 
     /// <summary>
@@ -139,11 +143,11 @@ internal sealed class TlsPair : IDisposable
 
     private async Task ConnectAsync(TlsTarget target)
     {
-        var opened = await Transport
+        var connectResult = await Transport
             .Reactors[0]
             .ConnectAsync(ServerEndPoint, SocketSettings.Default, TimeSpan.FromSeconds(1));
-        if (opened.Connection is null)
+        if (connectResult.Connection is null)
             return;
-        ClientResult = await TlsConnection.ConnectAsync(opened.Connection, target, HandshakeTimeout);
+        ClientResult = await TlsConnection.ConnectAsync(connectResult.Connection, target, HandshakeTimeout);
     }
 }

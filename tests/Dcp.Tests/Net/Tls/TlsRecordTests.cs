@@ -22,7 +22,7 @@ public sealed partial class TlsRecordTests : IDisposable
     private static partial int UpdateKeys(nint ssl, int isRequested);
 
     [LibraryImport("libssl.so.3", EntryPoint = "SSL_CTX_set_tlsext_max_fragment_length")]
-    private static partial int SetMaxFragmentLength(nint context, byte size);
+    private static partial int SetMaxFragmentLength(nint context, byte lengthCode);
 
     [LibraryImport("libssl.so.3", EntryPoint = "SSL_SESSION_has_ticket")]
     private static partial int HasTicket(nint session);
@@ -31,7 +31,7 @@ public sealed partial class TlsRecordTests : IDisposable
     private static extern ref nint SslOf(SslEngine engine);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_records")]
-    private static extern ref TlsRecords RecordsOf(TlsConnection connection);
+    private static extern ref TlsRecordLayer RecordsOf(TlsConnection connection);
 
     private static RecordKey CreateKey(bool encrypts, byte seed, ulong sequence = 0) =>
         new(
@@ -42,27 +42,27 @@ public sealed partial class TlsRecordTests : IDisposable
         );
 
     /// <summary>Decrypts every available record of a connection, and returns their contents.</summary>
-    private byte[] DecryptAll(TlsRecords records, Connection connection, List<RecordContent>? kinds = null)
+    private byte[] DecryptAll(TlsRecordLayer records, Connection connection, List<RecordContent>? kinds = null)
     {
-        List<byte> all = [];
+        List<byte> plaintext = [];
         _pair.RunOn(connection, () =>
         {
             for (var length = TlsRecord.GetLength(connection.Input); length > 0; )
             {
-                var target = new byte[length];
-                var kind = records.Decrypt(connection.Input[..length], target, connection, out var count);
+                var buffer = new byte[length];
+                var kind = records.Decrypt(connection.Input[..length], buffer, connection, out var count);
                 kinds?.Add(kind);
                 Assert.True(kinds is not null || kind != RecordContent.Invalid, records.Problem);
-                all.AddRange(target.AsSpan(0, count));
+                plaintext.AddRange(buffer.AsSpan(0, count));
                 connection.Consume(length);
                 connection.Flush();
                 length = TlsRecord.GetLength(connection.Input);
             }
         });
-        return [.. all];
+        return [.. plaintext];
     }
 
-    private (Connection One, Connection Other) Connect()
+    private (Connection ClientSide, Connection ServerSide) ConnectPlainPair()
     {
         Connection? accepted = null;
         _pair.Transport.Listen(new IPEndPoint(IPAddress.Loopback, 5432), ListenSettings.Default, connection =>
@@ -81,8 +81,8 @@ public sealed partial class TlsRecordTests : IDisposable
     [InlineData(TlsCipherSuite.TLS_AES_128_CCM_SHA256)]
     public void Every_suite_carries_data_both_ways(TlsCipherSuite suite)
     {
-        _pair.Listen(_pair.NewServer(adapt: files => files with { Suites = [suite] }));
-        _pair.Connect(_pair.NewTarget(adapt: files => files with { Suites = [suite] }));
+        _pair.Listen(_pair.NewServer(configure: files => files with { CipherSuites = [suite] }));
+        _pair.Connect(_pair.NewTarget(configure: files => files with { CipherSuites = [suite] }));
         Assert.Equal(suite, _pair.Client.CipherSuite);
         for (var size = 1; size < 100_000; size *= 7)
         {
@@ -99,11 +99,11 @@ public sealed partial class TlsRecordTests : IDisposable
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public void A_client_that_wants_small_records_gets_them(byte size)
+    public void A_client_that_wants_small_records_gets_them(byte fragmentLengthCode)
     {
         _pair.Listen(_pair.NewServer());
         var target = _pair.NewTarget();
-        Assert.Equal(1, SetMaxFragmentLength(target.Client.Context.DangerousGetHandle(), size));
+        Assert.Equal(1, SetMaxFragmentLength(target.Client.Context.DangerousGetHandle(), fragmentLengthCode));
         _pair.Connect(target);
         var sent = RandomBytes(50_000);
         _pair.Send(_pair.Server, sent);
@@ -112,15 +112,15 @@ public sealed partial class TlsRecordTests : IDisposable
         Assert.Equal(sent, _pair.ReadAvailable(_pair.Server));
 
         // With a maximum fragment length, OpenSSL handles the records.
-        Assert.Equal(size != 0, RecordsOf(_pair.Server) is OpenSslRecords);
+        Assert.Equal(fragmentLengthCode != 0, RecordsOf(_pair.Server) is OpenSslRecords);
         _pair.CloseAndAssertClean();
     }
 
     [Fact]
     public void OpenSSL_encrypts_all_records_when_builtin_records_are_off()
     {
-        _pair.Listen(_pair.NewServer(adapt: files => files with { UsesBuiltinRecords = false }));
-        _pair.Connect(_pair.NewTarget(adapt: files => files with { UsesBuiltinRecords = false }));
+        _pair.Listen(_pair.NewServer(configure: files => files with { UsesBuiltinRecords = false }));
+        _pair.Connect(_pair.NewTarget(configure: files => files with { UsesBuiltinRecords = false }));
         var sent = RandomBytes(50_000);
         _pair.Send(_pair.Server, sent);
         Assert.Equal(sent, _pair.ReadAvailable(_pair.Client));
@@ -134,43 +134,45 @@ public sealed partial class TlsRecordTests : IDisposable
     [Theory]
     [InlineData(SslProtocols.Tls12, 0)]
     [InlineData(SslProtocols.Tls13, 1)]
-    public void Only_TLS_1_3_has_tickets(SslProtocols version, int tickets)
+    public void Only_TLS_1_3_has_tickets(SslProtocols version, int expectedHasTicket)
     {
-        using var client = SslEngine.Connect(_pair.NewTarget(adapt: files => files with { Protocols = version }));
-        using var server = SslEngine.Accept(_pair.NewServer());
-        ArrayBufferWriter<byte> fromClient = new();
-        ArrayBufferWriter<byte> fromServer = new();
-        for (bool? isFinished = false; isFinished == false || fromServer.WrittenCount > 0; )
+        using var client = SslEngine.CreateForClient(
+            _pair.NewTarget(configure: files => files with { Protocols = version })
+        );
+        using var server = SslEngine.CreateForServer(_pair.NewServer());
+        ArrayBufferWriter<byte> clientOutput = new();
+        ArrayBufferWriter<byte> serverOutput = new();
+        for (bool? isFinished = false; isFinished == false || serverOutput.WrittenCount > 0; )
         {
-            _ = client.Handshake(fromServer.WrittenSpan, fromClient);
-            if (fromServer.WrittenCount > 0 && isFinished == true)
-                _ = client.Read(fromServer.WrittenSpan, new byte[100], fromClient);
-            fromServer.ResetWrittenCount();
-            if (fromClient.WrittenCount > 0)
-                isFinished = server.Handshake(fromClient.WrittenSpan, fromServer);
-            fromClient.ResetWrittenCount();
+            _ = client.Handshake(serverOutput.WrittenSpan, clientOutput);
+            if (serverOutput.WrittenCount > 0 && isFinished == true)
+                _ = client.Read(serverOutput.WrittenSpan, new byte[100], clientOutput);
+            serverOutput.ResetWrittenCount();
+            if (clientOutput.WrittenCount > 0)
+                isFinished = server.Handshake(clientOutput.WrittenSpan, serverOutput);
+            clientOutput.ResetWrittenCount();
         }
 
         Assert.Equal(version, server.Protocol);
-        Assert.Equal(tickets, HasTicket(OpenSsl.GetSession(SslOf(client))));
+        Assert.Equal(expectedHasTicket, HasTicket(OpenSsl.GetSession(SslOf(client))));
     }
 
     [Fact]
     public void A_key_is_renewed_at_its_record_limit_and_no_byte_is_lost()
     {
-        var (one, other) = Connect();
+        var (clientSide, serverSide) = ConnectPlainPair();
         using Tls13Records client = new(false, CreateKey(false, 1), CreateKey(true, 2), recordsPerKey: 3);
         using Tls13Records server = new(true, CreateKey(false, 2), CreateKey(true, 1));
         var sent = RandomBytes(20_000);
         List<byte> received = [];
         for (var position = 0; position < sent.Length; position += 400)
         {
-            _pair.RunOn(one, () =>
+            _pair.RunOn(clientSide, () =>
             {
-                Assert.True(client.Encrypt(sent.AsSpan(position, 400), one));
-                one.Flush();
+                Assert.True(client.Encrypt(sent.AsSpan(position, 400), clientSide));
+                clientSide.Flush();
             });
-            received.AddRange(DecryptAll(server, other));
+            received.AddRange(DecryptAll(server, serverSide));
         }
 
         Assert.Equal(sent, received);
@@ -178,26 +180,26 @@ public sealed partial class TlsRecordTests : IDisposable
         // 50 parts, and a new key after every third: the last key has encrypted two records.
         Assert.Equal(2UL, client.ExportState([]).WriteSequence);
         Assert.Equal(client.ExportState([]).WriteSecret, server.ExportState([]).ReadSecret);
-        one.Close();
-        other.Close();
+        clientSide.Close();
+        serverSide.Close();
         _pair.Memory.Run();
     }
 
     [Fact]
     public void Records_and_key_updates_interoperate_with_OpenSSL()
     {
-        var (one, other) = Connect();
-        using var client = SslEngine.Connect(_pair.NewTarget());
-        using var server = SslEngine.Accept(_pair.NewServer());
-        ArrayBufferWriter<byte> fromClient = new();
-        ArrayBufferWriter<byte> fromServer = new();
+        var (clientSide, serverSide) = ConnectPlainPair();
+        using var client = SslEngine.CreateForClient(_pair.NewTarget());
+        using var server = SslEngine.CreateForServer(_pair.NewServer());
+        ArrayBufferWriter<byte> clientOutput = new();
+        ArrayBufferWriter<byte> serverOutput = new();
         bool? isFinished = false;
         while (isFinished == false)
         {
-            _ = client.Handshake(fromServer.WrittenSpan, fromClient);
-            fromServer.ResetWrittenCount();
-            isFinished = server.Handshake(fromClient.WrittenSpan, fromServer);
-            fromClient.ResetWrittenCount();
+            _ = client.Handshake(serverOutput.WrittenSpan, clientOutput);
+            serverOutput.ResetWrittenCount();
+            isFinished = server.Handshake(clientOutput.WrittenSpan, serverOutput);
+            clientOutput.ResetWrittenCount();
         }
 
         Assert.True(isFinished);
@@ -205,81 +207,86 @@ public sealed partial class TlsRecordTests : IDisposable
         using Tls13Records records = new(
             true,
             new RecordKey(suite, server.ClientSecret, encrypts: false, 0),
-            new RecordKey(suite, server.ServerSecret, encrypts: true, (ulong)TlsRecord.Count(fromServer.WrittenSpan))
+            new RecordKey(
+                suite,
+                server.ServerSecret,
+                encrypts: true,
+                (ulong)TlsRecord.CountComplete(serverOutput.WrittenSpan)
+            )
         );
         using OpenSslRecords openSslRecords = new(client);
-        _ = DecryptAll(openSslRecords, Deliver(other, one, fromServer.WrittenSpan.ToArray()));
+        _ = DecryptAll(openSslRecords, Deliver(serverSide, clientSide, serverOutput.WrittenSpan.ToArray()));
         for (var round = 0; round < 4; round++)
         {
             Assert.Equal(1, UpdateKeys(SslOf(client), round % 2));
             var request = RandomBytes(100 + round);
-            _pair.RunOn(one, () =>
+            _pair.RunOn(clientSide, () =>
             {
-                Assert.True(openSslRecords.Encrypt(request, one), openSslRecords.Problem);
-                one.Flush();
+                Assert.True(openSslRecords.Encrypt(request, clientSide), openSslRecords.Problem);
+                clientSide.Flush();
             });
-            Assert.Equal(request, DecryptAll(records, other));
-            _pair.RunOn(other, () =>
+            Assert.Equal(request, DecryptAll(records, serverSide));
+            _pair.RunOn(serverSide, () =>
             {
-                Assert.True(records.Encrypt(request, other));
-                other.Flush();
+                Assert.True(records.Encrypt(request, serverSide));
+                serverSide.Flush();
             });
-            Assert.Equal(request, DecryptAll(openSslRecords, one));
+            Assert.Equal(request, DecryptAll(openSslRecords, clientSide));
         }
 
-        one.Close();
-        other.Close();
+        clientSide.Close();
+        serverSide.Close();
         _pair.Memory.Run();
     }
 
     [Fact]
     public void A_record_out_of_order_is_rejected()
     {
-        var (one, other) = Connect();
+        var (clientSide, serverSide) = ConnectPlainPair();
         using Tls13Records client = new(false, CreateKey(false, 1), CreateKey(true, 2, sequence: 1));
         using Tls13Records server = new(true, CreateKey(false, 2), CreateKey(true, 1));
-        _pair.RunOn(one, () =>
+        _pair.RunOn(clientSide, () =>
         {
-            Assert.True(client.Encrypt("replayed"u8, one));
-            one.Flush();
+            Assert.True(client.Encrypt("replayed"u8, clientSide));
+            clientSide.Flush();
         });
         List<RecordContent> kinds = [];
-        Assert.Empty(DecryptAll(server, other, kinds));
+        Assert.Empty(DecryptAll(server, serverSide, kinds));
         Assert.Equal([RecordContent.Invalid], kinds);
         Assert.Contains("bad record mac", server.Problem, StringComparison.Ordinal);
 
         // The other end receives the reason.
-        Assert.Empty(DecryptAll(client, one, kinds));
+        Assert.Empty(DecryptAll(client, clientSide, kinds));
         Assert.Equal("tlsv13 alert bad record mac", client.Problem);
-        one.Close();
-        other.Close();
+        clientSide.Close();
+        serverSide.Close();
         _pair.Memory.Run();
     }
 
     [Fact]
     public void A_connection_resumes_from_its_exported_state()
     {
-        var (one, other) = Connect();
+        var (clientSide, serverSide) = ConnectPlainPair();
         using Tls13Records client = new(false, CreateKey(false, 1), CreateKey(true, 2));
         Tls13Records server = new(true, CreateKey(false, 2), CreateKey(true, 1));
         for (var round = 0; round < 3; round++)
         {
             var sent = RandomBytes(50);
-            _pair.RunOn(one, () =>
+            _pair.RunOn(clientSide, () =>
             {
-                Assert.True(client.Encrypt(sent, one));
-                one.Flush();
+                Assert.True(client.Encrypt(sent, clientSide));
+                clientSide.Flush();
             });
             var state = server.ExportState([]);
             server.Dispose();
             server = Tls13Records.FromState(state);
-            Assert.All([.. state.ReadSecret, .. state.WriteSecret], part => Assert.Equal(0, part));
-            Assert.Equal(sent, DecryptAll(server, other));
+            Assert.All([.. state.ReadSecret, .. state.WriteSecret], secretByte => Assert.Equal(0, secretByte));
+            Assert.Equal(sent, DecryptAll(server, serverSide));
         }
 
         server.Dispose();
-        one.Close();
-        other.Close();
+        clientSide.Close();
+        serverSide.Close();
         _pair.Memory.Run();
     }
 
@@ -300,22 +307,22 @@ public sealed partial class TlsRecordTests : IDisposable
         int type,
         string content,
         int nextType = 0,
-        string next = ""
+        string nextContent = ""
     )
     {
-        var (one, other) = Connect();
+        var (clientSide, serverSide) = ConnectPlainPair();
         using Tls13Records client = new(false, CreateKey(false, 1), CreateKey(true, 9));
         using Tls13Records server = new(true, CreateKey(false, 2), CreateKey(true, 1));
         using var key = CreateKey(true, 2);
-        byte[] sent = [.. Encrypt(key, type, content), .. nextType > 0 ? Encrypt(key, nextType, next) : []];
+        byte[] sent = [.. Encrypt(key, type, content), .. nextType > 0 ? Encrypt(key, nextType, nextContent) : []];
         List<RecordContent> kinds = [];
 
-        Assert.Empty(DecryptAll(server, Deliver(one, other, sent), kinds));
+        Assert.Empty(DecryptAll(server, Deliver(clientSide, serverSide, sent), kinds));
         Assert.Equal(RecordContent.Invalid, kinds[^1]);
-        Assert.Empty(DecryptAll(client, one, kinds));
+        Assert.Empty(DecryptAll(client, clientSide, kinds));
         Assert.Equal($"tlsv13 alert {alert}", client.Problem);
-        one.Close();
-        other.Close();
+        clientSide.Close();
+        serverSide.Close();
         _pair.Memory.Run();
     }
 
@@ -325,18 +332,22 @@ public sealed partial class TlsRecordTests : IDisposable
     [InlineData((16 * 1024) + 300, "record overflow")]
     public void A_record_has_16_KB_at_most(int size, string? alert)
     {
-        var (one, other) = Connect();
+        var (clientSide, serverSide) = ConnectPlainPair();
         using Tls13Records client = new(false, CreateKey(false, 1), CreateKey(true, 9));
         using Tls13Records server = new(true, CreateKey(false, 2), CreateKey(true, 1));
         using var key = CreateKey(true, 2);
         List<RecordContent> kinds = [];
 
-        var received = DecryptAll(server, Deliver(one, other, Encrypt(key, 23, new string('x', size))), kinds);
+        var received = DecryptAll(
+            server,
+            Deliver(clientSide, serverSide, Encrypt(key, 23, new string('x', size))),
+            kinds
+        );
         Assert.Equal(alert is null ? size : 0, received.Length);
-        Assert.Empty(DecryptAll(client, one, kinds));
+        Assert.Empty(DecryptAll(client, clientSide, kinds));
         Assert.Equal(alert is null ? null : $"tlsv13 alert {alert}", client.Problem);
-        one.Close();
-        other.Close();
+        clientSide.Close();
+        serverSide.Close();
         _pair.Memory.Run();
     }
 
@@ -345,21 +356,21 @@ public sealed partial class TlsRecordTests : IDisposable
     [InlineData(10, 200)]
     public void Key_updates_are_limited_in_rate_but_not_in_number(int secondsBetween, int count)
     {
-        var (one, other) = Connect();
+        var (clientSide, serverSide) = ConnectPlainPair();
         using Tls13Records server = new(true, CreateKey(false, 2), CreateKey(true, 1));
         using var key = CreateKey(true, 2);
         List<RecordContent> kinds = [];
         for (var i = 0; i < count; i++)
         {
-            _ = DecryptAll(server, Deliver(one, other, Encrypt(key, 22, "\u0018\0\0\u0001\0")), kinds);
+            _ = DecryptAll(server, Deliver(clientSide, serverSide, Encrypt(key, 22, "\u0018\0\0\u0001\0")), kinds);
             key.Rotate();
             _pair.Memory.Advance(TimeSpan.FromSeconds(secondsBetween));
         }
 
         Assert.All(kinds.SkipLast(1), kind => Assert.Equal(RecordContent.Control, kind));
         Assert.Equal(secondsBetween == 0 ? RecordContent.Invalid : RecordContent.Control, kinds[^1]);
-        one.Close();
-        other.Close();
+        clientSide.Close();
+        serverSide.Close();
         _pair.Memory.Run();
     }
 

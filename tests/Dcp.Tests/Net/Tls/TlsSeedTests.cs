@@ -12,9 +12,9 @@ public sealed class TlsSeedTests
     /// </summary>
     private static void RunScenario(int seed)
     {
-        FaultTransport? faults = null;
-        using TlsPair pair = new(new MemorySettings { Reactors = 2, Seed = seed }, memory =>
-            faults = new FaultTransport(memory, info => FaultPlan.Random(unchecked((seed * 31) + info.Number)))
+        FaultTransport? faultTransport = null;
+        using TlsPair pair = new(new MemorySettings { ReactorCount = 2, Seed = seed }, memory =>
+            faultTransport = new FaultTransport(memory, info => FaultPlan.Random(unchecked((seed * 31) + info.Number)))
         );
         pair.Listen(pair.NewServer());
         pair.Connect(pair.NewTarget());
@@ -23,7 +23,7 @@ public sealed class TlsSeedTests
             pair.ClientResult.Connection is not null
                 || pair.ClientResult.Error is not null
                 || pair.Memory.Reactors.All(r => r.ConnectionCount == 0),
-            faults!.Describe()
+            faultTransport!.Describe()
         );
         if (pair is { ClientResult.Connection: { } client, ServerResult.Connection: { } server })
         {
@@ -32,7 +32,7 @@ public sealed class TlsSeedTests
             pair.Send(client, sent);
             pair.Memory.Advance(TimeSpan.FromSeconds(5));
             var received = pair.ReadAvailable(server);
-            Assert.True(received.AsSpan().SequenceEqual(sent.AsSpan(0, received.Length)), faults!.Describe());
+            Assert.True(received.AsSpan().SequenceEqual(sent.AsSpan(0, received.Length)), faultTransport!.Describe());
             if (server.Error == 0 && client.Error == 0 && !server.InputEnded && client.UnsentBytes == 0)
                 Assert.Equal(sent.Length, received.Length);
         }

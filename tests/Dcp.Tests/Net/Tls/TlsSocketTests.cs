@@ -21,7 +21,7 @@ public sealed class TlsSocketTests : IDisposable
 
     public void Dispose() => _files.Dispose();
 
-    private static Transport Create(string kind) =>
+    private static Transport CreateTransport(string kind) =>
         kind switch
         {
             "memory" => MemoryConformanceTests.Start(),
@@ -76,7 +76,7 @@ public sealed class TlsSocketTests : IDisposable
     [MemberData(nameof(Kinds))]
     public async Task Much_data_goes_both_ways_at_once(string kind)
     {
-        await using var transport = Create(kind);
+        await using var transport = CreateTransport(kind);
         var sent = new byte[TotalBytes];
         new Random(5).NextBytes(sent);
         var server = TlsPair.AssertLoaded(_files.WriteTlsFiles(Certificates.Server).LoadServer(false));
@@ -86,11 +86,11 @@ public sealed class TlsSocketTests : IDisposable
             ),
             "db.example.com"
         );
-        TaskCompletionSource<bool> served = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource<bool> serverResult = new(TaskCreationOptions.RunContinuationsAsynchronously);
         async Task ServeAsync(Connection connection)
         {
             var result = await TlsConnection.AcceptAsync(connection, server, TestTimeout);
-            served.SetResult(await SendAndReceiveAsync(result.Connection!, sent));
+            serverResult.SetResult(await SendAndReceiveAsync(result.Connection!, sent));
         }
 
         var listener = transport.Listen(AnyPort, ListenSettings.Default, connection => _ = ServeAsync(connection));
@@ -100,7 +100,7 @@ public sealed class TlsSocketTests : IDisposable
                 var result = await TlsConnection.ConnectAsync(await OpenAsync(reactor, listener), client, TestTimeout);
                 return await SendAndReceiveAsync(result.Connection!, sent);
             }));
-        Assert.True(await served.Task.WaitAsync(TestTimeout, TestContext.Current.CancellationToken));
+        Assert.True(await serverResult.Task.WaitAsync(TestTimeout, TestContext.Current.CancellationToken));
         await listener.UnbindAsync();
         await AssertNothingIsLeftAsync(transport);
     }
@@ -109,21 +109,21 @@ public sealed class TlsSocketTests : IDisposable
     [MemberData(nameof(Kinds))]
     public async Task Each_failure_of_a_handshake_has_its_own_reason(string kind)
     {
-        await using var transport = Create(kind);
-        var server = TlsPair.AssertLoaded(_files.WriteTlsFiles(Certificates.Foreign).LoadServer(false));
+        await using var transport = CreateTransport(kind);
+        var server = TlsPair.AssertLoaded(_files.WriteTlsFiles(Certificates.UntrustedServer).LoadServer(false));
         TlsTarget client = new(
             TlsPair.AssertLoaded(
                 _files.WriteTlsFiles(null, Certificates.Authority).LoadClient(TlsVerifyMode.AuthorityAndName)
             ),
             "db.example.com"
         );
-        TaskCompletionSource<TlsFailure>? served = null;
-        var limit = TimeSpan.FromMilliseconds(200);
+        TaskCompletionSource<TlsFailure>? serverResult = null;
+        var handshakeTimeout = TimeSpan.FromMilliseconds(200);
         async Task ServeAsync(Connection connection)
         {
-            var result = await TlsConnection.AcceptAsync(connection, server, limit);
+            var result = await TlsConnection.AcceptAsync(connection, server, handshakeTimeout);
             result.Connection?.Close();
-            served!.SetResult(result.Failure);
+            serverResult!.SetResult(result.Failure);
         }
 
         var listener = transport.Listen(AnyPort, ListenSettings.Default, connection => _ = ServeAsync(connection));
@@ -131,7 +131,7 @@ public sealed class TlsSocketTests : IDisposable
 
         async Task<TlsFailure> SendPlainAsync(byte[] hello)
         {
-            served = new TaskCompletionSource<TlsFailure>(TaskCreationOptions.RunContinuationsAsynchronously);
+            serverResult = new TaskCompletionSource<TlsFailure>(TaskCreationOptions.RunContinuationsAsynchronously);
             await RunOn(reactor, async () =>
             {
                 var connection = await OpenAsync(reactor, listener);
@@ -142,19 +142,19 @@ public sealed class TlsSocketTests : IDisposable
                 connection.Close();
                 return true;
             });
-            return await served.Task.WaitAsync(TestTimeout, TestContext.Current.CancellationToken);
+            return await serverResult.Task.WaitAsync(TestTimeout, TestContext.Current.CancellationToken);
         }
 
         Assert.Equal(TlsFailure.Timeout, await SendPlainAsync([22, 3, 1, 1, 0]));
-        limit = TestTimeout;
+        handshakeTimeout = TestTimeout;
         Assert.Equal(TlsFailure.NotTls, await SendPlainAsync("GET / HTTP/1.1\r\n"u8.ToArray()));
 
-        served = new TaskCompletionSource<TlsFailure>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var rejected = await RunOn(reactor, async () =>
+        serverResult = new TaskCompletionSource<TlsFailure>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var clientResult = await RunOn(reactor, async () =>
             await TlsConnection.ConnectAsync(await OpenAsync(reactor, listener), client, TestTimeout)
         );
-        Assert.Equal(TlsFailure.Certificate, rejected.Failure);
-        await served.Task.WaitAsync(TestTimeout, TestContext.Current.CancellationToken);
+        Assert.Equal(TlsFailure.Certificate, clientResult.Failure);
+        await serverResult.Task.WaitAsync(TestTimeout, TestContext.Current.CancellationToken);
         await listener.UnbindAsync();
         await AssertNothingIsLeftAsync(transport);
     }

@@ -37,11 +37,11 @@ internal sealed class TlsTestTransport : Transport
 
     public override ValueTask DisposeAsync() => _inner.DisposeAsync();
 
-    private async Task AcceptAsync(Connection connection, Action<Connection> accepted)
+    private async Task AcceptAsync(Connection connection, Action<Connection> onAccepted)
     {
         var result = await TlsConnection.AcceptAsync(connection, _server, HandshakeTimeout);
         if (result.Connection is not null)
-            accepted(result.Connection);
+            onAccepted(result.Connection);
     }
 
     private async ValueTask<ConnectResult> ConnectAsync(
@@ -51,10 +51,10 @@ internal sealed class TlsTestTransport : Transport
         TimeSpan timeout
     )
     {
-        var opened = await reactor.OpenAsync(endPoint, settings, timeout);
-        if (opened.Connection is null)
-            return opened;
-        var result = await TlsConnection.ConnectAsync(opened.Connection, _client, timeout);
+        var connectResult = await reactor.OpenAsync(endPoint, settings, timeout);
+        if (connectResult.Connection is null)
+            return connectResult;
+        var result = await TlsConnection.ConnectAsync(connectResult.Connection, _client, timeout);
         if (result.Failure == TlsFailure.Timeout)
             return ConnectResult.Failed(System.Net.Sockets.SocketError.TimedOut);
         Assert.Null(result.Error);

@@ -23,14 +23,14 @@ public sealed class RingTests
         using Ring ring = new(8, 16);
         ring.Enable();
         QueueNops(ring, 200);
-        List<int> taken = [];
-        for (var turn = 0; turn < 100 && taken.Count < 200; turn++)
+        List<int> completedIds = [];
+        for (var turn = 0; turn < 100 && completedIds.Count < 200; turn++)
         {
             Assert.InRange(ring.Enter(1, 0), 0, 200);
-            taken.AddRange(TakeCompletions(ring));
+            completedIds.AddRange(TakeCompletions(ring));
         }
 
-        Assert.Equal(Enumerable.Range(0, 200), taken);
+        Assert.Equal(Enumerable.Range(0, 200), completedIds);
     }
 
     [UringFact]
@@ -70,11 +70,11 @@ public sealed class RingTests
 
     private static List<int> TakeCompletions(Ring ring)
     {
-        List<int> taken = [];
+        List<int> completedIds = [];
         var (head, tail) = ring.GetCompletionRange();
         while (head != tail)
-            taken.Add((int)ring.GetCqe(head++).UserData);
+            completedIds.Add((int)ring.GetCqe(head++).UserData);
         ring.AdvanceCq(head);
-        return taken;
+        return completedIds;
     }
 }

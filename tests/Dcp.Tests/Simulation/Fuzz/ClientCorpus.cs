@@ -3,13 +3,15 @@ using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation.Fuzz;
 
-/// <summary>Valid messages that clients send after their login. Each contains its own token.</summary>
+/// <summary>
+/// Valid messages that clients send after their login. They contain a token that identifies their client.
+/// </summary>
 internal static class ClientCorpus
 {
     internal static List<byte[]> Generate(System.Random random, string token)
     {
         List<byte[]> messages = [];
-        for (var left = random.Next(1, 4); left > 0; left--)
+        for (var remaining = random.Next(1, 4); remaining > 0; remaining--)
             messages.AddRange(GenerateRequest(random, token));
         return messages;
     }

@@ -6,51 +6,51 @@ namespace Dcp.Tests.Simulation.Fuzz;
 /// </summary>
 internal sealed class ClientFuzz(int seed) : FuzzRun(seed)
 {
-    private static readonly string[] s_modes = ["transaction", "session", "statement"];
+    private static readonly string[] s_poolModes = ["transaction", "session", "statement"];
 
     protected override WorldOptions Options =>
         new()
         {
             Settings =
-                $"pool_mode = {(Seed % 4 == 3 ? s_modes[Seed / 4 % 3] : "transaction")}\ndefault_pool_size = {(Seed % 4 == 3 ? 3 : 2)}\nmax_prepared_statements = {(Seed % 5 == 4 ? 2 : 200)}",
-            Reactors = Seed % 3 == 0 ? 2 : 1,
+                $"pool_mode = {(Seed % 4 == 3 ? s_poolModes[Seed / 4 % 3] : "transaction")}\ndefault_pool_size = {(Seed % 4 == 3 ? 3 : 2)}\nmax_prepared_statements = {(Seed % 5 == 4 ? 2 : 200)}",
+            ReactorCount = Seed % 3 == 0 ? 2 : 1,
         };
 
     protected override void RunCase(World world)
     {
-        var one = (Peer: world.ConnectRaw(), Token: NextToken());
-        var messages = CreateStream(one.Token);
+        var firstClient = (Peer: world.ConnectRaw(), Token: NextToken());
+        var messages = CreateCorruptedMessages(firstClient.Token);
         if (Random.Next(3) > 0)
         {
-            Send(world, one.Peer, messages);
+            Send(world, firstClient.Peer, messages);
         }
         else
         {
-            var two = (Peer: world.ConnectRaw(), Token: NextToken());
-            using var first = Mutator.Split(messages).GetEnumerator();
-            using var second = Mutator.Split(CreateStream(two.Token)).GetEnumerator();
+            var secondClient = (Peer: world.ConnectRaw(), Token: NextToken());
+            using var firstChunks = Mutator.Split(messages).GetEnumerator();
+            using var secondChunks = Mutator.Split(CreateCorruptedMessages(secondClient.Token)).GetEnumerator();
             for (var hasMore = true; hasMore; )
             {
-                hasMore = TrySendNext(first, one.Peer) | TrySendNext(second, two.Peer);
+                hasMore = TrySendNext(firstChunks, firstClient.Peer) | TrySendNext(secondChunks, secondClient.Peer);
                 world.Run();
             }
 
-            Disconnect(world, two.Peer);
-            AssertNoForeignToken(two.Peer.ReadBuffered(two.Peer.Available), two.Token);
+            Disconnect(world, secondClient.Peer);
+            AssertNoForeignToken(secondClient.Peer.ReadBuffered(secondClient.Peer.Available), secondClient.Token);
         }
 
-        Disconnect(world, one.Peer);
-        AssertNoForeignToken(one.Peer.ReadBuffered(one.Peer.Available), one.Token);
+        Disconnect(world, firstClient.Peer);
+        AssertNoForeignToken(firstClient.Peer.ReadBuffered(firstClient.Peer.Available), firstClient.Token);
     }
 
-    private List<byte[]> CreateStream(string token) =>
+    private List<byte[]> CreateCorruptedMessages(string token) =>
         Mutator.Corrupt([MessageBytes.Startup("bob", "app"), .. ClientCorpus.Generate(Random, token)], firstIndex: 1);
 
-    private static bool TrySendNext(IEnumerator<byte[]> portions, MemoryPeer peer)
+    private static bool TrySendNext(IEnumerator<byte[]> chunks, MemoryPeer peer)
     {
-        if (!peer.Connection.IsAlive || !portions.MoveNext())
+        if (!peer.Connection.IsAlive || !chunks.MoveNext())
             return false;
-        peer.Write(portions.Current);
+        peer.Write(chunks.Current);
         return true;
     }
 }

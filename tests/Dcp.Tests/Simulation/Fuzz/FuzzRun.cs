@@ -4,9 +4,9 @@ using System.Text;
 namespace Dcp.Tests.Simulation.Fuzz;
 
 /// <summary>
-/// A world with a well-behaved client, in which one invalid stream after another is sent. After each, the client must
-/// have its own response and no data of others, the sender must not have received any data of others either, and its
-/// connections must be closed. At the end nothing may be left open.
+/// Sends one invalid stream after another next to a well-behaved client (the witness). After each, the witness must get
+/// its own response, neither it nor the sender may have received another client's data, and the sender's connections
+/// must be closed. At the end nothing may be left open.
 /// </summary>
 internal abstract class FuzzRun(int seed)
 {
@@ -26,11 +26,11 @@ internal abstract class FuzzRun(int seed)
     /// <summary>Maximum time that the well-behaved client may have to wait, in seconds.</summary>
     protected virtual int MaxWaitSeconds => 0;
 
-    internal static async Task RunAsync(int cases, Func<int, FuzzRun> create)
+    internal static async Task RunAsync(int cases, Func<int, FuzzRun> createRun)
     {
         foreach (var seed in FuzzBudget.GetBatchSeeds(cases))
         {
-            var run = create(seed);
+            var run = createRun(seed);
             var done = 0;
             var failure = await Record.ExceptionAsync(() => run.RunAsync(() => done++));
             Assert.True(
@@ -46,7 +46,7 @@ internal abstract class FuzzRun(int seed)
     /// <summary>Runs one case, and closes the case's connections before returning.</summary>
     protected abstract void RunCase(World world);
 
-    protected virtual void Prepare(World world) { }
+    protected virtual void SetUp(World world) { }
 
     /// <summary>Creates a unique text that only its owner's connection may receive.</summary>
     protected string NextToken()
@@ -76,14 +76,14 @@ internal abstract class FuzzRun(int seed)
         }
     }
 
-    /// <summary>Sends a stream in portions, and runs the world after each.</summary>
+    /// <summary>Sends a stream in chunks, and runs the world after each.</summary>
     protected void Send(World world, MemoryPeer peer, IEnumerable<byte[]> messages)
     {
-        foreach (var portion in Mutator.Split(messages))
+        foreach (var chunk in Mutator.Split(messages))
         {
             if (!peer.Connection.IsAlive)
                 break;
-            peer.Write(portion);
+            peer.Write(chunk);
             world.Run();
         }
     }
@@ -117,8 +117,8 @@ internal abstract class FuzzRun(int seed)
                 PipeCapacity = Random.Next(3) == 0 ? 64 : 16 * 1024,
             }
         );
-        world.Database.ChecksOwners = false;
-        Prepare(world);
+        world.Database.ChecksTransactionOwners = false;
+        SetUp(world);
         var witness = world.Login("bob", DatabaseName);
         witness.Transcript = [];
         for (var i = 0; i < FuzzBudget.BatchSize; i++)
@@ -134,11 +134,11 @@ internal abstract class FuzzRun(int seed)
         );
         Assert.True(internalErrorLine is null, internalErrorLine);
         witness.Terminate();
-        Finish(world);
+        TearDown(world);
         world.AssertClean();
     }
 
-    protected virtual void Finish(World world) { }
+    protected virtual void TearDown(World world) { }
 
     private SimClient QueryWitness(World world, SimClient witness)
     {

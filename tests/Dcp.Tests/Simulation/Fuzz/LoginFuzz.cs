@@ -10,11 +10,11 @@ namespace Dcp.Tests.Simulation.Fuzz;
 /// </summary>
 internal sealed class LoginFuzz(int seed) : FuzzRun(seed)
 {
-    private static readonly string[] s_methods = ["scram-sha-256", "md5", "plain", "trust"];
+    private static readonly string[] s_authTypes = ["scram-sha-256", "md5", "plain", "trust"];
 
-    private string Method => s_methods[Seed % s_methods.Length];
+    private string AuthType => s_authTypes[Seed % s_authTypes.Length];
 
-    protected override WorldOptions Options => new() { Settings = $"auth_type = {Method}\nscram_iterations = 4096" };
+    protected override WorldOptions Options => new() { Settings = $"auth_type = {AuthType}\nscram_iterations = 4096" };
 
     protected override void RunCase(World world)
     {
@@ -25,7 +25,7 @@ internal sealed class LoginFuzz(int seed) : FuzzRun(seed)
         BackendLogin login = new(ServerCredentials.FromPassword("bob", knowsPassword ? World.Password : "wrong"));
         var isAuthenticated = false;
         List<byte> received = [];
-        peer.Activity = _ => Respond(peer, assembler, login, received, ref isAuthenticated);
+        peer.ActivityHandler = _ => Respond(peer, assembler, login, received, ref isAuthenticated);
         Send(world, peer, Mutator.Corrupt([.. CreatePreStartupRequests(), CreateStartup()], untypedCount: 4));
         if (isAuthenticated && knowsPassword && peer.Connection.IsAlive)
             Send(world, peer, [MessageBytes.From(output => FrontendMessages.WriteQuery(output, $"echo {token}"))]);
@@ -35,7 +35,7 @@ internal sealed class LoginFuzz(int seed) : FuzzRun(seed)
             world.AdvanceSeconds(2);
         received.AddRange(peer.ReadBuffered(peer.Available));
         AssertNoForeignToken(received.ToArray(), token);
-        Assert.False(isAuthenticated && !knowsPassword && Method != "trust", "a wrong password was accepted");
+        Assert.False(isAuthenticated && !knowsPassword && AuthType != "trust", "a wrong password was accepted");
     }
 
     private IEnumerable<byte[]> CreatePreStartupRequests()

@@ -33,25 +33,25 @@ internal sealed class Mutator(System.Random random)
     {
         List<byte[]> corrupted = [.. messages];
         for (
-            var left = random.Next(8) switch
+            var remaining = random.Next(8) switch
             {
                 0 => 0,
                 < 5 => 1,
                 < 7 => 2,
                 _ => 5,
             };
-            left > 0 && corrupted.Count > firstIndex;
-            left--
+            remaining > 0 && corrupted.Count > firstIndex;
+            remaining--
         )
             CorruptOne(corrupted, random.Next(firstIndex, corrupted.Count), firstIndex, untypedCount);
         return corrupted;
     }
 
-    /// <summary>Cuts a stream into portions that are sent separately.</summary>
+    /// <summary>Cuts a stream into chunks that are sent separately.</summary>
     internal IEnumerable<byte[]> Split(IEnumerable<byte[]> messages)
     {
         var bytes = messages.SelectMany(message => message).ToArray();
-        var portions = random.Next(4) switch
+        var chunkCount = random.Next(4) switch
         {
             0 => 1,
             1 => 2,
@@ -59,7 +59,7 @@ internal sealed class Mutator(System.Random random)
             _ => 5,
         };
         var position = 0;
-        for (; portions > 1 && position < bytes.Length; portions--)
+        for (; chunkCount > 1 && position < bytes.Length; chunkCount--)
         {
             var length =
                 random.Next(2) == 0
@@ -72,58 +72,58 @@ internal sealed class Mutator(System.Random random)
         yield return bytes[position..];
     }
 
-    private void CorruptOne(List<byte[]> messages, int position, int firstIndex, int untypedCount)
+    private void CorruptOne(List<byte[]> messages, int index, int firstIndex, int untypedCount)
     {
-        var message = messages[position];
-        var lengthOffset = position < untypedCount ? 0 : 1;
+        var message = messages[index];
+        var lengthOffset = index < untypedCount ? 0 : 1;
         switch (random.Next(12))
         {
             case 0:
-                messages.RemoveAt(position);
+                messages.RemoveAt(index);
                 break;
             case 1:
-                messages.Insert(position, message);
+                messages.Insert(index, message);
                 break;
             case 2:
-                var other = random.Next(firstIndex, messages.Count);
-                (messages[position], messages[other]) = (messages[other], message);
+                var otherIndex = random.Next(firstIndex, messages.Count);
+                (messages[index], messages[otherIndex]) = (messages[otherIndex], message);
                 break;
             case 3:
-                messages[position] = message[..random.Next(message.Length)];
+                messages[index] = message[..random.Next(message.Length)];
                 break;
             case 4:
-                messages[position] = WithLength(
+                messages[index] = WithLength(
                     message,
                     lengthOffset,
                     s_edgeCaseLengths[random.Next(s_edgeCaseLengths.Length)]
                 );
                 break;
             case 5 when message.Length >= lengthOffset + 4:
-                messages[position] = WithLength(
+                messages[index] = WithLength(
                     message,
                     lengthOffset,
                     BinaryPrimitives.ReadInt32BigEndian(message.AsSpan(lengthOffset)) + random.Next(-3, 4)
                 );
                 break;
             case 6 when lengthOffset == 1 && message.Length > 0:
-                messages[position] =
+                messages[index] =
                 [
                     (byte)(random.Next(2) == 0 ? "BCdcfDEHFpPQSX"[random.Next(14)] : random.Next(256)),
                     .. message[1..],
                 ];
                 break;
             case 7:
-                messages.Insert(position, Garbage(random.Next(1, 40)));
+                messages.Insert(index, RandomBytes(random.Next(1, 40)));
                 break;
             case 8:
-                messages.RemoveRange(position, messages.Count - position);
+                messages.RemoveRange(index, messages.Count - index);
                 break;
             case 9:
                 var offset = random.Next(message.Length + 1);
-                messages[position] = [.. message[..offset], .. Garbage(random.Next(1, 8)), .. message[offset..]];
+                messages[index] = [.. message[..offset], .. RandomBytes(random.Next(1, 8)), .. message[offset..]];
                 break;
             default:
-                messages[position] = ReplaceRandomBytes(message);
+                messages[index] = ReplaceRandomBytes(message);
                 break;
         }
     }
@@ -131,24 +131,24 @@ internal sealed class Mutator(System.Random random)
     private byte[] ReplaceRandomBytes(byte[] message)
     {
         var copy = (byte[])message.Clone();
-        for (var left = random.Next(1, 4); left > 0 && copy.Length > 0; left--)
+        for (var remaining = random.Next(1, 4); remaining > 0 && copy.Length > 0; remaining--)
             copy[random.Next(copy.Length)] = (byte)random.Next(256);
         return copy;
     }
 
-    private byte[] Garbage(int length)
+    private byte[] RandomBytes(int length)
     {
         var bytes = new byte[length];
         random.NextBytes(bytes);
         return bytes;
     }
 
-    private static byte[] WithLength(byte[] message, int position, int length)
+    private static byte[] WithLength(byte[] message, int lengthOffset, int length)
     {
-        if (message.Length < position + 4)
+        if (message.Length < lengthOffset + 4)
             return message;
         var copy = (byte[])message.Clone();
-        BinaryPrimitives.WriteInt32BigEndian(copy.AsSpan(position), length);
+        BinaryPrimitives.WriteInt32BigEndian(copy.AsSpan(lengthOffset), length);
         return copy;
     }
 }

@@ -5,8 +5,8 @@ using Dcp.Wire;
 namespace Dcp.Tests.Simulation.Fuzz;
 
 /// <summary>
-/// A database that answers some of its clients with corrupted streams. Each carries the client's token, which the next
-/// client of the same server must not see.
+/// A database that answers some of its clients with corrupted streams. Each stream carries the client's token, which
+/// the next client of the same server must not see.
 /// </summary>
 internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
 {
@@ -20,7 +20,7 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
         {
             Databases = "app = host=10.0.0.1\nevil = host=10.0.0.2",
             Settings = "default_pool_size = 1\nserver_tls_sslmode = disable\nabandoned_timeout = 15",
-            Reactors = Seed % 3 == 0 ? 2 : 1,
+            ReactorCount = Seed % 3 == 0 ? 2 : 1,
         };
 
     protected override string DatabaseName => "evil";
@@ -31,7 +31,7 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
     /// </summary>
     protected override int MaxWaitSeconds => 20;
 
-    protected override void Prepare(World world) => MemoryPeer.Listen(world.Network, s_databaseEndPoint, Serve);
+    protected override void SetUp(World world) => MemoryPeer.Listen(world.Network, s_databaseEndPoint, Serve);
 
     protected override void RunCase(World world)
     {
@@ -57,7 +57,7 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
         world.AdvanceSeconds(20);
     }
 
-    protected override void Finish(World world)
+    protected override void TearDown(World world)
     {
         foreach (var pool in world.Pools.All)
             pool.CloseAll("the end");
@@ -95,8 +95,8 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
         MessageAssembler assembler = new(1024 * 1024);
         var isLoggedIn = false;
         var sql = "";
-        List<byte[]> pending = [];
-        peer.Activity = _ =>
+        List<byte[]> pendingReplies = [];
+        peer.ActivityHandler = _ =>
         {
             ReadOnlySpan<byte> bytes = peer.ReadBuffered(peer.Available);
             while (!bytes.IsEmpty && peer.Connection.IsAlive)
@@ -112,17 +112,17 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
                     break;
                 if (type is (byte)'Q' or (byte)'P')
                     sql = Encoding.UTF8.GetString(body).Replace("\0", " ", StringComparison.Ordinal).Trim();
-                pending.AddRange(isLoggedIn ? Reply((FrontendCode)type, sql) : CreateLoginResponse());
+                pendingReplies.AddRange(isLoggedIn ? CreateReply((FrontendCode)type, sql) : CreateLoginResponse());
                 var shouldFlush = !isLoggedIn || type is (byte)'Q' or (byte)'S';
                 if (shouldFlush)
                     SendMessages(
                         peer,
-                        pending,
+                        pendingReplies,
                         isLoggedIn ? sql.Contains("spoil", StringComparison.Ordinal) : _corruptsLogins
                     );
                 if (shouldFlush)
                 {
-                    pending.Clear();
+                    pendingReplies.Clear();
                     // The invalid bytes replace the response to that request, not to a Sync before the next one.
                     sql = "";
                 }
@@ -135,12 +135,12 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
         };
     }
 
-    private void SendMessages(MemoryPeer peer, List<byte[]> messages, bool isCorrupted)
+    private void SendMessages(MemoryPeer peer, List<byte[]> messages, bool shouldCorrupt)
     {
-        if (isCorrupted)
+        if (shouldCorrupt)
             messages = Mutator.Corrupt(messages);
         peer.Write([.. messages.SelectMany(message => message)]);
-        if (isCorrupted && Random.Next(20) == 0)
+        if (shouldCorrupt && Random.Next(20) == 0)
             peer.Close();
     }
 
@@ -153,7 +153,7 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
             MessageBytes.From(output => BackendMessages.WriteReadyForQuery(output, TransactionStatus.Idle)),
         ];
 
-    private List<byte[]> Reply(FrontendCode code, string sql)
+    private List<byte[]> CreateReply(FrontendCode code, string sql)
     {
         var value = sql[(sql.LastIndexOf(' ') + 1)..];
         return code switch
@@ -171,9 +171,9 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
                 [(byte)'3', 0, 0, 0, 4],
             ],
             FrontendCode.Describe => [RowDescription],
-            FrontendCode.Execute => Rows(sql, value),
+            FrontendCode.Execute => CreateResultMessages(sql, value),
             FrontendCode.Sync => [ReadyForQuery],
-            FrontendCode.Query => [RowDescription, .. Rows(sql, value), ReadyForQuery],
+            FrontendCode.Query => [RowDescription, .. CreateResultMessages(sql, value), ReadyForQuery],
             _ => [],
         };
     }
@@ -184,12 +184,12 @@ internal sealed class ServerFuzz(int seed) : FuzzRun(seed)
     private static byte[] ReadyForQuery =>
         MessageBytes.From(output => BackendMessages.WriteReadyForQuery(output, TransactionStatus.Idle));
 
-    private List<byte[]> Rows(string sql, string value)
+    private List<byte[]> CreateResultMessages(string sql, string value)
     {
         List<byte[]> rows = [MessageBytes.From(output => BackendMessages.WriteDataRow(output, value))];
         if (sql.Contains("spoil", StringComparison.Ordinal))
         {
-            for (var left = Random.Next(3); left > 0; left--)
+            for (var remaining = Random.Next(3); remaining > 0; remaining--)
                 rows.Add(
                     MessageBytes.From(output =>
                         BackendMessages.WriteNoticeResponse(output, ErrorFields.Create("NOTICE", "00000", value))

@@ -4,10 +4,10 @@ using Dcp.Tests.Simulation.Scripted;
 namespace Dcp.Tests.Simulation.Notifications;
 
 /// <summary>
-/// A client that listens at random, and records when it did as ranges of notification numbers. Runs on the test
-/// reactor.
+/// A client that listens at random, and records each listening period as a range of notification numbers. Runs on the
+/// test reactor.
 /// </summary>
-internal sealed class ListenClient(World world, int number, int seed, bool mayUseTransactions)
+internal sealed class ListenClient(World world, int clientNumber, int seed, bool mayUseTransactions)
 {
     private static readonly string[] s_channels = ["a", "b", "c"];
 
@@ -43,63 +43,64 @@ internal sealed class ListenClient(World world, int number, int seed, bool mayUs
     /// Checks that the client got each notification sent while it listened once, in the database's order. The last ones
     /// before an UNLISTEN may be missing, because they had not been delivered yet.
     /// </summary>
-    internal void AssertNotified(List<ScriptedNotification> committed)
+    internal void AssertNotified(List<ScriptedNotification> allNotifications)
     {
         Assert.Null(_client.FatalError?.ToString());
-        List<int> received =
+        List<int> receivedSequences =
         [
             .. _client.Notifications.Select(notification =>
-                committed.FindIndex(other =>
+                allNotifications.FindIndex(other =>
                     (other.Channel, other.Payload) == (notification.Channel, notification.Payload)
                     && (
                         notification.ProcessId == other.ProcessId
-                        || (IsOwn(notification.Payload) && notification.ProcessId == _client.ProcessId)
+                        || (IsOwnPayload(notification.Payload) && notification.ProcessId == _client.ProcessId)
                     )
                 )
             ),
         ];
-        Assert.DoesNotContain(-1, received);
-        for (var i = 1; i < received.Count; i++)
+        Assert.DoesNotContain(-1, receivedSequences);
+        for (var i = 1; i < receivedSequences.Count; i++)
             Assert.True(
-                received[i - 1] < received[i],
-                $"c{number} was told {committed[received[i]]} after {committed[received[i - 1]]}"
+                receivedSequences[i - 1] < receivedSequences[i],
+                $"c{clientNumber} was told {allNotifications[receivedSequences[i]]} after {allNotifications[receivedSequences[i - 1]]}"
             );
-        foreach (var sequence in received)
+        foreach (var sequence in receivedSequences)
             Assert.True(
-                _listenRanges[committed[sequence].Channel].Exists(time => sequence >= time.From && sequence < time.To),
-                $"c{number} did not listen to {sequence} {committed[sequence]}"
+                _listenRanges[allNotifications[sequence].Channel]
+                    .Exists(range => sequence >= range.From && sequence < range.To),
+                $"c{clientNumber} did not listen to {sequence} {allNotifications[sequence]}"
             );
         foreach (var (channel, ranges) in _listenRanges)
         {
             foreach (var (from, to) in ranges)
-                AssertNotified(committed, received, channel, from, to);
+                AssertNotified(allNotifications, receivedSequences, channel, from, to);
         }
     }
 
     private void AssertNotified(
-        List<ScriptedNotification> committed,
-        List<int> received,
+        List<ScriptedNotification> allNotifications,
+        List<int> receivedSequences,
         string channel,
         int from,
         int to
     )
     {
-        var isMissing = false;
-        for (var sequence = from; sequence < Math.Min(to, committed.Count); sequence++)
+        var hasGap = false;
+        for (var sequence = from; sequence < Math.Min(to, allNotifications.Count); sequence++)
         {
-            if (committed[sequence].Channel != channel)
+            if (allNotifications[sequence].Channel != channel)
                 continue;
-            var isReceived = received.Contains(sequence);
+            var isReceived = receivedSequences.Contains(sequence);
             Assert.False(
-                isReceived && isMissing,
-                $"c{number} was not told something before {sequence} {committed[sequence]}"
+                isReceived && hasGap,
+                $"c{clientNumber} was not told something before {sequence} {allNotifications[sequence]}"
             );
-            isMissing |= !isReceived;
+            hasGap |= !isReceived;
         }
 
         Assert.False(
-            isMissing && to == int.MaxValue && !_hasAborted,
-            $"c{number} was not told something of {channel} since {from}"
+            hasGap && to == int.MaxValue && !_hasAborted,
+            $"c{clientNumber} was not told something of {channel} since {from}"
         );
     }
 
@@ -124,10 +125,10 @@ internal sealed class ListenClient(World world, int number, int seed, bool mayUs
                 await QueryAsync($"begin;{(_random.Next(2) == 0 ? "unlisten *" : $"listen {channel}")};rollback;notes");
                 break;
             case 6 when mayUseTransactions:
-                await TransactionAsync(channel);
+                await RunTransactionAsync(channel);
                 break;
             case 7:
-                await PipelineAsync(channel);
+                await RunPipelineAsync(channel);
                 break;
             case 8:
                 await QueryAsync("echo x;notes");
@@ -144,7 +145,7 @@ internal sealed class ListenClient(World world, int number, int seed, bool mayUs
     private string NextToken() =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"c{number}x{++_tokenCount}{new string('y', _random.Next(2) * _random.Next(400))}"
+            $"c{clientNumber}x{++_tokenCount}{new string('y', _random.Next(2) * _random.Next(400))}"
         );
 
     private void RecordListen(string channel, int sequence)
@@ -163,21 +164,21 @@ internal sealed class ListenClient(World world, int number, int seed, bool mayUs
     }
 
     /// <summary>Runs a longer transaction, during which other clients may notify.</summary>
-    private async Task TransactionAsync(string channel)
+    private async Task RunTransactionAsync(string channel)
     {
         await QueryAsync("begin;notes");
         await QueryAsync($"listen {channel};notes");
         await _client.DelayAsync(TimeSpan.FromMilliseconds(_random.Next(40)));
         await QueryAsync($"notify {channel}, '{NextToken()}';notes");
-        var commits = _random.Next(3) > 0;
-        var sequence = await QueryAsync(commits ? "notes;commit;notes" : "rollback;notes");
+        var shouldCommit = _random.Next(3) > 0;
+        var sequence = await QueryAsync(shouldCommit ? "notes;commit;notes" : "rollback;notes");
         // The client's own notification is delivered at the commit.
-        if (commits)
+        if (shouldCommit)
             RecordListen(channel, sequence - 1);
     }
 
     /// <summary>Sends several queries without waiting for a response.</summary>
-    private async Task PipelineAsync(string channel)
+    private async Task RunPipelineAsync(string channel)
     {
         _client.SendQuery($"listen {channel};notes");
         _client.SendQuery($"notify {channel}, '{NextToken()}';notes");
@@ -191,16 +192,16 @@ internal sealed class ListenClient(World world, int number, int seed, bool mayUs
     {
         _client.SendQuery(sql);
         var sequence = await ReadSequenceAsync();
-        Trace.Add($"c{number} at {sequence}: {(sql.Length > 60 ? sql[..60] : sql)}");
+        Trace.Add($"c{clientNumber} at {sequence}: {(sql.Length > 60 ? sql[..60] : sql)}");
         return sequence;
     }
 
     private async Task<int> ReadSequenceAsync()
     {
         var response = await _client.ReadResponseAsync();
-        Assert.True(response is { Error: null }, $"c{number}: {response?.Error} {_client.FatalError}");
+        Assert.True(response is { Error: null }, $"c{clientNumber}: {response?.Error} {_client.FatalError}");
         return int.Parse(response!.Rows[^1], CultureInfo.InvariantCulture);
     }
 
-    private bool IsOwn(string payload) => payload.StartsWith($"c{number}x", StringComparison.Ordinal);
+    private bool IsOwnPayload(string payload) => payload.StartsWith($"c{clientNumber}x", StringComparison.Ordinal);
 }

@@ -20,7 +20,7 @@ internal sealed class ListenRun(int seed)
         await using var world = World.Start(
             new WorldOptions
             {
-                Reactors = 1 + (seed % 3),
+                ReactorCount = 1 + (seed % 3),
                 Seed = seed,
                 PipeCapacity = _random.Next(3) == 0 ? 200 : 16 * 1024,
                 Settings =
@@ -29,7 +29,7 @@ internal sealed class ListenRun(int seed)
         );
         if (_random.Next(2) == 0)
             world.Database.NotificationDelay = () => TimeSpan.FromMilliseconds(_random.Next(30));
-        var reconnects = _random.Next(2) == 0;
+        var forcesReconnects = _random.Next(2) == 0;
         List<Task> clientTasks = [];
         for (var i = _random.Next(2, 9); i > 0; i--)
         {
@@ -41,7 +41,7 @@ internal sealed class ListenRun(int seed)
         for (var step = 0; step < 400 && clientTasks.Exists(client => !client.IsCompleted); step++)
         {
             world.Advance(TimeSpan.FromMilliseconds(_random.Next(1, 200)));
-            if (!reconnects || _random.Next(20) > 0)
+            if (!forcesReconnects || _random.Next(20) > 0)
                 continue;
             foreach (var pool in world.Pools.All)
                 pool.CloseAll("database configuration changed");

@@ -16,7 +16,7 @@ public sealed class ListenTests
 
         Assert.Equal(("a", "hello"), GetChannelAndPayload(Assert.Single(one.Notifications)));
         Assert.Empty(two.Notifications);
-        Assert.Single(world.PoolStats().Listening);
+        Assert.Single(world.PoolStats().ListeningServers);
         world.AssertClean();
     }
 
@@ -33,7 +33,7 @@ public sealed class ListenTests
         Assert.All(clients, client =>
             Assert.Equal([("a", "x"), ("a", "y")], client.Notifications.Select(GetChannelAndPayload))
         );
-        Assert.Equal(1, world.Pools.All.Sum(pool => pool.Snapshot().Listening.Count));
+        Assert.Equal(1, world.Pools.All.Sum(pool => pool.Snapshot().ListeningServers.Count));
         Assert.InRange(world.Database.Backends.Count, 1, 3);
         world.AssertClean();
     }
@@ -149,14 +149,14 @@ public sealed class ListenTests
         await using var world = World.Start("default_pool_size = 1");
         var (one, two) = (world.Login(), world.Login());
         one.Execute("listen a");
-        var before = Assert.Single(world.PoolStats().Listening);
+        var oldConnection = Assert.Single(world.PoolStats().ListeningServers);
         two.Execute("notify a, 'x'");
         foreach (var pool in world.Pools.All)
             pool.CloseAll("database configuration changed");
         two.Execute("notify a, 'y'");
         world.Run();
 
-        Assert.NotSame(before, Assert.Single(world.PoolStats().Listening));
+        Assert.NotSame(oldConnection, Assert.Single(world.PoolStats().ListeningServers));
         two.Execute("notify a, 'z'");
         Assert.Equal([("a", "x"), ("a", "y"), ("a", "z")], one.Notifications.Select(GetChannelAndPayload));
         world.AssertClean();
@@ -178,7 +178,7 @@ public sealed class ListenTests
         two.Execute("notify a, 'y'");
 
         Assert.Equal([("a", "x"), ("a", "y")], one.Notifications.Select(GetChannelAndPayload));
-        Assert.Null(Assert.Single(world.PoolStats().Listening).CloseReason);
+        Assert.Null(Assert.Single(world.PoolStats().ListeningServers).CloseReason);
         world.AssertClean();
     }
 
@@ -192,7 +192,7 @@ public sealed class ListenTests
         one.Execute("notify a, 'x'");
         Assert.Equal(("a", "x"), GetChannelAndPayload(Assert.Single(one.Notifications)));
         Assert.Equal(("a", "x"), GetChannelAndPayload(Assert.Single(two.Notifications)));
-        Assert.Equal(2, world.PoolStats().Listening.Count);
+        Assert.Equal(2, world.PoolStats().ListeningServers.Count);
         world.AssertClean();
     }
 
@@ -202,8 +202,8 @@ public sealed class ListenTests
     [Fact]
     public async Task Each_notification_reaches_its_listeners_once_and_in_order()
     {
-        var first = RandomTests.ReadIntVariable("DCP_SIM_FIRST", 1);
-        for (var seed = first; seed < first + RandomTests.ReadIntVariable("DCP_SIM_SEEDS", 50); seed++)
+        var firstSeed = RandomTests.ReadIntVariable("DCP_SIM_FIRST", 1);
+        for (var seed = firstSeed; seed < firstSeed + RandomTests.ReadIntVariable("DCP_SIM_SEEDS", 50); seed++)
         {
             ListenRun run = new(seed);
             var failure = await Record.ExceptionAsync(run.RunAsync);

@@ -37,35 +37,37 @@ public sealed class AbandonedTests
         Gen.Select(Gen.Int[0, s_requests.Length - 1].Array[1, 8], Gen.Int[0, 3], Gen.Int[0, 70], Gen.Int[0, 9999])
             .Seeded()
             .SampleAsync(
-                async (requests, truncationCase, stayMs, seed) =>
+                async (requestIndexes, truncationCase, connectedMs, seed) =>
                 {
                     await using var world = World.Start(
                         new WorldOptions
                         {
                             Databases = $"app = host=10.0.0.1 {s_cancelSettings[seed / 3 % 3]}",
                             Settings = $"{OneServerSetting}\npool_mode = {(seed % 5 == 0 ? "session" : "transaction")}",
-                            Reactors = 1 + (seed % 3),
+                            ReactorCount = 1 + (seed % 3),
                             Seed = seed,
                         }
                     );
-                    var (departing, next) = (world.Login(), world.Login());
-                    var zone = next.Parameters["TimeZone"];
+                    var (leavingClient, nextClient) = (world.Login(), world.Login());
+                    var defaultTimeZone = nextClient.Parameters["TimeZone"];
                     world.AdvanceSeconds(seed % 7 == 0 ? 1 : 0);
-                    var bytes = MessageBytes.From(output => Array.ForEach(requests, one => s_requests[one](output)));
-                    departing.SendBytes(bytes.AsSpan(..^(truncationCase == 3 ? 2 : 0)));
-                    if (stayMs >= 10)
-                        world.Advance(TimeSpan.FromMilliseconds(stayMs - 10));
-                    departing.Close();
+                    var bytes = MessageBytes.From(output =>
+                        Array.ForEach(requestIndexes, one => s_requests[one](output))
+                    );
+                    leavingClient.SendBytes(bytes.AsSpan(..^(truncationCase == 3 ? 2 : 0)));
+                    if (connectedMs >= 10)
+                        world.Advance(TimeSpan.FromMilliseconds(connectedMs - 10));
+                    leavingClient.Close();
                     world.AdvanceSeconds(1);
 
-                    next.Send(output => WriteExtendedQuery(output, "echo shared", name: "mine"));
-                    next.Send(FrontendMessages.WriteSync);
+                    nextClient.Send(output => WriteExtendedQuery(output, "echo shared", name: "mine"));
+                    nextClient.Send(FrontendMessages.WriteSync);
                     world.Run();
-                    var response = next.ReadResponse();
+                    var response = nextClient.ReadResponse();
                     Assert.Equal(("shared", TransactionStatus.Idle), (response.Row, response.Status));
                     Assert.Equal(
-                        (DefaultSearchPath, zone),
-                        (next.Execute("show search_path").Row, next.Execute("show TimeZone").Row)
+                        (DefaultSearchPath, defaultTimeZone),
+                        (nextClient.Execute("show search_path").Row, nextClient.Execute("show TimeZone").Row)
                     );
                     Assert.Equal(1, world.Database.PeakSessions);
                     world.AssertClean();
@@ -80,7 +82,7 @@ public sealed class AbandonedTests
     public async Task The_state_of_an_abandoned_request_is_removed_from_its_server(string mode)
     {
         await using var world = World.Start($"{OneServerSetting}\npool_mode = {mode}");
-        Abandon(world, Query("set search_path to mine; sleep 100"));
+        SendAndDisconnect(world, Query("set search_path to mine; sleep 100"));
         world.AdvanceSeconds(1);
 
         Assert.Equal(DefaultSearchPath, world.Login().Execute("show search_path").Row);
@@ -111,7 +113,7 @@ public sealed class AbandonedTests
     public async Task A_server_is_closed_after_a_long_response_or_a_change_of_the_schema(string sql)
     {
         await using var world = World.Start(OneServerSetting);
-        Abandon(world, Query(sql));
+        SendAndDisconnect(world, Query(sql));
         world.AdvanceSeconds(1);
 
         Assert.Empty(world.Database.Backends);
@@ -122,7 +124,7 @@ public sealed class AbandonedTests
     public async Task A_server_is_closed_if_it_may_have_statements_under_the_names_of_its_client()
     {
         await using var world = World.Start($"{OneServerSetting}\nmax_prepared_statements = 0");
-        Abandon(world, output =>
+        SendAndDisconnect(world, output =>
         {
             WriteExtendedQuery(output, "begin", name: "mine");
             FrontendMessages.WriteSync(output);
@@ -138,7 +140,7 @@ public sealed class AbandonedTests
         await using var world = World.Start(
             new WorldOptions { Databases = "app = host=10.0.0.1 cancel_abandoned=1", Settings = OneServerSetting }
         );
-        Abandon(world, output =>
+        SendAndDisconnect(world, output =>
         {
             for (var i = 0; i < 3; i++)
             {
@@ -160,16 +162,23 @@ public sealed class AbandonedTests
     [InlineData("cancel_abandoned=1", "sleep 20000", 1)]
     [InlineData("pool_mode=session", "begin; sleep 20000", 0)]
     [InlineData("transaction_state=ignore", "begin; sleep 20000", 0)]
-    public async Task A_waiting_client_gets_the_slot_of_an_abandoned_statement(string entry, string sql, int cancels)
+    public async Task A_waiting_client_gets_the_slot_of_an_abandoned_statement(
+        string entryOptions,
+        string sql,
+        int expectedCancels
+    )
     {
-        await using var world = StartIgnoringDisconnects(entry);
-        Abandon(world, Query(sql));
-        var next = world.Login();
-        next.SendQuery("echo next");
+        await using var world = StartIgnoringDisconnects(entryOptions);
+        SendAndDisconnect(world, Query(sql));
+        var nextClient = world.Login();
+        nextClient.SendQuery("echo next");
         world.AdvanceSeconds(0.15);
 
-        Assert.Equal("next", next.ReadResponse().Row);
-        Assert.Equal((cancels, 2 - cancels), (world.Database.CancelCount, world.Database.Backends.Count));
+        Assert.Equal("next", nextClient.ReadResponse().Row);
+        Assert.Equal(
+            (expectedCancels, 2 - expectedCancels),
+            (world.Database.CancelCount, world.Database.Backends.Count)
+        );
         world.AssertClean();
     }
 
@@ -178,7 +187,7 @@ public sealed class AbandonedTests
     {
         await using var world = StartIgnoringDisconnects("max_db_connections=1");
         var other = world.Login("bob");
-        Abandon(world, Query("begin; sleep 20000"));
+        SendAndDisconnect(world, Query("begin; sleep 20000"));
         other.SendQuery("echo other");
         world.AdvanceSeconds(1.5);
 
@@ -190,14 +199,14 @@ public sealed class AbandonedTests
     public async Task An_abandoned_statement_is_canceled_only_when_a_client_waits()
     {
         await using var world = StartIgnoringDisconnects();
-        var next = world.Login();
-        Abandon(world, Query("begin; sleep 20000"));
+        var nextClient = world.Login();
+        SendAndDisconnect(world, Query("begin; sleep 20000"));
         world.AdvanceSeconds(5);
         Assert.Equal(0, world.Database.CancelCount);
 
-        next.SendQuery("echo next");
+        nextClient.SendQuery("echo next");
         world.AdvanceSeconds(0.05);
-        Assert.Equal(("next", 1), (next.ReadResponse().Row, world.Database.CancelCount));
+        Assert.Equal(("next", 1), (nextClient.ReadResponse().Row, world.Database.CancelCount));
         world.AssertClean();
     }
 
@@ -220,7 +229,7 @@ public sealed class AbandonedTests
     public async Task The_database_sees_the_disconnect_after_a_second()
     {
         await using var world = World.Start(OneServerSetting);
-        Abandon(world, Query("sleep 20000"));
+        SendAndDisconnect(world, Query("sleep 20000"));
         world.AdvanceSeconds(0.9);
         Assert.Single(world.Database.Backends);
 
@@ -236,14 +245,14 @@ public sealed class AbandonedTests
             $"{OneServerSetting}\nabandoned_timeout = 3\nmax_abandoned_connections = 0"
         );
         world.Database.IgnoresDisconnects = true;
-        Abandon(world, Query("sleep 20000"));
-        var next = world.Login();
-        next.SendQuery("echo next");
+        SendAndDisconnect(world, Query("sleep 20000"));
+        var nextClient = world.Login();
+        nextClient.SendQuery("echo next");
         world.AdvanceSeconds(2.9);
-        Assert.Equal(0, next.ResponseCount);
+        Assert.Equal(0, nextClient.ResponseCount);
         world.AdvanceSeconds(0.4);
 
-        Assert.Equal("next", next.ReadResponse().Row);
+        Assert.Equal("next", nextClient.ReadResponse().Row);
         world.AssertClean();
     }
 
@@ -251,7 +260,7 @@ public sealed class AbandonedTests
     public async Task A_pause_does_not_wait_for_an_abandoned_statement()
     {
         await using var world = World.Start(OneServerSetting);
-        Abandon(world, Query("sleep 60000"));
+        SendAndDisconnect(world, Query("sleep 60000"));
         world.Pools.PauseAll();
         world.AdvanceSeconds(0.3);
 
@@ -276,16 +285,16 @@ public sealed class AbandonedTests
         OrderTests.AssertDone(world, jobs);
     }
 
-    private static World StartIgnoringDisconnects(string entry = "")
+    private static World StartIgnoringDisconnects(string entryOptions = "")
     {
         var world = World.Start(
-            new WorldOptions { Databases = $"app = host=10.0.0.1 {entry}", Settings = OneServerSetting }
+            new WorldOptions { Databases = $"app = host=10.0.0.1 {entryOptions}", Settings = OneServerSetting }
         );
         world.Database.IgnoresDisconnects = true;
         return world;
     }
 
-    private static void Abandon(World world, Action<IBufferWriter<byte>> request)
+    private static void SendAndDisconnect(World world, Action<IBufferWriter<byte>> request)
     {
         var client = world.Login();
         client.Send(request);

@@ -14,8 +14,8 @@ public sealed class ConnectionPingTests
     public async Task In_a_full_pool_a_ping_gets_the_same_response_as_from_the_database(string sql)
     {
         await using var world = World.Start("default_pool_size = 1");
-        var (direct, pinger) = (world.LoginDirectly(), world.Login());
-        foreach (var (client, text) in new[] { (direct, ""), (pinger, sql) })
+        var (directClient, pinger) = (world.LoginDirectly(), world.Login());
+        foreach (var (client, text) in new[] { (directClient, ""), (pinger, sql) })
         {
             client.Send(output =>
             {
@@ -33,15 +33,15 @@ public sealed class ConnectionPingTests
             world.Run();
         }
 
-        Assert.Equal(direct.Transcript, pinger.Transcript);
-        direct.Close();
+        Assert.Equal(directClient.Transcript, pinger.Transcript);
+        directClient.Close();
         world.AssertClean();
     }
 
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public async Task Jobs_that_test_their_connection_first_stay_useful_at_twice_the_capacity(double cancelShare)
+    public async Task Goodput_holds_at_twice_the_capacity_when_jobs_ping_first(double cancelShare)
     {
         await using var world = OrderTests.Start();
         var jobs = new Jobs(world, 1) { Statements = ["", "sleep 50"], CancelShare = cancelShare }.StartArrivals(
@@ -51,7 +51,7 @@ public sealed class ConnectionPingTests
         var startedAt = jobs.Now;
         world.AdvanceSeconds(8);
 
-        Assert.InRange(jobs.UsefulSince(startedAt + 2), 0.95 * 6 * 80, (6 * 80) + 4);
+        Assert.InRange(jobs.SuccessesSince(startedAt + 2), 0.95 * 6 * 80, (6 * 80) + 4);
         world.AdvanceSeconds(4);
         OrderTests.AssertDone(world, jobs);
     }
@@ -68,7 +68,7 @@ public sealed class ConnectionPingTests
         pinger.SendQuery(sql);
         world.Run();
 
-        Assert.Equal((0, 1), (pinger.ResponseCount, world.PoolStats().Waiting));
+        Assert.Equal((0, 1), (pinger.ResponseCount, world.PoolStats().WaitingCount));
         world.AssertClean();
     }
 
@@ -79,7 +79,7 @@ public sealed class ConnectionPingTests
         pinger.SendExtended("", "surplus");
         world.Run();
 
-        Assert.Equal((0, 1), (pinger.ResponseCount, world.PoolStats().Waiting));
+        Assert.Equal((0, 1), (pinger.ResponseCount, world.PoolStats().WaitingCount));
         world.AssertClean();
     }
 
@@ -108,7 +108,7 @@ public sealed class ConnectionPingTests
         else if (state == "paused")
             world.Pools.PauseAll();
         else
-            world.Database.Stall(true);
+            world.Database.SetStalled(true);
         world.AdvanceSeconds(state == "frozen" ? 1.1 : 0);
         pinger.SendQuery("");
         world.AdvanceSeconds(3);
@@ -120,9 +120,9 @@ public sealed class ConnectionPingTests
     public async Task A_waiting_ping_is_answered_when_the_database_responds_to_another_client()
     {
         await using var world = World.Start("default_pool_size = 1");
-        var (holder, slow, pinger) = (world.Login(), world.Login(), world.Login());
+        var (holder, slowClient, pinger) = (world.Login(), world.Login(), world.Login());
         holder.Execute("begin");
-        slow.SendQuery("sleep 20000");
+        slowClient.SendQuery("sleep 20000");
         world.AdvanceSeconds(2);
         pinger.SendQuery(";");
         world.AdvanceSeconds(2);
@@ -130,7 +130,7 @@ public sealed class ConnectionPingTests
 
         holder.Execute("commit");
         world.AdvanceSeconds(0.3);
-        Assert.Equal((1, 0), (pinger.ResponseCount, slow.ResponseCount));
+        Assert.Equal((1, 0), (pinger.ResponseCount, slowClient.ResponseCount));
         world.AssertClean();
     }
 

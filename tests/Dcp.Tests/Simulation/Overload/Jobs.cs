@@ -5,17 +5,17 @@ namespace Dcp.Tests.Simulation.Overload;
 
 /// <summary>
 /// The jobs of one application. Each runs one transaction on a connection of the application's own pool, and gives up
-/// when its timeout ends. A response is useful if it arrives before that.
+/// when its timeout ends. An attempt succeeds if its responses arrive before the timeout.
 /// </summary>
 internal sealed class Jobs(World world, int seed)
 {
     private readonly System.Random _random = new(seed);
     private readonly Stack<SimClient> _idleClients = new();
     private readonly List<Task> _tasks = [];
-    private readonly List<double> _usefulTimes = [];
+    private readonly List<double> _successTimes = [];
     private readonly List<double> _failureTimes = [];
 
-    internal string Application { get; init; } = "shop";
+    internal string ApplicationName { get; init; } = "shop";
 
     internal string User { get; init; } = "alice";
 
@@ -31,7 +31,7 @@ internal sealed class Jobs(World world, int seed)
 
     internal int MaxAttempts { get; init; } = 1;
 
-    /// <summary>The longest time of a useful attempt, in seconds.</summary>
+    /// <summary>The longest duration of a successful attempt, in seconds.</summary>
     internal double MaxLatency { get; private set; }
 
     internal int StartedCount { get; private set; }
@@ -40,20 +40,21 @@ internal sealed class Jobs(World world, int seed)
     internal double Now => world.Network.TestReactor.Clock.GetElapsedTime(0).TotalSeconds;
 
     /// <summary>The number of responses that arrived in time, from the given time on.</summary>
-    internal int UsefulSince(double time = 0) => _usefulTimes.Count(finishedAt => finishedAt >= time);
+    internal int SuccessesSince(double time = 0) => _successTimes.Count(finishedAt => finishedAt >= time);
 
     /// <summary>The number of attempts that were given up or refused from this time on.</summary>
-    internal int FailedSince(double time = 0) => _failureTimes.Count(finishedAt => finishedAt >= time);
+    internal int FailuresSince(double time = 0) => _failureTimes.Count(finishedAt => finishedAt >= time);
 
     /// <summary>Lets jobs arrive at random from now on, whether earlier ones have ended or not.</summary>
-    internal Jobs StartArrivals(double perSecond, double seconds) => Start(() => ArriveAsync(perSecond, Now + seconds));
+    internal Jobs StartArrivals(double perSecond, double seconds) =>
+        Start(() => RunArrivalsAsync(perSecond, Now + seconds));
 
     /// <summary>Starts workers that each begin a job as soon as their last one has ended.</summary>
     internal Jobs StartWorkers(int workers, double seconds)
     {
-        var end = Now + seconds;
+        var endTime = Now + seconds;
         for (var i = 0; i < workers; i++)
-            Start(() => WorkAsync(end));
+            Start(() => RunWorkerAsync(endTime));
         return this;
     }
 
@@ -67,47 +68,47 @@ internal sealed class Jobs(World world, int seed)
         return this;
     }
 
-    private async Task ArriveAsync(double perSecond, double end)
+    private async Task RunArrivalsAsync(double perSecond, double endTime)
     {
-        while (Now < end)
+        while (Now < endTime)
         {
             _tasks.Add(RunJobAsync());
-            await DelayAsync(Math.Min(end - Now + 0.001, -Math.Log(1 - _random.NextDouble()) / perSecond));
+            await DelayAsync(Math.Min(endTime - Now + 0.001, -Math.Log(1 - _random.NextDouble()) / perSecond));
         }
     }
 
-    private async Task WorkAsync(double end)
+    private async Task RunWorkerAsync(double endTime)
     {
-        while (Now < end)
+        while (Now < endTime)
             await RunJobAsync();
     }
 
     private async Task RunJobAsync()
     {
         StartedCount++;
-        var (timeout, cancels) = (Timeouts[_random.Next(Timeouts.Length)], _random.NextDouble() < CancelShare);
-        for (var attempt = 0; attempt < MaxAttempts && !await AttemptAsync(timeout, cancels); attempt++)
+        var (timeout, sendsCancel) = (Timeouts[_random.Next(Timeouts.Length)], _random.NextDouble() < CancelShare);
+        for (var attempt = 0; attempt < MaxAttempts && !await AttemptAsync(timeout, sendsCancel); attempt++)
             await DelayAsync(0.05);
     }
 
-    private async Task<bool> AttemptAsync(double timeout, bool cancels)
+    private async Task<bool> AttemptAsync(double timeout, bool sendsCancel)
     {
         var startedAt = Now;
         var client = _idleClients.TryPop(out var idle) ? idle : await LogInAsync(timeout);
-        var isUseful = client.IsLoggedIn;
+        var isSuccess = client.IsLoggedIn;
         SimResponse? response = null;
-        for (var i = 0; i < Statements.Length && isUseful; i++)
+        for (var i = 0; i < Statements.Length && isSuccess; i++)
         {
             client.SendQuery(Statements[i]);
             client.ResponseTimeout = TimeSpan.FromSeconds(Math.Max(0, startedAt + timeout - Now));
             response = await client.ReadResponseAsync();
-            isUseful = response is { Error: null };
+            isSuccess = response is { Error: null };
         }
 
-        (isUseful ? _usefulTimes : _failureTimes).Add(Now);
-        if (isUseful)
+        (isSuccess ? _successTimes : _failureTimes).Add(Now);
+        if (isSuccess)
             MaxLatency = Math.Max(MaxLatency, Now - startedAt);
-        if (response is null && cancels && client.IsLoggedIn && !client.IsClosed)
+        if (response is null && sendsCancel && client.IsLoggedIn && !client.IsClosed)
             response = await CancelAsync(client);
         if (response is { Status: not TransactionStatus.Idle })
         {
@@ -119,13 +120,13 @@ internal sealed class Jobs(World world, int seed)
             client.Close();
         else
             _idleClients.Push(client);
-        return isUseful;
+        return isSuccess;
     }
 
     private async Task<SimClient> LogInAsync(double timeout)
     {
         var client = (await world.ConnectAsync())!;
-        client.LogIn(User, Database, World.Password, ("application_name", Application));
+        client.LogIn(User, Database, World.Password, ("application_name", ApplicationName));
         client.ResponseTimeout = TimeSpan.FromSeconds(timeout);
         await client.WaitForLoginAsync();
         return client;
@@ -133,10 +134,10 @@ internal sealed class Jobs(World world, int seed)
 
     private async Task<SimResponse?> CancelAsync(SimClient client)
     {
-        var request = (await world.ConnectAsync())!;
-        request.Send(output => FrontendMessages.WriteCancelRequest(output, client.ProcessId, client.CancelKey.Span));
-        await request.ReadResponseAsync();
-        request.Close();
+        var canceller = (await world.ConnectAsync())!;
+        canceller.Send(output => FrontendMessages.WriteCancelRequest(output, client.ProcessId, client.CancelKey.Span));
+        await canceller.ReadResponseAsync();
+        canceller.Close();
         client.ResponseTimeout = TimeSpan.FromSeconds(2);
         return await client.ReadResponseAsync();
     }

@@ -15,28 +15,27 @@ public sealed class OrderTests
     [InlineData(2, 1, 1)]
     [InlineData(2, 4, 0.5)]
     [InlineData(10, 1, 0.5)]
-    public async Task Responses_stay_useful_when_clients_give_up_and_retry(
-        double load,
-        int reactors,
-        double cancelShare
-    )
+    public async Task Goodput_holds_when_clients_give_up_and_retry(double loadFactor, int reactors, double cancelShare)
     {
         await using var world = Start(reactors);
-        var jobs = new Jobs(world, 1) { CancelShare = cancelShare, MaxAttempts = 3 }.StartArrivals(load * Capacity, 10);
+        var jobs = new Jobs(world, 1) { CancelShare = cancelShare, MaxAttempts = 3 }.StartArrivals(
+            loadFactor * Capacity,
+            10
+        );
         var startedAt = jobs.Now;
         world.AdvanceSeconds(10);
-        Assert.InRange(jobs.UsefulSince(startedAt + 2), 0.9 * 8 * Capacity, 8 * Capacity + PoolSize);
+        Assert.InRange(jobs.SuccessesSince(startedAt + 2), 0.9 * 8 * Capacity, 8 * Capacity + PoolSize);
 
         // From here on, only retries of jobs that began during the overload may fail.
         jobs.StartArrivals(Capacity / 2, 10);
         world.AdvanceSeconds(14);
-        Assert.Equal(0, jobs.FailedSince(startedAt + 14));
+        Assert.Equal(0, jobs.FailuresSince(startedAt + 14));
         Assert.Equal(PoolSize, world.Database.LoginCount);
         AssertDone(world, jobs);
     }
 
     [Fact]
-    public async Task Transactions_with_mixed_timeouts_stay_useful_at_ten_times_the_capacity()
+    public async Task Goodput_holds_at_ten_times_the_capacity_with_mixed_timeouts()
     {
         await using var world = Start(reactors: 4);
         Jobs jobs = new(world, 1)
@@ -47,7 +46,7 @@ public sealed class OrderTests
         };
         var startedAt = jobs.StartArrivals(10 * Capacity, 6).Now;
         world.AdvanceSeconds(6);
-        Assert.InRange(jobs.UsefulSince(startedAt + 2), 0.9 * 4 * Capacity, 4 * Capacity + PoolSize);
+        Assert.InRange(jobs.SuccessesSince(startedAt + 2), 0.9 * 4 * Capacity, 4 * Capacity + PoolSize);
 
         world.AdvanceSeconds(8);
         Assert.Equal(PoolSize, world.Database.LoginCount);
@@ -60,42 +59,43 @@ public sealed class OrderTests
     [Theory]
     [InlineData(2)]
     [InlineData(10)]
-    public async Task A_short_queue_timeout_ends_all_failures_within_a_second(double load)
+    public async Task With_a_short_queue_timeout_failures_stop_within_a_second_after_an_overload(double loadFactor)
     {
         await using var world = Start(settings: "queue_timeout = 200ms");
-        var jobs = new Jobs(world, 1) { MaxAttempts = 3 }.StartArrivals(load * Capacity, 4);
+        var jobs = new Jobs(world, 1) { MaxAttempts = 3 }.StartArrivals(loadFactor * Capacity, 4);
         var startedAt = jobs.Now;
         world.AdvanceSeconds(4);
-        Assert.InRange(jobs.UsefulSince(startedAt + 2), 0.9 * 2 * Capacity, 2 * Capacity + PoolSize);
+        Assert.InRange(jobs.SuccessesSince(startedAt + 2), 0.9 * 2 * Capacity, 2 * Capacity + PoolSize);
 
         jobs.StartArrivals(Capacity / 2, 3);
         world.AdvanceSeconds(5);
-        Assert.Equal(0, jobs.FailedSince(startedAt + 5));
+        Assert.Equal(0, jobs.FailuresSince(startedAt + 5));
         AssertDone(world, jobs);
     }
 
     [Fact]
-    public Task Any_mix_of_timeouts_keeps_responses_useful_and_starves_no_client() =>
+    public Task Any_mix_of_timeouts_keeps_goodput_high_and_starves_no_client() =>
         Gen.Select(Gen.Int[0, 9999], Gen.Int[1, 4], Gen.Int[2, 5], Gen.Double[0.3, 2].Array[1, 3], Gen.Bool)
             .Seeded()
             .SampleAsync(
-                async (seed, reactors, load, timeout, isTransaction) =>
+                async (seed, reactors, loadFactor, timeouts, isTransaction) =>
                 {
                     await using var world = Start(reactors, seed);
                     string[] statements = isTransaction ? ["begin", "sleep 25", "sleep 25", "commit"] : ["sleep 50"];
-                    Jobs impatient = new(world, seed) { Timeouts = timeout, Statements = statements };
-                    Jobs patient = new(world, seed + 1) { Timeouts = [100] };
-                    var startedAt = impatient.StartArrivals(load * Capacity, 10).Now;
-                    patient.StartArrivals(Capacity / 10, 10);
+                    Jobs impatientJobs = new(world, seed) { Timeouts = timeouts, Statements = statements };
+                    Jobs patientJobs = new(world, seed + 1) { Timeouts = [100] };
+                    var startedAt = impatientJobs.StartArrivals(loadFactor * Capacity, 10).Now;
+                    patientJobs.StartArrivals(Capacity / 10, 10);
                     world.AdvanceSeconds(10);
-                    var useful = impatient.UsefulSince(startedAt + 3) + patient.UsefulSince(startedAt + 3);
-                    Assert.InRange(useful, 0.9 * 7 * Capacity, 7 * Capacity + PoolSize);
+                    var successes =
+                        impatientJobs.SuccessesSince(startedAt + 3) + patientJobs.SuccessesSince(startedAt + 3);
+                    Assert.InRange(successes, 0.9 * 7 * Capacity, 7 * Capacity + PoolSize);
 
                     world.AdvanceSeconds(5);
-                    Assert.Equal(patient.StartedCount, patient.UsefulSince());
-                    Assert.InRange(patient.MaxLatency, 0, (1.25 * timeout.Max()) + 1);
+                    Assert.Equal(patientJobs.StartedCount, patientJobs.SuccessesSince());
+                    Assert.InRange(patientJobs.MaxLatency, 0, (1.25 * timeouts.Max()) + 1);
                     Assert.Equal(PoolSize, world.Database.LoginCount);
-                    AssertDone(world, impatient, patient);
+                    AssertDone(world, impatientJobs, patientJobs);
                 },
                 iter: Effort.Scale(8),
                 threads: 1
@@ -108,13 +108,13 @@ public sealed class OrderTests
         var jobs = new Jobs(world, 1).StartWorkers(workers: Capacity / 2, seconds: 20);
         var startedAt = jobs.Now;
         world.AdvanceSeconds(2);
-        world.Database.Stall(true);
+        world.Database.SetStalled(true);
         world.AdvanceSeconds(3);
-        world.Database.Stall(false);
+        world.Database.SetStalled(false);
         world.AdvanceSeconds(17);
 
-        Assert.NotEqual(0, jobs.FailedSince(startedAt));
-        Assert.Equal(0, jobs.FailedSince(startedAt + 8));
+        Assert.NotEqual(0, jobs.FailuresSince(startedAt));
+        Assert.Equal(0, jobs.FailuresSince(startedAt + 8));
         AssertDone(world, jobs);
     }
 
@@ -122,15 +122,15 @@ public sealed class OrderTests
         World.Start(
             new WorldOptions
             {
-                Reactors = reactors,
+                ReactorCount = reactors,
                 Seed = seed,
                 Settings = $"default_pool_size = {PoolSize}\nmax_client_conn = 10000\nlog_connections = 0\n{settings}",
             }
         );
 
-    internal static void AssertDone(World world, params Jobs[] all)
+    internal static void AssertDone(World world, params Jobs[] jobGroups)
     {
-        foreach (var jobs in all)
+        foreach (var jobs in jobGroups)
             jobs.AssertEnded();
         world.AssertClean();
     }

@@ -7,21 +7,21 @@ public sealed class PriorityTests
     [InlineData(1, 1, "")]
     [InlineData(4, 1, "application_name_add_host = 1")]
     [InlineData(1, 100, "queue_timeout = 0.5")]
-    public async Task An_application_that_floods_a_pool_leaves_the_others_their_turns(
+    public async Task An_application_that_floods_a_pool_does_not_starve_the_others(
         int reactors,
         double timeout,
         string settings
     )
     {
         await using var world = OrderTests.Start(reactors, settings: settings);
-        var flood = new Jobs(world, 1) { Application = "flood", Timeouts = [timeout] }.StartArrivals(800, 8);
-        var light = new Jobs(world, 2) { Application = "calm", Timeouts = [timeout] }.StartArrivals(20, 8);
-        var startedAt = light.Now;
+        var floodJobs = new Jobs(world, 1) { ApplicationName = "flood", Timeouts = [timeout] }.StartArrivals(800, 8);
+        var lightJobs = new Jobs(world, 2) { ApplicationName = "calm", Timeouts = [timeout] }.StartArrivals(20, 8);
+        var startedAt = lightJobs.Now;
         world.AdvanceSeconds(10);
 
-        Assert.Equal(0, light.FailedSince(startedAt + 2.5));
-        Assert.InRange(flood.UsefulSince(startedAt + 2), 0.9 * 6 * 60, 8 * 80);
-        OrderTests.AssertDone(world, flood, light);
+        Assert.Equal(0, lightJobs.FailuresSince(startedAt + 2.5));
+        Assert.InRange(floodJobs.SuccessesSince(startedAt + 2), 0.9 * 6 * 60, 8 * 80);
+        OrderTests.AssertDone(world, floodJobs, lightJobs);
     }
 
     [Fact]
@@ -40,21 +40,21 @@ public sealed class PriorityTests
         var startedAt = shop.Now;
         world.AdvanceSeconds(12);
 
-        Assert.InRange(shop.FailedSince(startedAt + 2), 0, shop.StartedCount / 100);
-        Assert.InRange(reports.UsefulSince(startedAt + 2), 8 * 15, 8 * 40);
+        Assert.InRange(shop.FailuresSince(startedAt + 2), 0, shop.StartedCount / 100);
+        Assert.InRange(reports.SuccessesSince(startedAt + 2), 8 * 15, 8 * 40);
         OrderTests.AssertDone(world, reports, shop);
     }
 
     [Theory]
     [InlineData("max_host_connections = 6\nhost_guaranteed = 0")]
     [InlineData("max_db_connections = 6")]
-    public async Task A_background_priority_pool_keeps_one_server_while_another_needs_the_rest(string limit)
+    public async Task A_background_priority_pool_keeps_one_server_while_another_needs_the_rest(string limitSettings)
     {
         await using var world = World.Start(
             new WorldOptions
             {
                 UserEntries = "bob = quality_of_service=background",
-                Settings = $"default_pool_size = 10\n{limit}",
+                Settings = $"default_pool_size = 10\n{limitSettings}",
             }
         );
         var reports = new Jobs(world, 1) { User = "bob", Timeouts = [100] }.StartWorkers(10, 25);
@@ -63,10 +63,10 @@ public sealed class PriorityTests
 
         var shop = new Jobs(world, 2) { Timeouts = [100] }.StartWorkers(10, 10);
         world.AdvanceSeconds(2);
-        var logins = world.Database.LoginCount;
+        var loginsBefore = world.Database.LoginCount;
         world.AdvanceSeconds(7);
         Assert.Equal((5, 1), (world.PoolStats().Servers.Count, world.PoolStats(user: "bob").Servers.Count));
-        Assert.Equal(logins, world.Database.LoginCount);
+        Assert.Equal(loginsBefore, world.Database.LoginCount);
 
         world.AdvanceSeconds(12);
         Assert.Equal(6, world.PoolStats(user: "bob").Servers.Count);

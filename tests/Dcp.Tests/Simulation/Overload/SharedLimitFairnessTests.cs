@@ -44,24 +44,24 @@ public sealed class SharedLimitFairnessTests
     public async Task Light_databases_keep_their_connection_next_to_busy_ones()
     {
         await using var world = Start(0, "", "max_host_connections = 20\ndefault_pool_size = 20");
-        Jobs[] busy =
+        Jobs[] busyJobs =
         [
             .. Enumerable.Range(0, 2).Select(i => CreatePatientJobs(world, $"busy{i}").StartWorkers(30, RunSeconds)),
         ];
         world.AdvanceSeconds(1);
-        Jobs[] light =
+        Jobs[] lightJobs =
         [
             .. Enumerable
                 .Range(0, 10)
                 .Select(i => CreatePatientJobs(world, $"light{i}", seed: i).StartArrivals(3, RunSeconds)),
         ];
         world.AdvanceSeconds(2);
-        var logins = world.Database.LoginCount;
+        var loginsBefore = world.Database.LoginCount;
         world.AdvanceSeconds(RunSeconds);
 
-        Assert.All(light, jobs => Assert.InRange(jobs.MaxLatency, 0, 0.7));
-        Assert.InRange(world.Database.LoginCount - logins, 0, light.Sum(jobs => jobs.StartedCount) / 20);
-        OrderTests.AssertDone(world, [.. busy, .. light]);
+        Assert.All(lightJobs, jobs => Assert.InRange(jobs.MaxLatency, 0, 0.7));
+        Assert.InRange(world.Database.LoginCount - loginsBefore, 0, lightJobs.Sum(jobs => jobs.StartedCount) / 20);
+        OrderTests.AssertDone(world, [.. busyJobs, .. lightJobs]);
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class SharedLimitFairnessTests
     {
         await using var world = Start(0, "", "max_host_connections = 4\ndefault_pool_size = 20");
         SimClient[] listeners = [.. Enumerable.Range(0, 3).Select(_ => world.Login())];
-        var busy = CreatePatientJobs(world, "busy").StartWorkers(10, 8);
+        var busyJobs = CreatePatientJobs(world, "busy").StartWorkers(10, 8);
         foreach (var listener in listeners)
         {
             listener.SendQuery("listen news");
@@ -77,25 +77,25 @@ public sealed class SharedLimitFairnessTests
             Assert.Equal("LISTEN", listener.ReadResponse().Tag);
         }
 
-        Assert.Equal((1, 0), (world.PoolStats().Listening.Count, world.PoolStats().Active));
+        Assert.Equal((1, 0), (world.PoolStats().ListeningServers.Count, world.PoolStats().ActiveCount));
         world.AdvanceSeconds(4);
-        OrderTests.AssertDone(world, busy);
+        OrderTests.AssertDone(world, busyJobs);
     }
 
     private static async Task RunScenarioAsync(int seed)
     {
         System.Random random = new(seed);
-        var databases = random.Next(1, 7);
-        var users = random.Next(1, s_users.Length + 1);
+        var databaseCount = random.Next(1, 7);
+        var userCount = random.Next(1, s_users.Length + 1);
         var limitMask = random.Next(1, 8);
-        var (host, database, user) = (RandomLimit(1, 8), RandomLimit(2, 4), RandomLimit(4, 4));
+        var (hostLimit, databaseLimit, userLimit) = (RandomLimit(1, 8), RandomLimit(2, 4), RandomLimit(4, 4));
         await using var world = Start(
-            random.Next(2) * databases,
+            random.Next(2) * databaseCount,
             "",
             $"""
-            max_host_connections = {host}
-            max_db_connections = {database}
-            max_user_connections = {user}
+            max_host_connections = {hostLimit}
+            max_db_connections = {databaseLimit}
+            max_user_connections = {userLimit}
             host_guaranteed = {random.Next(3) * 50}
             min_pool_size = {random.Next(3)}
             default_pool_size = 4
@@ -105,20 +105,25 @@ public sealed class SharedLimitFairnessTests
         );
         // A listener occupies a slot permanently, so every limit must allow more than one.
         var listener =
-            host != 1 && database != 1 && user != 1 && random.Next(2) == 0 ? world.Login("alice", "d0") : null;
+            hostLimit != 1 && databaseLimit != 1 && userLimit != 1 && random.Next(2) == 0
+                ? world.Login("alice", "d0")
+                : null;
         listener?.SendQuery("listen news");
         world.AdvanceSeconds(1);
-        List<(Jobs Jobs, Load Load)> all = [];
-        for (var i = 0; i < databases * users; i++)
+        List<(Jobs Jobs, Load Load)> workloads = [];
+        for (var i = 0; i < databaseCount * userCount; i++)
         {
             var (jobs, load) = (
-                CreatePatientJobs(world, $"d{i / users}", s_users[i % users], seed + i),
+                CreatePatientJobs(world, $"d{i / userCount}", s_users[i % userCount], seed + i),
                 (Load)random.Next(4)
             );
-            all.Add((StartLoad(jobs, load), load));
+            workloads.Add((StartLoad(jobs, load), load));
         }
 
-        var slots = Math.Min(ToCapacity(host, 1), Math.Min(ToCapacity(database, databases), ToCapacity(user, users)));
+        var slots = Math.Min(
+            ToCapacity(hostLimit, 1),
+            Math.Min(ToCapacity(databaseLimit, databaseCount), ToCapacity(userLimit, userCount))
+        );
         for (var i = 0; i < 10 * RunSeconds; i++)
         {
             world.AdvanceSeconds(0.1);
@@ -126,19 +131,21 @@ public sealed class SharedLimitFairnessTests
         }
 
         var logins = world.Database.LoginCount;
-        world.AdvanceSeconds(2 * all.Count);
+        world.AdvanceSeconds(2 * workloads.Count);
 
         // Even with a single slot, each pool waits for one turn of each other pool, for its login and its request.
-        Assert.All(all, one => Assert.Equal(one.Jobs.StartedCount, one.Jobs.UsefulSince()));
-        Assert.All(all, one => Assert.InRange(one.Jobs.MaxLatency, 0, (1.5 * all.Count) + 1));
+        Assert.All(workloads, one => Assert.Equal(one.Jobs.StartedCount, one.Jobs.SuccessesSince()));
+        Assert.All(workloads, one => Assert.InRange(one.Jobs.MaxLatency, 0, (1.5 * workloads.Count) + 1));
         // Each slot moves to another pool once a second. A light request may also borrow a slot, which then moves back.
-        var light = all.Where(one => one.Load is Load.Idle or Load.Light).Sum(one => one.Jobs.StartedCount);
-        Assert.InRange(logins, 1, (slots * (RunSeconds + 1)) + (2 * (light + all.Count)));
-        OrderTests.AssertDone(world, [.. all.Select(one => one.Jobs)]);
+        var lightJobCount = workloads
+            .Where(one => one.Load is Load.Idle or Load.Light)
+            .Sum(one => one.Jobs.StartedCount);
+        Assert.InRange(logins, 1, (slots * (RunSeconds + 1)) + (2 * (lightJobCount + workloads.Count)));
+        OrderTests.AssertDone(world, [.. workloads.Select(one => one.Jobs)]);
 
         int RandomLimit(int bit, int max) => (limitMask & bit) == 0 ? 0 : random.Next(1, max + 1);
 
-        int ToCapacity(int limit, int times) => limit == 0 ? (4 * all.Count) + 1 : limit * times;
+        int ToCapacity(int limit, int times) => limit == 0 ? (4 * workloads.Count) + 1 : limit * times;
     }
 
     private static Jobs StartLoad(Jobs jobs, Load load) =>
@@ -158,20 +165,26 @@ public sealed class SharedLimitFairnessTests
             Timeouts = [100],
         };
 
-    /// <param name="entries">Number of databases with an entry. Others come from the fallback entry.</param>
-    private static World Start(int entries, string entryOptions, string settings, int reactors = 1, int? seed = null) =>
+    /// <param name="entryCount">Number of databases with an entry. Others come from the fallback entry.</param>
+    private static World Start(
+        int entryCount,
+        string entryOptions,
+        string settings,
+        int reactors = 1,
+        int? seed = null
+    ) =>
         World.Start(
             new WorldOptions
             {
                 Databases = string.Join(
                     '\n',
                     Enumerable
-                        .Range(0, entries)
+                        .Range(0, entryCount)
                         .Select(i => $"d{i} = host=10.0.0.1 {entryOptions}")
                         .Append("* = host=10.0.0.1")
                 ),
                 Settings = $"max_client_conn = 10000\n{settings}",
-                Reactors = reactors,
+                ReactorCount = reactors,
                 Seed = seed,
             }
         );

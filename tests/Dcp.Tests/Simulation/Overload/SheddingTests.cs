@@ -18,17 +18,17 @@ public sealed class SheddingTests
         await using var world = OrderTests.Start();
         var workers = new Jobs(world, 1).StartWorkers(workers: 56, seconds: 18);
         world.AdvanceSeconds(2);
-        var others = new Jobs(world, 2) { Timeouts = [timeout] }.StartWorkers(impatientWorkers, seconds);
+        var impatientJobs = new Jobs(world, 2) { Timeouts = [timeout] }.StartWorkers(impatientWorkers, seconds);
         world.AdvanceSeconds(18);
 
-        Assert.InRange(others.FailedSince(), 3, int.MaxValue);
-        Assert.Equal(0, workers.FailedSince());
+        Assert.InRange(impatientJobs.FailuresSince(), 3, int.MaxValue);
+        Assert.Equal(0, workers.FailuresSince());
         Assert.InRange(workers.MaxLatency, 0.7, 0.8);
-        OrderTests.AssertDone(world, workers, others);
+        OrderTests.AssertDone(world, workers, impatientJobs);
     }
 
     [Fact]
-    public async Task A_deploy_that_ends_every_client_with_a_server_starts_no_shedding()
+    public async Task A_deploy_that_disconnects_all_active_clients_starts_no_shedding()
     {
         await using var world = OrderTests.Start();
         var workers = new Jobs(world, 1).StartWorkers(workers: 40, seconds: 6);
@@ -39,7 +39,7 @@ public sealed class SheddingTests
         );
         world.AdvanceSeconds(6);
 
-        Assert.InRange(terminatedJobs.FailedSince(), 12, 16);
+        Assert.InRange(terminatedJobs.FailuresSince(), 12, 16);
         Assert.InRange(workers.MaxLatency, 0.5, 0.75);
         OrderTests.AssertDone(world, workers, terminatedJobs);
     }
@@ -56,75 +56,75 @@ public sealed class SheddingTests
     )
     {
         await using var world = OrderTests.Start();
-        var fast = new Jobs(world, 1) { Statements = ["sleep 2"] }.StartArrivals(20, 13);
+        var fastJobs = new Jobs(world, 1) { Statements = ["sleep 2"] }.StartArrivals(20, 13);
         world.AdvanceSeconds(1);
-        var stuck = new Jobs(world, 2) { Statements = ["sleep 60000"], CancelShare = cancelShare }.StartArrivals(
+        var stuckJobs = new Jobs(world, 2) { Statements = ["sleep 60000"], CancelShare = cancelShare }.StartArrivals(
             perSecond,
             12
         );
         world.AdvanceSeconds(15);
 
-        Assert.Equal(0, stuck.UsefulSince());
-        Assert.InRange(fast.FailedSince(), 0, fast.StartedCount * maxPercentFailed / 100);
-        OrderTests.AssertDone(world, fast, stuck);
+        Assert.Equal(0, stuckJobs.SuccessesSince());
+        Assert.InRange(fastJobs.FailuresSince(), 0, fastJobs.StartedCount * maxPercentFailed / 100);
+        OrderTests.AssertDone(world, fastJobs, stuckJobs);
     }
 
     [Fact]
     public async Task Fast_requests_keep_succeeding_when_a_few_slow_ones_overload_the_pool()
     {
         await using var world = OrderTests.Start();
-        var fast = new Jobs(world, 1) { Statements = ["sleep 5"] }.StartArrivals(100, 10);
-        var slow = new Jobs(world, 2) { Statements = ["sleep 300"] }.StartArrivals(25, 10);
-        var startedAt = slow.Now;
+        var fastJobs = new Jobs(world, 1) { Statements = ["sleep 5"] }.StartArrivals(100, 10);
+        var slowJobs = new Jobs(world, 2) { Statements = ["sleep 300"] }.StartArrivals(25, 10);
+        var startedAt = slowJobs.Now;
         world.AdvanceSeconds(13);
 
-        Assert.InRange(fast.FailedSince(startedAt + 5), 0, 5 * 100 * 0.05);
-        OrderTests.AssertDone(world, fast, slow);
+        Assert.InRange(fastJobs.FailuresSince(startedAt + 5), 0, 5 * 100 * 0.05);
+        OrderTests.AssertDone(world, fastJobs, slowJobs);
     }
 
     [Fact]
     public async Task Shedding_resumes_when_the_fast_requests_have_stopped()
     {
         await using var world = OrderTests.Start();
-        var fast = new Jobs(world, 1) { Statements = ["sleep 5"] }.StartArrivals(100, 6);
-        var slow = new Jobs(world, 2) { Statements = ["sleep 200"] }.StartArrivals(40, 15);
-        var startedAt = slow.Now;
+        var fastJobs = new Jobs(world, 1) { Statements = ["sleep 5"] }.StartArrivals(100, 6);
+        var slowJobs = new Jobs(world, 2) { Statements = ["sleep 200"] }.StartArrivals(40, 15);
+        var startedAt = slowJobs.Now;
         world.AdvanceSeconds(5);
         Assert.False(IsShedding(world));
 
         world.AdvanceSeconds(10);
-        Assert.InRange(slow.UsefulSince(startedAt + 10), 0.9 * 5 * 20, (5 * 20) + 4);
+        Assert.InRange(slowJobs.SuccessesSince(startedAt + 10), 0.9 * 5 * 20, (5 * 20) + 4);
         world.AdvanceSeconds(3);
-        OrderTests.AssertDone(world, fast, slow);
+        OrderTests.AssertDone(world, fastJobs, slowJobs);
     }
 
     [Fact]
     public async Task Trivial_requests_that_still_succeed_do_not_hide_an_overload()
     {
         await using var world = OrderTests.Start();
-        var trivial = new Jobs(world, 1) { Statements = ["echo 1"] }.StartArrivals(160, 8);
+        var trivialJobs = new Jobs(world, 1) { Statements = ["echo 1"] }.StartArrivals(160, 8);
         var jobs = new Jobs(world, 2).StartArrivals(160, 8);
         var startedAt = jobs.Now;
         world.AdvanceSeconds(8);
 
-        Assert.InRange(jobs.UsefulSince(startedAt + 2), 0.9 * 6 * 80, (6 * 80) + 4);
+        Assert.InRange(jobs.SuccessesSince(startedAt + 2), 0.9 * 6 * 80, (6 * 80) + 4);
         world.AdvanceSeconds(4);
-        OrderTests.AssertDone(world, trivial, jobs);
+        OrderTests.AssertDone(world, trivialJobs, jobs);
     }
 
     [Fact]
     public async Task A_database_that_suddenly_becomes_slow_starts_shedding()
     {
         await using var world = OrderTests.Start();
-        var before = new Jobs(world, 1) { Statements = ["sleep 5"] }.StartWorkers(workers: 8, seconds: 1);
+        var earlierJobs = new Jobs(world, 1) { Statements = ["sleep 5"] }.StartWorkers(workers: 8, seconds: 1);
         world.AdvanceSeconds(1);
         var jobs = new Jobs(world, 2) { Statements = ["sleep 200"] }.StartArrivals(60, 12);
         var startedAt = jobs.Now;
         world.AdvanceSeconds(12);
 
-        Assert.InRange(jobs.UsefulSince(startedAt + 4), 0.9 * 8 * 20, (8 * 20) + 4);
+        Assert.InRange(jobs.SuccessesSince(startedAt + 4), 0.9 * 8 * 20, (8 * 20) + 4);
         world.AdvanceSeconds(4);
-        OrderTests.AssertDone(world, before, jobs);
+        OrderTests.AssertDone(world, earlierJobs, jobs);
     }
 
     [Theory]
@@ -133,30 +133,30 @@ public sealed class SheddingTests
     public async Task Clients_with_a_longer_timeout_are_served_as_in_the_order_of_arrival(double timeout)
     {
         await using var world = OrderTests.Start();
-        var patient = new Jobs(world, 1) { Timeouts = [timeout] }.StartArrivals(50, 10);
+        var patientJobs = new Jobs(world, 1) { Timeouts = [timeout] }.StartArrivals(50, 10);
         var impatientJobs = new Jobs(world, 2).StartArrivals(120, 10);
         world.AdvanceSeconds(14);
 
-        Assert.Equal(0, patient.FailedSince());
-        OrderTests.AssertDone(world, patient, impatientJobs);
+        Assert.Equal(0, patientJobs.FailuresSince());
+        OrderTests.AssertDone(world, patientJobs, impatientJobs);
     }
 
     [Fact]
     public async Task Clients_with_a_longer_timeout_recover_from_a_stall_during_an_overload()
     {
         await using var world = OrderTests.Start();
-        var patient = new Jobs(world, 1) { Timeouts = [1.6] }.StartArrivals(60, 16);
+        var patientJobs = new Jobs(world, 1) { Timeouts = [1.6] }.StartArrivals(60, 16);
         var impatientJobs = new Jobs(world, 2).StartArrivals(120, 16);
         var startedAt = impatientJobs.Now;
         world.AdvanceSeconds(3);
-        world.Database.Stall(true);
+        world.Database.SetStalled(true);
         world.AdvanceSeconds(1);
-        world.Database.Stall(false);
+        world.Database.SetStalled(false);
         world.AdvanceSeconds(16);
 
-        Assert.NotEqual(0, patient.FailedSince());
-        Assert.Equal(0, patient.FailedSince(startedAt + 12));
-        OrderTests.AssertDone(world, patient, impatientJobs);
+        Assert.NotEqual(0, patientJobs.FailuresSince());
+        Assert.Equal(0, patientJobs.FailuresSince(startedAt + 12));
+        OrderTests.AssertDone(world, patientJobs, impatientJobs);
     }
 
     [Fact]
@@ -167,7 +167,7 @@ public sealed class SheddingTests
         var startedAt = jobs.Now;
         world.AdvanceSeconds(9);
 
-        Assert.InRange(jobs.UsefulSince(startedAt + 2), 0, 20);
+        Assert.InRange(jobs.SuccessesSince(startedAt + 2), 0, 20);
         OrderTests.AssertDone(world, jobs);
     }
 
@@ -183,7 +183,7 @@ public sealed class SheddingTests
         var workers = new Jobs(world, 3).StartWorkers(workers: 40, seconds: 6);
         world.AdvanceSeconds(5);
         Assert.False(IsShedding(world));
-        Assert.NotEqual(0, probe.FailedSince(probe.Now - 1));
+        Assert.NotEqual(0, probe.FailuresSince(probe.Now - 1));
         world.AdvanceSeconds(3);
         OrderTests.AssertDone(world, burst, probe, workers);
     }

@@ -23,7 +23,7 @@ public sealed class SlowPoolDiagnosisTests
             world.AdvanceSeconds(1);
         }
 
-        Assert.InRange(jobs.UsefulSince(), 1500, 1700);
+        Assert.InRange(jobs.SuccessesSince(), 1500, 1700);
         Assert.Empty(world.Pooler.Log.Problems.All);
         Assert.Equal(4, world.Database.LoginCount);
         OrderTests.AssertDone(world, jobs);
@@ -74,7 +74,7 @@ public sealed class SlowPoolDiagnosisTests
             "app/alice: the pool is full with 4 server connections. Clients spend 80 % of their time waiting for a "
                 + "server connection, 200 ms per transaction. shop holds 4 connections. Raise pool_size if the "
                 + "database has spare cores. Run SHOW PROBLEMS to check its load.",
-            GetSingleProblem(world, ProblemKind.Pool)
+            GetSingleProblemText(world, ProblemKind.Pool)
         );
         Assert.Equal(4, world.Database.LoginCount);
 
@@ -82,7 +82,11 @@ public sealed class SlowPoolDiagnosisTests
         var watchTask = world.Pooler.Diagnostics.WatchAsync();
         world.Run();
         await watchTask;
-        Assert.Contains("dcp cannot query it: ", GetSingleProblem(world, ProblemKind.Pool), StringComparison.Ordinal);
+        Assert.Contains(
+            "dcp cannot query it: ",
+            GetSingleProblemText(world, ProblemKind.Pool),
+            StringComparison.Ordinal
+        );
         Assert.Equal((5, 4), (world.Database.LoginCount, world.Database.Backends.Count));
 
         world.AdvanceSeconds(25);
@@ -102,7 +106,7 @@ public sealed class SlowPoolDiagnosisTests
 
         Assert.StartsWith(
             "app/alice: max_db_connections = 2 has been reached, and this pool has 2 server connections.",
-            GetSingleProblem(world, ProblemKind.Pool),
+            GetSingleProblemText(world, ProblemKind.Pool),
             StringComparison.Ordinal
         );
         world.AdvanceSeconds(3);
@@ -114,8 +118,8 @@ public sealed class SlowPoolDiagnosisTests
     public async Task An_idle_transaction_is_reported_with_the_statements_it_may_block()
     {
         await using var world = World.Start();
-        var job = Login(world, "nightly-job");
-        job.Execute("begin");
+        var jobClient = Login(world, "nightly-job");
+        jobClient.Execute("begin");
         Login(world, "shop").SendQuery("sleep 20000");
         world.Run();
         Login(world, "shop").SendQuery("sleep 20000");
@@ -125,9 +129,9 @@ public sealed class SlowPoolDiagnosisTests
             @"^app/alice: nightly-job \(client (\d+)\) has been idle in transaction for [\d.]+ s\. 1 statement has "
                 + @"been stuck since then, possibly on its locks\. 1 client is waiting for a server connection, "
                 + @"the oldest for [\d.]+ s\. KILL_CLIENT \1 ",
-            GetSingleProblem(world, ProblemKind.Transaction)
+            GetSingleProblemText(world, ProblemKind.Transaction)
         );
-        job.Execute("commit");
+        jobClient.Execute("commit");
         world.AdvanceSeconds(5);
         Assert.Empty(GetActiveProblems(world));
         world.AssertClean();
@@ -144,7 +148,7 @@ public sealed class SlowPoolDiagnosisTests
         world.AdvanceSeconds(15);
         Assert.Matches(
             @"^app/alice: client \d+ from \S+ has been idle in transaction for 3\d s",
-            GetSingleProblem(world, ProblemKind.Transaction)
+            GetSingleProblemText(world, ProblemKind.Transaction)
         );
         world.AssertClean();
     }
@@ -160,15 +164,15 @@ public sealed class SlowPoolDiagnosisTests
     )
     {
         await using var world = World.Start($"pool_mode = {mode}\ntransaction_state = pin");
-        var late = Login(world, "shop");
+        var lateClient = Login(world, "shop");
         Login(world, "reports").Execute(statement);
         Login(world, "reports").Execute(statement);
         world.AdvanceSeconds(60);
         Assert.Empty(GetActiveProblems(world));
 
-        late.SendQuery("echo late");
+        lateClient.SendQuery("echo late");
         world.AdvanceSeconds(6);
-        var text = GetSingleProblem(world, ProblemKind.Pinned);
+        var text = GetSingleProblemText(world, ProblemKind.Pinned);
         Assert.Contains(
             $"clients are pinned to 2 of 2 server connections. reports holds 2 {reason}",
             text,
@@ -201,13 +205,13 @@ public sealed class SlowPoolDiagnosisTests
     public async Task A_database_that_does_not_finish_logins_is_reported()
     {
         await using var world = World.Start();
-        world.Database.Behaviour = Scripted.LoginBehaviour.Silent;
+        world.Database.LoginBehaviour = Scripted.LoginBehaviour.Silent;
         world.BeginLogin();
         world.AdvanceSeconds(6);
 
         Assert.Contains(
             "slow to accept new connections",
-            GetSingleProblem(world, ProblemKind.Pool),
+            GetSingleProblemText(world, ProblemKind.Pool),
             StringComparison.Ordinal
         );
     }
@@ -224,7 +228,7 @@ public sealed class SlowPoolDiagnosisTests
         Assert.Equal(
             "app/alice: dcp cannot log in to the database: password authentication failed. "
                 + "Check the user's password in auth_file or in the entry.",
-            GetSingleProblem(world, ProblemKind.Login)
+            GetSingleProblemText(world, ProblemKind.Login)
         );
 
         world.Database.LoginError = null;
@@ -241,7 +245,7 @@ public sealed class SlowPoolDiagnosisTests
 
         Assert.StartsWith(
             "auth_query of app/bob fails, so clients cannot log in: told to fail.",
-            GetSingleProblem(world, ProblemKind.Login),
+            GetSingleProblemText(world, ProblemKind.Login),
             StringComparison.Ordinal
         );
         world.AdvanceSeconds(62);
@@ -258,7 +262,7 @@ public sealed class SlowPoolDiagnosisTests
         var client = world.BeginLogin("erin");
 
         const string advice = "No password for user \"keeper\": add it to auth_file.";
-        Assert.EndsWith(advice, GetSingleProblem(world, ProblemKind.Login), StringComparison.Ordinal);
+        Assert.EndsWith(advice, GetSingleProblemText(world, ProblemKind.Login), StringComparison.Ordinal);
         Assert.Equal(1, world.Log.Count(advice));
         Assert.DoesNotContain(
             "keeper",
@@ -277,7 +281,7 @@ public sealed class SlowPoolDiagnosisTests
         Assert.Empty(GetActiveProblems(world));
 
         world.BeginLogin(database: "gone\u001b[2J");
-        var text = GetSingleProblem(world, ProblemKind.Login);
+        var text = GetSingleProblemText(world, ProblemKind.Login);
         Assert.Matches("^clients cannot log in: .*gone.*The most recent was .*/alice@", text);
         Assert.DoesNotContain('\u001b', text);
         world.AssertClean();
@@ -287,9 +291,9 @@ public sealed class SlowPoolDiagnosisTests
         world.Login(parameters: ("application_name", application));
 
     private static IEnumerable<Problem> GetActiveProblems(World world) =>
-        world.Pooler.Log.Problems.All.Where(problem => problem.Until is null);
+        world.Pooler.Log.Problems.All.Where(problem => problem.EndedAt is null);
 
-    private static string GetSingleProblem(World world, ProblemKind kind)
+    private static string GetSingleProblemText(World world, ProblemKind kind)
     {
         var problem = Assert.Single(GetActiveProblems(world));
         Assert.True(problem.Kind == kind, problem.Text);

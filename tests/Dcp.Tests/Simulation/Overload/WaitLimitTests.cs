@@ -9,9 +9,9 @@ public sealed class WaitLimitTests
     [InlineData(0.05)]
     [InlineData(0.5)]
     [InlineData(1.25)]
-    public async Task Query_wait_timeout_ends_the_connection_on_time(double limit)
+    public async Task Query_wait_timeout_ends_the_connection_on_time(double timeoutSeconds)
     {
-        await using var world = World.Start($"default_pool_size = 1\nquery_wait_timeout = {limit}");
+        await using var world = World.Start($"default_pool_size = 1\nquery_wait_timeout = {timeoutSeconds}");
         var (holder, client) = (world.Login(), world.Login());
         holder.SendQuery("sleep 10");
         world.Run();
@@ -20,7 +20,7 @@ public sealed class WaitLimitTests
         holder.SendQuery("begin");
         world.Run();
         client.SendQuery("echo never");
-        world.AdvanceSeconds(limit - 0.001);
+        world.AdvanceSeconds(timeoutSeconds - 0.001);
         Assert.Null(client.FatalError);
         world.AdvanceSeconds(0.002);
 
@@ -32,16 +32,16 @@ public sealed class WaitLimitTests
     [InlineData(0.05, false)]
     [InlineData(0.5, false)]
     [InlineData(0.5, true)]
-    public async Task Queue_timeout_fails_the_request_and_keeps_the_connection(double limit, bool isExtended)
+    public async Task Queue_timeout_fails_the_request_and_keeps_the_connection(double timeoutSeconds, bool isExtended)
     {
-        await using var world = World.Start($"default_pool_size = 1\nqueue_timeout = {limit}");
+        await using var world = World.Start($"default_pool_size = 1\nqueue_timeout = {timeoutSeconds}");
         var (holder, client) = (world.Login(), world.Login());
         holder.Execute("begin");
         if (isExtended)
             client.SendExtended("echo never");
         else
             client.SendQuery("echo never");
-        world.AdvanceSeconds(limit - 0.001);
+        world.AdvanceSeconds(timeoutSeconds - 0.001);
         Assert.Equal(0, client.ResponseCount);
         world.AdvanceSeconds(0.002);
 
@@ -73,13 +73,13 @@ public sealed class WaitLimitTests
     }
 
     [Fact]
-    public async Task With_queue_timeout_an_overload_costs_no_connection()
+    public async Task With_queue_timeout_an_overload_closes_no_connection()
     {
         await using var world = OrderTests.Start(settings: "queue_timeout = 0.25");
         var jobs = new Jobs(world, 1) { Timeouts = [100] }.StartArrivals(400, 10);
         world.AdvanceSeconds(11);
 
-        Assert.InRange(jobs.UsefulSince(), 0.95 * 800, 830);
+        Assert.InRange(jobs.SuccessesSince(), 0.95 * 800, 830);
         Assert.InRange(jobs.MaxLatency, 0, 0.301);
         Assert.DoesNotContain(world.Log.Lines, line => line.Contains("closing because", StringComparison.Ordinal));
         OrderTests.AssertDone(world, jobs);

@@ -6,29 +6,35 @@ namespace Dcp.Tests.Simulation.Random;
 /// <summary>
 /// A client that sends random requests, and checks that every response is its own. Runs on the test reactor.
 /// </summary>
-internal sealed class RandomClient(World world, RandomPlan plan, int number, int seed, TimeSpan timeout)
+internal sealed class RandomClient(World world, RandomPlan plan, int clientNumber, int seed, TimeSpan timeout)
 {
     private readonly System.Random _random = new(seed);
-    private readonly string _user = number % 3 == 2 ? "bob" : "alice";
-    private readonly string _name = $"c{number}";
+    private readonly string _user = clientNumber % 3 == 2 ? "bob" : "alice";
+    private readonly string _applicationName = $"c{clientNumber}";
     private SimClient _client = null!;
     private int _tokenCount;
     private bool _hasSentCancel;
 
     internal async Task RunAsync()
     {
-        for (var sessions = plan.IsFaultFree ? 1 : _random.Next(1, 4); sessions > 0; sessions--)
+        for (var sessionsLeft = plan.IsFaultFree ? 1 : _random.Next(1, 4); sessionsLeft > 0; sessionsLeft--)
         {
             if (await world.ConnectAsync() is not { } client)
                 return;
             _client = client;
             client.ResponseTimeout = timeout;
             _hasSentCancel = false;
-            client.LogIn(_user, "app", World.Password, ("application_name", _name), ("TimeZone", $"Zone/{number % 2}"));
+            client.LogIn(
+                _user,
+                "app",
+                World.Password,
+                ("application_name", _applicationName),
+                ("TimeZone", $"Zone/{clientNumber % 2}")
+            );
             if (await client.WaitForLoginAsync())
                 await RunSessionAsync();
             else
-                ReportUnexpected("no login");
+                FailIfFaultFree("no login");
             if (_random.Next(4) == 0)
                 client.Abort();
             else
@@ -39,7 +45,7 @@ internal sealed class RandomClient(World world, RandomPlan plan, int number, int
 
     private async Task RunSessionAsync()
     {
-        Assert.Equal(_name, _client.Parameters["application_name"]);
+        Assert.Equal(_applicationName, _client.Parameters["application_name"]);
         for (var n = _random.Next(3, 20); n > 0; n--)
         {
             if (!await RunRandomStepAsync())
@@ -53,30 +59,30 @@ internal sealed class RandomClient(World world, RandomPlan plan, int number, int
     private Task<bool> RunRandomStepAsync() =>
         _random.Next(plan.IsFaultFree ? 12 : 16) switch
         {
-            0 or 1 => EchoAsync(_random.Next(1, 5), extended: false),
-            2 or 3 => EchoAsync(_random.Next(1, 5), extended: true),
-            4 or 5 when plan.PoolMode != "statement" => TransactionAsync(),
+            0 or 1 => EchoAsync(_random.Next(1, 5), isExtended: false),
+            2 or 3 => EchoAsync(_random.Next(1, 5), isExtended: true),
+            4 or 5 when plan.PoolMode != "statement" => RunTransactionAsync(),
             6 => ShowAsync(),
             7 => SleepAsync(),
             8 => CopyInAsync(),
             9 => CopyOutAsync(),
-            10 => FailAsync(),
-            11 => RowsAsync(),
+            10 => RunFailingQueryAsync(),
+            11 => QueryRowsAsync(),
             12 => QueryAsync("crash", "nothing"),
             13 => QueryAsync("die", "nothing"),
             14 => AbortMidMessageAsync(),
             15 => QueryAsync("nonsense", "nothing"),
-            _ => EchoAsync(1, extended: false),
+            _ => EchoAsync(1, isExtended: false),
         };
 
-    private string NextToken() => string.Create(CultureInfo.InvariantCulture, $"{_name}-{++_tokenCount}");
+    private string NextToken() => string.Create(CultureInfo.InvariantCulture, $"{_applicationName}-{++_tokenCount}");
 
-    private async Task<bool> EchoAsync(int count, bool extended)
+    private async Task<bool> EchoAsync(int count, bool isExtended)
     {
         string[] tokens = [.. Enumerable.Range(0, count).Select(_ => NextToken())];
         foreach (var token in tokens)
         {
-            if (extended)
+            if (isExtended)
                 _client.SendExtended("echo $1", token);
             else
                 _client.SendQuery($"echo {token}");
@@ -97,9 +103,9 @@ internal sealed class RandomClient(World world, RandomPlan plan, int number, int
         return CheckResponse(await _client.ReadResponseAsync(), expected);
     }
 
-    private async Task<bool> TransactionAsync()
+    private async Task<bool> RunTransactionAsync()
     {
-        if (!await QueryAsync($"begin {_name}", ""))
+        if (!await QueryAsync($"begin {_applicationName}", ""))
             return false;
         for (var n = _random.Next(4); n > 0; n--)
         {
@@ -111,11 +117,12 @@ internal sealed class RandomClient(World world, RandomPlan plan, int number, int
                 await _client.DelayAsync(TimeSpan.FromMilliseconds(_random.Next(300)));
         }
 
-        return await QueryAsync($"{(_random.Next(2) == 0 ? "commit" : "rollback")} {_name}", "");
+        return await QueryAsync($"{(_random.Next(2) == 0 ? "commit" : "rollback")} {_applicationName}", "");
     }
 
     private async Task<bool> ShowAsync() =>
-        await QueryAsync("show application_name", _name) && await QueryAsync("show TimeZone", $"Zone/{number % 2}");
+        await QueryAsync("show application_name", _applicationName)
+        && await QueryAsync("show TimeZone", $"Zone/{clientNumber % 2}");
 
     private async Task<bool> SleepAsync()
     {
@@ -139,13 +146,13 @@ internal sealed class RandomClient(World world, RandomPlan plan, int number, int
 
     private async Task<bool> CopyInAsync()
     {
-        var fails = _random.Next(3) == 0;
-        _client.SendQuery(fails ? "copy in fail 2" : "copy in");
-        var bytes = 0;
+        var shouldFail = _random.Next(3) == 0;
+        _client.SendQuery(shouldFail ? "copy in fail 2" : "copy in");
+        var byteCount = 0;
         for (var n = _random.Next(2, 20); n > 0; n--)
         {
             var data = new byte[_random.Next(3000)];
-            bytes += data.Length;
+            byteCount += data.Length;
             _client.Send(output => FrontendMessages.WriteCopyData(output, data));
             if (_random.Next(6) == 0)
                 await _client.DelayAsync(TimeSpan.FromMilliseconds(_random.Next(50)));
@@ -153,9 +160,9 @@ internal sealed class RandomClient(World world, RandomPlan plan, int number, int
 
         _client.Send(FrontendMessages.WriteCopyDone);
         var response = await _client.ReadResponseAsync();
-        if (response is { SqlState: "22P02" } && fails)
+        if (response is { SqlState: "22P02" } && shouldFail)
             return true;
-        return CheckResponse(response, "", $"COPY {bytes}");
+        return CheckResponse(response, "", $"COPY {byteCount}");
     }
 
     private async Task<bool> CopyOutAsync()
@@ -176,7 +183,7 @@ internal sealed class RandomClient(World world, RandomPlan plan, int number, int
         return true;
     }
 
-    private async Task<bool> RowsAsync()
+    private async Task<bool> QueryRowsAsync()
     {
         var (count, size) = (_random.Next(1, 20), _random.Next(5000));
         _client.SendQuery($"rows {count} {size}");
@@ -188,7 +195,7 @@ internal sealed class RandomClient(World world, RandomPlan plan, int number, int
         return true;
     }
 
-    private async Task<bool> FailAsync()
+    private async Task<bool> RunFailingQueryAsync()
     {
         if (_random.Next(2) == 0)
             _client.SendQuery("fail 22012");
@@ -212,32 +219,33 @@ internal sealed class RandomClient(World world, RandomPlan plan, int number, int
     /// Asserts the expected response, or a disconnect or error that the plan explains; never another query's response.
     /// Returns false if the connection has ended.
     /// </summary>
-    private bool CheckResponse(SimResponse? response, string row, string? tag = null)
+    private bool CheckResponse(SimResponse? response, string expectedRow, string? expectedTag = null)
     {
         if (response is null)
         {
-            ReportUnexpected($"the connection ended: {_client.FatalError}");
+            FailIfFaultFree($"the connection ended: {_client.FatalError}");
             return false;
         }
 
         if (response.Error is { } error)
         {
-            var cancelled = _hasSentCancel && error.SqlState == SqlState.QueryCanceled;
+            var wasCancelled = _hasSentCancel && error.SqlState == SqlState.QueryCanceled;
             Assert.True(
-                cancelled || error.SqlState == SqlState.InFailedTransaction || !plan.IsFaultFree,
-                $"{_name} got {error}"
+                wasCancelled || error.SqlState == SqlState.InFailedTransaction || !plan.IsFaultFree,
+                $"{_applicationName} got {error}"
             );
             return true;
         }
 
-        if (row.Length > 0)
-            Assert.Equal(row, Assert.Single(response.Rows));
+        if (expectedRow.Length > 0)
+            Assert.Equal(expectedRow, Assert.Single(response.Rows));
         else
             Assert.Empty(response.Rows);
-        if (tag is not null)
-            Assert.Equal(tag, response.Tags[^1]);
+        if (expectedTag is not null)
+            Assert.Equal(expectedTag, response.Tags[^1]);
         return true;
     }
 
-    private void ReportUnexpected(string description) => Assert.False(plan.IsFaultFree, $"{_name}: {description}");
+    private void FailIfFaultFree(string description) =>
+        Assert.False(plan.IsFaultFree, $"{_applicationName}: {description}");
 }

@@ -10,7 +10,7 @@ internal sealed record RandomPlan
 {
     internal required int Seed { get; init; }
 
-    /// <summary>Nothing goes wrong at all: then every client must get every response.</summary>
+    /// <summary>True if no faults are injected, so every client must get every response.</summary>
     internal required bool IsFaultFree { get; init; }
 
     /// <summary>The percentage of network connections with a random <see cref="FaultPlan"/>.</summary>
@@ -32,11 +32,11 @@ internal sealed record RandomPlan
         System.Random random = new(seed);
         var isFaultFree = random.Next(4) == 0;
         var mode = Pick(random, "transaction", "transaction", "transaction", "session", "statement");
-        var size = isFaultFree && mode == "session" ? 0 : random.Next(1, 5);
-        List<string> lines =
+        var poolSize = isFaultFree && mode == "session" ? 0 : random.Next(1, 5);
+        List<string> settingLines =
         [
             $"pool_mode = {mode}",
-            $"default_pool_size = {size}",
+            $"default_pool_size = {poolSize}",
             $"min_pool_size = {random.Next(2)}",
             $"auth_type = {Pick(random, "trust", "md5", "scram-sha-256")}",
             $"server_round_robin = {random.Next(2)}",
@@ -46,10 +46,10 @@ internal sealed record RandomPlan
             $"server_login_retry = {Pick(random, "15", "1")}",
         ];
         if (isFaultFree && mode == "session")
-            lines[5] = "max_db_connections = 0";
+            settingLines[5] = "max_db_connections = 0";
         if (!isFaultFree)
         {
-            lines.AddRange([
+            settingLines.AddRange([
                 $"reserve_pool_size = {random.Next(3)}",
                 $"reserve_pool_timeout = {random.Next(1, 4)}",
                 $"query_wait_timeout = {Pick(random, "120", "0", "2")}",
@@ -67,14 +67,14 @@ internal sealed record RandomPlan
         System.Random secondRandom = new(unchecked(seed * 7919));
         if (mode != "session" && secondRandom.Next(2) == 0)
         {
-            lines[1] =
+            settingLines[1] =
                 $"default_pool_size = auto\nauto_pool_size_min = {secondRandom.Next(1, 3)}\nauto_pool_size_max = {secondRandom.Next(2, 8)}";
         }
 
         if (!isFaultFree && secondRandom.Next(2) == 0)
-            lines.Add($"retry_serialization = {secondRandom.Next(1, 4)}");
+            settingLines.Add($"retry_serialization = {secondRandom.Next(1, 4)}");
         if (secondRandom.Next(3) == 0)
-            lines.Add($"transaction_state = {Pick(secondRandom, "follow", "pin")}");
+            settingLines.Add($"transaction_state = {Pick(secondRandom, "follow", "pin")}");
         return new RandomPlan
         {
             DatabaseEntry = $"app = host=10.0.0.1{Pick(secondRandom, "", " flavor=cockroachdb check=off")}",
@@ -82,16 +82,16 @@ internal sealed record RandomPlan
             IsFaultFree = isFaultFree,
             FaultPercent = isFaultFree ? 0 : Pick(random, 0, 5, 20, 50),
             PoolMode = mode,
-            Settings = string.Join('\n', lines),
+            Settings = string.Join('\n', settingLines),
             ClientCount = random.Next(2, 9),
             PipeCapacity = Pick(random, 300, 4096, 16 * 1024),
         };
     }
 
     /// <summary>Faults of a connection; the same for the same seed and number.</summary>
-    internal FaultPlan GetFaults(int number)
+    internal FaultPlan GetFaults(int connectionNumber)
     {
-        System.Random random = new(unchecked((Seed * 1_000_003) + number));
+        System.Random random = new(unchecked((Seed * 1_000_003) + connectionNumber));
         return random.Next(100) < FaultPercent ? FaultPlan.Random(random.Next()) : FaultPlan.None;
     }
 

@@ -8,7 +8,7 @@ using Dcp.Wire;
 namespace Dcp.Tests.Simulation.Random;
 
 /// <summary>
-/// Hosts come, go and change their roles, and each reload brings other databases, limits and ways to read. In the end
+/// Hosts stop, start and change roles, and each reload changes the databases, limits and read routing. In the end
 /// the pooler must behave as if it had started with the last configuration.
 /// </summary>
 internal sealed class RandomReload(int seed)
@@ -26,16 +26,16 @@ internal sealed class RandomReload(int seed)
 
     internal async Task RunAsync()
     {
-        await using var world = World.Start(CreateOptions() with { Reactors = _random.Next(1, 3), Seed = seed });
+        await using var world = World.Start(CreateOptions() with { ReactorCount = _random.Next(1, 3), Seed = seed });
         _hosts = [world.Database, CreateHost(world, "10.0.0.2"), CreateHost(world, "10.0.0.3")];
-        world.Database.ChecksOwners = false;
+        world.Database.ChecksTransactionOwners = false;
         Promote(0);
         try
         {
             for (var step = 0; step < 100; step++)
             {
                 world.Advance(TimeSpan.FromMilliseconds(_random.Next(1, 1000)));
-                InjectFault(world);
+                RunRandomStep(world);
             }
 
             StopFaults(world);
@@ -47,7 +47,7 @@ internal sealed class RandomReload(int seed)
         }
     }
 
-    private void InjectFault(World world)
+    private void RunRandomStep(World world)
     {
         var host = Pick(_hosts);
         switch (_random.Next(33))
@@ -103,7 +103,7 @@ internal sealed class RandomReload(int seed)
                     : null;
                 break;
             case 1:
-                host.Behaviour = (LoginBehaviour)_random.Next(7);
+                host.LoginBehaviour = (LoginBehaviour)_random.Next(7);
                 break;
             case 2:
                 host.HangOnText = host.HangOnText is null
@@ -123,7 +123,7 @@ internal sealed class RandomReload(int seed)
             case 6:
                 var database = Pick(world.Pooler.Host.Registry.Databases.ToArray());
                 var state = Pick(AdminState.Ready, AdminState.Drain, AdminState.Maint);
-                _ = database.Targets?.TrySetAdmin(Pick("10.0.0.1", "10.0.0.2", "10.0.0.3"), state, null);
+                _ = database.Targets?.TrySetStateOrWeight(Pick("10.0.0.1", "10.0.0.2", "10.0.0.3"), state, null);
                 break;
             case 7 when _clients.Find(client => client is { IsLoggedIn: true, IsClosed: false }) is { } client:
                 if (world.TryConnect() is { } canceller)
@@ -160,15 +160,15 @@ internal sealed class RandomReload(int seed)
         foreach (var targets in world.Pooler.Host.Registry.Databases.Select(database => database.Targets))
         {
             foreach (var target in targets?.Members ?? [])
-                targets!.TrySetAdmin(target.Name, AdminState.Ready, null);
+                targets!.TrySetStateOrWeight(target.Name, AdminState.Ready, null);
         }
 
         Promote(0);
         foreach (var host in _hosts)
         {
-            (host.LoginError, host.HangOnText, host.Behaviour) = (null, null, LoginBehaviour.Normal);
+            (host.LoginError, host.HangOnText, host.LoginBehaviour) = (null, null, LoginBehaviour.Normal);
             host.LoginDelay = TimeSpan.Zero;
-            host.Stall(false);
+            host.SetStalled(false);
             if (!host.IsListening)
                 host.Start();
         }
@@ -192,7 +192,7 @@ internal sealed class RandomReload(int seed)
         // Rejected logins are listed as a problem for a minute.
         if (world.Pools.Log.Problems.IsActive(ProblemKind.Login, "clients"))
             world.AdvanceSeconds(62);
-        Assert.DoesNotContain(world.Pools.Log.Problems.All, problem => problem.Until is null);
+        Assert.DoesNotContain(world.Pools.Log.Problems.All, problem => problem.EndedAt is null);
         Assert.All(world.Pools.All, pool =>
             Assert.Equal(registry.GetSettings(pool.Database, pool.User), pool.Settings)
         );
@@ -211,20 +211,20 @@ internal sealed class RandomReload(int seed)
     }
 
     /// <summary>Makes this host the primary, and the others its standbys.</summary>
-    private void Promote(int primary)
+    private void Promote(int primaryIndex)
     {
         _timeline++;
         for (var i = 0; i < _hosts.Length; i++)
         {
-            _hosts[i].Defaults[TargetRole.HotStandbyParameter] = i == primary ? "off" : "on";
-            _hosts[i].Defaults[TargetRole.ReadOnlyParameter] = "off";
-            _hosts[i].Schema.Timeline = i == primary ? _timeline : 0;
-            _hosts[i].Schema.Wal = new WalPosition(i != primary, 100 * _timeline, _timeline);
+            _hosts[i].Defaults[TargetRole.HotStandbyParameter] = i == primaryIndex ? "off" : "on";
+            _hosts[i].Defaults[TargetRole.DefaultReadOnlyParameter] = "off";
+            _hosts[i].Schema.Timeline = i == primaryIndex ? _timeline : 0;
+            _hosts[i].Schema.Wal = new WalPosition(i != primaryIndex, 100 * _timeline, _timeline);
         }
     }
 
     private static ScriptedDatabase CreateHost(World world, string address) =>
-        new(world.Network, new IPEndPoint(IPAddress.Parse(address), 5432)) { ChecksOwners = false };
+        new(world.Network, new IPEndPoint(IPAddress.Parse(address), 5432)) { ChecksTransactionOwners = false };
 
     private WorldOptions CreateOptions()
     {
@@ -240,8 +240,8 @@ internal sealed class RandomReload(int seed)
                 "reads=declared",
                 "reads=statement"
             );
-            var entryKeys = Pick("", "pool_size=2", "max_db_connections=3", "min_pool_size=1");
-            entries.Add($"{name} = host={hosts} check_user=alice check=pgsql inter=1s {routingOption} {entryKeys}");
+            var entryOptions = Pick("", "pool_size=2", "max_db_connections=3", "min_pool_size=1");
+            entries.Add($"{name} = host={hosts} check_user=alice check=pgsql inter=1s {routingOption} {entryOptions}");
         }
 
         if (_random.Next(3) == 0)

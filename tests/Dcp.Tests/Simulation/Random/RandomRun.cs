@@ -17,7 +17,7 @@ internal sealed class RandomRun
 
     private readonly RandomPlan _plan;
     private readonly System.Random _random;
-    private FaultTransport? _faults;
+    private FaultTransport? _faultTransport;
     private bool _faultsStopped;
 
     internal RandomRun(int seed)
@@ -37,14 +37,14 @@ internal sealed class RandomRun
         await using var world = World.Start(
             new WorldOptions
             {
-                Reactors = 2,
+                ReactorCount = 2,
                 Seed = _plan.Seed,
                 PipeCapacity = _plan.PipeCapacity,
                 Databases = _plan.DatabaseEntry,
                 Settings = _plan.Settings,
                 WrapTransport = inner =>
-                    _faults = new FaultTransport(inner, subject =>
-                        _faultsStopped ? FaultPlan.None : _plan.GetFaults(subject.Number)
+                    _faultTransport = new FaultTransport(inner, connection =>
+                        _faultsStopped ? FaultPlan.None : _plan.GetFaults(connection.Number)
                     ),
             }
         );
@@ -54,15 +54,15 @@ internal sealed class RandomRun
         }
         finally
         {
-            Fingerprint = world.Network.Fingerprint;
-            Trace = $"{_plan}\n{_faults!.Describe()}\n{string.Join('\n', world.Log.Lines)}";
+            Fingerprint = world.Network.EventHash;
+            Trace = $"{_plan}\n{_faultTransport!.Describe()}\n{string.Join('\n', world.Log.Lines)}";
         }
     }
 
     private void Run(World world)
     {
-        var clients = StartClients(world);
-        for (var step = 0; step < 200 && clients.Exists(client => !client.IsCompleted); step++)
+        var clientTasks = StartClients(world);
+        for (var step = 0; step < 200 && clientTasks.Exists(client => !client.IsCompleted); step++)
         {
             world.Advance(TimeSpan.FromMilliseconds(_random.Next(1, 200)));
             if (!_plan.IsFaultFree)
@@ -71,8 +71,8 @@ internal sealed class RandomRun
 
         StopFaults(world);
         world.Advance(s_timeout + s_timeout);
-        Assert.All(clients, client => Assert.True(client.IsCompleted, "a client is stuck"));
-        Assert.All(clients, client => Assert.Null(client.Exception));
+        Assert.All(clientTasks, client => Assert.True(client.IsCompleted, "a client is stuck"));
+        Assert.All(clientTasks, client => Assert.Null(client.Exception));
         AssertAlive(world);
         world.AssertClean();
     }
@@ -95,7 +95,7 @@ internal sealed class RandomRun
         switch (_random.Next(24))
         {
             case 0:
-                database.Stall(!database.IsStalled);
+                database.SetStalled(!database.IsStalled);
                 break;
             case 1 when database.Backends.Count > 0:
                 database
@@ -114,7 +114,7 @@ internal sealed class RandomRun
                     : null;
                 break;
             case 4:
-                database.Behaviour = (LoginBehaviour)_random.Next(7);
+                database.LoginBehaviour = (LoginBehaviour)_random.Next(7);
                 break;
             case 5:
                 database.LoginDelay = TimeSpan.FromMilliseconds(_random.Next(500));
@@ -149,9 +149,9 @@ internal sealed class RandomRun
         _faultsStopped = true;
         var database = world.Database;
         database.LoginError = null;
-        database.Behaviour = LoginBehaviour.Normal;
+        database.LoginBehaviour = LoginBehaviour.Normal;
         database.LoginDelay = database.CancelDelay = TimeSpan.Zero;
-        database.Stall(false);
+        database.SetStalled(false);
         if (!database.IsListening)
             database.Start();
         PoolSet.Resume(world.Pooler.Host.Registry.Databases);

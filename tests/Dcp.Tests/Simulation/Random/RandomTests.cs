@@ -11,8 +11,8 @@ public sealed class RandomTests
     [Fact]
     public async Task In_random_runs_each_client_gets_its_own_responses_and_nothing_is_left_open()
     {
-        var first = ReadIntVariable("DCP_SIM_FIRST", 1);
-        for (var seed = first; seed < first + ReadIntVariable("DCP_SIM_SEEDS", 50); seed++)
+        var firstSeed = ReadIntVariable("DCP_SIM_FIRST", 1);
+        for (var seed = firstSeed; seed < firstSeed + ReadIntVariable("DCP_SIM_SEEDS", 50); seed++)
         {
             RandomRun run = new(seed);
             var failure = await Record.ExceptionAsync(run.RunAsync);
@@ -23,8 +23,8 @@ public sealed class RandomTests
     [Fact]
     public async Task After_random_reloads_and_outages_only_the_last_configuration_applies()
     {
-        var first = ReadIntVariable("DCP_SIM_FIRST", 1);
-        for (var seed = first; seed < first + (ReadIntVariable("DCP_SIM_SEEDS", 50) / 10); seed++)
+        var firstSeed = ReadIntVariable("DCP_SIM_FIRST", 1);
+        for (var seed = firstSeed; seed < firstSeed + (ReadIntVariable("DCP_SIM_SEEDS", 50) / 10); seed++)
         {
             RandomReload run = new(seed);
             var failure = await Record.ExceptionAsync(run.RunAsync);

@@ -2,14 +2,14 @@ using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation.Scripted;
 
-/// <content>Statements that fail a number of times, as if they had conflicts with others.</content>
+/// <content>Statements that fail a number of times, as if they conflicted with other transactions.</content>
 internal sealed partial class ScriptedBackend
 {
-    private bool ExecuteConflict(ScriptedStatement statement)
+    private bool ExecuteWithConflicts(ScriptedStatement statement)
     {
         var name = statement.Argument(0);
-        var earlierAttempts = _database.Conflicts.GetValueOrDefault(name);
-        _database.Conflicts[name] = earlierAttempts + 1;
+        var earlierAttempts = _database.AttemptCounts.GetValueOrDefault(name);
+        _database.AttemptCounts[name] = earlierAttempts + 1;
         var returnsRows = statement.Verb == "values";
         for (var i = 0; returnsRows && i < statement.IntArgument(2); i++)
             BackendMessages.WriteDataRow(_connection, new string('x', statement.IntArgument(3)));

@@ -12,7 +12,7 @@ internal sealed partial class ScriptedBackend
     private bool _isSkippingToSync;
 
     /// <summary>Names of the statements that are prepared, without the unnamed one.</summary>
-    internal IEnumerable<string> Statements => _statements.Keys.Where(name => name.Length > 0);
+    internal IEnumerable<string> StatementNames => _statements.Keys.Where(name => name.Length > 0);
 
     /// <summary>Drops all prepared statements, as CockroachDB does with those not used for a long time.</summary>
     internal void DropStatements() => _statements.Clear();
@@ -47,9 +47,9 @@ internal sealed partial class ScriptedBackend
             case FrontendCode.Close:
                 if (!NamedMessage.TryParse(body, out var close))
                     return Fail(SqlState.ProtocolViolation, "invalid message format");
-                (close.Kind == ObjectKind.Statement ? _statements : _portals).Remove(Utf8(close.Name));
+                (close.Kind == ObjectKind.Statement ? _statements : _portals).Remove(DecodeUtf8(close.Name));
                 if (close.Kind == ObjectKind.Statement)
-                    _sqlPrepared.Remove(Utf8(close.Name));
+                    _sqlPrepared.Remove(DecodeUtf8(close.Name));
                 ServerMessages.WriteCloseComplete(_connection);
                 return true;
             case FrontendCode.Flush:
@@ -63,7 +63,7 @@ internal sealed partial class ScriptedBackend
     {
         if (!ParseMessage.TryParse(body, out var parse))
             return Fail(SqlState.ProtocolViolation, "invalid message format");
-        var (name, sql) = (Utf8(parse.Statement), Utf8(parse.Sql));
+        var (name, sql) = (DecodeUtf8(parse.Statement), DecodeUtf8(parse.Sql));
         _database.ParseCount++;
         if (name.Length == 0)
             _statements.Remove("");
@@ -71,7 +71,7 @@ internal sealed partial class ScriptedBackend
         if (statements is [{ Verb: "bad" }])
             return Fail(SqlState.SyntaxError, "syntax error at or near \"bad\"");
         if (IsBlockedByFailedTransaction(sql))
-            return FailAborted();
+            return FailInAbortedTransaction();
         if (_statements.ContainsKey(name))
             return Fail(SqlState.DuplicatePreparedStatement, $"prepared statement \"{name}\" already exists");
         _statements[name] = sql;
@@ -85,17 +85,17 @@ internal sealed partial class ScriptedBackend
             return Fail(SqlState.ProtocolViolation, "invalid message format");
         if (!TryGetStatement(bind.Statement, out var sql))
             return false;
-        if (ScriptedStatement.CountParameters(sql) is var count && count != bind.Parameters.Count)
+        if (ScriptedStatement.CountParameters(sql) is var parameterCount && parameterCount != bind.Parameters.Count)
         {
             return Fail(
                 SqlState.ProtocolViolation,
-                $"bind message supplies {bind.Parameters.Count} parameters, but prepared statement \"{Utf8(bind.Statement)}\" requires {count}"
+                $"bind message supplies {bind.Parameters.Count} parameters, but prepared statement \"{DecodeUtf8(bind.Statement)}\" requires {parameterCount}"
             );
         }
 
         if (IsBlockedByFailedTransaction(sql))
-            return FailAborted();
-        _portals[Utf8(bind.Portal)] = ScriptedStatement.SubstituteParameters(sql, bind);
+            return FailInAbortedTransaction();
+        _portals[DecodeUtf8(bind.Portal)] = ScriptedStatement.SubstituteParameters(sql, bind);
         ServerMessages.WriteBindComplete(_connection);
         return true;
     }
@@ -110,21 +110,21 @@ internal sealed partial class ScriptedBackend
             if (!TryGetStatement(describe.Name, out sql))
                 return false;
         }
-        else if (!_portals.TryGetValue(Utf8(describe.Name), out sql))
+        else if (!_portals.TryGetValue(DecodeUtf8(describe.Name), out sql))
         {
-            return Fail("34000", $"portal \"{Utf8(describe.Name)}\" does not exist");
+            return Fail("34000", $"portal \"{DecodeUtf8(describe.Name)}\" does not exist");
         }
 
         var rowStatement = ScriptedStatement.Split(sql) is [{ HasRows: true } statement] ? statement : null;
         if (rowStatement is not null && Status == TransactionStatus.Failed)
-            return FailAborted();
+            return FailInAbortedTransaction();
         if (describe.Kind == ObjectKind.Statement)
             ServerMessages.WriteParameterDescription(
                 _connection,
                 [.. Enumerable.Repeat(25, ScriptedStatement.CountParameters(sql))]
             );
         if (rowStatement is not null)
-            Describe(rowStatement);
+            WriteRowDescription(rowStatement);
         else
             ServerMessages.WriteNoData(_connection);
         return true;
@@ -132,14 +132,14 @@ internal sealed partial class ScriptedBackend
 
     private bool TryGetStatement(ReadOnlySpan<byte> name, out string sql)
     {
-        var found = _statements.TryGetValue(Utf8(name), out var text);
+        var found = _statements.TryGetValue(DecodeUtf8(name), out var text);
         sql = text ?? "";
         return found
             || Fail(
                 SqlState.InvalidStatementName,
                 name.IsEmpty
                     ? "unnamed prepared statement does not exist"
-                    : $"prepared statement \"{Utf8(name)}\" does not exist"
+                    : $"prepared statement \"{DecodeUtf8(name)}\" does not exist"
             );
     }
 
@@ -147,7 +147,7 @@ internal sealed partial class ScriptedBackend
         Status == TransactionStatus.Failed
         && ScriptedStatement.Split(sql) is [{ Verb: not ("rollback" or "commit") }, ..];
 
-    private bool FailAborted() =>
+    private bool FailInAbortedTransaction() =>
         Fail(
             SqlState.InFailedTransaction,
             "current transaction is aborted, commands ignored until end of transaction block"
@@ -158,7 +158,7 @@ internal sealed partial class ScriptedBackend
         if (!TryGetPortal(body, out var sql))
             return Fail("34000", "portal does not exist");
         if (ScriptedStatement.Split(sql) is [var statement])
-            return await ExecuteAsync(statement, describe: false);
+            return await ExecuteAsync(statement, sendsRowDescription: false);
         ServerMessages.WriteEmptyQueryResponse(_connection);
         return true;
     }
@@ -168,7 +168,7 @@ internal sealed partial class ScriptedBackend
         sql = "";
         if (!ExecuteMessage.TryParse(body, out var execute))
             return false;
-        var found = _portals.TryGetValue(Utf8(execute.Portal), out var text);
+        var found = _portals.TryGetValue(DecodeUtf8(execute.Portal), out var text);
         sql = text ?? "";
         return found;
     }
@@ -177,20 +177,20 @@ internal sealed partial class ScriptedBackend
     {
         ServerMessages.WriteCopyInResponse(_connection, 0);
         _connection.Flush();
-        long bytes = 0;
-        for (var messages = 0; ; )
+        long byteCount = 0;
+        for (var messageCount = 0; ; )
         {
             if (await ReadMessageAsync() is not var (code, body))
                 return false;
             switch (code)
             {
-                case FrontendCode.CopyData when ++messages >= failAfter:
+                case FrontendCode.CopyData when ++messageCount >= failAfter:
                     return Fail("22P02", "invalid input syntax");
                 case FrontendCode.CopyData:
-                    bytes += body.Length;
+                    byteCount += body.Length;
                     break;
                 case FrontendCode.CopyDone:
-                    return WriteComplete($"COPY {bytes}");
+                    return WriteComplete($"COPY {byteCount}");
                 case FrontendCode.CopyFail:
                     return Fail(SqlState.QueryCanceled, "COPY from stdin failed");
                 case FrontendCode.Flush or FrontendCode.Sync:
@@ -217,5 +217,5 @@ internal sealed partial class ScriptedBackend
         return WriteComplete($"COPY {count}");
     }
 
-    private static string Utf8(ReadOnlySpan<byte> bytes) => Encoding.UTF8.GetString(bytes);
+    private static string DecodeUtf8(ReadOnlySpan<byte> bytes) => Encoding.UTF8.GetString(bytes);
 }

@@ -61,16 +61,16 @@ internal sealed partial class ScriptedBackend
         switch (statement.Verb)
         {
             case "listen":
-                AtCommit(() => _channels.Add(channel));
+                RunAtCommit(() => _channels.Add(channel));
                 break;
             case "unlisten" when channel == "*":
-                AtCommit(_channels.Clear);
+                RunAtCommit(_channels.Clear);
                 break;
             case "unlisten":
-                AtCommit(() => _channels.Remove(channel));
+                RunAtCommit(() => _channels.Remove(channel));
                 break;
             default:
-                AtCommit(() => _database.Notify(this, channel, statement.Argument(1)));
+                RunAtCommit(() => _database.Notify(this, channel, statement.Argument(1)));
                 break;
         }
 
@@ -80,7 +80,7 @@ internal sealed partial class ScriptedBackend
     private bool WriteNotificationCount() =>
         WriteRow(_database.Notifications.Count.ToString(CultureInfo.InvariantCulture));
 
-    private void AtCommit(Action action)
+    private void RunAtCommit(Action action)
     {
         if (Status == TransactionStatus.Idle)
             action();
@@ -88,9 +88,9 @@ internal sealed partial class ScriptedBackend
             _commitActions.Add(action);
     }
 
-    private void EndListenTransaction(bool commits)
+    private void EndListenTransaction(bool isCommit)
     {
-        if (commits)
+        if (isCommit)
             _commitActions.ForEach(action => action());
         _commitActions.Clear();
     }

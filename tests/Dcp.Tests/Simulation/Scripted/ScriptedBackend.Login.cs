@@ -14,7 +14,7 @@ internal sealed partial class ScriptedBackend
             return false;
         if (packet.Kind == StartupKind.CancelRequest)
         {
-            await CancelAsync(packet);
+            await HandleCancelRequestAsync(packet);
             return false;
         }
 
@@ -23,7 +23,7 @@ internal sealed partial class ScriptedBackend
         DatabaseName = packet.Parameters.Database!;
         if (_database.LoginDelay > TimeSpan.Zero)
             await DelayAsync(_database.LoginDelay);
-        switch (_database.Behaviour)
+        switch (_database.LoginBehaviour)
         {
             case LoginBehaviour.Silent:
                 while (!IsDisconnected)
@@ -36,7 +36,7 @@ internal sealed partial class ScriptedBackend
                 return false;
         }
 
-        if (GetRejection(packet) is { } rejection)
+        if (GetLoginError(packet) is { } rejection)
             return Reject(rejection);
         FrontendLogin login = new(_database.AuthMethod, UserName, GetSecret(UserName), _database.LoginOptions);
         var step = login.Begin(_connection);
@@ -51,13 +51,13 @@ internal sealed partial class ScriptedBackend
         if (step == LoginStep.Failed)
             return Reject(ErrorFields.Fatal(login.Failure!.SqlState, login.Failure.Message));
         WriteLoginResponse();
-        return _database.Behaviour != LoginBehaviour.CloseAfterLogin;
+        return _database.LoginBehaviour != LoginBehaviour.CloseAfterLogin;
     }
 
     private UserSecret GetSecret(string user) =>
         _database.Secrets.TryGetValue(user, out var secret) ? UserSecret.Parse(secret) : UserSecret.NoPassword;
 
-    private ErrorFields? GetRejection(StartupPacket packet)
+    private ErrorFields? GetLoginError(StartupPacket packet)
     {
         if (_database.LoginError is not null)
             return _database.LoginError;
@@ -83,17 +83,17 @@ internal sealed partial class ScriptedBackend
     private void WriteLoginResponse()
     {
         BackendMessages.WriteAuthenticationOk(_connection);
-        foreach (var (name, value) in _parameters.Reported.Concat(_database.ExtraParameters))
+        foreach (var (name, value) in _parameters.ReportedAtLogin.Concat(_database.ExtraParameters))
             BackendMessages.WriteParameterStatus(_connection, name, value);
         BackendMessages.WriteBackendKeyData(_connection, ProcessId, CancelKey);
-        if (_database.Behaviour == LoginBehaviour.Warning)
+        if (_database.LoginBehaviour == LoginBehaviour.Warning)
             BackendMessages.WriteNoticeResponse(_connection, ErrorFields.Create("WARNING", "01000", "password ends"));
         BackendMessages.WriteReadyForQuery(_connection, Status);
-        _database.Behaviour.WriteAfterLogin(_connection);
+        _database.LoginBehaviour.WriteAfterLogin(_connection);
         _connection.Flush();
     }
 
-    private async Task CancelAsync(StartupPacket packet)
+    private async Task HandleCancelRequestAsync(StartupPacket packet)
     {
         _database.RecordCancel();
         if (_database.CancelDelay > TimeSpan.Zero)

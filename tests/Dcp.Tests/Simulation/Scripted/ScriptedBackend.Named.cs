@@ -18,13 +18,13 @@ internal sealed partial class ScriptedBackend
         return WriteComplete("PREPARE");
     }
 
-    private async Task<bool> ExecuteNamedAsync(ScriptedStatement statement, bool describe)
+    private async Task<bool> ExecuteNamedAsync(ScriptedStatement statement, bool sendsRowDescription)
     {
         var name = statement.Argument(0);
         if (!_statements.TryGetValue(name, out var sql))
             return FailUnknown(name);
         if (ScriptedStatement.Split(sql) is [var inner])
-            return await ExecuteAsync(inner, describe);
+            return await ExecuteAsync(inner, sendsRowDescription);
         ServerMessages.WriteEmptyQueryResponse(_connection);
         return true;
     }
@@ -43,7 +43,7 @@ internal sealed partial class ScriptedBackend
 
     private void DeallocateAll()
     {
-        foreach (var name in Statements.ToArray())
+        foreach (var name in StatementNames.ToArray())
             _statements.Remove(name);
         _sqlPrepared.Clear();
     }

@@ -36,7 +36,7 @@ internal sealed partial class ScriptedBackend
             ServerMessages.WriteEmptyQueryResponse(_connection);
         foreach (var statement in statements)
         {
-            if (!await ExecuteAsync(statement, describe: true))
+            if (!await ExecuteAsync(statement, sendsRowDescription: true))
                 break;
         }
 
@@ -60,16 +60,16 @@ internal sealed partial class ScriptedBackend
     }
 
     /// <summary>Executes one statement. Returns false if it failed.</summary>
-    private async Task<bool> ExecuteAsync(ScriptedStatement statement, bool describe)
+    private async Task<bool> ExecuteAsync(ScriptedStatement statement, bool sendsRowDescription)
     {
-        _database.Executed.Add(string.Create(CultureInfo.InvariantCulture, $"{ProcessId} {statement.Text}"));
-        if (_database.ChecksOwners)
+        _database.ExecutedStatements.Add(string.Create(CultureInfo.InvariantCulture, $"{ProcessId} {statement.Text}"));
+        if (_database.ChecksTransactionOwners)
             _ownerCheck.Check(statement, Status);
         if (Status == TransactionStatus.Failed && statement.Verb is not ("rollback" or "commit"))
-            return FailAborted();
+            return FailInAbortedTransaction();
         await HangIfConfiguredAsync(statement.Text);
-        if (describe && statement.HasRows)
-            Describe(statement);
+        if (sendsRowDescription && statement.HasRows)
+            WriteRowDescription(statement);
         if (ScriptedProbes.GetRows(statement, _parameters, _channels, _sqlPrepared, _database.Schema) is { } rows)
             return WriteRows(rows);
         switch (statement.Verb)
@@ -79,14 +79,16 @@ internal sealed partial class ScriptedBackend
             case "pid":
                 return WriteRow(ProcessId.ToString(CultureInfo.InvariantCulture));
             case "secret":
-                return _database.GetSecret(statement) is { } secret ? WriteRows([secret]) : WriteComplete("SELECT 0");
+                return _database.GetSecretRow(statement) is { } secret
+                    ? WriteRows([secret])
+                    : WriteComplete("SELECT 0");
             case "notice":
                 BackendMessages.WriteNoticeResponse(
                     _connection,
                     ErrorFields.Create("NOTICE", "00000", statement.Argument(0))
                 );
                 return WriteRow("noticed");
-            // A corrupted request can ask for millions of rows, which would look like a world that never comes to rest.
+            // A corrupted request can ask for millions of rows, which would look like an endless loop.
             case "rows" when statement.IntArgument(0) > 10_000:
                 return Fail("54000", "too many rows");
             case "rows":
@@ -113,7 +115,7 @@ internal sealed partial class ScriptedBackend
             case "prepare":
                 return PrepareBySql(statement);
             case "execute":
-                return await ExecuteNamedAsync(statement, describe);
+                return await ExecuteNamedAsync(statement, sendsRowDescription);
             case "copy" when statement.Argument(0) == "out":
                 return await CopyOutAsync(statement.IntArgument(1), statement.IntArgument(2));
             case "copy":
@@ -121,7 +123,7 @@ internal sealed partial class ScriptedBackend
                     statement.Arguments is [_, "fail", ..] ? statement.IntArgument(2) : int.MaxValue
                 );
             case "update" or "values":
-                return ExecuteConflict(statement);
+                return ExecuteWithConflicts(statement);
             case "fail":
                 return Fail(statement.Argument(0), "told to fail");
             case "die":
@@ -152,7 +154,7 @@ internal sealed partial class ScriptedBackend
         return true;
     }
 
-    private void Describe(ScriptedStatement statement) =>
+    private void WriteRowDescription(ScriptedStatement statement) =>
         BackendMessages.WriteRowDescription(_connection, [.. statement.Columns.Select(FieldDescription.Text)]);
 
     private bool WriteRow(string value) => WriteRows(new[] { new[] { value } });
@@ -185,11 +187,11 @@ internal sealed partial class ScriptedBackend
         return !IsDisconnected && WriteComplete($"SELECT {count}");
     }
 
-    private async Task<bool> SleepAsync(TimeSpan time)
+    private async Task<bool> SleepAsync(TimeSpan duration)
     {
         _isSleeping = true;
         _connection.Flush();
-        await DelayAsync(time);
+        await DelayAsync(duration);
         _isSleeping = false;
         if (!_isCancelled)
             return !IsDisconnected && WriteRow("slept");
@@ -208,12 +210,12 @@ internal sealed partial class ScriptedBackend
             return WriteComplete("BEGIN");
         }
 
-        var commits = verb == "commit" && Status == TransactionStatus.InTransaction;
+        var isCommit = verb == "commit" && Status == TransactionStatus.InTransaction;
         if (Status != TransactionStatus.Idle)
-            ChangeParameters(parameters => parameters.EndTransaction(commits));
+            ChangeParameters(parameters => parameters.EndTransaction(isCommit));
         Status = TransactionStatus.Idle;
-        EndListenTransaction(commits);
-        return WriteComplete(commits ? "COMMIT" : "ROLLBACK");
+        EndListenTransaction(isCommit);
+        return WriteComplete(isCommit ? "COMMIT" : "ROLLBACK");
     }
 
     private bool ExecuteSetting(ScriptedStatement statement)
@@ -222,8 +224,8 @@ internal sealed partial class ScriptedBackend
         switch (statement.Verb)
         {
             case "show":
-                return _parameters.TryGet(name, out var shown)
-                    ? WriteRow(shown)
+                return _parameters.TryGet(name, out var currentValue)
+                    ? WriteRow(currentValue)
                     : Fail(SqlState.UndefinedObject, $"unrecognized parameter \"{name}\"");
             case "discard" when !statement.IsAll:
                 return WriteComplete($"DISCARD {statement.Argument(0)}");
@@ -232,7 +234,7 @@ internal sealed partial class ScriptedBackend
                 _channels.Clear();
                 ChangeParameters(parameters => parameters.ResetAll());
                 return WriteComplete("DISCARD ALL");
-            case "create" when statement.Argument(0) == "temp" && !_parameters.TryMakeTemporaryTable():
+            case "create" when statement.Argument(0) == "temp" && !_parameters.TryCreateTemporaryTable():
                 return Fail(SqlState.FeatureNotSupported, "temporary tables are only supported experimentally");
             case "create":
                 return WriteComplete(statement.Argument(0) == "function" ? "CREATE FUNCTION" : "CREATE TABLE");
@@ -265,11 +267,11 @@ internal sealed partial class ScriptedBackend
     /// <summary>Applies a change, and sends ParameterStatus for each reported parameter that it changed.</summary>
     private void ChangeParameters(Action<ScriptedParameters> change)
     {
-        var before = _parameters.Copy();
+        var oldValues = _parameters.CopyValues();
         change(_parameters);
         foreach (var (name, value) in _parameters.ReportedOnChange)
         {
-            if (before[name] != value)
+            if (oldValues[name] != value)
                 BackendMessages.WriteParameterStatus(_connection, name, value);
         }
     }

@@ -28,7 +28,7 @@ internal sealed partial class ScriptedBackend : IDisposable
         _connection = connection;
         _signal = new Signal(connection.Reactor);
         _parameters = new ScriptedParameters(database.Defaults);
-        CancelKey = RandomNumberGenerator.GetBytes(database.KeyLength);
+        CancelKey = RandomNumberGenerator.GetBytes(database.CancelKeyLength);
         connection.Owner = _signal;
     }
 
@@ -43,7 +43,7 @@ internal sealed partial class ScriptedBackend : IDisposable
     internal TransactionStatus Status { get; private set; } = TransactionStatus.Idle;
 
     /// <summary>Settings as they are now.</summary>
-    internal Dictionary<string, string> Parameters => _parameters.Copy();
+    internal Dictionary<string, string> Parameters => _parameters.CopyValues();
 
     private bool IsDisconnected => !_connection.IsAlive;
 
@@ -53,7 +53,7 @@ internal sealed partial class ScriptedBackend : IDisposable
         {
             if (await LogInAsync())
             {
-                while (await ReadMessageAsync() is var (code, body) && await ServeAsync(code, body)) { }
+                while (await ReadMessageAsync() is var (code, body) && await HandleMessageAsync(code, body)) { }
             }
         }
         finally
@@ -107,7 +107,7 @@ internal sealed partial class ScriptedBackend : IDisposable
         _signal.Set();
     }
 
-    private async Task<bool> ServeAsync(FrontendCode code, byte[] body)
+    private async Task<bool> HandleMessageAsync(FrontendCode code, byte[] body)
     {
         if (
             _database.DrainError is { } shutdownError
@@ -186,10 +186,10 @@ internal sealed partial class ScriptedBackend : IDisposable
     }
 
     /// <summary>Waits for the given time, or until a cancel or a disconnect.</summary>
-    private async Task DelayAsync(TimeSpan time)
+    private async Task DelayAsync(TimeSpan duration)
     {
         var isDue = false;
-        var timer = _connection.Reactor.Schedule(time, () =>
+        var timer = _connection.Reactor.Schedule(duration, () =>
         {
             isDue = true;
             _signal.Set();
@@ -208,8 +208,8 @@ internal sealed partial class ScriptedBackend : IDisposable
 
     private static bool TryParseQuery(byte[] body, out string text)
     {
-        var parsed = QueryMessage.TryParse(body, out var message);
+        var isValid = QueryMessage.TryParse(body, out var message);
         text = Encoding.UTF8.GetString(message.Sql);
-        return parsed;
+        return isValid;
     }
 }

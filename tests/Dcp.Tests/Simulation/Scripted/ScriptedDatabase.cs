@@ -37,7 +37,7 @@ internal sealed class ScriptedDatabase
     /// <summary>
     /// Clients send their own name (<c>begin NAME</c>), and no other client may use their transaction.
     /// </summary>
-    internal bool ChecksOwners { get; set; } = true;
+    internal bool ChecksTransactionOwners { get; set; } = true;
 
     /// <summary>The databases that exist, or null to accept any name.</summary>
     internal string[]? Databases { get; set; }
@@ -51,9 +51,9 @@ internal sealed class ScriptedDatabase
     internal ScriptedSchema Schema { get; } = new();
 
     /// <summary>Bytes of a cancel key.</summary>
-    internal int KeyLength { get; set; } = 4;
+    internal int CancelKeyLength { get; set; } = 4;
 
-    internal LoginBehaviour Behaviour { get; set; }
+    internal LoginBehaviour LoginBehaviour { get; set; }
 
     /// <summary>Sessions see a proxy's port instead of the pooler's.</summary>
     internal bool IsBehindProxy { get; set; }
@@ -70,7 +70,7 @@ internal sealed class ScriptedDatabase
     /// </summary>
     internal ErrorFields? DrainError { get; set; }
 
-    /// <summary>Statements with this text are never answered; null: all are.</summary>
+    /// <summary>Statements that contain this text are never answered. Null disables this.</summary>
     internal string? HangOnText { get; set; }
 
     /// <summary>Time between the startup packet and the response.</summary>
@@ -83,7 +83,7 @@ internal sealed class ScriptedDatabase
     internal TimeSpan CancelCloseDelay { get; set; }
 
     /// <summary>Number of attempts for each name that has conflicts.</summary>
-    internal Dictionary<string, int> Conflicts { get; } = [];
+    internal Dictionary<string, int> AttemptCounts { get; } = [];
 
     /// <summary>The number of upcoming commits that fail with 40001.</summary>
     internal int FailingCommits { get; set; }
@@ -91,12 +91,12 @@ internal sealed class ScriptedDatabase
     internal bool ConsumeCommitFailure() => FailingCommits > 0 && FailingCommits-- > 0;
 
     /// <summary>The row that auth_query returns for a user; null: there is no such user.</summary>
-    internal string[]? GetSecret(ScriptedStatement probe)
+    internal string[]? GetSecretRow(ScriptedStatement statement)
     {
-        var user = probe.Argument(probe.Arguments.Length - 1);
+        var user = statement.Argument(statement.Arguments.Length - 1);
         if (!Secrets.TryGetValue(user, out var secret))
             return null;
-        return probe.Columns.Length == 2 ? [user, secret] : [secret];
+        return statement.Columns.Length == 2 ? [user, secret] : [secret];
     }
 
     /// <summary>A statement keeps running after its connection is closed, as on PostgreSQL by default.</summary>
@@ -124,7 +124,7 @@ internal sealed class ScriptedDatabase
     internal (int ProcessId, string Key) LastCancel { get; private set; }
 
     /// <summary>Every statement that was begun, as <c>PID TEXT</c>.</summary>
-    internal List<string> Executed { get; } = [];
+    internal List<string> ExecutedStatements { get; } = [];
 
     /// <summary>Every text that came in a query message.</summary>
     internal List<string> Queries { get; } = [];
@@ -135,9 +135,9 @@ internal sealed class ScriptedDatabase
     /// <summary>Delay until a listening session receives a notification; null for none.</summary>
     internal Func<TimeSpan>? NotificationDelay { get; set; }
 
-    /// <summary>Those of <see cref="Executed"/> that begin with a verb, without their process ids.</summary>
+    /// <summary>The executed statements that begin with the given verb, without their process ids.</summary>
     internal IEnumerable<string> GetExecuted(string verb) =>
-        Executed
+        ExecutedStatements
             .Select(line => line[(line.IndexOf(' ', StringComparison.Ordinal) + 1)..])
             .Where(text => text.StartsWith(verb, StringComparison.Ordinal));
 
@@ -176,9 +176,9 @@ internal sealed class ScriptedDatabase
         IsListening = false;
     }
 
-    internal void Stall(bool stalled)
+    internal void SetStalled(bool isStalled)
     {
-        IsStalled = stalled;
+        IsStalled = isStalled;
         foreach (var backend in _backends.ToArray())
             backend.Wake();
     }
@@ -216,9 +216,9 @@ internal sealed class ScriptedDatabase
         }
     }
 
-    internal void Notify(ScriptedBackend from, string channel, string payload)
+    internal void Notify(ScriptedBackend sender, string channel, string payload)
     {
-        ScriptedNotification notification = new(from.DatabaseName, from.ProcessId, channel, payload);
+        ScriptedNotification notification = new(sender.DatabaseName, sender.ProcessId, channel, payload);
         Notifications.Add(notification);
         foreach (var backend in _backends.ToArray())
         {

@@ -23,9 +23,9 @@ internal sealed class ScriptedParameters
     ];
 
     /// <summary>CockroachDB reports these at login, but not when they change.</summary>
-    private static readonly string[] s_cockroachLoginReports = ["crdb_version", "search_path"];
+    private static readonly string[] s_cockroachReportedAtLogin = ["crdb_version", "search_path"];
 
-    private static readonly string[] s_cockroachChangeReports =
+    private static readonly string[] s_cockroachReportedOnChange =
     [
         "application_name",
         "DateStyle",
@@ -34,7 +34,7 @@ internal sealed class ScriptedParameters
         "TimeZone",
     ];
 
-    private const string FollowerReads = "default_transaction_use_follower_reads";
+    private const string FollowerReadsSetting = "default_transaction_use_follower_reads";
 
     private Dictionary<string, string> _values;
     private Dictionary<string, string>? _valuesAtBegin;
@@ -81,13 +81,13 @@ internal sealed class ScriptedParameters
         new()
         {
             ["crdb_version"] = "CockroachDB CCL v25.4.0",
-            [FollowerReads] = "off",
+            [FollowerReadsSetting] = "off",
             ["default_transaction_read_only"] = "off",
             ["experimental_enable_temp_tables"] = "off",
             ["default_transaction_quality_of_service"] = "regular",
         };
 
-    /// <summary>The session is one of CockroachDB.</summary>
+    /// <summary>True if the session simulates CockroachDB.</summary>
     internal bool IsCockroach => _defaults.ContainsKey("crdb_version");
 
     /// <summary>True if the session has created a temporary table, which lasts until the session ends.</summary>
@@ -99,20 +99,20 @@ internal sealed class ScriptedParameters
     internal static bool IsReported(string name) => s_reportedNames.Contains(name, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>
-    /// Reported settings under their proper names; leaving the role's settings unset simulates a version too old to
-    /// report them.
+    /// The settings reported at login. Leaving in_hot_standby and default_transaction_read_only unset simulates a
+    /// version too old to report them.
     /// </summary>
-    internal IEnumerable<(string Name, string Value)> Reported =>
-        (IsCockroach ? s_reportedNames.Concat(s_cockroachLoginReports) : s_reportedNames)
+    internal IEnumerable<(string Name, string Value)> ReportedAtLogin =>
+        (IsCockroach ? s_reportedNames.Concat(s_cockroachReportedAtLogin) : s_reportedNames)
             .Where(_values.ContainsKey)
             .Select(name => (name, _values[name]));
 
     /// <summary>The settings whose changes are reported.</summary>
     internal IEnumerable<(string Name, string Value)> ReportedOnChange =>
-        IsCockroach ? Reported.Where(item => s_cockroachChangeReports.Contains(item.Name)) : Reported;
+        IsCockroach ? ReportedAtLogin.Where(item => s_cockroachReportedOnChange.Contains(item.Name)) : ReportedAtLogin;
 
     /// <summary>Settings that the session has changed.</summary>
-    internal IEnumerable<(string Name, string Value)> Changed =>
+    internal IEnumerable<(string Name, string Value)> ChangedSettings =>
         from item in _values
         where _changedNames.Contains(item.Key)
         select (item.Key, item.Value);
@@ -158,11 +158,11 @@ internal sealed class ScriptedParameters
     internal void BeginQuery()
     {
         if (_valuesAtBegin is null)
-            UsesFollowerReads = _values.GetValueOrDefault(FollowerReads) == "on";
+            UsesFollowerReads = _values.GetValueOrDefault(FollowerReadsSetting) == "on";
     }
 
     /// <summary>Returns false if temporary tables are disabled, as they are by default on CockroachDB.</summary>
-    internal bool TryMakeTemporaryTable()
+    internal bool TryCreateTemporaryTable()
     {
         var isAllowed = _values.GetValueOrDefault("experimental_enable_temp_tables", "on") == "on";
         HasTemporaryTables |= isAllowed;
@@ -188,5 +188,5 @@ internal sealed class ScriptedParameters
         _changedNamesAtBegin = null;
     }
 
-    internal Dictionary<string, string> Copy() => new(_values, StringComparer.OrdinalIgnoreCase);
+    internal Dictionary<string, string> CopyValues() => new(_values, StringComparer.OrdinalIgnoreCase);
 }

@@ -12,11 +12,11 @@ internal static class ScriptedProbes
         ScriptedStatement probe,
         ScriptedParameters parameters,
         IEnumerable<string> channels,
-        IReadOnlyDictionary<string, string> prepared,
+        IReadOnlyDictionary<string, string> preparedStatements,
         ScriptedSchema schema
     )
     {
-        var isAboutPrepared = probe.Text.Contains("pg_prepared_statements", StringComparison.Ordinal);
+        var readsPreparedStatements = probe.Text.Contains("pg_prepared_statements", StringComparison.Ordinal);
         return probe.Verb switch
         {
             "state" =>
@@ -28,7 +28,7 @@ internal static class ScriptedProbes
                 .. parameters.HasTemporaryTables && probe.Text.Contains("pg_my_temp_schema", StringComparison.Ordinal)
                     ? new[] { new[] { "t", "", "" } }
                     : [],
-                .. isAboutPrepared ? prepared.Select(one => new[] { "p", one.Key, one.Value }) : [],
+                .. readsPreparedStatements ? preparedStatements.Select(one => new[] { "p", one.Key, one.Value }) : [],
             ],
             "select" when probe.Text == HostInfo.TimelineSql && schema.Timeline > 0 =>
             [
@@ -48,7 +48,7 @@ internal static class ScriptedProbes
                 when probe.Text.EndsWith("\"dcp.position\"", StringComparison.Ordinal)
                     && schema.Wal is { InRecovery: false } wal =>
             [
-                [wal.Text],
+                [wal.LsnText],
             ],
             "select" when probe.Text.Contains("follower_read_timestamp()", StringComparison.Ordinal) =>
             [
@@ -64,7 +64,7 @@ internal static class ScriptedProbes
                 [(++schema.TickCount).ToString(CultureInfo.InvariantCulture)],
             ],
             "select" when probe.Text.Contains("pg_catalog.pg_settings", StringComparison.Ordinal) => [],
-            "select" when isAboutPrepared => prepared.Keys.Select(name => new[] { name, "" }),
+            "select" when readsPreparedStatements => preparedStatements.Keys.Select(name => new[] { name, "" }),
 
             "select" when probe.Text == "SELECT pg_catalog.pg_my_temp_schema()" =>
             [
@@ -85,14 +85,14 @@ internal static class ScriptedProbes
         string[] row =
         [
             wal.InRecovery ? "t" : "f",
-            wal.Text,
-            (wal with { Lsn = wal.FlushedLsn }).Text,
-            wal.Snapshot is { Xmax: > 0 } given
-                ? $"{given.Xmin}:{given.Xmax}:{(given.RunningCount > 0 ? given.Xmin : null)}"
+            wal.LsnText,
+            (wal with { Lsn = wal.FlushedLsn }).LsnText,
+            wal.Snapshot is { Xmax: > 0 } snapshot
+                ? $"{snapshot.Xmin}:{snapshot.Xmax}:{(snapshot.RunningCount > 0 ? snapshot.Xmin : null)}"
                 : $"{wal.Lsn}:{wal.Lsn}:",
         ];
         return isFullPoll
-            ? [.. row, $"{wal.Timeline:x}", $"{wal.SystemId}", "200ms", wal.MayBeBlocked ? "t" : "f"]
+            ? [.. row, $"{wal.Timeline:x}", $"{wal.SystemId}", "200ms", wal.ReplayMayBeBlocked ? "t" : "f"]
             : row;
     }
 
@@ -100,23 +100,24 @@ internal static class ScriptedProbes
     /// Custom settings are not in pg_settings; a query only finds them by name. CockroachDB's list also has some
     /// settings that were not changed.
     /// </summary>
-    private static IEnumerable<(string Name, string Value)> GetSettings(string probe, ScriptedParameters parameters)
+    private static IEnumerable<(string Name, string Value)> GetSettings(string probeSql, ScriptedParameters parameters)
     {
-        var readsPgSettings = probe.Contains("pg_catalog.pg_settings", StringComparison.Ordinal);
-        foreach (var (name, value) in parameters.Changed)
+        var readsPgSettings = probeSql.Contains("pg_catalog.pg_settings", StringComparison.Ordinal);
+        foreach (var (name, value) in parameters.ChangedSettings)
         {
-            if ((readsPgSettings && !name.Contains('.', StringComparison.Ordinal)) || IsNamed(name))
+            if ((readsPgSettings && !name.Contains('.', StringComparison.Ordinal)) || IsNamedInProbe(name))
                 yield return (name, value);
         }
 
         if (!parameters.IsCockroach || !readsPgSettings)
             yield break;
-        if (parameters.UsesFollowerReads && !IsNamed("transaction_read_only"))
+        if (parameters.UsesFollowerReads && !IsNamedInProbe("transaction_read_only"))
             yield return ("transaction_read_only", "on");
-        // The value is now written 0, and was 0s before; a pooler that handles this names both.
-        if (!IsNamed("0s"))
+        // CockroachDB shows this value as 0 and its default as 0s, so it looks changed unless the probe allows for
+        // '0s'.
+        if (!IsNamedInProbe("0s"))
             yield return ("lock_timeout", "0");
 
-        bool IsNamed(string name) => probe.Contains($"'{name}'", StringComparison.OrdinalIgnoreCase);
+        bool IsNamedInProbe(string name) => probeSql.Contains($"'{name}'", StringComparison.OrdinalIgnoreCase);
     }
 }

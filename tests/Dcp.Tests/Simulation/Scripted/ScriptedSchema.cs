@@ -72,13 +72,13 @@ internal sealed class ScriptedSchema
         var ids = Enumerable.Range(20_000, _functions.Length).Select(id => $"{id}").ToArray();
         if (sql.Contains("txid_snapshot_xmin", StringComparison.Ordinal))
         {
-            var changed = sql.EndsWith(CatalogQueries.SelectChangeSummary(_version), StringComparison.Ordinal)
+            var changedCount = sql.EndsWith(CatalogQueries.SelectChangeSummary(_version), StringComparison.Ordinal)
                 ? 0
                 : ids.Length;
             return
             [
                 ["n", $"{_version}", "scripted", "0", Snapshot],
-                ["f", $"{ids.Length}", $"{changed}", $"{_version}"],
+                ["f", $"{ids.Length}", $"{changedCount}", $"{_version}"],
             ];
         }
 
@@ -92,20 +92,20 @@ internal sealed class ScriptedSchema
             ];
 
         LoadCount++;
-        return _functions.Zip(ids, (one, id) =>
+        return _functions.Zip(ids, (function, id) =>
             (string?[])
                 [
                     "f",
                     id,
-                    one.Name,
+                    function.Name,
                     "v",
-                    one.TakesRow ? "r" : "",
+                    function.TakesRow ? "r" : "",
                     null,
-                    one.Source is null ? "c" : "plpgsql",
-                    one.Source,
+                    function.Source is null ? "c" : "plpgsql",
+                    function.Source,
                     null,
                     "",
-                    one.Extension,
+                    function.Extension,
                 ]
         );
     }

@@ -15,7 +15,7 @@ internal static class ScriptedStartup
     {
         while (true)
         {
-            if (Next(connection, assembler) is { } packet)
+            if (TryReadPacket(connection, assembler) is { } packet)
             {
                 if (packet.Kind is StartupKind.Startup or StartupKind.CancelRequest)
                     return packet;
@@ -30,7 +30,7 @@ internal static class ScriptedStartup
         }
     }
 
-    private static StartupPacket? Next(Connection connection, MessageAssembler assembler)
+    private static StartupPacket? TryReadPacket(Connection connection, MessageAssembler assembler)
     {
         StartupPacket? packet = null;
         var result = assembler.NextStartup(connection.Input, out var consumed, out var body);

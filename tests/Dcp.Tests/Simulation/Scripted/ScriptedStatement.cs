@@ -52,10 +52,10 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
     internal string[] Columns =>
         Verb == "state" ? ["kind", "name", "value"]
         : Verb == "secret" && Arguments.Length == 1 ? ["rolname", "rolpassword"]
-        : [Column];
+        : [ColumnName];
 
     /// <summary>Name of the only column.</summary>
-    private string Column { get; init; } = "value";
+    private string ColumnName { get; init; } = "value";
 
     /// <summary>Number of parameters in a text: <c>$1</c> and so on.</summary>
     internal static int CountParameters(string sql)
@@ -69,11 +69,18 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
     /// <summary>Inserts the values of a Bind into the text, quoted for the pooler's set_config statements.</summary>
     internal static string SubstituteParameters(string sql, in BindMessage bind)
     {
-        var (number, needsQuotes) = (1, sql.StartsWith("SELECT pg_catalog.set_config", StringComparison.Ordinal));
+        var (parameterNumber, needsQuotes) = (
+            1,
+            sql.StartsWith("SELECT pg_catalog.set_config", StringComparison.Ordinal)
+        );
         foreach (var parameter in bind.Parameters)
         {
             var value = Encoding.UTF8.GetString(parameter.Bytes);
-            sql = sql.Replace($"${number++}", needsQuotes ? Quote.Literal(value) : value, StringComparison.Ordinal);
+            sql = sql.Replace(
+                $"${parameterNumber++}",
+                needsQuotes ? Quote.Literal(value) : value,
+                StringComparison.Ordinal
+            );
         }
 
         return sql;
@@ -113,7 +120,7 @@ internal sealed partial record ScriptedStatement(string Text, string Verb, strin
         if (SetConfigRegex().Match(text) is { Success: true } match)
             return new(text, "set_config", [UnescapeLiteral(match, 1), UnescapeLiteral(match, 3)])
             {
-                Column = match.Groups[5].Success ? match.Groups[5].Value : "value",
+                ColumnName = match.Groups[5].Success ? match.Groups[5].Value : "value",
             };
         if (SetRegex().Match(text) is { Success: true } set)
             return new(text, "set", [set.Groups[1].Value, set.Groups[2].Value]);

@@ -34,17 +34,17 @@ public sealed class ReactorRaceTests
         world.AssertClean();
     }
 
-    /// <param name="isNextSent">The client sends its next query with the one that it cancels.</param>
+    /// <param name="isPipelined">The client sends its next query with the one that it cancels.</param>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_failure_of_a_wait_that_was_given_up_does_not_reach_the_next_one(bool isNextSent)
+    public async Task The_error_of_a_cancelled_wait_does_not_fail_the_next_request(bool isPipelined)
     {
         await using var world = StartWithOneServer();
         var client = world.Login();
         var (session, otherReactor, server) = AcquireServer(world, client);
         client.SendQuery("echo never");
-        if (isNextSent)
+        if (isPipelined)
             client.SendQuery("echo afterwards");
         world.Run();
         server.Pool.FailWaiters(new PoolError(SqlState.ConnectionFailure, "gone"), onlyInLogin: false);
@@ -55,7 +55,7 @@ public sealed class ReactorRaceTests
         });
         world.Run();
         Assert.Equal("57014", client.ReadResponse().SqlState);
-        if (!isNextSent)
+        if (!isPipelined)
             client.SendQuery("echo afterwards");
         world.Run();
         Assert.False(client.IsClosed);
@@ -85,7 +85,7 @@ public sealed class ReactorRaceTests
             RunTurn(otherReactor);
         }
 
-        server.Pool.DrainTarget(server.TargetState!, CloseReason.HostDown, abort: true);
+        server.Pool.DrainTarget(server.TargetState!, CloseReason.HostDown, abortsBusy: true);
         RunTurn(otherReactor);
         world.Run();
 
@@ -119,7 +119,7 @@ public sealed class ReactorRaceTests
     }
 
     [Fact]
-    public async Task A_server_that_dies_in_the_moment_in_which_a_client_gets_it_does_not_affect_the_client()
+    public async Task A_server_that_dies_just_as_it_is_assigned_causes_no_client_error()
     {
         await using var world = StartWithOneServer();
         var client = world.Login();
@@ -166,10 +166,10 @@ public sealed class ReactorRaceTests
     }
 
     private static World StartWithOneServer() =>
-        World.Start(new WorldOptions { Reactors = 2, Settings = "default_pool_size = 1" });
+        World.Start(new WorldOptions { ReactorCount = 2, Settings = "default_pool_size = 1" });
 
     /// <summary>Acquires the pool's only server on the reactor that does not own the client.</summary>
-    private static (ClientSession Session, Reactor Other, ServerConnection Server) AcquireServer(
+    private static (ClientSession Session, Reactor OtherReactor, ServerConnection Server) AcquireServer(
         World world,
         SimClient client
     )

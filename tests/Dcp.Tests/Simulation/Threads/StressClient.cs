@@ -3,7 +3,7 @@ using Dcp.Wire;
 namespace Dcp.Tests.Simulation.Threads;
 
 /// <summary>One client of a <see cref="StressRun"/>. Runs on the test reactor.</summary>
-internal sealed class StressClient(World world, int number, int seed, StressCounts counts, Func<bool> isFinished)
+internal sealed class StressClient(World world, int clientNumber, int seed, StressCounts counts, Func<bool> isFinished)
 {
     /// <summary>Time after which a missing answer counts as lost: every limit of the pooler is far shorter.</summary>
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
@@ -57,7 +57,7 @@ internal sealed class StressClient(World world, int number, int seed, StressCoun
     /// <summary>Runs one query. Returns false if the connection has ended.</summary>
     private async Task<bool> QueryAsync()
     {
-        var token = $"{number}-{++_tokenCount}";
+        var token = $"{clientNumber}-{++_tokenCount}";
         var isSlow = _random.Next(8) == 0;
         _client.SendQuery(isSlow ? $"sleep {_random.Next(5)} {token}" : $"echo {token}");
         switch (_random.Next(8))
@@ -99,5 +99,5 @@ internal sealed class StressClient(World world, int number, int seed, StressCoun
     }
 
     private string DescribeLostResponse(string description) =>
-        $"client {number} got no answer to {description}; after {counts}";
+        $"client {clientNumber} got no answer to {description}; after {counts}";
 }

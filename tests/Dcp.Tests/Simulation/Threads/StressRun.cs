@@ -10,7 +10,7 @@ namespace Dcp.Tests.Simulation.Threads;
 /// </summary>
 internal sealed class StressRun(int seed, TimeSpan duration)
 {
-    private const int Reactors = 4;
+    private const int ReactorCount = 4;
     private const int ClientCount = 12;
     private const string Settings = """
         default_pool_size = 2
@@ -34,15 +34,15 @@ internal sealed class StressRun(int seed, TimeSpan duration)
     internal async Task RunAsync()
     {
         await using var world = await World.StartThreadsAsync(
-            new WorldOptions { Reactors = Reactors, Settings = Settings }
+            new WorldOptions { ReactorCount = ReactorCount, Settings = Settings }
         );
-        var clients = Enumerable
+        var clientTasks = Enumerable
             .Range(0, ClientCount)
             .Select(number => new StressClient(world, number, _random.Next(), _counts, () => _isFinished))
             .Select(client => world.RunOnTestReactorAsync(client.RunAsync))
             .ToArray();
         var faultInjection = world.RunOnTestReactorAsync(() => InjectFaultsAsync(world));
-        await Task.WhenAll([faultInjection, .. clients]);
+        await Task.WhenAll([faultInjection, .. clientTasks]);
         await AssertCleanAsync(world);
     }
 
@@ -73,9 +73,9 @@ internal sealed class StressRun(int seed, TimeSpan duration)
                 case 7:
                     foreach (var pool in world.Pools.All)
                         pool.DrainTarget(
-                            pool.Set.GetTargets(pool.Database).Members[0],
+                            pool.PoolSet.GetTargets(pool.Database).Members[0],
                             CloseReason.HostDown,
-                            abort: true
+                            abortsBusy: true
                         );
                     break;
             }
@@ -92,18 +92,18 @@ internal sealed class StressRun(int seed, TimeSpan duration)
     {
         var pool = Assert.Single(world.Pools.All);
         await WaitUntilAsync(world, () =>
-            world.Pooler.Host.ClientCount == 0 && pool.Snapshot() is { InUse: 0, Login: 0 }
+            world.Pooler.Host.ClientCount == 0 && pool.Snapshot() is { InUseCount: 0, LoginCount: 0 }
         );
         Assert.Equal((0, 0), (world.Pooler.Host.ClientCount, pool.ClientCount));
         var snapshot = pool.Snapshot();
-        Assert.Equal((0, 0, 0), (snapshot.Waiting, snapshot.InUse, snapshot.Login));
+        Assert.Equal((0, 0, 0), (snapshot.WaitingCount, snapshot.InUseCount, snapshot.LoginCount));
         Assert.InRange(snapshot.Servers.Count, 0, 2);
         // A server may reach its lifetime between the two readings.
-        var (open, usedSlots) = (0, 0);
+        var (openServers, usedSlots) = (0, 0);
         await WaitUntilAsync(world, () =>
-            (open = pool.Snapshot().Servers.Count) == (usedSlots = pool.Database.ServerLimit.Count)
+            (openServers = pool.Snapshot().Servers.Count) == (usedSlots = pool.Database.ServerLimit.Count)
         );
-        Assert.Equal(open, usedSlots);
+        Assert.Equal(openServers, usedSlots);
 
         pool.CloseAll("the test is over");
         await WaitUntilAsync(world, () => world.Network.Reactors.All(reactor => reactor.ConnectionCount == 0));

@@ -32,7 +32,7 @@ public sealed class BackendLoginTests
         Assert.Equal([new("DateStyle", "ISO"), new("TimeZone", "CET")], login.Parameters);
         Assert.Equal(42, login.ProcessId);
         Assert.Equal(32, login.CancelKey.Length);
-        Assert.Equal(StartupCode.Protocol30, login.Version);
+        Assert.Equal(StartupCode.Protocol30, login.ProtocolVersion);
         Assert.Equal(["_pq_.x"], login.UnknownOptions);
         Assert.Equal(TransactionStatus.Idle, login.Status);
         Assert.Null(login.Failure);
@@ -70,12 +70,15 @@ public sealed class BackendLoginTests
     [InlineData("scram", 3)]
     [InlineData("scram", 5)]
     [InlineData("scram", 10)]
-    public void A_secret_that_does_not_serve_the_method_is_a_wrong_password_type(string kind, int method)
+    public void A_secret_unusable_for_the_requested_method_fails_with_wrong_password_type(
+        string secretKind,
+        int authRequestCode
+    )
     {
         var credentials = new ServerCredentials(
             "anna",
             UserSecret.Parse(
-                kind switch
+                secretKind switch
                 {
                     "md5" => Md5Password.Hash("anna", "geheim"),
                     "scram" => ScramVerifier.Create("geheim"u8, 10).ToString(),
@@ -83,7 +86,7 @@ public sealed class BackendLoginTests
                 }
             )
         );
-        byte[] data = method switch
+        byte[] data = authRequestCode switch
         {
             5 => [1, 2, 3, 4],
             10 => [.. "SCRAM-SHA-256\0\0"u8],
@@ -91,7 +94,7 @@ public sealed class BackendLoginTests
         };
         BackendLogin login = new(credentials);
         ArrayBufferWriter<byte> output = new();
-        Assert.Equal(LoginStep.Failed, login.Receive((byte)'R', [0, 0, 0, (byte)method, .. data], output));
+        Assert.Equal(LoginStep.Failed, login.Receive((byte)'R', [0, 0, 0, (byte)authRequestCode, .. data], output));
         Assert.Equal("server login failed: wrong password type", login.Failure!.Message);
         Assert.NotNull(login.Failure.Reason);
         Assert.Equal(0, output.WrittenCount);
@@ -134,19 +137,22 @@ public sealed class BackendLoginTests
         "\0\u0003\0\u0002\0\0\0\0",
         "the server chose a protocol version that was not requested"
     )]
-    public void Unexpected_messages_end_the_login(string name, string type, string body, string expected)
+    public void Unexpected_messages_end_the_login(string caseName, string type, string body, string expected)
     {
         BackendLogin login = new(s_plainCredentials);
         Assert.Equal(
             LoginStep.Failed,
             login.Receive((byte)type[0], System.Text.Encoding.Latin1.GetBytes(body), new ArrayBufferWriter<byte>())
         );
-        Assert.True($"server login failed: {expected}" == login.Failure!.Message, $"{name}: {login.Failure.Message}");
+        Assert.True(
+            $"server login failed: {expected}" == login.Failure!.Message,
+            $"{caseName}: {login.Failure.Message}"
+        );
         Assert.Equal(SqlState.ProtocolViolation, login.Failure.SqlState);
     }
 
     [Fact]
-    public void A_server_that_skips_its_own_proof_is_rejected()
+    public void A_server_that_skips_its_SCRAM_signature_is_rejected()
     {
         BackendLogin login = new(s_plainCredentials);
         Receive(login, output => BackendMessages.WriteAuthenticationSasl(output, ScramMechanism.Sha256));
@@ -155,7 +161,7 @@ public sealed class BackendLoginTests
     }
 
     [Fact]
-    public void A_password_is_sent_once()
+    public void A_second_password_request_fails_the_login()
     {
         BackendLogin login = new(s_plainCredentials);
         Receive(login, BackendMessages.WriteAuthenticationCleartextPassword);

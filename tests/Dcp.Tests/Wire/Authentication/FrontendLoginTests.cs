@@ -18,25 +18,28 @@ public sealed class FrontendLoginTests
 
     [Theory]
     [MemberData(nameof(Combinations))]
-    public void Each_method_works_with_the_secrets_that_support_it(LoginMethod method, string kind)
+    public void Each_method_works_with_the_secrets_that_support_it(LoginMethod method, string secretKind)
     {
         // Only SCRAM cannot work from an md5 hash.
-        var canSucceed = method != LoginMethod.ScramSha256 || kind != "md5";
-        FrontendLogin login = new(method, User, CreateSecret(kind), LoginHarness.Options);
+        var canSucceed = method != LoginMethod.ScramSha256 || secretKind != "md5";
+        FrontendLogin login = new(method, User, CreateSecret(secretKind), LoginHarness.Options);
         BackendLogin client = new(ServerCredentials.FromPassword(User, Password));
         var (clientStep, serverStep) = LoginHarness.Run(login, client);
         Assert.Equal(canSucceed ? LoginStep.Done : LoginStep.Failed, serverStep);
         Assert.Equal(serverStep, clientStep);
-        Assert.Equal(canSucceed && kind == "scram", login.Keys is not null);
-        Assert.Equal(method == LoginMethod.Md5 && kind == "scram" ? LoginMethod.ScramSha256 : method, login.Method);
+        Assert.Equal(canSucceed && secretKind == "scram", login.Keys is not null);
+        Assert.Equal(
+            method == LoginMethod.Md5 && secretKind == "scram" ? LoginMethod.ScramSha256 : method,
+            login.Method
+        );
 
-        FrontendLogin rejected = new(method, User, CreateSecret(kind), LoginHarness.Options);
+        FrontendLogin wrongPasswordLogin = new(method, User, CreateSecret(secretKind), LoginHarness.Options);
         Assert.Equal(
             (LoginStep.Failed, LoginStep.Failed),
-            LoginHarness.Run(rejected, new(ServerCredentials.FromPassword(User, "wrong")))
+            LoginHarness.Run(wrongPasswordLogin, new(ServerCredentials.FromPassword(User, "wrong")))
         );
-        Assert.Equal(SqlState.InvalidPassword, rejected.Failure!.SqlState);
-        Assert.Null(rejected.Keys);
+        Assert.Equal(SqlState.InvalidPassword, wrongPasswordLogin.Failure!.SqlState);
+        Assert.Null(wrongPasswordLogin.Keys);
     }
 
     /// <summary>Without this message, a user would keep trying other passwords.</summary>
@@ -78,21 +81,21 @@ public sealed class FrontendLoginTests
     }
 
     [Fact]
-    public void Trust_asks_nothing_but_the_user_must_exist()
+    public void Trust_needs_no_password_but_the_user_must_exist()
     {
         ArrayBufferWriter<byte> output = new();
         Assert.Equal(
             LoginStep.Done,
             new FrontendLogin(LoginMethod.Trust, User, UserSecret.NoPassword, LoginHarness.Options).Begin(output)
         );
-        FrontendLogin unknown = new(LoginMethod.Trust, User, UserSecret.UnknownUser, LoginHarness.Options);
-        Assert.Equal(LoginStep.Failed, unknown.Begin(output));
-        Assert.Equal("\"trust\" authentication failed", unknown.Failure!.Message);
+        FrontendLogin unknownUserLogin = new(LoginMethod.Trust, User, UserSecret.UnknownUser, LoginHarness.Options);
+        Assert.Equal(LoginStep.Failed, unknownUserLogin.Begin(output));
+        Assert.Equal("\"trust\" authentication failed", unknownUserLogin.Failure!.Message);
         Assert.Equal(0, output.WrittenCount);
     }
 
     [Fact]
-    public void Keys_of_a_scram_login_log_in_to_the_server_with_the_same_secret()
+    public void SCRAM_keys_from_a_client_login_can_be_reused_for_the_server_login()
     {
         FrontendLogin login = new(LoginMethod.ScramSha256, User, CreateSecret("scram"), LoginHarness.Options);
         LoginHarness.Run(login, new(ServerCredentials.FromPassword(User, Password)));
@@ -107,7 +110,7 @@ public sealed class FrontendLoginTests
     }
 
     [Fact]
-    public void The_second_login_derives_nothing()
+    public void Repeated_logins_derive_SCRAM_keys_only_once()
     {
         FrontendLoginOptions options = new() { Iterations = 10 };
         ScramKeyCache clientCache = new();
@@ -119,8 +122,8 @@ public sealed class FrontendLoginTests
                 LoginHarness.Run(login, new(ServerCredentials.FromPassword(User, Password), clientCache))
             );
         }
-        Assert.Equal(1, options.Cache.Derivations);
-        Assert.Equal(1, clientCache.Derivations);
+        Assert.Equal(1, options.KeyCache.DerivationCount);
+        Assert.Equal(1, clientCache.DerivationCount);
     }
 
     [Fact]
@@ -143,28 +146,31 @@ public sealed class FrontendLoginTests
     [Fact]
     public void Channel_binding_is_used_when_both_sides_have_it()
     {
-        var hash = new byte[32];
+        var certificateHash = new byte[32];
         FrontendLogin login = new(
             LoginMethod.ScramSha256,
             User,
             CreateSecret("scram"),
             LoginHarness.Options,
-            ChannelBinding.TlsServerEndPoint(hash)
+            ChannelBinding.TlsServerEndPoint(certificateHash)
         );
         BackendLogin client = new(
             ServerCredentials.FromPassword(User, Password),
             null,
-            ChannelBinding.TlsServerEndPoint(hash)
+            ChannelBinding.TlsServerEndPoint(certificateHash)
         );
         Assert.Equal((LoginStep.Done, LoginStep.Done), LoginHarness.Run(login, client));
-        BackendLogin unbound = new(
+        BackendLogin clientOfPlainServer = new(
             ServerCredentials.FromPassword(User, Password),
             null,
-            ChannelBinding.TlsServerEndPoint(hash)
+            ChannelBinding.TlsServerEndPoint(certificateHash)
         );
         Assert.Equal(
             (LoginStep.Done, LoginStep.Done),
-            LoginHarness.Run(new(LoginMethod.ScramSha256, User, CreateSecret("scram"), LoginHarness.Options), unbound)
+            LoginHarness.Run(
+                new(LoginMethod.ScramSha256, User, CreateSecret("scram"), LoginHarness.Options),
+                clientOfPlainServer
+            )
         );
         BackendLogin otherCertificateClient = new(
             ServerCredentials.FromPassword(User, Password),
@@ -180,7 +186,7 @@ public sealed class FrontendLoginTests
                         User,
                         CreateSecret("scram"),
                         LoginHarness.Options,
-                        ChannelBinding.TlsServerEndPoint(hash)
+                        ChannelBinding.TlsServerEndPoint(certificateHash)
                     ),
                     otherCertificateClient
                 )
@@ -213,9 +219,9 @@ public sealed class FrontendLoginTests
         }
     }
 
-    private static UserSecret CreateSecret(string kind) =>
+    private static UserSecret CreateSecret(string secretKind) =>
         UserSecret.Parse(
-            kind switch
+            secretKind switch
             {
                 "plain" => Password,
                 "md5" => Md5Password.Hash(User, Password),

@@ -39,16 +39,16 @@ internal static class LoginHarness
 
     public static List<(byte Type, byte[] Body)> SplitMessages(ArrayBufferWriter<byte> output)
     {
-        List<(byte Type, byte[] Body)> list = [];
+        List<(byte Type, byte[] Body)> messages = [];
         MessageScanner scanner = new(MessageScanner.MaxMessageLength);
         var rest = output.WrittenSpan;
-        while (scanner.TryReadComplete(rest, out var total))
+        while (scanner.TryReadComplete(rest, out var messageLength))
         {
-            list.Add((scanner.Type, rest[5..total].ToArray()));
-            rest = rest[total..];
+            messages.Add((scanner.Type, rest[5..messageLength].ToArray()));
+            rest = rest[messageLength..];
         }
         Assert.True(rest.IsEmpty);
-        return list;
+        return messages;
     }
 
     private static void WriteLoginResponse(ArrayBufferWriter<byte> output)

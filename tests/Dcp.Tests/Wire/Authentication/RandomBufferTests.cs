@@ -7,12 +7,12 @@ public sealed class RandomBufferTests
     [Fact]
     public async Task Random_bytes_are_never_handed_out_twice_across_threads()
     {
-        var piecesByThread = await Task.WhenAll(
+        var valuesByThread = await Task.WhenAll(
             Enumerable.Range(0, 4).Select(_ => Task.Run(() => Enumerable.Range(0, 5000).Select(GetRandomHex).ToList()))
         );
 
-        var pieces = piecesByThread.SelectMany(list => list).ToList();
-        Assert.Equal(pieces.Count, pieces.Distinct().Count());
+        var values = valuesByThread.SelectMany(list => list).ToList();
+        Assert.Equal(values.Count, values.Distinct().Count());
 
         static string GetRandomHex(int i) => Convert.ToHexString(RandomBuffer.GetBytes(12 + i % 31));
     }

@@ -50,7 +50,7 @@ public sealed class SaslPrepTests
     /// The digest was computed with Python's stringprep and unicodedata modules, independent of ours.
     /// </summary>
     [Fact]
-    public void Every_code_point_is_prepared_as_another_implementation_does() =>
+    public void Every_code_point_is_prepared_as_in_Python_s_stringprep() =>
         Assert.Equal(
             "f00e7b09bf074a4cdc85b3ce1ef8a1704f49aa26459c3577b36d84cda8673e76",
             Digest(Enumerable.Range(0, 0x110000).Where(Rune.IsValid).Select(code => new Rune(code).ToString()))
@@ -60,7 +60,7 @@ public sealed class SaslPrepTests
     /// The digest comes from Python too, over the same 200,000 pseudo-random sequences of bases and marks.
     /// </summary>
     [Fact]
-    public void Marks_are_ordered_and_composed_as_another_implementation_does() =>
+    public void Combining_marks_are_ordered_and_composed_as_in_Python() =>
         Assert.Equal(
             "61ec3bcc832981efddde68f95b1c0611b6ce4abc05c8fcc7d0b6ab6fb827a4c0",
             Digest(GenerateMarkSequences())
@@ -87,16 +87,20 @@ public sealed class SaslPrepTests
             0x212B,
             0xFB01,
         ];
-        long x = 1;
+        long lcgState = 1;
         for (var i = 0; i < 200_000; i++)
         {
             StringBuilder text = new();
             for (var k = 0; k < 6; k++)
             {
-                x = ((x * 1103515245) + 12345) & 0x7FFFFFFF;
-                var v = (int)(x >> 8);
+                lcgState = ((lcgState * 1103515245) + 12345) & 0x7FFFFFFF;
+                var randomValue = (int)(lcgState >> 8);
                 text.Append(
-                    new Rune(v % 3 == 0 ? bases[(v >> 3) % bases.Length] : marks[(v >> 3) % marks.Length]).ToString()
+                    new Rune(
+                        randomValue % 3 == 0
+                            ? bases[(randomValue >> 3) % bases.Length]
+                            : marks[(randomValue >> 3) % marks.Length]
+                    ).ToString()
                 );
             }
             yield return text.ToString();

@@ -24,8 +24,8 @@ public sealed class ScramTests
     {
         ScramClient client = new(ClientNonce, "user", "pencil"u8);
         Assert.Equal($"n,,n=user,r={ClientNonce}", Text(client.CreateFirstMessage()));
-        Assert.True(client.TryContinue(Bytes(ServerFirst), out var final));
-        Assert.Equal(ClientFinal, Text(final));
+        Assert.True(client.TryContinue(Bytes(ServerFirst), out var clientFinal));
+        Assert.Equal(ClientFinal, Text(clientFinal));
         Assert.True(client.TryFinish(Bytes(ServerFinal)));
         Assert.True(client.IsDone);
     }
@@ -36,10 +36,10 @@ public sealed class ScramTests
         var salt = Convert.FromBase64String("W22ZaJ0SNY7soEsUEjb6gQ==");
         var keys = ScramKeys.Derive("pencil"u8, salt, 4096);
         ScramServer server = new(ScramVerifier.FromKeys(keys, salt, 4096), false, null, ServerNonce);
-        Assert.True(server.TryBegin("SCRAM-SHA-256"u8, Bytes($"n,,n=user,r={ClientNonce}"), out var first));
-        Assert.Equal(ServerFirst, Text(first));
-        Assert.Equal(ScramResult.Accepted, server.Finish(Bytes(ClientFinal), out var final));
-        Assert.Equal(ServerFinal, Text(final));
+        Assert.True(server.TryBegin("SCRAM-SHA-256"u8, Bytes($"n,,n=user,r={ClientNonce}"), out var serverFirst));
+        Assert.Equal(ServerFirst, Text(serverFirst));
+        Assert.Equal(ScramResult.Accepted, server.Finish(Bytes(ClientFinal), out var serverFinal));
+        Assert.Equal(ServerFinal, Text(serverFinal));
         Assert.Equal(keys.ClientKey, server.Keys!.ClientKey);
     }
 
@@ -55,11 +55,11 @@ public sealed class ScramTests
     }
 
     [Fact]
-    public void Any_password_and_binding_log_in_and_any_other_password_does_not() =>
+    public void Only_the_right_password_is_accepted_with_any_channel_binding() =>
         Gen.Select(Gen.String, Gen.String, Gen.Int[0, 2])
             .Seeded()
             .Sample(
-                (password, other, bindingIndex) =>
+                (password, otherPassword, bindingIndex) =>
                 {
                     var passwordBytes = Encoding.UTF8.GetBytes(password);
                     ChannelBinding[] bindings = [ChannelBinding.None, ChannelBinding.NotOffered, s_tlsBinding];
@@ -67,23 +67,26 @@ public sealed class ScramTests
                     var verifier = ScramVerifier.Create(passwordBytes, 10);
                     Assert.Equal(
                         ScramResult.Accepted,
-                        Exchange(new(verifier, binding), new(passwordBytes, null, binding))
+                        RunExchange(new(verifier, binding), new(passwordBytes, null, binding))
                     );
-                    var isSamePassword = SaslPrep.Prepare(password).AsSpan().SequenceEqual(SaslPrep.Prepare(other));
-                    ScramClient otherClient = new(Encoding.UTF8.GetBytes(other), null, binding);
-                    var verdict = Exchange(new(verifier, binding), otherClient);
+                    var isSamePassword = SaslPrep
+                        .Prepare(password)
+                        .AsSpan()
+                        .SequenceEqual(SaslPrep.Prepare(otherPassword));
+                    ScramClient otherClient = new(Encoding.UTF8.GetBytes(otherPassword), null, binding);
+                    var verdict = RunExchange(new(verifier, binding), otherClient);
                     Assert.Equal(isSamePassword ? ScramResult.Accepted : ScramResult.WrongPassword, verdict);
                 },
                 iter: 300
             );
 
     [Fact]
-    public void Keys_taken_from_a_login_log_in_elsewhere()
+    public void Keys_recovered_from_one_login_work_for_another()
     {
         var verifier = ScramVerifier.Create("geheim"u8, 10);
-        ScramServer first = new(verifier);
-        Assert.Equal(ScramResult.Accepted, Exchange(first, new("geheim"u8, null)));
-        Assert.Equal(ScramResult.Accepted, Exchange(new(verifier), new ScramClient(first.Keys!)));
+        ScramServer firstServer = new(verifier);
+        Assert.Equal(ScramResult.Accepted, RunExchange(firstServer, new("geheim"u8, null)));
+        Assert.Equal(ScramResult.Accepted, RunExchange(new(verifier), new ScramClient(firstServer.Keys!)));
     }
 
     [Fact]
@@ -91,9 +94,11 @@ public sealed class ScramTests
     {
         ScramSalts salts = new(new byte[32]);
         var mock = ScramServer.CreateMock(salts, "nobody", 4096);
-        Assert.True(mock.TryBegin("SCRAM-SHA-256"u8, "n,,n=,r=abc"u8, out var one));
+        Assert.True(mock.TryBegin("SCRAM-SHA-256"u8, "n,,n=,r=abc"u8, out var mockChallenge));
         Assert.True(
-            ScramServer.CreateMock(salts, "nobody", 4096).TryBegin("SCRAM-SHA-256"u8, "n,,n=,r=abc"u8, out var two)
+            ScramServer
+                .CreateMock(salts, "nobody", 4096)
+                .TryBegin("SCRAM-SHA-256"u8, "n,,n=,r=abc"u8, out var secondMockChallenge)
         );
         Assert.True(
             new ScramServer(
@@ -105,16 +110,16 @@ public sealed class ScramTests
                         {
                             Salts = salts,
                             Iterations = 4096,
-                            Cache = s_cache,
+                            KeyCache = s_cache,
                         }
                     )
-            ).TryBegin("SCRAM-SHA-256"u8, "n,,n=,r=abc"u8, out var real)
+            ).TryBegin("SCRAM-SHA-256"u8, "n,,n=,r=abc"u8, out var realChallenge)
         );
-        Assert.Equal(Salt(one), Salt(two));
-        Assert.Equal(Salt(one), Salt(real));
+        Assert.Equal(GetSalt(mockChallenge), GetSalt(secondMockChallenge));
+        Assert.Equal(GetSalt(mockChallenge), GetSalt(realChallenge));
         Assert.Equal(
             ScramResult.WrongPassword,
-            Exchange(ScramServer.CreateMock(salts, "nobody", 10), new("x"u8, null))
+            RunExchange(ScramServer.CreateMock(salts, "nobody", 10), new("x"u8, null))
         );
         Assert.NotEqual(salts.GetSalt("a"), salts.GetSalt("b"));
     }
@@ -153,7 +158,7 @@ public sealed class ScramTests
         );
         Assert.True(new ScramServer(verifier, s_tlsBinding).TryBegin("SCRAM-SHA-256"u8, "n,,n=,r=abc"u8, out _));
         ScramClient otherCertificateClient = new("x"u8, null, ChannelBinding.TlsServerEndPoint(new byte[32]));
-        Assert.Equal(ScramResult.Malformed, Exchange(new(verifier, s_tlsBinding), otherCertificateClient));
+        Assert.Equal(ScramResult.Malformed, RunExchange(new(verifier, s_tlsBinding), otherCertificateClient));
     }
 
     [Theory]
@@ -210,14 +215,14 @@ public sealed class ScramTests
             .Sample(
                 (position, value) =>
                 {
-                    var changed = Bytes(ClientFinal);
-                    if (changed[position] == value)
+                    var corruptedMessage = Bytes(ClientFinal);
+                    if (corruptedMessage[position] == value)
                         return;
-                    changed[position] = value;
+                    corruptedMessage[position] = value;
                     ScramServer server = new(verifier, false, null, ServerNonce);
                     Assert.True(server.TryBegin("SCRAM-SHA-256"u8, Bytes($"n,,n=user,r={ClientNonce}"), out _));
-                    Assert.NotEqual(ScramResult.Accepted, server.Finish(changed, out var final));
-                    Assert.Empty(final);
+                    Assert.NotEqual(ScramResult.Accepted, server.Finish(corruptedMessage, out var serverFinal));
+                    Assert.Empty(serverFinal);
                     Assert.Null(server.Keys);
                 },
                 iter: 5_000
@@ -234,7 +239,7 @@ public sealed class ScramTests
     [InlineData("SCRAM-SHA-256$4096:c2FsdA==$%K:%K$")]
     [InlineData("scram-sha-256$4096:c2FsdA==$%K:%K")]
     [InlineData("SCRAM-SHA-1$4096:c2FsdA==$%K:%K")]
-    public void A_secret_of_another_form_is_a_password(string text)
+    public void A_malformed_SCRAM_secret_is_treated_as_a_plain_password(string text)
     {
         var key = Convert.ToBase64String(new byte[32]);
         text = text.Replace("%K", key, StringComparison.Ordinal);
@@ -243,7 +248,7 @@ public sealed class ScramTests
         Assert.Equal(SecretKind.Scram, UserSecret.Parse($"SCRAM-SHA-256$4096:c2FsdA==${key}:{key}").Kind);
     }
 
-    private static ScramResult Exchange(ScramServer server, ScramClient client)
+    private static ScramResult RunExchange(ScramServer server, ScramClient client)
     {
         if (!server.TryBegin(Bytes(client.Mechanism), client.CreateFirstMessage(), out var serverFirst))
             return ScramResult.Malformed;
@@ -254,7 +259,7 @@ public sealed class ScramTests
         return verdict;
     }
 
-    private static string Salt(byte[] serverFirst) => Text(serverFirst).Split(',')[1];
+    private static string GetSalt(byte[] serverFirst) => Text(serverFirst).Split(',')[1];
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 

@@ -10,12 +10,12 @@ public sealed class MessageAssemblerTests
         Gen.Select(Streams.Messages, Streams.ChunkSizes)
             .Seeded()
             .Sample(
-                (messages, cuts) =>
+                (messages, chunkSizes) =>
                 {
                     CountingPool pool = new();
                     using MessageAssembler assembler = new(300, pool);
                     List<(byte Type, byte[] Body)> actual = [];
-                    foreach (var chunk in Streams.Cut(Streams.Serialize(messages), cuts))
+                    foreach (var chunk in Streams.SplitIntoChunks(Streams.Serialize(messages), chunkSizes))
                     {
                         ReadOnlySpan<byte> rest = chunk;
                         AssembleResult result;
@@ -65,7 +65,7 @@ public sealed class MessageAssemblerTests
     }
 
     [Fact]
-    public void A_negative_length_is_bad()
+    public void A_negative_length_is_a_permanent_BadLength_error()
     {
         using MessageAssembler assembler = new(100);
         Assert.Equal(AssembleResult.BadLength, assembler.Next([(byte)'Q', 0x80, 0, 0, 0], out _, out _, out _));
@@ -77,14 +77,14 @@ public sealed class MessageAssemblerTests
         Gen.Select(Gen.Byte.Array[4, 300].Array[1, 4], Streams.ChunkSizes)
             .Seeded()
             .Sample(
-                (packets, cuts) =>
+                (packets, chunkSizes) =>
                 {
                     CountingPool pool = new();
                     using MessageAssembler assembler = new(MessageAssembler.MaxStartupLength, pool);
                     // A packet is a message without its type byte.
                     byte[] stream = [.. packets.SelectMany(packet => Streams.Serialize([(0, packet)])[1..])];
                     List<byte[]> actual = [];
-                    foreach (var chunk in Streams.Cut(stream, cuts))
+                    foreach (var chunk in Streams.SplitIntoChunks(stream, chunkSizes))
                     {
                         ReadOnlySpan<byte> rest = chunk;
                         while (!rest.IsEmpty)
@@ -119,7 +119,7 @@ public sealed class MessageAssemblerTests
     }
 
     [Fact]
-    public void Reset_in_the_middle_forgets_the_message()
+    public void Reset_discards_a_partial_message()
     {
         CountingPool pool = new();
         using MessageAssembler assembler = new(100, pool);

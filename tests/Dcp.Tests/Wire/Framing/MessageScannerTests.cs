@@ -12,15 +12,15 @@ public sealed class MessageScannerTests
         Gen.Select(Streams.Messages, Streams.ChunkSizes)
             .Seeded()
             .Sample(
-                (messages, cuts) =>
+                (messages, chunkSizes) =>
                 {
                     MessageScanner scanner = new(MessageScanner.MaxMessageLength);
                     List<(byte Type, byte[] Body)> actual = [];
                     List<byte> body = [];
-                    foreach (var chunk in Streams.Cut(Streams.Serialize(messages), cuts))
+                    foreach (var chunk in Streams.SplitIntoChunks(Streams.Serialize(messages), chunkSizes))
                     {
                         ReadOnlySpan<byte> rest = chunk;
-                        while (!rest.IsEmpty || scanner is { AtBoundary: false, HeaderFilled: 5, BodyRemaining: 0 })
+                        while (!rest.IsEmpty || scanner is { AtBoundary: false, HeaderBytesRead: 5, BodyRemaining: 0 })
                         {
                             var result = scanner.Next(rest, out var consumed);
                             if (result is ScanResult.NeedBody or ScanResult.Complete)
@@ -41,12 +41,12 @@ public sealed class MessageScannerTests
         Gen.Select(Streams.Messages, Streams.ChunkSizes)
             .Seeded()
             .Sample(
-                (messages, cuts) =>
+                (messages, chunkSizes) =>
                 {
                     MessageScanner scanner = new(MessageScanner.MaxMessageLength);
-                    List<byte> sent = [];
-                    var keep = false;
-                    foreach (var chunk in Streams.Cut(Streams.Serialize(messages), cuts))
+                    List<byte> forwardedBytes = [];
+                    var shouldForward = false;
+                    foreach (var chunk in Streams.SplitIntoChunks(Streams.Serialize(messages), chunkSizes))
                     {
                         ReadOnlySpan<byte> rest = chunk;
                         while (!rest.IsEmpty)
@@ -54,33 +54,34 @@ public sealed class MessageScannerTests
                             var result = scanner.Next(rest, out var consumed);
                             if (result == ScanResult.Header)
                             {
-                                keep = scanner.Type % 2 == 0;
-                                if (keep)
-                                    sent.AddRange(scanner.Header);
+                                shouldForward = scanner.Type % 2 == 0;
+                                if (shouldForward)
+                                    forwardedBytes.AddRange(scanner.Header);
                             }
-                            else if (keep && (result is ScanResult.NeedBody or ScanResult.Complete))
+                            else if (shouldForward && (result is ScanResult.NeedBody or ScanResult.Complete))
                             {
-                                sent.AddRange(rest[..consumed]);
+                                forwardedBytes.AddRange(rest[..consumed]);
                             }
                             rest = rest[consumed..];
                         }
                     }
-                    return sent.ToArray()
+                    return forwardedBytes
+                        .ToArray()
                         .AsSpan()
                         .SequenceEqual(Streams.Serialize(messages.Where(message => message.Type % 2 == 0)));
                 }
             );
 
     [Fact]
-    public void Whole_messages_are_taken_in_one_step_and_the_rest_step_by_step() =>
+    public void TryReadComplete_and_Next_can_be_mixed_on_one_stream() =>
         Gen.Select(Streams.Messages, Streams.ChunkSizes)
             .Seeded()
             .Sample(
-                (messages, cuts) =>
+                (messages, chunkSizes) =>
                 {
                     MessageScanner scanner = new(MessageScanner.MaxMessageLength);
                     List<(byte Type, int Length)> actual = [];
-                    foreach (var chunk in Streams.Cut(Streams.Serialize(messages), cuts))
+                    foreach (var chunk in Streams.SplitIntoChunks(Streams.Serialize(messages), chunkSizes))
                     {
                         ReadOnlySpan<byte> rest = chunk;
                         while (!rest.IsEmpty)
@@ -163,16 +164,16 @@ public sealed class MessageScannerTests
     {
         var stream = Streams.Serialize(Enumerable.Range(0, 1000).Select(i => ((byte)'D', new byte[i % 50])));
         MessageScanner scanner = new(MessageScanner.MaxMessageLength);
-        var messages = CountMessages(ref scanner, stream, 7);
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        messages += CountMessages(ref scanner, stream, 7) + CountMessages(ref scanner, stream, 4096);
-        Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
-        Assert.Equal(3000, messages);
+        var messageCount = CountMessages(ref scanner, stream, 7);
+        var allocatedBefore = GC.GetAllocatedBytesForCurrentThread();
+        messageCount += CountMessages(ref scanner, stream, 7) + CountMessages(ref scanner, stream, 4096);
+        Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - allocatedBefore);
+        Assert.Equal(3000, messageCount);
     }
 
     private static int CountMessages(ref MessageScanner scanner, ReadOnlySpan<byte> stream, int chunkSize)
     {
-        var messages = 0;
+        var messageCount = 0;
         while (!stream.IsEmpty)
         {
             var rest = stream[..Math.Min(chunkSize, stream.Length)];
@@ -183,10 +184,10 @@ public sealed class MessageScannerTests
                     scanner.TryReadComplete(rest, out var consumed)
                     || scanner.Next(rest, out consumed) == ScanResult.Header
                 )
-                    messages++;
+                    messageCount++;
                 rest = rest[consumed..];
             }
         }
-        return messages;
+        return messageCount;
     }
 }

@@ -19,19 +19,19 @@ internal static class Streams
     public static byte[] Serialize(IEnumerable<(byte Type, byte[] Body)> messages)
     {
         MemoryStream stream = new();
-        var length = new byte[4];
+        var lengthBytes = new byte[4];
         foreach (var (type, body) in messages)
         {
             stream.WriteByte(type);
-            BinaryPrimitives.WriteInt32BigEndian(length, body.Length + 4);
-            stream.Write(length);
+            BinaryPrimitives.WriteInt32BigEndian(lengthBytes, body.Length + 4);
+            stream.Write(lengthBytes);
             stream.Write(body);
         }
         return stream.ToArray();
     }
 
     /// <summary>Cuts the bytes into pieces of the given sizes, cycling through the sizes.</summary>
-    public static IEnumerable<byte[]> Cut(byte[] bytes, int[] sizes)
+    public static IEnumerable<byte[]> SplitIntoChunks(byte[] bytes, int[] sizes)
     {
         for (int position = 0, i = 0; position < bytes.Length; i++)
         {

@@ -5,7 +5,7 @@ namespace Dcp.Tests.Wire.Messages;
 public sealed class BackendMessageTests
 {
     [Fact]
-    public void Authentication_requests()
+    public void Authentication_requests_have_their_wire_format()
     {
         Assert.Equal("R\0\0\0\u0008\0\0\0\0"u8, WireBytes.From(BackendMessages.WriteAuthenticationOk));
         Assert.Equal(
@@ -16,11 +16,11 @@ public sealed class BackendMessageTests
             "R\0\0\0\u000c\0\0\0\u0005abcd"u8,
             WireBytes.From(output => BackendMessages.WriteAuthenticationMd5Password(output, "abcd"u8))
         );
-        var sasl = WireBytes.Body(BackendCode.Authentication, output =>
+        var saslBody = WireBytes.Body(BackendCode.Authentication, output =>
             BackendMessages.WriteAuthenticationSasl(output, "SCRAM-SHA-256-PLUS", "SCRAM-SHA-256")
         );
-        Assert.Equal("\0\0\0\u000aSCRAM-SHA-256-PLUS\0SCRAM-SHA-256\0\0"u8, sasl);
-        Assert.True(AuthenticationMessage.TryParse(sasl, out var message));
+        Assert.Equal("\0\0\0\u000aSCRAM-SHA-256-PLUS\0SCRAM-SHA-256\0\0"u8, saslBody);
+        Assert.True(AuthenticationMessage.TryParse(saslBody, out var message));
         Assert.Equal(AuthenticationKind.Sasl, message.Kind);
         Assert.Equal(["SCRAM-SHA-256-PLUS", "SCRAM-SHA-256"], message.GetMechanisms());
     }
@@ -28,16 +28,16 @@ public sealed class BackendMessageTests
     [Fact]
     public void Sasl_continue_and_final_carry_the_mechanism_s_message()
     {
-        var next = WireBytes.Body(BackendCode.Authentication, output =>
+        var continueBody = WireBytes.Body(BackendCode.Authentication, output =>
             BackendMessages.WriteAuthenticationSaslContinue(output, "r=x"u8)
         );
-        Assert.True(AuthenticationMessage.TryParse(next, out var message));
+        Assert.True(AuthenticationMessage.TryParse(continueBody, out var message));
         Assert.Equal(AuthenticationKind.SaslContinue, message.Kind);
         Assert.Equal("r=x"u8, message.Data);
-        var final = WireBytes.Body(BackendCode.Authentication, output =>
+        var finalBody = WireBytes.Body(BackendCode.Authentication, output =>
             BackendMessages.WriteAuthenticationSaslFinal(output, "v=y"u8)
         );
-        Assert.True(AuthenticationMessage.TryParse(final, out message));
+        Assert.True(AuthenticationMessage.TryParse(finalBody, out message));
         Assert.Equal(AuthenticationKind.SaslFinal, message.Kind);
         Assert.Equal("v=y"u8, message.Data);
         Assert.Empty(message.GetMechanisms());
@@ -55,7 +55,7 @@ public sealed class BackendMessageTests
         Assert.False(AuthenticationMessage.TryParse(System.Text.Encoding.UTF8.GetBytes(body), out _));
 
     [Fact]
-    public void Parameter_status()
+    public void ParameterStatus_round_trips()
     {
         var body = WireBytes.Body(BackendCode.ParameterStatus, output =>
             BackendMessages.WriteParameterStatus(output, "TimeZone", "UTC")
@@ -75,7 +75,7 @@ public sealed class BackendMessageTests
     [Theory]
     [InlineData(4)]
     [InlineData(256)]
-    public void Backend_key_data(int length)
+    public void BackendKeyData_round_trips(int length)
     {
         byte[] key = [.. Enumerable.Range(0, length).Select(i => (byte)i)];
         var body = WireBytes.Body(BackendCode.BackendKeyData, output =>
@@ -92,7 +92,7 @@ public sealed class BackendMessageTests
     [InlineData(TransactionStatus.Idle, 'I')]
     [InlineData(TransactionStatus.InTransaction, 'T')]
     [InlineData(TransactionStatus.Failed, 'E')]
-    public void Ready_for_query(TransactionStatus status, char letter)
+    public void ReadyForQuery_round_trips(TransactionStatus status, char letter)
     {
         var bytes = WireBytes.From(output => BackendMessages.WriteReadyForQuery(output, status));
         Assert.Equal([(byte)'Z', 0, 0, 0, 5, (byte)letter], bytes);
@@ -107,24 +107,50 @@ public sealed class BackendMessageTests
         Assert.Equal("1\0\0\0\u0004"u8, WireBytes.From(BackendMessages.WriteParseComplete));
 
     [Fact]
-    public void Row_description()
+    public void RowDescription_round_trips()
     {
         FieldDescription[] fields = [FieldDescription.Text("name"), new("n", 20, 8, -1, 1, 16384, 2)];
         var body = WireBytes.Body(BackendCode.RowDescription, output =>
             BackendMessages.WriteRowDescription(output, fields)
         );
-        byte[] first = [0, 2, .. "name\0"u8, 0, 0, 0, 0, 0, 0, 0, 0, 0, 25, 255, 255, 255, 255, 255, 255, 0, 0];
-        Assert.Equal([.. first, .. "n\0"u8, 0, 0, 0x40, 0, 0, 2, 0, 0, 0, 20, 0, 8, 255, 255, 255, 255, 0, 1], body);
+        byte[] firstFieldBytes =
+        [
+            0,
+            2,
+            .. "name\0"u8,
+            0,
+            0,
+            0,
+            0,
+            0,
+            0,
+            0,
+            0,
+            0,
+            25,
+            255,
+            255,
+            255,
+            255,
+            255,
+            255,
+            0,
+            0,
+        ];
+        Assert.Equal(
+            [.. firstFieldBytes, .. "n\0"u8, 0, 0, 0x40, 0, 0, 2, 0, 0, 0, 20, 0, 8, 255, 255, 255, 255, 0, 1],
+            body
+        );
         Assert.True(RowDescriptionMessage.TryParse(body, out var message));
-        List<FieldDescription> read = [];
+        List<FieldDescription> parsedFields = [];
         foreach (var field in message)
-            read.Add(field);
-        Assert.Equal(fields, read);
+            parsedFields.Add(field);
+        Assert.Equal(fields, parsedFields);
         Assert.Equal(2, message.Count);
     }
 
     [Fact]
-    public void Data_row()
+    public void DataRow_round_trips()
     {
         var body = WireBytes.Body(BackendCode.DataRow, output =>
             BackendMessages.WriteDataRow(output, "a", null, "", "ü")
@@ -139,7 +165,7 @@ public sealed class BackendMessageTests
     }
 
     [Fact]
-    public void Command_complete()
+    public void CommandComplete_round_trips()
     {
         var body = WireBytes.Body(BackendCode.CommandComplete, output =>
             BackendMessages.WriteCommandComplete(output, "INSERT 0 1")
@@ -155,7 +181,7 @@ public sealed class BackendMessageTests
     }
 
     [Fact]
-    public void Notification()
+    public void NotificationResponse_round_trips()
     {
         var body = WireBytes.Body(BackendCode.NotificationResponse, output =>
             ServerMessages.WriteNotificationResponse(output, 7, "jobs", "42")
@@ -168,7 +194,7 @@ public sealed class BackendMessageTests
     }
 
     [Fact]
-    public void Negotiate_protocol_version()
+    public void NegotiateProtocolVersion_round_trips()
     {
         var body = WireBytes.Body(BackendCode.NegotiateProtocolVersion, output =>
             BackendMessages.WriteNegotiateProtocolVersion(output, StartupCode.Protocol30, "_pq_.x", "_pq_.y")

@@ -34,9 +34,9 @@ public sealed class ErrorFieldsTests
             BackendMessages.WriteErrorResponse(output, ErrorFields.Fatal(SqlState.ProtocolViolation, "no"))
         );
         Assert.Equal("SFATAL\0VFATAL\0C08P01\0Mno\0\0"u8, body);
-        var all = ErrorFields.Create("ERROR", SqlState.InternalError, "m", "d", "h");
-        Assert.Equal(("d", "h", false), (all.Detail, all.Hint, all.IsFatal));
-        Assert.Equal("ERROR XX000: m", all.ToString());
+        var fullError = ErrorFields.Create("ERROR", SqlState.InternalError, "m", "d", "h");
+        Assert.Equal(("d", "h", false), (fullError.Detail, fullError.Hint, fullError.IsFatal));
+        Assert.Equal("ERROR XX000: m", fullError.ToString());
     }
 
     [Fact]

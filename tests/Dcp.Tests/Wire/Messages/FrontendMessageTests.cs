@@ -5,7 +5,7 @@ namespace Dcp.Tests.Wire.Messages;
 public sealed class FrontendMessageTests
 {
     [Fact]
-    public void Query()
+    public void Query_round_trips()
     {
         Assert.Equal(
             "Q\0\0\0\u000dSELECT 1\0"u8,
@@ -17,7 +17,7 @@ public sealed class FrontendMessageTests
     }
 
     [Fact]
-    public void Parse()
+    public void Parse_round_trips()
     {
         var body = WireBytes.Body(FrontendCode.Parse, output =>
             FrontendMessages.WriteParse(output, "s1", "SELECT $1", 23, 0)
@@ -35,7 +35,7 @@ public sealed class FrontendMessageTests
     }
 
     [Fact]
-    public void Bind()
+    public void Bind_round_trips()
     {
         var body = WireBytes.Body(FrontendCode.Bind, output => FrontendMessages.WriteBind(
                 output,
@@ -67,7 +67,7 @@ public sealed class FrontendMessageTests
     }
 
     [Fact]
-    public void Bind_with_as_many_parameters_as_postgres_allows()
+    public void Bind_with_65535_parameters_is_parsed()
     {
         var values = new byte[]?[65_535];
         var body = WireBytes.Body(FrontendCode.Bind, output =>
@@ -89,7 +89,7 @@ public sealed class FrontendMessageTests
     [Theory]
     [InlineData(ObjectKind.Statement, "S")]
     [InlineData(ObjectKind.Portal, "P")]
-    public void Describe_and_close(ObjectKind kind, string letter)
+    public void Describe_and_Close_round_trip(ObjectKind kind, string letter)
     {
         var describe = WireBytes.Body(FrontendCode.Describe, output =>
             FrontendMessages.WriteDescribe(output, kind, "x"u8)
@@ -104,7 +104,7 @@ public sealed class FrontendMessageTests
     }
 
     [Fact]
-    public void Execute()
+    public void Execute_round_trips()
     {
         var body = WireBytes.Body(FrontendCode.Execute, output => FrontendMessages.WriteExecute(output, "p"u8, 258));
         Assert.Equal("p\0\0\0\u0001\u0002"u8, body);
@@ -114,7 +114,7 @@ public sealed class FrontendMessageTests
     }
 
     [Fact]
-    public void Messages_without_a_body()
+    public void Messages_without_a_body_are_only_a_header()
     {
         Assert.Equal("S\0\0\0\u0004"u8, WireBytes.From(FrontendMessages.WriteSync));
         Assert.Equal("H\0\0\0\u0004"u8, WireBytes.From(FrontendMessages.WriteFlush));
@@ -123,7 +123,7 @@ public sealed class FrontendMessageTests
     }
 
     [Fact]
-    public void Function_call()
+    public void FunctionCall_has_its_wire_format()
     {
         var body = WireBytes.Body(FrontendCode.FunctionCall, output => FrontendMessages.WriteFunctionCall(
                 output,
@@ -139,16 +139,18 @@ public sealed class FrontendMessageTests
     }
 
     [Fact]
-    public void Copy_data_and_copy_fail()
+    public void CopyData_and_CopyFail_have_their_wire_format()
     {
         var data = WireBytes.Body(FrontendCode.CopyData, output => FrontendMessages.WriteCopyData(output, "1\t2\n"u8));
         Assert.Equal("1\t2\n"u8, data);
-        var fail = WireBytes.Body(FrontendCode.CopyFail, output => FrontendMessages.WriteCopyFail(output, "gave up"));
-        Assert.Equal("gave up\0"u8, fail);
+        var failBody = WireBytes.Body(FrontendCode.CopyFail, output =>
+            FrontendMessages.WriteCopyFail(output, "gave up")
+        );
+        Assert.Equal("gave up\0"u8, failBody);
     }
 
     [Fact]
-    public void Password()
+    public void PasswordMessage_round_trips()
     {
         var body = WireBytes.Body(FrontendCode.Password, output => FrontendMessages.WritePassword(output, "geheim"));
         Assert.Equal("geheim\0"u8, body);
@@ -158,7 +160,7 @@ public sealed class FrontendMessageTests
     }
 
     [Fact]
-    public void Sasl_initial_response_and_response()
+    public void SASL_responses_have_their_wire_format()
     {
         var body = WireBytes.Body(FrontendCode.Password, output =>
             FrontendMessages.WriteSaslInitialResponse(output, "SCRAM-SHA-256", "n,,n=,r=x"u8.ToArray())
@@ -167,15 +169,15 @@ public sealed class FrontendMessageTests
         Assert.True(SaslInitialResponse.TryParse(body, out var message));
         Assert.Equal("SCRAM-SHA-256"u8, message.Mechanism);
         Assert.Equal("n,,n=,r=x"u8, message.Data.Bytes);
-        var empty = WireBytes.Body(FrontendCode.Password, output =>
+        var bodyWithoutData = WireBytes.Body(FrontendCode.Password, output =>
             FrontendMessages.WriteSaslInitialResponse(output, "X", null)
         );
-        Assert.True(SaslInitialResponse.TryParse(empty, out message));
+        Assert.True(SaslInitialResponse.TryParse(bodyWithoutData, out message));
         Assert.True(message.Data.IsNull);
-        var next = WireBytes.Body(FrontendCode.Password, output =>
+        var responseBody = WireBytes.Body(FrontendCode.Password, output =>
             FrontendMessages.WriteSaslResponse(output, "c=biws"u8)
         );
-        Assert.Equal("c=biws"u8, next);
+        Assert.Equal("c=biws"u8, responseBody);
     }
 
     [Fact]

@@ -6,7 +6,7 @@ namespace Dcp.Tests.Wire.Messages;
 
 public sealed class GarbageTests
 {
-    /// <summary>Valid bodies to start from; mutations of them get further than noise.</summary>
+    /// <summary>Valid bodies to start from; their mutations reach deeper into a parser than random bytes.</summary>
     private static readonly byte[][] s_validBodies =
     [
         .. new Action<IBufferWriter<byte>>[]
@@ -63,9 +63,9 @@ public sealed class GarbageTests
             .Sample(
                 (body, trailingBytes) =>
                 {
-                    byte[] longer = [.. body, .. trailingBytes];
+                    byte[] paddedBody = [.. body, .. trailingBytes];
                     foreach (var parser in Parsers.All)
-                        Assert.Equal(parser(body), parser(longer.AsSpan(0, body.Length)));
+                        Assert.Equal(parser(body), parser(paddedBody.AsSpan(0, body.Length)));
                 },
                 iter: 5_000
             );
@@ -76,12 +76,12 @@ public sealed class GarbageTests
         var bind = WireBytes.From(output =>
             FrontendMessages.WriteBind(output, "p", "s", [0, 1], ["a"u8.ToArray(), null], [1])
         )[5..];
-        var rows = WireBytes.From(output =>
+        var rowDescription = WireBytes.From(output =>
             BackendMessages.WriteRowDescription(output, FieldDescription.Text("a"), FieldDescription.Int4("b"))
         )[5..];
         for (var length = 0; length < bind.Length; length++)
             Assert.False(BindMessage.TryParse(bind.AsSpan(0, length), out _));
-        for (var length = 0; length < rows.Length; length++)
-            Assert.False(RowDescriptionMessage.TryParse(rows.AsSpan(0, length), out _));
+        for (var length = 0; length < rowDescription.Length; length++)
+            Assert.False(RowDescriptionMessage.TryParse(rowDescription.AsSpan(0, length), out _));
     }
 }

@@ -72,12 +72,12 @@ internal static class Parsers
         return true;
     }
 
-    private static bool ReadAll(RowDescriptionMessage rows)
+    private static bool ReadAll(RowDescriptionMessage description)
     {
         var count = 0;
-        foreach (var field in rows)
+        foreach (var field in description)
             count += field.Name is null ? 0 : 1;
-        Assert.Equal(rows.Count, count);
+        Assert.Equal(description.Count, count);
         return true;
     }
 }

@@ -7,7 +7,7 @@ public sealed class StartupPacketTests
     private static readonly byte[] s_version30 = [0, 3, 0, 0];
 
     [Fact]
-    public void A_startup_message_as_psql_sends_it()
+    public void A_startup_message_from_psql_round_trips()
     {
         var bytes = WireBytes.From(output =>
             FrontendMessages.WriteStartupMessage(
@@ -27,7 +27,7 @@ public sealed class StartupPacketTests
     }
 
     [Fact]
-    public void Requests_for_encryption()
+    public void SSLRequest_and_GSSENCRequest_round_trip()
     {
         Assert.Equal([0, 0, 0, 8, 4, 210, 22, 47], WireBytes.From(FrontendMessages.WriteSslRequest));
         Assert.Equal([0, 0, 0, 8, 4, 210, 22, 48], WireBytes.From(FrontendMessages.WriteGssEncRequest));
@@ -49,7 +49,7 @@ public sealed class StartupPacketTests
     [InlineData(4)]
     [InlineData(32)]
     [InlineData(256)]
-    public void A_cancel_request_with_a_key_of_any_allowed_length(int length)
+    public void A_cancel_request_round_trips_with_any_allowed_key_length(int length)
     {
         byte[] key = [.. Enumerable.Range(0, length).Select(i => (byte)i)];
         var body = WireBytes.StartupBody(output => FrontendMessages.WriteCancelRequest(output, -2, key));
@@ -90,9 +90,12 @@ public sealed class StartupPacketTests
     [InlineData("database\0app\0\0", StartupError.MissingUser)]
     [InlineData("user\0\0\0", StartupError.MissingUser)]
     [InlineData("USER\0anna\0\0", StartupError.MissingUser)]
-    public void The_list_must_end_exactly_with_its_terminator(string list, StartupError expected)
+    public void The_parameter_list_must_end_exactly_with_its_terminator(string parameterList, StartupError expected)
     {
-        var error = StartupPacket.Parse([.. s_version30, .. System.Text.Encoding.UTF8.GetBytes(list)], out var packet);
+        var error = StartupPacket.Parse(
+            [.. s_version30, .. System.Text.Encoding.UTF8.GetBytes(parameterList)],
+            out var packet
+        );
         Assert.Equal(expected, error);
         Assert.Equal(expected is StartupError.None or StartupError.MissingUser, packet is not null);
         if (expected == StartupError.None)

@@ -19,8 +19,8 @@ internal static class WireBytes
     {
         var bytes = From(write);
         MessageScanner scanner = new(MessageScanner.MaxMessageLength);
-        Assert.True(scanner.TryReadComplete(bytes, out var total));
-        Assert.Equal(bytes.Length, total);
+        Assert.True(scanner.TryReadComplete(bytes, out var messageLength));
+        Assert.Equal(bytes.Length, messageLength);
         Assert.Equal((char)type, (char)scanner.Type);
         return bytes[5..];
     }

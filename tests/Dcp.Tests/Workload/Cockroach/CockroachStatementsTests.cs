@@ -24,7 +24,7 @@ public sealed partial class CockroachStatementsTests
     /// <summary>
     /// Folders whose code sends SQL to a database. Others are left out, because console and report texts look like SQL.
     /// </summary>
-    private static readonly string[] s_sqlSources =
+    private static readonly string[] s_sqlSourceFolders =
     [
         .. (
             (string[])
@@ -52,7 +52,7 @@ public sealed partial class CockroachStatementsTests
     ];
 
     [Fact]
-    public void Statements_of_the_workloads_are_on_the_list() =>
+    public void Workload_statements_are_listed_in_statements_sql() =>
         Repository.AssertNone(
             GetWorkloadStatements()
                 .Select(Normalize)
@@ -62,25 +62,25 @@ public sealed partial class CockroachStatementsTests
         );
 
     [Fact]
-    public void Statements_of_dcp_itself_are_on_the_list()
+    public void Internal_statements_are_listed_in_statements_sql()
     {
-        var all =
+        var allEffects =
             StateEffects.Settings
             | StateEffects.Prepares
             | StateEffects.Listens
             | StateEffects.TempObjects
             | StateEffects.AdvisoryLocks
             | StateEffects.HeldCursors;
-        List<RestoreStep> restore = [];
-        SettingsRestore.Plan(
+        List<RestoreStep> restoreSteps = [];
+        SettingsRestore.AddSteps(
             SchemaEffects.Untracked,
             ParameterValues.Empty.With("search_path", "a, b").With("role", "writer"),
             ParameterValues.Empty.With("TimeZone", "Asia/Tokyo").With("role", "reader"),
-            restore
+            restoreSteps
         );
-        string[] sent =
+        string[] sentStatements =
         [
-            StateProbeSql.Build(all, ["app.user"], Server.Config.Dialect.CockroachDb),
+            StateProbeSql.Build(allEffects, ["app.user"], Server.Config.Dialect.CockroachDb),
             StateProbeSql.Build(StateEffects.None, ["app.user"], Server.Config.Dialect.CockroachDb),
             .. $"{CockroachCatalogQueries.CountRelations};{CockroachCatalogQueries.SelectBuiltIns};{CockroachCatalogQueries.SelectAll}".Split(
                 ';'
@@ -92,10 +92,11 @@ public sealed partial class CockroachStatementsTests
                     isStandby: false
                 )
                 .Split(';'),
-            .. restore.Select(step => step.Sql ?? SettingsRestore.SetConfigSql),
+            .. restoreSteps.Select(step => step.Sql ?? SettingsRestore.SetConfigSql),
         ];
         Repository.AssertNone(
-            sent.Select(Normalize)
+            sentStatements
+                .Select(Normalize)
                 .Where(sql => !s_checkedStatements.Contains(sql))
                 .Select(sql => $"not on the list of checked statements:\n{sql}\n----")
         );
@@ -115,11 +116,11 @@ public sealed partial class CockroachStatementsTests
             .ToDictionary(words => words[0], words => words[1]);
         var currentHashes = Repository
             .Sources.Where(source =>
-                s_sqlSources.Any(folder => source.Path.StartsWith(folder, StringComparison.Ordinal))
+                s_sqlSourceFolders.Any(folder => source.Path.StartsWith(folder, StringComparison.Ordinal))
             )
             .Select(source => (source.Path, Sql: string.Join('\n', FindSqlLiterals(source.Text))))
             .Where(source => source.Sql.Length > 0)
-            .ToDictionary(source => source.Path, source => Fingerprint(source.Sql));
+            .ToDictionary(source => source.Path, source => HashSql(source.Sql));
         Repository.AssertNone([
             .. currentHashes
                 .Where(file => reviewedHashes.GetValueOrDefault(file.Key) != file.Value)
@@ -136,7 +137,7 @@ public sealed partial class CockroachStatementsTests
         {
             foreach (
                 var sql in GetSql(new TrainStatements(variant))
-                    .Concat(TrainSchema.Create(variant, Cockroach))
+                    .Concat(TrainSchema.GetCreateStatements(variant, Cockroach))
                     .Concat(TrainSchema.GetPostLoadSteps(variant, Cockroach).Select(step => step.Sql))
             )
                 yield return sql;
@@ -152,7 +153,7 @@ public sealed partial class CockroachStatementsTests
 
         foreach (
             var sql in FlightsSchema
-                .Create(Cockroach)
+                .GetCreateStatements(Cockroach)
                 .Concat(FlightsSchema.GetPostLoadSteps(Cockroach).Select(step => step.Sql))
         )
             yield return sql;
@@ -180,7 +181,7 @@ public sealed partial class CockroachStatementsTests
             .Select(match => match.Groups["raw"].Success ? match.Groups["raw"].Value : match.Groups["plain"].Value)
             .Where(literal => VerbRegex().IsMatch(literal));
 
-    private static string Fingerprint(string sql) =>
+    private static string HashSql(string sql) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Normalize(sql))))[..12];
 
     [GeneratedRegex(@"\s+")]

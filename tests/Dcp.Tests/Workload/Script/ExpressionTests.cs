@@ -102,7 +102,7 @@ public sealed class ExpressionTests
         "random(-9223372036854775807, 9223372036854775806)",
         "random range -9223372036854775807 to 9223372036854775806 is too large"
     )]
-    public void Expressions_without_a_value_are_errors(string text, string expectedError) =>
+    public void Evaluation_errors_are_reported(string text, string expectedError) =>
         Assert.StartsWith(
             expectedError,
             Assert.Throws<ScriptException>(() => Evaluate(text)).Message,
@@ -118,7 +118,7 @@ public sealed class ExpressionTests
         );
 
     [Fact]
-    public void Any_text_is_an_expression_or_rejected() =>
+    public void Random_text_is_parsed_or_rejected_with_a_ScriptException() =>
         Gen.String[Gen.Char[":a1.e+-*/%(), \trandom_<=>notcsewh|#~"], 0, 30]
             .Seeded()
             .Sample(text =>
@@ -174,15 +174,19 @@ public sealed class ExpressionTests
             0.70
         );
         Assert.InRange(MeasureShare(() => Distributions.Exponential(random, 1, 10, 5), n => n == 1), 0.38, 0.42);
-        var first = MeasureShare(() => Distributions.Zipfian(random, 1, 1000, 2), n => n == 1);
-        Assert.InRange(first / MeasureShare(() => Distributions.Zipfian(random, 1, 1000, 2), n => n == 2), 3.7, 4.3);
+        var shareOfOnes = MeasureShare(() => Distributions.Zipfian(random, 1, 1000, 2), n => n == 1);
+        Assert.InRange(
+            shareOfOnes / MeasureShare(() => Distributions.Zipfian(random, 1, 1000, 2), n => n == 2),
+            3.7,
+            4.3
+        );
         Assert.InRange(MeasureShare(() => Distributions.Uniform(random, 1, 4), n => n == 4), 0.24, 0.26);
     }
 
     private static double MeasureShare(Func<long> draw, Func<long, bool> isCounted)
     {
-        const int Draws = 50_000;
-        return (double)Enumerable.Range(0, Draws).Count(_ => isCounted(draw())) / Draws;
+        const int SampleCount = 50_000;
+        return (double)Enumerable.Range(0, SampleCount).Count(_ => isCounted(draw())) / SampleCount;
     }
 
     private static ScriptValue Evaluate(string text)
@@ -206,9 +210,9 @@ public sealed class ExpressionTests
     {
         foreach (var seed in new[] { 0L, 7, -1 })
         {
-            long[] all = [.. Enumerable.Range(0, size).Select(i => Permutation.Permute(i, size, seed))];
-            Assert.Equal(Enumerable.Range(0, size).Select(i => (long)i), all.Order());
-            Assert.Equal(all[^1], Permutation.Permute(-1, size, seed));
+            long[] permuted = [.. Enumerable.Range(0, size).Select(i => Permutation.Permute(i, size, seed))];
+            Assert.Equal(Enumerable.Range(0, size).Select(i => (long)i), permuted.Order());
+            Assert.Equal(permuted[^1], Permutation.Permute(-1, size, seed));
         }
 
         if (size == 1000)

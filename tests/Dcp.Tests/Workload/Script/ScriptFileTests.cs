@@ -11,26 +11,26 @@ public sealed class ScriptFileTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public void Files_have_weights_and_are_called_by_their_names()
+    public void Scripts_have_weights_and_are_named_after_their_files()
     {
-        var read = Write("read only.sql", "select 1;");
-        var write = Write("write.sql", "select 2;");
-        var choices = ScriptChoice.Read($"{read}@3,{write}");
+        var readPath = WriteScript("read only.sql", "select 1;");
+        var writePath = WriteScript("write.sql", "select 2;");
+        var choices = ScriptChoice.Read($"{readPath}@3,{writePath}");
 
         Assert.Equal([("read_only", 3), ("write", 1)], choices.Select(c => (c.Files[0].Name, c.Weight)));
-        Assert.Equal("read_only.sql_write.sql", WorkloadRegistry.Find($"{read}@3,{write}").Name);
+        Assert.Equal("read_only.sql_write.sql", WorkloadRegistry.Find($"{readPath}@3,{writePath}").Name);
     }
 
     [Fact]
     public void Files_joined_by_a_plus_are_one_choice_and_share_their_variables()
     {
-        var order = Write("order.sql", "select 1 as id \\gset o_");
-        var pay = Write("pay.sql", "select :o_id, :price;");
-        var read = Write("read.sql", "select :o_id;");
+        var orderPath = WriteScript("order.sql", "select 1 as id \\gset o_");
+        var payPath = WriteScript("pay.sql", "select :o_id, :price;");
+        var readPath = WriteScript("read.sql", "select :o_id;");
 
-        Assert.Equal([2, 1], ScriptChoice.Read($"{order}+{pay}@3,{read}").Select(c => c.Files.Count));
-        Assert.Equal("price", WorkloadRegistry.Find($"{order}+{pay}").Arguments[0].Name);
-        Assert.Equal("o_id", WorkloadRegistry.Find($"{read}+{order}").Arguments[0].Name);
+        Assert.Equal([2, 1], ScriptChoice.Read($"{orderPath}+{payPath}@3,{readPath}").Select(c => c.Files.Count));
+        Assert.Equal("price", WorkloadRegistry.Find($"{orderPath}+{payPath}").Arguments[0].Name);
+        Assert.Equal("o_id", WorkloadRegistry.Find($"{readPath}+{orderPath}").Arguments[0].Name);
     }
 
     [Theory]
@@ -64,7 +64,7 @@ public sealed class ScriptFileTests : IDisposable
     [Fact]
     public void Variables_that_a_script_does_not_set_are_arguments_that_have_to_be_given()
     {
-        var file = Write(
+        var file = WriteScript(
             "a.sql",
             "\\set b :a * :scale\nselect :b, :c, :client_id \\gset got\nselect :got, :gotten, :a;"
         );
@@ -95,22 +95,22 @@ public sealed class ScriptFileTests : IDisposable
     [InlineData("begin; end; begin; end;", false)]
     [InlineData("begin;\n\\if 1 = 1\nselect 1;\nend;\n\\else\nrollback;\n\\endif", true)]
     [InlineData("\\if 1 = 1\nselect 1;\nselect 2;\n\\endif", false)]
-    public void Only_what_is_one_transaction_can_be_retried(string text, bool expected) =>
-        Assert.Equal(expected, ScriptFile.Read(Write("a.sql", text)).IsOneTransaction);
+    public void Only_a_single_transaction_script_can_be_retried(string text, bool expected) =>
+        Assert.Equal(expected, ScriptFile.Read(WriteScript("a.sql", text)).IsOneTransaction);
 
     [Fact]
     public void Errors_in_weights_and_file_names_are_reported()
     {
-        var a = Write("a.sql", "select 1;");
+        var path = WriteScript("a.sql", "select 1;");
         Directory.CreateDirectory(Path.Combine(_directory, "other"));
-        var other = Write("other/a.sql", "select 1;");
+        var otherPath = WriteScript("other/a.sql", "select 1;");
 
-        Assert.Equal($"{a}@x: the weight must be between 0 and 1000000", GetError($"{a}@x"));
-        Assert.Equal($"{a}@-1: the weight must be between 0 and 1000000", GetError($"{a}@-1"));
-        Assert.Equal("at least one script must have a weight greater than 0", GetError($"{a}@0"));
+        Assert.Equal($"{path}@x: the weight must be between 0 and 1000000", GetError($"{path}@x"));
+        Assert.Equal($"{path}@-1: the weight must be between 0 and 1000000", GetError($"{path}@-1"));
+        Assert.Equal("at least one script must have a weight greater than 0", GetError($"{path}@0"));
         Assert.Equal(
-            $"{other}: the name 'a' is already taken; transactions are named after files",
-            GetError($"{a},{other}")
+            $"{otherPath}: the name 'a' is already taken; transactions are named after files",
+            GetError($"{path},{otherPath}")
         );
         Assert.Equal("none.sql: no such file", GetError("none.sql"));
         Assert.EndsWith(" (weighted), or a directory", GetError("none.txt"), StringComparison.Ordinal);
@@ -119,7 +119,7 @@ public sealed class ScriptFileTests : IDisposable
     private static string GetError(string name) =>
         Assert.Throws<BadInputException>(() => WorkloadRegistry.Find(name)).Message;
 
-    private string Write(string name, string text)
+    private string WriteScript(string name, string text)
     {
         var path = Path.Combine(_directory, name);
         File.WriteAllText(path, text);

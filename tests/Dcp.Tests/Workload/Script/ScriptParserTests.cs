@@ -7,7 +7,7 @@ namespace Dcp.Tests.Workload.Script;
 public sealed class ScriptParserTests
 {
     [Fact]
-    public void A_script_is_its_commands_in_order_with_their_lines()
+    public void A_script_is_parsed_into_commands_with_line_numbers()
     {
         var commands = ScriptParser.Parse(
             "t.sql",
@@ -50,7 +50,7 @@ public sealed class ScriptParserTests
     [InlineData("SELECT a[1:2], '12:30'", "SELECT a[1:2], '12:30'")]
     [InlineData("SELECT a$1, :größe", "SELECT a$1, $1", "größe")]
     [InlineData("SELECT (1; 2)", "SELECT (1; 2)")]
-    public void Variables_become_parameters_but_not_in_what_is_quoted(
+    public void Variables_become_parameters_except_in_quotes_and_comments(
         string sql,
         string expected,
         params string[] variables
@@ -141,7 +141,7 @@ public sealed class ScriptParserTests
         ScriptParser.Parse("t.sql", "begin; savepoint a; rollback to savepoint a; release a; commit and no chain;");
 
     [Fact]
-    public void Any_text_is_a_script_or_rejected() =>
+    public void Random_text_is_parsed_or_rejected_with_a_BadInputException() =>
         Gen.String[Gen.Char["\\:;'\"$-/*()\n aset1gbcommit"], 0, 60]
             .Seeded()
             .Sample(text =>

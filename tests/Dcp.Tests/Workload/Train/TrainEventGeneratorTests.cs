@@ -18,7 +18,7 @@ public sealed class TrainEventGeneratorTests
         Gen.Int.Seeded().Sample(seed => Assert.Equal(Generate(seed, 3), Generate(seed, 3)), iter: 20);
 
     [Fact]
-    public void Flags_are_set_as_often_as_they_should_be() =>
+    public void Flags_are_set_with_their_expected_probabilities() =>
         Gen
             .Int.Seeded()
             .Sample(
@@ -57,23 +57,23 @@ public sealed class TrainEventGeneratorTests
     public void Every_type_occurs() =>
         Assert.Equal(TrainEvent.Types.Order(), Generate(1, 500).Select(e => e.EventType).Distinct().Order());
 
-    private static void CheckRanges(TrainEvent e)
+    private static void CheckRanges(TrainEvent trainEvent)
     {
-        var payload = JsonDocument.Parse(e.Payload).RootElement;
+        var payload = JsonDocument.Parse(trainEvent.Payload).RootElement;
         Assert.Equal(
             ["eventType", "authorityId", "deviceKey", "state", "createdAt", "route", "metrics", "train", "meta"],
             payload.EnumerateObject().Select(p => p.Name)
         );
-        Assert.Contains(e.EventType, TrainEvent.Types);
-        Assert.Equal(e.EventType, payload.GetProperty("eventType").GetString());
-        Assert.Equal(e.AuthorityId, payload.GetProperty("authorityId").GetGuid());
-        Assert.Equal(4, e.AuthorityId.Version);
-        Assert.NotEqual(e.AuthorityId, payload.GetProperty("deviceKey").GetGuid());
+        Assert.Contains(trainEvent.EventType, TrainEvent.Types);
+        Assert.Equal(trainEvent.EventType, payload.GetProperty("eventType").GetString());
+        Assert.Equal(trainEvent.AuthorityId, payload.GetProperty("authorityId").GetGuid());
+        Assert.Equal(4, trainEvent.AuthorityId.Version);
+        Assert.NotEqual(trainEvent.AuthorityId, payload.GetProperty("deviceKey").GetGuid());
         Assert.Equal("NEW", payload.GetProperty("state").GetString());
-        Assert.Equal(e.CreatedAt, payload.GetProperty("createdAt").GetDateTime());
-        Assert.Equal((DateTimeKind.Utc, 0), (e.CreatedAt.Kind, e.CreatedAt.Nanosecond));
+        Assert.Equal(trainEvent.CreatedAt, payload.GetProperty("createdAt").GetDateTime());
+        Assert.Equal((DateTimeKind.Utc, 0), (trainEvent.CreatedAt.Kind, trainEvent.CreatedAt.Nanosecond));
         Assert.InRange(
-            Now.UtcDateTime - e.CreatedAt,
+            Now.UtcDateTime - trainEvent.CreatedAt,
             TimeSpan.Zero,
             TimeSpan.FromDays(21) + TimeSpan.FromMilliseconds(1)
         );
@@ -85,9 +85,9 @@ public sealed class TrainEventGeneratorTests
         Assert.InRange(metrics.GetProperty("confidence").GetDouble(), 0.5, 1.0);
 
         var train = payload.GetProperty("train");
-        Assert.Equal(e.TrainId, train.GetProperty("trainId").GetString());
-        Assert.Matches("^RR-[1-9][0-9]?-[0-9]{5}-[0-9]{8}$", e.TrainId);
-        var day = DateTime.ParseExact(e.TrainId[^8..], "yyyyMMdd", CultureInfo.InvariantCulture);
+        Assert.Equal(trainEvent.TrainId, train.GetProperty("trainId").GetString());
+        Assert.Matches("^RR-[1-9][0-9]?-[0-9]{5}-[0-9]{8}$", trainEvent.TrainId);
+        var day = DateTime.ParseExact(trainEvent.TrainId[^8..], "yyyyMMdd", CultureInfo.InvariantCulture);
         Assert.InRange((Now.UtcDateTime.Date - day).TotalDays, 0, 30);
         Assert.Matches("^[NSEW]BOUND$", train.GetProperty("direction").GetString());
         Assert.Equal(
@@ -119,8 +119,8 @@ public sealed class TrainEventGeneratorTests
         Assert.Matches("^SIG-[0-9]+$", route.GetProperty("signalId").GetString());
     }
 
-    private static double GetTrueShare(List<JsonElement> payloads, Func<JsonElement, JsonElement> flag) =>
-        (double)payloads.Count(p => flag(p).GetBoolean()) / payloads.Count;
+    private static double GetTrueShare(List<JsonElement> payloads, Func<JsonElement, JsonElement> selectFlag) =>
+        (double)payloads.Count(p => selectFlag(p).GetBoolean()) / payloads.Count;
 
     private static List<TrainEvent> Generate(int seed, int count)
     {

@@ -32,8 +32,8 @@ internal static class ChartBuilder
         ChartVariant poolVariant = new(
             "from SHOW POOLS on the pooler's admin console",
             "",
-            new ChartLine(MetricTable.PoolerClientsActive, "active or idle", "strong"),
-            new ChartLine(MetricTable.PoolerClientsWaiting, "waiting for a connection", "middle")
+            new ChartLine(MetricKeys.PoolerClientsActive, "active or idle", "strong"),
+            new ChartLine(MetricKeys.PoolerClientsWaiting, "waiting for a connection", "middle")
         );
         charts.Add(CreateSampledChart(group, "pool", "Pooler clients", poolVariant));
         return [.. charts.Where(HasData)];
@@ -49,11 +49,11 @@ internal static class ChartBuilder
         ChartVariant waitsVariant = new(
             "pg_stat_activity by wait_event_type: none (running or waiting for a CPU), IO, LWLock, Lock, other",
             "",
-            new ChartLine(MetricTable.WaitsNone, "no wait event", "strong"),
-            new ChartLine(MetricTable.WaitsIo, "I/O", "w1"),
-            new ChartLine(MetricTable.WaitsLwLock, "LWLock", "w2"),
-            new ChartLine(MetricTable.WaitsLock, "lock", "w3"),
-            new ChartLine(MetricTable.WaitsOther, "other", "rest")
+            new ChartLine(MetricKeys.WaitsNone, "no wait event", "strong"),
+            new ChartLine(MetricKeys.WaitsIo, "I/O", "w1"),
+            new ChartLine(MetricKeys.WaitsLwLock, "LWLock", "w2"),
+            new ChartLine(MetricKeys.WaitsLock, "lock", "w3"),
+            new ChartLine(MetricKeys.WaitsOther, "other", "rest")
         )
         {
             Stacked = true,
@@ -72,7 +72,7 @@ internal static class ChartBuilder
             .. from operation in @group.Baseline.Operations
             where operation.Count > 0 && operation.MaxMs > 0
             orderby operation.Id == RunGroup.WholeCycleName ? 0 : 1
-            let series = @group.Targets.Select(target => Line(target, operation.Id)).OfType<Series>().ToArray()
+            let series = @group.Targets.Select(target => CreateSeries(target, operation.Id)).OfType<Series>().ToArray()
             select new Panel(
                 RunGroup.GetDisplayName(operation.Id),
                 "",
@@ -91,7 +91,7 @@ internal static class ChartBuilder
             [.. Percentiles.Select(item => item.Name)]
         );
 
-        static Series? Line(TargetRuns target, string id) =>
+        static Series? CreateSeries(TargetRuns target, string id) =>
             target.Operations.FirstOrDefault(item => item.Id == id) is not { } operation
                 ? null
                 : new Series(
@@ -113,18 +113,18 @@ internal static class ChartBuilder
     }
 
     /// <summary>The breakdown of the mean cycle time; null if no run has cycles.</summary>
-    public static Chart? CreateTimeChart(RunGroup group)
+    public static Chart? CreateCycleBreakdownChart(RunGroup group)
     {
-        (TargetRuns Target, TimeParts Parts)[] all =
+        (TargetRuns Target, CycleBreakdown Parts)[] breakdowns =
         [
             .. from target in @group.Targets
-            let timeParts = TimeParts.From(target.MedianRun)
+            let timeParts = CycleBreakdown.From(target.MedianRun)
             where timeParts is not null
             select (target, timeParts),
         ];
-        if (all.Length == 0)
+        if (breakdowns.Length == 0)
             return null;
-        (string Name, string Tone, Func<TimeParts, double?> Value)[] parts =
+        (string Name, string Tone, Func<CycleBreakdown, double?> Value)[] parts =
         [
             ("think time", "rest", item => item.Pause),
             ("pool wait", "w3", item => item.PoolWait),
@@ -136,7 +136,8 @@ internal static class ChartBuilder
         Series[] series =
         [
             .. from part in parts
-            let points = all.Select(
+            let points = breakdowns
+                .Select(
                     (item, index) =>
                         new double?[] { index, part.Value(item.Parts) is { } ms ? PanelBuilder.Round(ms) : null }
                 )
@@ -152,23 +153,23 @@ internal static class ChartBuilder
             "ms",
             true,
             [new Panel("", "", "breakdown of the mean cycle time; the values are in the table", series)],
-            [.. all.Select(item => item.Target.Label)]
+            [.. breakdowns.Select(item => item.Target.Label)]
         );
     }
 
     private static Chart CreateDatabaseCharts(RunGroup group, DatabaseChart chart)
     {
-        ChartVariant[] variants = group.IsCockroach ? [chart.Cockroach] : [.. chart.Postgres];
+        ChartVariant[] variants = group.IsCockroach ? [chart.CockroachVariant] : [.. chart.PostgresVariants];
         var variant = variants.FirstOrDefault(item =>
             item.Lines.Any(line => group.Targets.Any(target => PanelBuilder.HasMetric(target.MedianRun, line.Metric)))
         );
-        if (variant is null && IsIdle(group, chart))
-            return CreateSampledChart(group, chart.Id, chart.Title, variants[0], isIdle: true);
+        if (variant is null && HadNoActivity(group, chart))
+            return CreateSampledChart(group, chart.Id, chart.Title, variants[0], hadNoActivity: true);
         if (variant is not null)
             return CreateSampledChart(group, chart.Id, chart.Title, variant);
         var reason =
             variants.Length == 0 ? $"not available on PostgreSQL: {chart.Prerequisite}"
-            : group.IsCockroach ? $"not in the node's metrics: {chart.Cockroach.Note}"
+            : group.IsCockroach ? $"not in the node's metrics: {chart.CockroachVariant.SourceNote}"
             : $"no data: {chart.Prerequisite}";
         return new Chart(chart.Id, chart.Title, ChartKind.TimeSeries, "", "", false, [], Missing: reason);
     }
@@ -176,7 +177,7 @@ internal static class ChartBuilder
     /// <summary>
     /// True if the required setting was enabled, so that missing data means that there was no activity.
     /// </summary>
-    private static bool IsIdle(RunGroup group, DatabaseChart chart) =>
+    private static bool HadNoActivity(RunGroup group, DatabaseChart chart) =>
         !group.IsCockroach
         && chart.Prerequisite.StartsWith("needs track_", StringComparison.Ordinal)
         && group.Targets.All(target =>
@@ -187,18 +188,18 @@ internal static class ChartBuilder
         );
 
     /// <summary>
-    /// If a metric is missing from one run but present in another, the first had no activity and is shown as zero.
+    /// Shows zeros for a run that lacks a metric that another run has, because that means no activity.
     /// </summary>
     private static Chart CreateSampledChart(
         RunGroup group,
         string id,
         string title,
         ChartVariant variant,
-        bool isIdle = false
+        bool hadNoActivity = false
     )
     {
         var isMeasured =
-            isIdle
+            hadNoActivity
             || variant.Lines.Any(line =>
                 group.Targets.Any(target => PanelBuilder.HasMetric(target.MedianRun, line.Metric))
             );
@@ -206,7 +207,7 @@ internal static class ChartBuilder
             id,
             title,
             ChartKind.TimeSeries,
-            variant.Note,
+            variant.SourceNote,
             variant.Unit,
             variant.Stacked,
             [.. group.Targets.Select(target => PanelBuilder.FromSamples(target, variant.Lines, isMeasured))]
@@ -237,7 +238,7 @@ internal static class ChartBuilder
 
             // A second without a completed cycle is a zero, not a gap. The last second is usually incomplete and would
             // look like a drop.
-            var end = Math.Max(1, Math.Min(counts.Keys.Max() + 1, (int)RunMetrics.Seconds(target.MedianRun)));
+            var end = Math.Max(1, Math.Min(counts.Keys.Max() + 1, (int)RunMetrics.DurationSeconds(target.MedianRun)));
             List<double?[]> points =
             [
                 .. from second in Enumerable.Range(0, end)

@@ -16,24 +16,28 @@ internal static class CurveCharts
             "",
             false,
             [
-                Panel("Cycles per second", run => RunMetrics.CyclesPerSecond(run), isLogarithmic: false),
-                Panel("Cycle latency, p99 (ms)", run => RunMetrics.Cycle(run)?.P99Ms, isLogarithmic: true),
+                CreatePanel("Cycles per second", run => RunMetrics.CyclesPerSecond(run), isLogarithmic: false),
+                CreatePanel(
+                    "Cycle latency, p99 (ms)",
+                    run => RunMetrics.FindCycleResult(run)?.P99Ms,
+                    isLogarithmic: true
+                ),
             ],
             [.. curve.Levels.Select(level => Numbers.Whole(level.Baseline.Rounds[0].Connections))]
         );
 
-        Panel Panel(string title, Func<RunResult, double?> selector, bool isLogarithmic) =>
+        Panel CreatePanel(string title, Func<RunResult, double?> selector, bool isLogarithmic) =>
             new(
                 title,
                 "",
                 $"{title} by number of clients; the values are in the tables",
-                [.. group.Targets.Select(target => Line(target, selector))]
+                [.. group.Targets.Select(target => CreateSeries(target, selector))]
             )
             {
                 IsLogarithmic = isLogarithmic,
             };
 
-        Series Line(TargetRuns target, Func<RunResult, double?> selector) =>
+        Series CreateSeries(TargetRuns target, Func<RunResult, double?> selector) =>
             new(
                 target.Label,
                 target.CssClass,
@@ -71,12 +75,14 @@ internal static class CurveCharts
                             target.Label,
                             target.CssClass,
                             [
-                                .. FixedRate.Percentiles.Select(
+                                .. FixedRateLatency.Percentiles.Select(
                                     (entry, index) =>
                                         new double?[]
                                         {
                                             index,
-                                            target.GetStats(run => FixedRate.GetPercentileMs(run, entry.Percentile))
+                                            target.GetStats(run =>
+                                                FixedRateLatency.GetPercentileMs(run, entry.Percentile)
+                                            )
                                                 is { Median: > 0 } stats
                                                 ? PanelBuilder.Round(stats.Median)
                                                 : null,
@@ -90,6 +96,6 @@ internal static class CurveCharts
                     IsLogarithmic = true,
                 },
             ],
-            [.. FixedRate.Percentiles.Select(entry => entry.Name)]
+            [.. FixedRateLatency.Percentiles.Select(entry => entry.Name)]
         );
 }

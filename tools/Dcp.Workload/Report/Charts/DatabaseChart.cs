@@ -1,19 +1,19 @@
 namespace Dcp.Workload.Report.Charts;
 
 /// <summary>A database chart, with its definition for each database product.</summary>
-/// <param name="Postgres">The equivalents on PostgreSQL; empty if there are none.</param>
+/// <param name="PostgresVariants">The equivalents on PostgreSQL; empty if there are none.</param>
 /// <param name="Prerequisite">The prerequisite for having data, or the reason why PostgreSQL has no equivalent.</param>
 internal sealed record DatabaseChart(
     string Id,
     string Title,
-    ChartVariant Cockroach,
-    IReadOnlyList<ChartVariant> Postgres,
+    ChartVariant CockroachVariant,
+    IReadOnlyList<ChartVariant> PostgresVariants,
     string Prerequisite
 );
 
 /// <summary>A set of metrics that can fill a chart. The first set that has data is used.</summary>
-/// <param name="Note">The exact meaning and source of the data.</param>
-internal sealed record ChartVariant(string Note, string Unit, params IReadOnlyList<ChartLine> Lines)
+/// <param name="SourceNote">The exact meaning and source of the data.</param>
+internal sealed record ChartVariant(string SourceNote, string Unit, params IReadOnlyList<ChartLine> Lines)
 {
     public bool Stacked { get; init; }
 }

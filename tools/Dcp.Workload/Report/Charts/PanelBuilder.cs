@@ -18,8 +18,8 @@ internal static class PanelBuilder
         );
 
     /// <summary>Builds a panel from a run's samples, omitting metrics that were not sampled.</summary>
-    /// <param name="isMeasured">True to show zeros if the run has none of these database metrics.</param>
-    public static Panel FromSamples(TargetRuns target, IEnumerable<ChartLine> lines, bool isMeasured)
+    /// <param name="showsZerosIfMissing">True to show zeros if the run has none of these database metrics.</param>
+    public static Panel FromSamples(TargetRuns target, IEnumerable<ChartLine> lines, bool showsZerosIfMissing)
     {
         var run = target.MedianRun;
         var chartLines = lines.ToArray();
@@ -32,7 +32,7 @@ internal static class PanelBuilder
         return Create(
             target,
             series.Length > 0
-            || !isMeasured
+            || !showsZerosIfMissing
             || run.Samples.Count == 0
             || !chartLines[0].Metric.StartsWith("db.", StringComparison.Ordinal)
                 ? series
@@ -43,7 +43,7 @@ internal static class PanelBuilder
                         chartLines[0].Tone,
                         [
                             .. run
-                                .Samples.Where(sample => sample.Second <= RunMetrics.Seconds(run))
+                                .Samples.Where(sample => sample.Second <= RunMetrics.DurationSeconds(run))
                                 .Select(sample => new double?[] { Math.Round(sample.Second, 2), 0 }),
                         ]
                     ),
@@ -64,7 +64,7 @@ internal static class PanelBuilder
             double[] values = [.. item.Points.Select(point => point[1]).OfType<double>()];
             var name = series.Count == 1 ? "" : item.Name + ": ";
             if (values.Length > 0 && (values.Max() > 0 || series.Count == 1))
-                summaries.Add($"{name}mean {Numbers.Short(values.Average())}, max {Numbers.Short(values.Max())}");
+                summaries.Add($"{name}mean {Numbers.Compact(values.Average())}, max {Numbers.Compact(values.Max())}");
         }
 
         return summaries.Count == 0 ? "all zero" : string.Join("; ", summaries);
@@ -74,7 +74,9 @@ internal static class PanelBuilder
     {
         List<double?[]> points = [];
         double lastSecond = 0;
-        foreach (var sample in run.Opening.Concat(run.Samples).Where(item => item.Second <= RunMetrics.Seconds(run)))
+        foreach (
+            var sample in run.Opening.Concat(run.Samples).Where(item => item.Second <= RunMetrics.DurationSeconds(run))
+        )
         {
             if (!sample.Values.TryGetValue(metric, out var value))
                 continue;

@@ -16,7 +16,7 @@ internal static class ChartsSection
                 "Client metrics",
                 "throughput and latency over time",
                 $"""
-                <p class="note">{Intro(group)}</p>
+                <p class="note">{DescribeAxes(group)}</p>
                 {Render(charts, group, id)}
                 """
             );
@@ -29,7 +29,7 @@ internal static class ChartsSection
         return new Section(
             "Database metrics",
             isSampled ? "sessions, CPU, memory, disk, locks and commits" : "not sampled",
-            isSampled ? RenderCharts(group, id) : NotSampledHint
+            isSampled ? RenderDatabaseCharts(group, id) : NotSampledHint
         );
     }
 
@@ -38,8 +38,11 @@ internal static class ChartsSection
     public static Html Render(IReadOnlyList<Chart> charts, RunGroup group, string id)
     {
         // The serializer escapes <, > and &, so the data cannot close the script element.
-        ChartSet set = new(Math.Ceiling(group.Seconds), [.. charts.Where(chart => chart.Missing is null)]);
-        var json = Html.Raw(JsonSerializer.Serialize(set, ChartJson.Default.ChartSet));
+        ChartSet chartSet = new(
+            Math.Ceiling(group.MaxDurationSeconds),
+            [.. charts.Where(chart => chart.Missing is null)]
+        );
+        var json = Html.Raw(JsonSerializer.Serialize(chartSet, ChartJson.Default.ChartSet));
         return $"""
             {charts.Select(chart => RenderRow(chart, id))}
             <script type="application/json" class="charts" data-group="{id}">{json}</script>
@@ -52,15 +55,15 @@ internal static class ChartsSection
             <code>dcp workload run … --sample URI</code> samples it once a second over a direct connection.</p>
             """;
 
-    private static Html RenderCharts(RunGroup group, string id) =>
+    private static Html RenderDatabaseCharts(RunGroup group, string id) =>
         $"""
         <p class="note">Sampled once a second. {(group.IsCockroach
             ? "The metrics come from the node's _status/vars."
-            : "The charts follow CockroachDB's console and show PostgreSQL's closest equivalents.")} {Intro(group)}</p>
+            : "The charts follow CockroachDB's console and show PostgreSQL's closest equivalents.")} {DescribeAxes(group)}</p>
         {Render(ChartBuilder.CreateDatabaseCharts(group), group, id)}
         """;
 
-    private static string Intro(RunGroup group)
+    private static string DescribeAxes(RunGroup group)
     {
         var roundsNote = group.HasRounds ? " The charts show the round with the median throughput." : "";
         return group.IsComparison
@@ -86,12 +89,12 @@ internal static class ChartsSection
 
     private static Html RenderPanel(Panel panel, string id)
     {
-        var head = panel.Title.Length == 0 ? Html.Empty : (Html)$"""<p class="run {panel.Role}">{panel.Title}</p>""";
+        var heading = panel.Title.Length == 0 ? Html.Empty : (Html)$"""<p class="run {panel.Role}">{panel.Title}</p>""";
         return panel.Series.Count == 0
-            ? (Html)$"""<div class="panel">{head}<div class="chart none">no data for this run</div></div>"""
+            ? (Html)$"""<div class="panel">{heading}<div class="chart none">no data for this run</div></div>"""
             : (Html)
                 $"""
-                    <div class="panel">{head}
+                    <div class="panel">{heading}
                     <div class="chart" id="{id}" role="img" aria-label="{panel.Title}: {panel.Summary}"></div>
                     {(panel.Role.Length == 0 ? Html.Empty : (Html)$"""<p class="summary">{panel.Summary}</p>""")}</div>
                     """;

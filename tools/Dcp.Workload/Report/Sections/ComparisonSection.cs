@@ -61,11 +61,11 @@ internal static class ComparisonSection
 
     private static Html RenderRow(RunGroup group, string operation, Func<OperationResult, double> selector)
     {
-        var before = group.Baseline.GetStats(operation, selector);
+        var baselineStats = group.Baseline.GetStats(operation, selector);
         return $"""
             <tr><th scope="row">{RunGroup.GetDisplayName(operation)}</th><td>{ReportPage.RenderCell(
-                before,
-                Numbers.Short
+                baselineStats,
+                Numbers.Compact
             )}</td>{group.ComparedTargets.Select(other => RenderCells(group, other, operation, selector))}</tr>
 
             """;
@@ -81,8 +81,8 @@ internal static class ComparisonSection
         // The maximum is a single sample, so it is too noisy to compare.
         var change = selector != MaxLatency ? group.Compare(other, operation, selector) : null;
         return $"""
-            <td>{ReportPage.RenderCell(other.GetStats(operation, selector), Numbers.Short)}</td><td class="change {ReportPage.GetCssClass(
-                change?.GetVerdict(isLessBetter: true) ?? Verdict.Same
+            <td>{ReportPage.RenderCell(other.GetStats(operation, selector), Numbers.Compact)}</td><td class="change {ReportPage.GetCssClass(
+                change?.GetVerdict(isLowerBetter: true) ?? Verdict.Same
             )}">{change?.DescribeTime() ?? "–"}</td>
             """;
     }

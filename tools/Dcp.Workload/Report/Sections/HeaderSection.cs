@@ -9,22 +9,22 @@ internal static class HeaderSection
     public static Html Render(RunGroup group)
     {
         var firstRun = group.Baseline.Rounds[0];
-        var busy = RunValidity.DescribeBusyMachine(group);
-        var compared = busy is null ? group.ComparedTargets : [];
+        var busyWarning = RunValidity.DescribeBusyMachine(group);
+        var comparedTargets = busyWarning is null ? group.ComparedTargets : [];
         return $"""
             <header>
-            <p class="kicker">Workload <b>{group.Workload}</b> · {firstRun.ServerVersion} · {Numbers.Time(
+            <p class="kicker">Workload <b>{group.Workload}</b> · {firstRun.ServerVersion} · {Numbers.Timestamp(
                 firstRun.StartTime
             )}{DescribeRounds(group)}</p>
             <h1>{Title(group)}</h1>
             <p class="note">A <b>cycle</b> is one iteration of the workload by one client: its transactions and any
             think time. Throughput is measured in cycles per second.</p>
-            {RenderAlert(busy)}{RenderAlert(Findings.DescribeFailures(group))}{RenderResults(group, compared)}{RenderWarning(group)}{group.ComparedTargets.Select(other => (Html)$"""<div class="tiles">{RenderTiles(
+            {RenderAlert(busyWarning)}{RenderAlert(Findings.DescribeFailures(group))}{RenderResults(group, comparedTargets)}{RenderSetupWarning(group)}{group.ComparedTargets.Select(other => (Html)$"""<div class="tiles">{RenderTiles(
                 group,
                 other
             )}</div>""")}
             <p class="limits">{string.Join(' ', Caveats(group))}</p>
-            {compared.SelectMany(other => Findings.GetNotes(group, other)).Select(note =>
+            {comparedTargets.SelectMany(other => Findings.GetNotes(group, other)).Select(note =>
                 (Html)$"""<p class="finding">{note}</p>"""
             )}
             </header>
@@ -34,7 +34,7 @@ internal static class HeaderSection
     private static string Title(RunGroup group)
     {
         string[] phrases = [.. group.Targets.Select(target => target.Phrase)];
-        var connections = Numbers.Count(group.Baseline.Rounds[0].Connections, "connection");
+        var connections = Numbers.CountWithNoun(group.Baseline.Rounds[0].Connections, "connection");
         return phrases.Length == 1
             ? $"{connections} {phrases[0]}"
             : $"{connections}, {string.Join(", ", phrases[..^1])} and {phrases[^1]}";
@@ -55,11 +55,11 @@ internal static class HeaderSection
             .. group.IsComparison ? new[] { Findings.DescribeNoise(group) }.OfType<string>() : [],
         ];
 
-    private static Html RenderAlert(string? format) =>
-        format is not null
+    private static Html RenderAlert(string? message) =>
+        message is not null
             ? (Html)
                 $"""
-                    <p class="failures">{format}</p>
+                    <p class="failures">{message}</p>
 
                     """
             : Html.Empty;
@@ -67,9 +67,9 @@ internal static class HeaderSection
     private static string DescribeRounds(RunGroup group) =>
         group.HasRounds ? $" · medians of {group.Targets.Max(target => target.Rounds.Count)} rounds" : "";
 
-    private static Html RenderWarning(RunGroup group)
+    private static Html RenderSetupWarning(RunGroup group)
     {
-        var differences = group.GetDifferences();
+        var differences = group.GetSetupDifferences();
         if (differences.Count == 0)
             return Html.Empty;
         var isPartial = group.Runs.Any(run => run.Partial is not null);
@@ -89,45 +89,54 @@ internal static class HeaderSection
     {
         IEnumerable<Html?> tiles =
         [
-            Tile("Cycles per second", run => RunMetrics.CyclesPerSecond(run), Numbers.Short, isTime: false, false),
-            Tile("Cycle latency, mean", run => RunMetrics.Cycle(run)?.MeanMs, Numbers.Latency),
-            Tile("Cycle latency, p99", run => RunMetrics.Cycle(run)?.P99Ms, Numbers.Latency),
-            Tile("First cycle (cold start), p95", run => run.First?.P95Ms, Numbers.Latency),
-            Tile(
+            RenderTile(
+                "Cycles per second",
+                run => RunMetrics.CyclesPerSecond(run),
+                Numbers.Compact,
+                isTime: false,
+                false
+            ),
+            RenderTile("Cycle latency, mean", run => RunMetrics.FindCycleResult(run)?.MeanMs, Numbers.Latency),
+            RenderTile("Cycle latency, p99", run => RunMetrics.FindCycleResult(run)?.P99Ms, Numbers.Latency),
+            RenderTile("First cycle (cold start), p95", run => run.First?.P95Ms, Numbers.Latency),
+            RenderTile(
                 "Database sessions, peak",
-                run => RunMetrics.Peak(run, MetricTable.OpenSessions),
+                run => RunMetrics.Peak(run, MetricKeys.OpenSessions),
                 Numbers.Whole,
                 isTime: false
             ),
-            Tile(
+            RenderTile(
                 "Database memory, peak",
-                run => RunMetrics.Peak(run, MetricTable.DatabaseMemory),
+                run => RunMetrics.Peak(run, MetricKeys.DatabaseMemory),
                 value => $"{Numbers.Whole(value)} MB",
                 isTime: false
             ),
         ];
         return tiles.OfType<Html>();
 
-        Html? Tile(
+        Html? RenderTile(
             string heading,
             Func<Results.RunResult, double?> metric,
             Func<double, string> format,
             bool isTime = true,
-            bool isLessBetter = true
+            bool isLowerBetter = true
         )
         {
-            if (group.Baseline.GetStats(metric) is not { } before || other.GetStats(metric) is not { } after)
+            if (
+                group.Baseline.GetStats(metric) is not { } baselineStats
+                || other.GetStats(metric) is not { } otherStats
+            )
                 return null;
             var change = group.Compare(other, metric);
             var changeText = isTime ? change?.DescribeTime() : change?.DescribeAmount();
             return $"""
                 <div class="tile"><h3>{heading}</h3>
                 <p class="pair"><span class="{group.Baseline.CssClass}">{format(
-                    before.Median
-                )}</span> <span class="arrow">→</span> <span class="{other.CssClass}">{format(after.Median)}</span></p>
-                <p class="change {ReportPage.GetCssClass(change?.GetVerdict(isLessBetter) ?? Verdict.Same)}">{changeText}</p>{RenderRange(
+                    baselineStats.Median
+                )}</span> <span class="arrow">→</span> <span class="{other.CssClass}">{format(otherStats.Median)}</span></p>
+                <p class="change {ReportPage.GetCssClass(change?.GetVerdict(isLowerBetter) ?? Verdict.Same)}">{changeText}</p>{RenderRange(
                     change,
-                    (before, after),
+                    (baselineStats, otherStats),
                     format
                 )}</div>
                 """;
@@ -136,15 +145,15 @@ internal static class HeaderSection
 
     private static Html RenderRange(
         Change? change,
-        (RoundStats Before, RoundStats After) pair,
+        (RoundStats Baseline, RoundStats Other) stats,
         Func<double, string> format
     )
     {
         if (change?.FormatInterval() is { } interval)
             return $"""<p class="range">95 % confidence interval {interval}</p>""";
-        return pair.Before.Low >= pair.Before.High && pair.After.Low >= pair.After.High
+        return stats.Baseline.Low >= stats.Baseline.High && stats.Other.Low >= stats.Other.High
             ? Html.Empty
-            : (Html)$"""<p class="range">range {FormatRange(pair.Before)} → {FormatRange(pair.After)}</p>""";
+            : (Html)$"""<p class="range">range {FormatRange(stats.Baseline)} → {FormatRange(stats.Other)}</p>""";
 
         string FormatRange(RoundStats metric) => $"{format(metric.Low)}–{format(metric.High)}";
     }

@@ -47,11 +47,11 @@ internal static class LevelsSection
             ? ["–", "–", "–", "–", "–"]
             :
             [
-                Numbers.Short(level.GetStats(run => RunMetrics.CyclesPerSecond(run))!.Value.Median),
-                Numbers.Short(cycle.MeanMs),
-                Numbers.Short(cycle.P95Ms),
-                Numbers.Short(cycle.P99Ms),
-                Numbers.Short(cycle.MaxMs),
+                Numbers.Compact(level.GetStats(run => RunMetrics.CyclesPerSecond(run))!.Value.Median),
+                Numbers.Compact(cycle.MeanMs),
+                Numbers.Compact(cycle.P95Ms),
+                Numbers.Compact(cycle.P99Ms),
+                Numbers.Compact(cycle.MaxMs),
             ];
         var isPartial = level.Rounds.Any(run => run.Partial is not null);
         return $"""

@@ -16,46 +16,46 @@ internal static class OtherMetricsSection
             <div class="wide"><table class="facts">
             <thead><tr><th></th>{ReportPage.RenderHeadings(group)}</tr></thead>
             <tbody>
-            {Row(
+            {RenderRow(
                 "Elapsed time",
-                run => RunMetrics.Seconds(run),
+                run => RunMetrics.DurationSeconds(run),
                 seconds => Numbers.Duration(TimeSpan.FromSeconds(seconds))
             )}
-            {Row("Cycles per second", run => RunMetrics.CyclesPerSecond(run), Numbers.Short)}
-            {Row(
+            {RenderRow("Cycles per second", run => RunMetrics.CyclesPerSecond(run), Numbers.Compact)}
+            {RenderRow(
                 "Transactions per second",
                 run => RunMetrics.OperationsPerSecond(run),
-                Numbers.Short
+                Numbers.Compact
             )}
-            {Row("First cycle (cold start), mean", run => run.First?.MeanMs, Numbers.Latency)}
-            {Row("First cycle (cold start), max", run => run.First?.MaxMs, Numbers.Latency)}
-            {Row("Connect time, mean", run => ConnectLatency(run, connect => connect.MeanMs), Numbers.Latency)}
-            {Row("Connect time, p99", run => ConnectLatency(run, connect => connect.P99Ms), Numbers.Latency)}
-            {Row("Connect time, max", run => ConnectLatency(run, connect => connect.MaxMs), Numbers.Latency)}
-            {Row("Wait for a server connection, mean", RunMetrics.WaitPerAssignmentMs, Numbers.Latency)}
-            {Row("Wait for a server connection, total", run => run.PoolWait?.TotalMs, Numbers.Latency)}
-            {Row(
+            {RenderRow("First cycle (cold start), mean", run => run.First?.MeanMs, Numbers.Latency)}
+            {RenderRow("First cycle (cold start), max", run => run.First?.MaxMs, Numbers.Latency)}
+            {RenderRow("Connect time, mean", run => ConnectLatency(run, connect => connect.MeanMs), Numbers.Latency)}
+            {RenderRow("Connect time, p99", run => ConnectLatency(run, connect => connect.P99Ms), Numbers.Latency)}
+            {RenderRow("Connect time, max", run => ConnectLatency(run, connect => connect.MaxMs), Numbers.Latency)}
+            {RenderRow("Wait for a server connection, mean", RunMetrics.WaitPerAssignmentMs, Numbers.Latency)}
+            {RenderRow("Wait for a server connection, total", run => run.PoolWait?.TotalMs, Numbers.Latency)}
+            {RenderRow(
                 "Database CPU, mean (100 % is all cores)",
-                run => RunMetrics.Mean(run, MetricTable.DatabaseCpu),
+                run => RunMetrics.Mean(run, MetricKeys.DatabaseCpu),
                 Percent
             )}
-            {Row("Pooler CPU, mean", run => RunMetrics.Mean(run, MetricTable.PoolerCpu), Percent)}
-            {Row("Load generator CPU, mean", run => RunMetrics.Mean(run, MetricTable.GeneratorCpu), Percent)}
-            {Row("Host CPU, mean", run => RunMetrics.Mean(run, MetricTable.HostCpu), Percent)}
-            {Row(
+            {RenderRow("Pooler CPU, mean", run => RunMetrics.Mean(run, MetricKeys.PoolerCpu), Percent)}
+            {RenderRow("Load generator CPU, mean", run => RunMetrics.Mean(run, MetricKeys.GeneratorCpu), Percent)}
+            {RenderRow("Host CPU, mean", run => RunMetrics.Mean(run, MetricKeys.HostCpu), Percent)}
+            {RenderRow(
                 "Host CPU pressure (PSI): time with a process waiting for a CPU",
-                run => RunMetrics.Mean(run, MetricTable.HostCpuPressure),
+                run => RunMetrics.Mean(run, MetricKeys.HostCpuPressure),
                 Percent
             )}
-            {Row("Timer delay in the load generator, p95", RunMetrics.TimerDelayMs, Numbers.Latency)}
-            {Row("Deadlocks", run => RunMetrics.Integral(run, MetricTable.Deadlocks), Numbers.Whole)}
-            {Row(
+            {RenderRow("Timer delay in the load generator, p95", RunMetrics.TimerDelayMs, Numbers.Latency)}
+            {RenderRow("Deadlocks", run => RunMetrics.Integral(run, MetricKeys.Deadlocks), Numbers.Whole)}
+            {RenderRow(
                 "Retries after a serialization failure or a deadlock (40001, 40P01)",
                 run => run.Retries,
                 Numbers.Whole
             )}
-            {Row("Reconnects", run => run.Reconnects, Numbers.Whole)}
-            {Row("Failed operations", run => run.Errors.Sum(error => error.Count), Numbers.Whole)}
+            {RenderRow("Reconnects", run => run.Reconnects, Numbers.Whole)}
+            {RenderRow("Failed operations", run => run.Errors.Sum(error => error.Count), Numbers.Whole)}
             </tbody></table></div>
             {group.Targets.SelectMany(target =>
                 target.Rounds.Where(run => run.Errors.Count > 0).Select(run => RenderErrors(target, run))
@@ -63,14 +63,14 @@ internal static class OtherMetricsSection
             """
         );
 
-        Html Row(string label, Func<RunResult, double?> selector, Func<double, string> format) =>
+        Html RenderRow(string label, Func<RunResult, double?> selector, Func<double, string> format) =>
             $"""<tr><th scope="row">{label}</th>{group.Targets.Select(target => (Html)$"<td>{ReportPage.RenderCell(target.GetStats(selector), format)}</td>")}</tr>""";
     }
 
     private static double? ConnectLatency(RunResult run, Func<OperationResult, double> value) =>
         run.Connect.Count > 0 ? value(run.Connect) : null;
 
-    private static string Percent(double value) => $"{Numbers.Short(value)} %";
+    private static string Percent(double value) => $"{Numbers.Compact(value)} %";
 
     private static Html RenderErrors(TargetRuns target, RunResult run) =>
         $"""

@@ -36,10 +36,10 @@ internal static class PhasesSection
         string[] cells =
         [
             Numbers.Whole(level.Connections),
-            level.Rate is { } rate ? Numbers.Short(rate) : "–",
-            Numbers.Short(RunMetrics.CyclesPerSecond(phaseRun)),
-            .. RunMetrics.Cycle(phaseRun) is { Count: > 0 } cycle
-                ? (string[])[Numbers.Short(cycle.MeanMs), Numbers.Short(cycle.P99Ms), Numbers.Short(cycle.MaxMs)]
+            level.Rate is { } rate ? Numbers.Compact(rate) : "–",
+            Numbers.Compact(RunMetrics.CyclesPerSecond(phaseRun)),
+            .. RunMetrics.FindCycleResult(phaseRun) is { Count: > 0 } cycle
+                ? (string[])[Numbers.Compact(cycle.MeanMs), Numbers.Compact(cycle.P99Ms), Numbers.Compact(cycle.MaxMs)]
                 : ["–", "–", "–"],
         ];
         return $"""

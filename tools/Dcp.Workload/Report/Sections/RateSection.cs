@@ -10,16 +10,18 @@ internal static class RateSection
         group.Kind != RunKind.Rate
             ? null
             : new Section(
-                FixedRate.Heading(group),
-                FixedRate.Summarize(group),
+                FixedRateLatency.Heading(group),
+                FixedRateLatency.Summarize(group),
                 $"""
                 <p class="note">Cycles are scheduled at random times, like requests from independent users, whether
                 or not earlier ones have finished. Latency is measured from the scheduled start.</p>
-                <p class="finding">{string.Join(' ', FixedRate.GetFindings(group))}</p>
+                <p class="finding">{string.Join(' ', FixedRateLatency.GetFindings(group))}</p>
                 {ChartsSection.Render([CurveCharts.CreateRateChart(group)], group, id)}
                 <div class="wide"><table class="comparison">
                 <thead><tr><th>cycle latency (ms)</th>{ReportPage.RenderHeadings(group)}</tr></thead>
-                <tbody>{FixedRate.Percentiles.Select(entry => RenderRow(group, entry.Name, entry.Percentile))}</tbody>
+                <tbody>{FixedRateLatency.Percentiles.Select(entry =>
+                    RenderRow(group, entry.Name, entry.Percentile)
+                )}</tbody>
                 </table></div>
                 """
             );
@@ -27,7 +29,7 @@ internal static class RateSection
     private static Html RenderRow(RunGroup group, string name, double percentile) =>
         $"""
             <tr><th scope="row">{name}</th>{group.Targets.Select(target =>
-                (Html)$"<td>{ReportPage.RenderCell(target.GetStats(run => FixedRate.GetPercentileMs(run, percentile)), Numbers.Short)}</td>"
+                (Html)$"<td>{ReportPage.RenderCell(target.GetStats(run => FixedRateLatency.GetPercentileMs(run, percentile)), Numbers.Compact)}</td>"
             )}</tr>
 
             """;

@@ -8,7 +8,7 @@ namespace Dcp.Workload.Report.Sections;
 internal static class ResultsSection
 {
     // The operation's name is rendered separately, as the row heading.
-    private static readonly OperationColumn[] NumberColumns = [.. OperationColumn.Summary.Where(c => !c.IsText)];
+    private static readonly OperationColumn[] NumberColumns = [.. OperationColumn.SummaryColumns.Where(c => !c.IsText)];
 
     public static Section Create(RunGroup group) =>
         new(
@@ -43,7 +43,7 @@ internal static class ResultsSection
         $"""
             <div class="wide"><table>
             <thead><tr><th>id</th>{NumberColumns.Select(column => (Html)$"<th>{column.Heading!}</th>")}</tr></thead>
-            <tbody>{operations.Select(operation => RenderRow(operation, RunMetrics.Seconds(run)))}</tbody>
+            <tbody>{operations.Select(operation => RenderRow(operation, RunMetrics.DurationSeconds(run)))}</tbody>
             </table></div>
             """;
 

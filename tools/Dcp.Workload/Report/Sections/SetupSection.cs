@@ -19,22 +19,22 @@ internal static class SetupSection
             <div class="wide"><table class="facts conditions">
             <thead><tr><th></th>{ReportPage.RenderHeadings(group)}</tr></thead>
             <tbody>
-            {Row("server version", run => run.ServerVersion)}
-            {Row("URI", run => run.Uri)}
-            {Row("started", run => Numbers.Time(run.StartTime))}
-            {Row("ended", run => Numbers.Time(run.EndTime))}
-            {Row("connections", run => Numbers.Whole(run.Connections))}
-            {Row("worker processes", run => Numbers.Whole(run.Workers))}
-            {Names(group, run => run.Options).Where(name => name != CommandOption).Select(name =>
-                Row(name, run => Value(run.Options, name))
+            {RenderRow("server version", run => run.ServerVersion)}
+            {RenderRow("URI", run => run.Uri)}
+            {RenderRow("started", run => Numbers.Timestamp(run.StartTime))}
+            {RenderRow("ended", run => Numbers.Timestamp(run.EndTime))}
+            {RenderRow("connections", run => Numbers.Whole(run.Connections))}
+            {RenderRow("worker processes", run => Numbers.Whole(run.Workers))}
+            {GetSettingNames(group, run => run.Options).Where(name => name != CommandOption).Select(name =>
+                RenderRow(name, run => GetSetting(run.Options, name))
             )}
-            {Names(group, run => run.Arguments).Select(name => Row(name, run => Value(run.Arguments, name)))}
-            {Row("result file", run => run.RunName + RunResultFile.Extension)}
+            {GetSettingNames(group, run => run.Arguments).Select(name => RenderRow(name, run => GetSetting(run.Arguments, name)))}
+            {RenderRow("result file", run => run.RunName + RunResultFile.Extension)}
             </tbody></table></div>
             """
         );
 
-        Html Row(string label, Func<RunResult, string> value)
+        Html RenderRow(string label, Func<RunResult, string> value)
         {
             string[] values =
             [
@@ -63,11 +63,11 @@ internal static class SetupSection
             """;
     }
 
-    private static IEnumerable<string> Names(
+    private static IEnumerable<string> GetSettingNames(
         RunGroup group,
-        Func<RunResult, IReadOnlyDictionary<string, string>> table
-    ) => group.Runs.SelectMany(run => table(run).Keys).Distinct();
+        Func<RunResult, IReadOnlyDictionary<string, string>> getSettings
+    ) => group.Runs.SelectMany(run => getSettings(run).Keys).Distinct();
 
-    private static string Value(IReadOnlyDictionary<string, string> table, string name) =>
-        table.GetValueOrDefault(name, "");
+    private static string GetSetting(IReadOnlyDictionary<string, string> settings, string name) =>
+        settings.GetValueOrDefault(name, "");
 }

@@ -54,7 +54,7 @@ internal static class StatementsSection
             <tr><th scope="row"><code>{statement.Text}</code></th><td>{Numbers.Whole(
                 statement.Calls
             )}</td><td>{Numbers.Latency(statement.MeanMs)}</td>
-            <td>{Numbers.Latency(statement.TotalMs)}</td><td>{Numbers.Short(
+            <td>{Numbers.Latency(statement.TotalMs)}</td><td>{Numbers.Compact(
                 totalMs > 0 ? 100 * statement.TotalMs / totalMs : 0
             )} %</td>
             <td>{Numbers.Whole(statement.Rows)}</td><td>{(

@@ -33,10 +33,10 @@ internal static class VariantSection
         var first = comparison.Variants[0];
         foreach (var other in comparison.Variants.Skip(1))
         {
-            if (first.FindTarget(target)?.Cycle is { } before && other.FindTarget(target)?.Cycle is { } after)
-                yield return $"{Numbers.Capitalize(target)}: a cycle took {Numbers.Latency(after.MeanMs)} "
+            if (first.FindTarget(target)?.Cycle is { } firstCycle && other.FindTarget(target)?.Cycle is { } otherCycle)
+                yield return $"{Numbers.Capitalize(target)}: a cycle took {Numbers.Latency(otherCycle.MeanMs)} "
                     + $"on average with {other.Name} instead of "
-                    + $"{Numbers.Latency(before.MeanMs)} with {first.Name} ({DescribeChange(comparison, other, target, RunGroup.WholeCycleName).Text}).";
+                    + $"{Numbers.Latency(firstCycle.MeanMs)} with {first.Name} ({DescribeChange(comparison, other, target, RunGroup.WholeCycleName).Text}).";
         }
     }
 
@@ -60,12 +60,12 @@ internal static class VariantSection
     {
         return $"""
             <tr><th scope="row">{RunGroup.GetDisplayName(operation)}</th>{comparison.Variants.Select((variant, index) =>
-                (Html)$"<td>{ReportPage.RenderCell(variant.FindTarget(target)?.GetStats(operation, item => item.MeanMs), Numbers.Short)}</td>{(index == 0 ? Html.Empty : Difference(variant))}"
+                (Html)$"<td>{ReportPage.RenderCell(variant.FindTarget(target)?.GetStats(operation, item => item.MeanMs), Numbers.Compact)}</td>{(index == 0 ? Html.Empty : RenderDifference(variant))}"
             )}</tr>
 
             """;
 
-        Html Difference(VariantComparison.Variant variant)
+        Html RenderDifference(VariantComparison.Variant variant)
         {
             var (text, verdict) = DescribeChange(comparison, variant, target, operation);
             return $"""<td class="change {ReportPage.GetCssClass(verdict)}">{text}</td>""";
@@ -82,6 +82,6 @@ internal static class VariantSection
         var change = VariantComparison.Compare(comparison.Variants[0], variant, target, run =>
             TargetRuns.FindOperation(run, operation)?.MeanMs
         );
-        return (change?.DescribeTime() ?? "–", change?.GetVerdict(isLessBetter: true) ?? Verdict.Same);
+        return (change?.DescribeTime() ?? "–", change?.GetVerdict(isLowerBetter: true) ?? Verdict.Same);
     }
 }

@@ -78,12 +78,12 @@ internal static class ComparisonSummarizer
     private static List<TargetStats> Compare(ComparisonOptions options, IReadOnlyList<ComparedRun> runs)
     {
         var baselineRuns = GetRuns(options.Targets[0]);
-        ComparedRun[] control = [.. runs.Where(run => run.IsControl)];
+        ComparedRun[] controlRuns = [.. runs.Where(run => run.IsControl)];
         return
         [
             .. options.Targets.Select(
                 (target, index) =>
-                    SummarizeTarget(target.Name, GetRuns(target), index == 0 ? NoRuns : baselineRuns, control)
+                    SummarizeTarget(target.Name, GetRuns(target), index == 0 ? NoRuns : baselineRuns, controlRuns)
             ),
         ];
 
@@ -96,12 +96,12 @@ internal static class ComparisonSummarizer
         string name,
         IReadOnlyList<ComparedRun> runs,
         IReadOnlyList<ComparedRun> baselineRuns,
-        IReadOnlyList<ComparedRun> control
+        IReadOnlyList<ComparedRun> controlRuns
     )
     {
         var included = GetIncluded(runs);
         var baselineResults = GetIncluded(baselineRuns);
-        RunResult[] identicalRuns = [.. baselineResults, .. GetIncluded(control)];
+        RunResult[] identicalRuns = [.. baselineResults, .. GetIncluded(controlRuns)];
         var firstResult = runs.Select(r => r.Result).FirstOrDefault(r => r is not null);
         return new TargetStats
         {
@@ -109,47 +109,47 @@ internal static class ComparisonSummarizer
             Uri = firstResult?.Uri,
             ServerVersion = firstResult?.ServerVersion,
             Rounds = [.. runs.Select(r => new RoundOutcome(r.Round, r.Result?.RunName, r.Failure))],
-            CyclesPerSecond = Measure(run => RunMetrics.CyclesPerSecond(run), isMoreBetter: true),
-            ConnectMeanMs = Measure(run => run.Connect.MeanMs),
-            FirstCycleP95Ms = Measure(run => run.First?.P95Ms),
+            CyclesPerSecond = SummarizeMetric(run => RunMetrics.CyclesPerSecond(run), isHigherBetter: true),
+            ConnectMeanMs = SummarizeMetric(run => run.Connect.MeanMs),
+            FirstCycleP95Ms = SummarizeMetric(run => run.First?.P95Ms),
             PoolWaitMeanMs = MetricSummary.From(GetValues(included, RunMetrics.WaitPerAssignmentMs)),
             Errors = included.Sum(r => r.Errors.Sum(e => e.Count)),
             Retries = included.Sum(r => r.Retries),
-            Operations = included.Length == 0 ? [] : [.. included[0].Operations.Select(o => Latencies(o.Id))],
+            Operations = included.Length == 0 ? [] : [.. included[0].Operations.Select(o => SummarizeOperation(o.Id))],
         };
 
-        OperationStats Latencies(string operation)
+        OperationStats SummarizeOperation(string operation)
         {
             return new OperationStats(
                 operation,
-                MeasureLatency(o => o.MeanMs),
-                MeasureLatency(o => o.P50Ms),
-                MeasureLatency(o => o.P95Ms),
-                MeasureLatency(o => o.P99Ms),
-                MeasureLatency(o => o.MaxMs)
+                SummarizeLatency(o => o.MeanMs),
+                SummarizeLatency(o => o.P50Ms),
+                SummarizeLatency(o => o.P95Ms),
+                SummarizeLatency(o => o.P99Ms),
+                SummarizeLatency(o => o.MaxMs)
             );
 
-            MetricSummary MeasureLatency(Func<OperationResult, double> selector) =>
-                Measure(
+            MetricSummary SummarizeLatency(Func<OperationResult, double> selector) =>
+                SummarizeMetric(
                     run => TargetRuns.FindOperation(run, operation) is { } found ? selector(found) : null,
                     operation
                 )!;
         }
 
-        MetricSummary? Measure(
+        MetricSummary? SummarizeMetric(
             Func<RunResult, double?> selector,
             string operation = RunGroup.WholeCycleName,
-            bool isMoreBetter = false
+            bool isHigherBetter = false
         )
         {
             var targetValues = GetValues(included, selector);
             var baselineValues = GetValues(baselineResults, selector);
-            var measured = MetricSummary
+            var summary = MetricSummary
                 .From(targetValues)
-                ?.CompareWith(MetricSummary.From(baselineValues), isMoreBetter);
-            return measured is null
+                ?.CompareWith(MetricSummary.From(baselineValues), isHigherBetter);
+            return summary is null
                 ? null
-                : measured with
+                : summary with
                 {
                     Change = Change.Compare(
                         baselineValues,
@@ -171,10 +171,10 @@ internal static class ComparisonSummarizer
     {
         if (isInterrupted)
             return RunResult.Interrupted;
-        ComparedRun[] failed = [.. runs.Where(r => !r.IsIncluded)];
-        return failed.Length == 0
+        ComparedRun[] excludedRuns = [.. runs.Where(r => !r.IsIncluded)];
+        return excludedRuns.Length == 0
             ? null
-            : $"{failed.Length} of {Numbers.Count(runs.Count, "run")} excluded: "
-                + $"{string.Join("; ", failed.Select(r => $"{r.Label}, round {r.Round}: {r.Failure}"))}";
+            : $"{excludedRuns.Length} of {Numbers.CountWithNoun(runs.Count, "run")} excluded: "
+                + $"{string.Join("; ", excludedRuns.Select(r => $"{r.Label}, round {r.Round}: {r.Failure}"))}";
     }
 }

@@ -12,9 +12,9 @@ internal sealed record ComparisonTarget(string Name, string Uri, string? Console
     /// Parses <c>name=uri,name=uri</c>. A comma that is not followed by <c>name=postgresql://</c> is part of the
     /// preceding URI.
     /// </summary>
-    /// <param name="option">The option's name, for error messages.</param>
+    /// <param name="optionName">The option's name, for error messages.</param>
     /// <exception cref="BadInputException">The syntax is invalid, or a name occurs twice.</exception>
-    public static IReadOnlyList<(string Name, string Uri)> Split(string option, IEnumerable<string> values)
+    public static IReadOnlyList<(string Name, string Uri)> ParseNamedUris(string optionName, IEnumerable<string> values)
     {
         List<(string Name, string Uri)> pairs = [];
         foreach (var piece in values.SelectMany(text => text.Split(',')))
@@ -32,7 +32,7 @@ internal sealed record ComparisonTarget(string Name, string Uri, string? Console
                 pairs[^1] = pairs[^1] with { Uri = $"{pairs[^1].Uri},{piece}" };
             else
                 throw new BadInputException(
-                    $"{option}: expected a comma-separated list of NAME=URI, "
+                    $"{optionName}: expected a comma-separated list of NAME=URI, "
                         + "such as direct=postgresql://app@127.0.0.1:5432/app"
                 );
         }
@@ -41,10 +41,10 @@ internal sealed record ComparisonTarget(string Name, string Uri, string? Console
         {
             if (!RunResultFile.IsValidName(name))
                 throw new BadInputException(
-                    $"{option}: invalid target name '{name}'; use letters, digits, '.', '_' and '-'"
+                    $"{optionName}: invalid target name '{name}'; use letters, digits, '.', '_' and '-'"
                 );
             if (pairs.Count(p => p.Name == name) > 1)
-                throw new BadInputException($"{option}: '{name}' is given twice");
+                throw new BadInputException($"{optionName}: '{name}' is given twice");
         }
 
         return pairs;
@@ -52,7 +52,7 @@ internal sealed record ComparisonTarget(string Name, string Uri, string? Console
 
     /// <summary>Matches targets with their consoles.</summary>
     /// <exception cref="BadInputException">A console belongs to an unknown target.</exception>
-    public static IReadOnlyList<ComparisonTarget> Combine(
+    public static IReadOnlyList<ComparisonTarget> CreateAll(
         IReadOnlyList<(string Name, string Uri)> targets,
         IReadOnlyList<(string Name, string Uri)> consoles
     )

@@ -11,7 +11,7 @@ namespace Dcp.Workload.Running.Comparing;
 internal static class DatabaseMaintenance
 {
     // Only modified tables, because the database may be large and contain other users' tables.
-    private const string FindTablesQuery = """
+    private const string ModifiedTablesQuery = """
         SELECT string_agg(format('%I.%I', schemaname, relname), ', ') FROM pg_stat_user_tables
         WHERE n_dead_tup > 0 OR n_mod_since_analyze > 0
         """;
@@ -19,16 +19,16 @@ internal static class DatabaseMaintenance
     /// <param name="adminUri">A user who is allowed to run CHECKPOINT.</param>
     public static async Task RunAsync(string uri, string adminUri, CancellationToken cancellation)
     {
-        if (await TryQueryAsync(uri, FindTablesQuery, cancellation) is { Length: > 0 } tables)
+        if (await TryQueryAsync(uri, ModifiedTablesQuery, cancellation) is { Length: > 0 } tables)
             await TryQueryAsync(uri, $"VACUUM (ANALYZE) {tables}", cancellation);
         await TryQueryAsync(adminUri, "CHECKPOINT", cancellation);
     }
 
     private static async Task<string?> TryQueryAsync(string uri, string sql, CancellationToken cancellation)
     {
-        var login = PostgresUri.Parse(uri).Settings;
-        login.CommandTimeout = 0;
-        await using var source = new NpgsqlSlimDataSourceBuilder(login.ConnectionString)
+        var connectionSettings = PostgresUri.Parse(uri).Settings;
+        connectionSettings.CommandTimeout = 0;
+        await using var source = new NpgsqlSlimDataSourceBuilder(connectionSettings.ConnectionString)
             .EnableTransportSecurity()
             .Build();
         try

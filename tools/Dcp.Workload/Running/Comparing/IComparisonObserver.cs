@@ -4,7 +4,7 @@ namespace Dcp.Workload.Running.Comparing;
 internal interface IComparisonObserver
 {
     /// <returns>A receiver for the run's once-per-second progress, or null.</returns>
-    IProgress<RunProgress>? Begin(string target, int round);
+    IProgress<RunProgress>? OnRunStarting(string target, int round);
 
-    void End(ComparedRun run);
+    void OnRunFinished(ComparedRun run);
 }

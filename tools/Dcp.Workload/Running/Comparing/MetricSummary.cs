@@ -22,12 +22,12 @@ internal sealed record MetricSummary(
     public static MetricSummary? From(IReadOnlyList<double> values) =>
         RoundStats.FromValues(values) is { } stats ? new MetricSummary(stats.Median, stats.Low, stats.High) : null;
 
-    /// <param name="isMoreBetter">True for throughput, false for latency.</param>
-    public MetricSummary CompareWith(MetricSummary? baseline, bool isMoreBetter)
+    /// <param name="isHigherBetter">True for throughput, false for latency.</param>
+    public MetricSummary CompareWith(MetricSummary? baseline, bool isHigherBetter)
     {
         if (baseline is null || baseline.Median == 0)
             return this;
-        var gain = 100 * (Median - baseline.Median) / baseline.Median;
-        return this with { ImprovementPercent = isMoreBetter ? gain : -gain };
+        var changePercent = 100 * (Median - baseline.Median) / baseline.Median;
+        return this with { ImprovementPercent = isHigherBetter ? changePercent : -changePercent };
     }
 }

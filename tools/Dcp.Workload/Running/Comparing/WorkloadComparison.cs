@@ -18,7 +18,7 @@ internal sealed class WorkloadComparison(TimeProvider time)
     )
     {
         Validate(options);
-        var start = time.GetUtcNow();
+        var startTime = time.GetUtcNow();
         List<ComparedRun> runs = [];
         try
         {
@@ -32,11 +32,11 @@ internal sealed class WorkloadComparison(TimeProvider time)
                         options,
                         target,
                         round,
-                        observer.Begin(target.IsControl ? $"{target.Name} again" : target.Name, round),
+                        observer.OnRunStarting(target.IsControl ? $"{target.Name} again" : target.Name, round),
                         cancellation
                     );
                     runs.Add(run);
-                    observer.End(run);
+                    observer.OnRunFinished(run);
                     cancellation.ThrowIfCancellationRequested();
                 }
             }
@@ -50,7 +50,7 @@ internal sealed class WorkloadComparison(TimeProvider time)
             options,
             runs,
             cancellation.IsCancellationRequested,
-            start,
+            startTime,
             time.GetUtcNow()
         );
     }
@@ -79,7 +79,7 @@ internal sealed class WorkloadComparison(TimeProvider time)
                 );
             await DatabaseMaintenance.RunAsync(options.Targets[0].Uri, options.Targets[0].Uri, cancellation);
             var result = await SampledRun.RunAsync(runOptions, options.SampleUri, progress, time, cancellation);
-            var failureText = RunFailures.From(result) is { AreTooMany: true } runFailures
+            var failureText = RunFailures.From(result) is { ExceedsLimit: true } runFailures
                 ? runFailures.ToString()
                 : null;
             return new ComparedRun(target.Name, round, result, result.Partial ?? failureText, target.IsControl);

@@ -37,13 +37,13 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
     /// <exception cref="BadInputException">The address is invalid or cannot be bound.</exception>
     public static MetricsEndpoint Listen(string endPoint)
     {
-        var colon = endPoint.LastIndexOf(':');
-        var host = colon < 0 ? "127.0.0.1" : endPoint[..colon];
-        var isPort =
-            ushort.TryParse(endPoint[(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var port)
+        var colonIndex = endPoint.LastIndexOf(':');
+        var host = colonIndex < 0 ? "127.0.0.1" : endPoint[..colonIndex];
+        var isValidPort =
+            ushort.TryParse(endPoint[(colonIndex + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var port)
             && port > 0;
         if (
-            !isPort
+            !isValidPort
             || host.Length == 0
             || host.Any(c => !char.IsAsciiLetterOrDigit(c) && c is not ('.' or '-' or ':' or '[' or ']' or '*'))
         )
@@ -62,7 +62,7 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
     }
 
     /// <summary>Switches the endpoint to this run.</summary>
-    public void SetRun(Func<RunSnapshot> getSnapshot) => Volatile.Write(ref _getSnapshot, getSnapshot);
+    public void SetSnapshotSource(Func<RunSnapshot> getSnapshot) => Volatile.Write(ref _getSnapshot, getSnapshot);
 
     public async ValueTask DisposeAsync()
     {
@@ -108,9 +108,9 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
         {
             try
             {
-                if (await ReadRequestLineAsync(socket, timeout.Token) is not { } request)
+                if (await ReadRequestLineAsync(socket, timeout.Token) is not { } requestLine)
                     return;
-                ReadOnlyMemory<byte> unsent = CreateResponse(request);
+                ReadOnlyMemory<byte> unsent = CreateResponse(requestLine);
                 while (!unsent.IsEmpty)
                     unsent = unsent[await socket.SendAsync(unsent, timeout.Token)..];
                 socket.Shutdown(SocketShutdown.Send);
@@ -139,16 +139,16 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
         return null;
     }
 
-    private byte[] CreateResponse(string[] request)
+    private byte[] CreateResponse(string[] requestLine)
     {
-        var (status, text) = request switch
+        var (status, text) = requestLine switch
         {
-            [_, var path, "HTTP/1.1" or "HTTP/1.0"] when request[0] is "GET" or "HEAD" => path.Split('?')[0]
+            [_, var path, "HTTP/1.1" or "HTTP/1.0"] when requestLine[0] is "GET" or "HEAD" => path.Split('?')[0]
             == "/metrics"
                 ? (
                     "200 OK",
                     Volatile.Read(ref _getSnapshot) is Func<RunSnapshot> getSnapshot
-                        ? RunExposition.Format(getSnapshot())
+                        ? RunPrometheusText.Format(getSnapshot())
                         : ""
                 )
                 : ("404 Not Found", "metrics are at /metrics\n"),
@@ -156,7 +156,7 @@ internal sealed class MetricsEndpoint : IAsyncDisposable
             _ => ("400 Bad Request", "not an HTTP/1.1 request\n"),
         };
         var head =
-            $"HTTP/1.1 {status}\r\nContent-Type: {RunExposition.ContentType}\r\nContent-Length: {Encoding.UTF8.GetByteCount(text)}\r\nConnection: close\r\n\r\n";
-        return Encoding.UTF8.GetBytes(request[0] == "HEAD" ? head : head + text);
+            $"HTTP/1.1 {status}\r\nContent-Type: {RunPrometheusText.ContentType}\r\nContent-Length: {Encoding.UTF8.GetByteCount(text)}\r\nConnection: close\r\n\r\n";
+        return Encoding.UTF8.GetBytes(requestLine[0] == "HEAD" ? head : head + text);
     }
 }

@@ -10,10 +10,10 @@ namespace Dcp.Workload.Running.Metrics;
 internal sealed record RunSnapshot(
     string Workload,
     string Target,
-    int Connections,
+    int TargetConnections,
     int OpenConnections,
     IReadOnlyList<(string Operation, LatencyHistogram Histogram)> Latencies,
-    LatencyHistogram Connect,
+    LatencyHistogram ConnectLatencies,
     IReadOnlyList<PeriodRow> LastPeriod,
     IReadOnlyList<ErrorCount> Errors,
     long Retries,

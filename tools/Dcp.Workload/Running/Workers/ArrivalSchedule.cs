@@ -16,9 +16,9 @@ internal sealed class ArrivalSchedule(double rate, DateTimeOffset start, Random 
     {
         lock (_gate)
         {
-            var due = _nextDueAt;
+            var dueAt = _nextDueAt;
             _nextDueAt += NextInterval(rate, random);
-            return due;
+            return dueAt;
         }
     }
 

@@ -20,5 +20,5 @@ internal interface IWorkerChannel : IAsyncDisposable
     TextReader Output { get; }
 
     /// <summary>Waits for the worker to exit. Returns null on success, or else a description of the failure.</summary>
-    Task<string?> CompleteAsync();
+    Task<string?> WaitForExitAsync();
 }

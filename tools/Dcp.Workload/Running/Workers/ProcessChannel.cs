@@ -6,13 +6,13 @@ namespace Dcp.Workload.Running.Workers;
 internal sealed class ProcessChannel : IWorkerChannel
 {
     private readonly Process _process;
-    private readonly int _index;
+    private readonly int _workerIndex;
     private readonly Task<string> _stderr;
 
     public ProcessChannel(Process process, int index)
     {
         _process = process;
-        _index = index;
+        _workerIndex = index;
         _stderr = process.StandardError.ReadToEndAsync();
     }
 
@@ -20,13 +20,13 @@ internal sealed class ProcessChannel : IWorkerChannel
 
     public TextReader Output => _process.StandardOutput;
 
-    public async Task<string?> CompleteAsync()
+    public async Task<string?> WaitForExitAsync()
     {
         await _process.WaitForExitAsync();
         var stderr = (await _stderr).Trim();
         return _process.ExitCode == 0
             ? null
-            : $"worker {_index} exited with code {_process.ExitCode}{(stderr.Length == 0 ? "" : ": " + stderr)}";
+            : $"worker {_workerIndex} exited with code {_process.ExitCode}{(stderr.Length == 0 ? "" : ": " + stderr)}";
     }
 
     public async ValueTask DisposeAsync()

@@ -8,7 +8,7 @@ namespace Dcp.Workload.Running.Workers;
 internal sealed class ProcessLauncher : IWorkerLauncher
 {
     /// <summary>The subcommand that runs a <see cref="WorkerProgram"/> on standard input and output.</summary>
-    public const string Verb = "worker";
+    public const string WorkerVerb = "worker";
 
     /// <summary>
     /// The command that starts another instance: this executable, or <c>dotnet</c> and this assembly.
@@ -26,8 +26,8 @@ internal sealed class ProcessLauncher : IWorkerLauncher
 
     public IWorkerChannel Start(int index)
     {
-        var program = SelfCommand;
-        ProcessStartInfo info = new(program[0], [.. program.Skip(1), "workload", Verb])
+        var command = SelfCommand;
+        ProcessStartInfo info = new(command[0], [.. command.Skip(1), "workload", WorkerVerb])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
@@ -44,12 +44,12 @@ internal sealed class ProcessLauncher : IWorkerLauncher
         try
         {
             var process = Process.Start(info)
-                ?? throw new ExternalFailureException($"cannot start worker {index} ({program[0]})");
+                ?? throw new ExternalFailureException($"cannot start worker {index} ({command[0]})");
             return new ProcessChannel(process, index);
         }
         catch (Win32Exception e)
         {
-            throw new ExternalFailureException($"cannot start worker {index} ({program[0]}): {e.Message}", e);
+            throw new ExternalFailureException($"cannot start worker {index} ({command[0]}): {e.Message}", e);
         }
     }
 }

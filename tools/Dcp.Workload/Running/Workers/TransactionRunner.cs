@@ -14,13 +14,13 @@ internal sealed class TransactionRunner(
     RetryPolicy policy,
     WorkerStatistics statistics,
     bool autocommit,
-    string workload,
+    string workloadName,
     Random random,
     TimeProvider time
 )
 {
     /// <param name="isMeasured">False during the warm-up.</param>
-    /// <param name="lag">
+    /// <param name="scheduleLag">
     /// The cycle's schedule lag under a target rate. It counts toward latency, because a user would have waited for it
     /// too.
     /// </param>
@@ -30,14 +30,14 @@ internal sealed class TransactionRunner(
         WorkloadTransaction transaction,
         WorkloadConnection connection,
         bool isMeasured,
-        TimeSpan lag,
+        TimeSpan scheduleLag,
         CancellationToken abandonToken
     )
     {
         if (transaction.RunAsync is null)
         {
             if (isMeasured)
-                statistics.CountSkipped(transaction.Name);
+                statistics.RecordSkip(transaction.Name);
             return TransactionOutcome.Succeeded;
         }
 
@@ -48,7 +48,7 @@ internal sealed class TransactionRunner(
             if (error is null)
             {
                 if (isMeasured)
-                    statistics.Record(transaction.Name, lag + time.GetElapsedTime(startedAt));
+                    statistics.Record(transaction.Name, scheduleLag + time.GetElapsedTime(startedAt));
                 return TransactionOutcome.Succeeded;
             }
 
@@ -59,14 +59,14 @@ internal sealed class TransactionRunner(
             )
             {
                 if (isMeasured)
-                    statistics.CountRetry();
+                    statistics.RecordRetry();
                 await Task.Delay(delay, time, abandonToken);
                 continue;
             }
 
             if (isMeasured)
                 statistics.Errors.Add(transaction.Name, error);
-            if (error.IsFatal)
+            if (error.IsFatalToRun)
                 throw new ExternalFailureException(DescribeError(transaction, error));
             return connection.Connection.State == ConnectionState.Open
                 ? TransactionOutcome.Failed
@@ -136,7 +136,7 @@ internal sealed class TransactionRunner(
     {
         var hint = error.SqlState switch
         {
-            PostgresErrorCodes.UndefinedTable => WorkloadRegistry.HintForMissingTable(workload),
+            PostgresErrorCodes.UndefinedTable => WorkloadRegistry.HintForMissingTable(workloadName),
             PostgresErrorCodes.InvalidSqlStatementName or PostgresErrorCodes.DuplicatePreparedStatement =>
                 "; prepared statements do not work through this pooler; use --no-prepare",
             _ => "",

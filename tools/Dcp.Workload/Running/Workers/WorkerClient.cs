@@ -16,24 +16,28 @@ internal sealed class WorkerClient : IAsyncDisposable
     private readonly WorkerContext _context;
     private readonly Random _random;
     private readonly IWorkloadClient _workloadClient;
-    private readonly TransactionRunner _transactions;
+    private readonly TransactionRunner _transactionRunner;
     private readonly TimeSpan _rampDelay;
     private readonly int _clientNumber;
     private bool _hasRecordedCycle;
     private long? _cyclesLeft;
     private WorkloadConnection? _connection;
-    private long _closeAt;
+    private long _connectionExpiresAt;
 
-    /// <param name="number">The connection's zero-based number in the whole run.</param>
-    public WorkerClient(WorkerContext context, int number)
+    /// <param name="clientNumber">The connection's zero-based number in the whole run.</param>
+    public WorkerClient(WorkerContext context, int clientNumber)
     {
         _context = context;
-        _clientNumber = number;
+        _clientNumber = clientNumber;
 
         // The workload gets its own random stream, so that retries and reconnects do not change its work.
-        _random = new Random(context.GetSeed(number, 1));
-        _workloadClient = context.Run.CreateClient(number, new Random(context.GetSeed(number, 0)), context.Time);
-        _transactions = new TransactionRunner(
+        _random = new Random(context.GetSeed(clientNumber, 1));
+        _workloadClient = context.Run.CreateClient(
+            clientNumber,
+            new Random(context.GetSeed(clientNumber, 0)),
+            context.Time
+        );
+        _transactionRunner = new TransactionRunner(
             RetryPolicy.Default,
             context.Statistics,
             context.Settings.Autocommit,
@@ -41,8 +45,8 @@ internal sealed class WorkerClient : IAsyncDisposable
             _random,
             context.Time
         );
-        _rampDelay = context.GetRampDelay(number);
-        _cyclesLeft = context.GetQuota(number);
+        _rampDelay = context.GetRampDelay(clientNumber);
+        _cyclesLeft = context.GetCycleQuota(clientNumber);
     }
 
     private bool IsDone => _cyclesLeft == 0;
@@ -52,12 +56,12 @@ internal sealed class WorkerClient : IAsyncDisposable
     public async Task OpenAsync(CancellationToken stop)
     {
         while (!await TryOpenAsync(stop))
-            await PauseAsync(stop);
+            await DelayReconnectAsync(stop);
     }
 
     /// <summary>
     /// Runs until this client's cycles are done or <paramref name="stop"/> is canceled. A cycle in progress finishes
-    /// first, including its retries, because dropping the slowest cycles would flatter the results.
+    /// first, including its retries, because dropping the slowest cycles would make the results look too good.
     /// </summary>
     /// <param name="abandonToken">Also interrupts retry delays. Implies <paramref name="stop"/>.</param>
     public async Task RunAsync(CancellationToken stop, CancellationToken abandonToken)
@@ -77,10 +81,10 @@ internal sealed class WorkerClient : IAsyncDisposable
                     continue;
                 }
 
-                var isUsable = _connection is not null || await TryOpenAsync(stop);
-                var isLost = !isUsable || await RunCyclesAsync(_connection!, stop, abandonToken);
+                var isConnected = _connection is not null || await TryOpenAsync(stop);
+                var isLost = !isConnected || await RunCyclesAsync(_connection!, stop, abandonToken);
                 if (isLost && !IsDone)
-                    await PauseAsync(stop);
+                    await DelayReconnectAsync(stop);
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -96,10 +100,10 @@ internal sealed class WorkerClient : IAsyncDisposable
     /// <summary>Closes the connection, if there is one.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (Interlocked.Exchange(ref _connection, null) is not WorkloadConnection current)
+        if (Interlocked.Exchange(ref _connection, null) is not WorkloadConnection connection)
             return;
         _context.Statistics.OnConnectionClosed();
-        await current.DisposeAsync();
+        await connection.DisposeAsync();
     }
 
     private async Task<bool> TryOpenAsync(CancellationToken stop)
@@ -108,7 +112,7 @@ internal sealed class WorkerClient : IAsyncDisposable
         if (_context.Settings.ConnectionLifetime is TimeSpan lifetime)
         {
             var seconds = lifetime.TotalSeconds * (0.8 + (0.4 * _random.NextDouble()));
-            _closeAt = _context.Time.GetTimestamp() + (long)(seconds * _context.Time.TimestampFrequency);
+            _connectionExpiresAt = _context.Time.GetTimestamp() + (long)(seconds * _context.Time.TimestampFrequency);
         }
 
         return _connection is not null;
@@ -130,11 +134,14 @@ internal sealed class WorkerClient : IAsyncDisposable
                 if (await RunCycleAsync(connection, stop, abandonToken) == TransactionOutcome.ConnectionLost)
                 {
                     if (_context.IsMeasuring)
-                        _context.Statistics.CountReconnect();
+                        _context.Statistics.RecordReconnect();
                     return true;
                 }
 
-                if (_context.Settings.ConnectionLifetime is not null && _context.Time.GetTimestamp() >= _closeAt)
+                if (
+                    _context.Settings.ConnectionLifetime is not null
+                    && _context.Time.GetTimestamp() >= _connectionExpiresAt
+                )
                     break;
             }
 
@@ -168,7 +175,7 @@ internal sealed class WorkerClient : IAsyncDisposable
                         RunAsync = null,
                     }
                     : step;
-            var outcome = await _transactions.RunAsync(transaction, connection, isMeasured, lag, abandonToken);
+            var outcome = await _transactionRunner.RunAsync(transaction, connection, isMeasured, lag, abandonToken);
             if (outcome == TransactionOutcome.ConnectionLost)
                 return outcome;
             if (outcome == TransactionOutcome.Failed)
@@ -176,13 +183,13 @@ internal sealed class WorkerClient : IAsyncDisposable
         }
 
         if (cycleOutcome == TransactionOutcome.Succeeded)
-            Record(_context.Time.GetElapsedTime(startedAt), isMeasured);
+            RecordCycle(_context.Time.GetElapsedTime(startedAt), isMeasured);
         _context.RecordSuccess();
         return cycleOutcome;
     }
 
     /// <summary>A client's first cycle is recorded separately, even during the warm-up.</summary>
-    private void Record(TimeSpan latency, bool isMeasured)
+    private void RecordCycle(TimeSpan latency, bool isMeasured)
     {
         if (isMeasured)
             _context.Statistics.Record(OperationNames.Cycle, latency);
@@ -200,31 +207,31 @@ internal sealed class WorkerClient : IAsyncDisposable
         CancellationToken stop
     )
     {
-        if (_context.GetArrivals(_context.Time.GetUtcNow()) is not var (arrivals, end))
+        if (_context.GetArrivals(_context.Time.GetUtcNow()) is not var (arrivals, rateEnd))
             return (_context.Time.GetTimestamp(), _context.IsMeasuring, TimeSpan.Zero);
 
-        var due = arrivals.ClaimNext();
-        if (due >= end)
+        var dueAt = arrivals.ClaimNext();
+        if (dueAt >= rateEnd)
         {
-            await Task.Delay(end - _context.Time.GetUtcNow() + TimeSpan.FromMilliseconds(1), _context.Time, stop);
+            await Task.Delay(rateEnd - _context.Time.GetUtcNow() + TimeSpan.FromMilliseconds(1), _context.Time, stop);
             return null;
         }
 
-        var isMeasured = _context.IsMeasured(due);
+        var isMeasured = _context.IsMeasured(dueAt);
 
         // Timers have millisecond resolution, so shorter waits are skipped.
-        var timeUntilDue = due - _context.Time.GetUtcNow();
+        var timeUntilDue = dueAt - _context.Time.GetUtcNow();
         if (timeUntilDue >= TimeSpan.FromMilliseconds(1))
             await Task.Delay(timeUntilDue, _context.Time, stop);
-        var lag = _context.Time.GetUtcNow() - due;
+        var lag = _context.Time.GetUtcNow() - dueAt;
         if (lag < TimeSpan.Zero)
             lag = TimeSpan.Zero;
         if (isMeasured)
-            _context.Statistics.Record(OperationNames.Lag, lag);
+            _context.Statistics.Record(OperationNames.ScheduleLag, lag);
         var startedAt = _context.Time.GetTimestamp() - (long)(lag.TotalSeconds * _context.Time.TimestampFrequency);
         return (startedAt, isMeasured, lag);
     }
 
-    private Task PauseAsync(CancellationToken stop) =>
+    private Task DelayReconnectAsync(CancellationToken stop) =>
         Task.Delay(ReconnectDelay * (0.5 + _random.NextDouble()), _context.Time, stop);
 }

@@ -7,7 +7,7 @@ namespace Dcp.Workload.Running.Workers;
 /// <summary>State shared by a worker's clients. Thread-safe.</summary>
 internal sealed class WorkerContext(
     WorkerSettings settings,
-    ConnectionFactory connections,
+    ConnectionFactory connectionFactory,
     IWorkloadRun run,
     WorkerStatistics statistics,
     TimeProvider time
@@ -61,15 +61,15 @@ internal sealed class WorkerContext(
     public bool IsMeasured(DateTimeOffset startedAt) => settings.WarmUp == TimeSpan.Zero || startedAt >= MeasuredFrom;
 
     /// <summary>Number of cycles for the given client; null for no limit.</summary>
-    public long? GetQuota(int clientNumber) =>
+    public long? GetCycleQuota(int clientNumber) =>
         settings.Iterations is long totalCycles
             ? (totalCycles / settings.Connections) + (clientNumber < totalCycles % settings.Connections ? 1 : 0)
             : null;
 
     /// <summary>A client's random seed. It depends on the run's seed, but not on the number of workers.</summary>
-    /// <param name="stream">Distinguishes the random streams of one client.</param>
-    public int GetSeed(int clientNumber, int stream) =>
-        unchecked((((settings.Seed * 397) ^ (clientNumber * 7919)) * 31) + stream);
+    /// <param name="streamIndex">Distinguishes the random streams of one client.</param>
+    public int GetSeed(int clientNumber, int streamIndex) =>
+        unchecked((((settings.Seed * 397) ^ (clientNumber * 7919)) * 31) + streamIndex);
 
     /// <summary>The client's start time relative to the start of the run.</summary>
     public TimeSpan GetRampDelay(int clientNumber) => settings.Ramp * ((double)clientNumber / settings.Connections);
@@ -78,7 +78,7 @@ internal sealed class WorkerContext(
     public void Begin(DateTimeOffset start)
     {
         MeasuredFrom = start + settings.WarmUp;
-        RatePeriods = [.. CreateRates(start)];
+        RatePeriods = [.. CreateRatePeriods(start)];
         _hasStarted = true;
         RecordSuccess();
     }
@@ -96,8 +96,8 @@ internal sealed class WorkerContext(
     }
 
     /// <summary>Number of cycles that were scheduled before the end but never found a free client.</summary>
-    public long CountUnstarted(DateTimeOffset end) =>
-        RatePeriods.Sum(rate => rate.Arrivals.CountUnclaimed(rate.To < end ? rate.To : end));
+    public long CountUnstartedCycles(DateTimeOffset end) =>
+        RatePeriods.Sum(period => period.Arrivals.CountUnclaimed(period.To < end ? period.To : end));
 
     /// <summary>Time until the schedule activates a client: zero while it is active, and null if it is done.</summary>
     public TimeSpan? GetTimeUntilActive(int clientNumber)
@@ -115,7 +115,7 @@ internal sealed class WorkerContext(
     }
 
     /// <summary>Records the time after which no cycle starts.</summary>
-    public void End(DateTimeOffset now) => EndedAt = now;
+    public void RecordEnd(DateTimeOffset now) => EndedAt = now;
 
     /// <summary>Records a success, which shows that the database is reachable.</summary>
     public void RecordSuccess() => Volatile.Write(ref _lastSuccessAt, time.GetTimestamp());
@@ -135,7 +135,7 @@ internal sealed class WorkerContext(
         try
         {
             var startedAt = time.GetTimestamp();
-            var connection = await connections.OpenAsync(stop);
+            var connection = await connectionFactory.OpenAsync(stop);
             statistics.Record(OperationNames.Connect, time.GetElapsedTime(startedAt));
             statistics.OnConnectionOpened();
             RecordSuccess();
@@ -161,33 +161,33 @@ internal sealed class WorkerContext(
     private void RecordConnectError(DatabaseError error)
     {
         statistics.Errors.Add(OperationNames.Connect, error);
-        var limit = _hasStarted ? UnreachableTimeout : InitialConnectTimeout;
-        if (time.GetElapsedTime(Volatile.Read(ref _lastSuccessAt)) <= limit)
+        var timeout = _hasStarted ? UnreachableTimeout : InitialConnectTimeout;
+        if (time.GetElapsedTime(Volatile.Read(ref _lastSuccessAt)) <= timeout)
             return;
         Fail(
             _hasStarted
-                ? $"the database has been unreachable for {limit.TotalSeconds:0} s: {error.Describe()}"
-                : $"could not open a connection for {limit.TotalSeconds:0} s: {error.Describe()}"
+                ? $"the database has been unreachable for {timeout.TotalSeconds:0} s: {error.Describe()}"
+                : $"could not open a connection for {timeout.TotalSeconds:0} s: {error.Describe()}"
         );
     }
 
-    private IEnumerable<(DateTimeOffset From, DateTimeOffset To, ArrivalSchedule Arrivals)> CreateRates(
+    private IEnumerable<(DateTimeOffset From, DateTimeOffset To, ArrivalSchedule Arrivals)> CreateRatePeriods(
         DateTimeOffset start
     )
     {
         // A worker's share of the rate matches its share of the connections.
         var share = (double)settings.OwnConnections / settings.Connections;
         if (settings.Rate is double rate)
-            yield return (start, DateTimeOffset.MaxValue, Create(rate, start, 2));
+            yield return (start, DateTimeOffset.MaxValue, CreateArrivals(rate, start, 2));
         foreach (var (index, phase) in settings.Schedule.Index())
         {
             var end = start + phase.Duration;
             if (phase is { Rate: double phaseRate, Connections: > 0 })
-                yield return (start, end, Create(phaseRate, start, 3 + index));
+                yield return (start, end, CreateArrivals(phaseRate, start, 3 + index));
             start = end;
         }
 
-        ArrivalSchedule Create(double cyclesPerSecond, DateTimeOffset from, int stream) =>
-            new(cyclesPerSecond * share, from, new Random(GetSeed(settings.Index, stream)));
+        ArrivalSchedule CreateArrivals(double cyclesPerSecond, DateTimeOffset from, int streamIndex) =>
+            new(cyclesPerSecond * share, from, new Random(GetSeed(settings.Index, streamIndex)));
     }
 }

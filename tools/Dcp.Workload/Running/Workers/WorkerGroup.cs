@@ -14,10 +14,10 @@ internal sealed class WorkerGroup : IAsyncDisposable
     /// <exception cref="ExternalFailureException">A worker could not be started.</exception>
     public void Start(IWorkerLauncher launcher, RunPlan plan)
     {
-        for (var index = 0; index < plan.Workers; index++)
-            _channels.Add(launcher.Start(index));
-        for (var index = 0; index < plan.Workers; index++)
-            Write(_channels[index], plan.CreateWorkerSettings(index), WorkerJson.Default.WorkerSettings);
+        for (var workerIndex = 0; workerIndex < plan.Workers; workerIndex++)
+            _channels.Add(launcher.Start(workerIndex));
+        for (var workerIndex = 0; workerIndex < plan.Workers; workerIndex++)
+            Write(_channels[workerIndex], plan.CreateWorkerSettings(workerIndex), WorkerJson.Default.WorkerSettings);
     }
 
     /// <summary>Waits until the workers have opened all connections, and aggregates the connect times.</summary>
@@ -31,7 +31,9 @@ internal sealed class WorkerGroup : IAsyncDisposable
 
         async Task WaitForAllAsync(Predicate<WorkerReport> isAwaited)
         {
-            var waits = _channels.Select((channel, index) => WaitForAsync(channel, index, aggregate, isAwaited));
+            var waits = _channels.Select(
+                (channel, workerIndex) => WaitForReportAsync(channel, workerIndex, aggregate, isAwaited)
+            );
             await foreach (var wait in Task.WhenEach(waits).WithCancellation(cancellation))
                 await wait;
         }
@@ -48,9 +50,9 @@ internal sealed class WorkerGroup : IAsyncDisposable
         return failure ?? (cancellation.IsCancellationRequested ? RunResult.Interrupted : null);
     }
 
-    private static async Task WaitForAsync(
+    private static async Task WaitForReportAsync(
         IWorkerChannel channel,
-        int index,
+        int workerIndex,
         RunAggregate aggregate,
         Predicate<WorkerReport> isAwaited
     )
@@ -58,32 +60,32 @@ internal sealed class WorkerGroup : IAsyncDisposable
         WorkerReport report;
         do
         {
-            report = await ReadAsync(channel);
-            aggregate.Add(index, report);
+            report = await ReadReportAsync(channel);
+            aggregate.Add(workerIndex, report);
             if (report.Final)
                 throw new ExternalFailureException(report.Failure ?? "a worker exited before its first cycle");
         } while (!isAwaited(report));
     }
 
-    private async Task<string?> CollectReportsAsync(IWorkerChannel channel, int index, RunAggregate aggregate)
+    private async Task<string?> CollectReportsAsync(IWorkerChannel channel, int workerIndex, RunAggregate aggregate)
     {
         try
         {
             WorkerReport report;
             do
             {
-                report = await ReadAsync(channel);
-                aggregate.Add(index, report);
+                report = await ReadReportAsync(channel);
+                aggregate.Add(workerIndex, report);
                 if (report.Failure is not null)
                     Stop();
             } while (!report.Final);
 
-            Close(channel);
-            return report.Failure ?? await channel.CompleteAsync();
+            CloseInput(channel);
+            return report.Failure ?? await channel.WaitForExitAsync();
         }
         catch (Exception e) when (e is ExternalFailureException or IOException)
         {
-            aggregate.OnWorkerLost(index);
+            aggregate.OnWorkerLost(workerIndex);
             Stop();
             return e.Message;
         }
@@ -97,7 +99,7 @@ internal sealed class WorkerGroup : IAsyncDisposable
             Write(channel, command, WorkerJson.Default.WorkerCommand);
     }
 
-    private static void Close(IWorkerChannel channel)
+    private static void CloseInput(IWorkerChannel channel)
     {
         try
         {
@@ -110,11 +112,11 @@ internal sealed class WorkerGroup : IAsyncDisposable
         }
     }
 
-    private static async Task<WorkerReport> ReadAsync(IWorkerChannel channel)
+    private static async Task<WorkerReport> ReadReportAsync(IWorkerChannel channel)
     {
         var line = await channel.Output.ReadLineAsync();
         if (line is null)
-            throw new ExternalFailureException(await channel.CompleteAsync() ?? "a worker exited without a result");
+            throw new ExternalFailureException(await channel.WaitForExitAsync() ?? "a worker exited without a result");
         try
         {
             return JsonSerializer.Deserialize(line, WorkerJson.Default.WorkerReport)
@@ -126,14 +128,14 @@ internal sealed class WorkerGroup : IAsyncDisposable
         }
     }
 
-    private static void Write<T>(IWorkerChannel channel, T value, JsonTypeInfo<T> type)
+    private static void Write<T>(IWorkerChannel channel, T value, JsonTypeInfo<T> typeInfo)
     {
         try
         {
             // A failure and an interrupt may try to stop a worker at the same time.
             lock (channel)
             {
-                channel.Input.WriteLine(JsonSerializer.Serialize(value, type));
+                channel.Input.WriteLine(JsonSerializer.Serialize(value, typeInfo));
                 channel.Input.Flush();
             }
         }

@@ -33,7 +33,7 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         }
         catch (Exception e) when (e is ExternalFailureException or BadInputException || DatabaseError.IsExpected(e))
         {
-            await WriteAsync(WorkerReport.Failed(e.Message));
+            await SendReportAsync(WorkerReport.Failed(e.Message));
         }
     }
 
@@ -42,34 +42,34 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         var workload = WorkloadRegistry.Find(settings.Workload);
         var arguments = WorkloadArguments.Validate(workload.Arguments, settings.Arguments);
         var uri = PostgresUri.Parse(settings.Uri);
-        await using ConnectionFactory connections = new(uri, settings.ApplicationName, settings.Prepare);
-        var run = await ProbeAsync(connections, uri, workload, arguments, settings.Autocommit);
-        using var commands = WorkerCommands.Listen(input);
+        await using ConnectionFactory connectionFactory = new(uri, settings.ApplicationName, settings.Prepare);
+        var run = await PrepareRunAsync(connectionFactory, uri, workload, arguments, settings.Autocommit);
+        using var commands = WorkerCommandReader.Listen(input);
         using WorkerContext context = new(
             settings,
-            connections,
+            connectionFactory,
             run,
             new WorkerStatistics(workload.GetEnabledOperations(arguments)),
             time
         );
         List<WorkerClient> clients = [];
-        for (var number = settings.Index; number < settings.Connections; number += settings.Workers)
-            clients.Add(new WorkerClient(context, number));
-        if (await OpenAsync(clients, context, commands))
+        for (var clientNumber = settings.Index; clientNumber < settings.Connections; clientNumber += settings.Workers)
+            clients.Add(new WorkerClient(context, clientNumber));
+        if (await ConnectClientsAsync(clients, context, commands))
             await RunAsync(clients, context, commands.StopToken);
     }
 
-    private static async Task<IWorkloadRun> ProbeAsync(
-        ConnectionFactory connections,
+    private static async Task<IWorkloadRun> PrepareRunAsync(
+        ConnectionFactory connectionFactory,
         PostgresUri uri,
         IWorkload workload,
         WorkloadArguments arguments,
         bool autocommit
     )
     {
-        await using var connection = await connections.ProbeAsync(uri, CancellationToken.None);
+        await using var connection = await connectionFactory.OpenFirstAsync(uri, CancellationToken.None);
         var server = await ServerIdentity.QueryAsync(connection.Connection, CancellationToken.None);
-        return await workload.OpenAsync(
+        return await workload.PrepareRunAsync(
             connection.Connection,
             server.Dialect,
             arguments,
@@ -80,30 +80,34 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
 
     /// <summary>Opens every client's connection, reports that, and waits for the start command.</summary>
     /// <returns>False if the run ended before its start.</returns>
-    private async Task<bool> OpenAsync(List<WorkerClient> clients, WorkerContext context, WorkerCommands commands)
+    private async Task<bool> ConnectClientsAsync(
+        List<WorkerClient> clients,
+        WorkerContext context,
+        WorkerCommandReader commands
+    )
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(commands.StopToken, context.FailureToken);
         try
         {
             // Wait for all workers. Otherwise these clients could take the last connection, which another worker needs
             // for its probe.
-            await WriteAsync(context.Statistics.Drain(WorkerReport.BeforeStart));
+            await SendReportAsync(context.Statistics.Drain(WorkerReport.BeforeStart));
             await commands.OpenRequested;
             if (context.Settings.OpensFirst)
             {
                 var openTask = Task.WhenAll(clients.Select(c => c.OpenAsync(stop.Token)));
                 while (!await CompletesWithinAsync(openTask, ReportInterval))
-                    await WriteAsync(context.Statistics.Drain(WorkerReport.BeforeStart));
+                    await SendReportAsync(context.Statistics.Drain(WorkerReport.BeforeStart));
                 await openTask;
             }
 
-            await WriteAsync(context.Statistics.Drain(WorkerReport.BeforeStart) with { Opened = true });
+            await SendReportAsync(context.Statistics.Drain(WorkerReport.BeforeStart) with { Opened = true });
             context.Begin(await commands.StartTime);
             return true;
         }
         catch (OperationCanceledException)
         {
-            await WriteAsync(
+            await SendReportAsync(
                 context.Statistics.Drain(WorkerReport.BeforeStart) with
                 {
                     Failure = context.Failure,
@@ -131,29 +135,29 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
             ),
         ];
         var endTask = WaitForEndAsync(Task.WhenAll(clientTasks), settings, interruptToken, stop.Token);
-        using var stopRegistration = stop.Token.Register(() => context.End(time.GetUtcNow()));
+        using var stopRegistration = stop.Token.Register(() => context.RecordEnd(time.GetUtcNow()));
         using CancellationTokenSource monitorStop = new();
         var monitorTask = TimerDelayMonitor.RunAsync(context, monitorStop.Token);
         var second = await ReportUntilAsync(endTask, context);
         await endTask;
         await monitorStop.CancelAsync();
         await monitorTask;
-        var unfinished = clientTasks.Count(c => !c.IsCompleted);
-        if (unfinished > 0)
+        var unfinishedCount = clientTasks.Count(c => !c.IsCompleted);
+        if (unfinishedCount > 0)
             context.Statistics.Errors.Add(
-                new ErrorCount(OperationNames.Cycle, DatabaseError.NoSqlState, unfinished, UnfinishedMessage)
+                new ErrorCount(OperationNames.Cycle, DatabaseError.NoSqlState, unfinishedCount, UnfinishedMessage)
             );
-        CountUnstarted(context);
-        await WriteAsync(context.Statistics.Drain(second) with { Failure = context.Failure, Final = true });
+        RecordUnstartedCycles(context);
+        await SendReportAsync(context.Statistics.Drain(second) with { Failure = context.Failure, Final = true });
     }
 
     /// <summary>
     /// Counts scheduled cycles that never found a free client as errors, because they would have had the highest
     /// latencies.
     /// </summary>
-    private static void CountUnstarted(WorkerContext context)
+    private static void RecordUnstartedCycles(WorkerContext context)
     {
-        if (context.EndedAt is DateTimeOffset end && context.CountUnstarted(end) is long count and > 0)
+        if (context.EndedAt is DateTimeOffset end && context.CountUnstartedCycles(end) is long count and > 0)
             context.Statistics.Errors.Add(
                 new ErrorCount(OperationNames.Cycle, DatabaseError.NoSqlState, count, UnstartedMessage)
             );
@@ -194,14 +198,14 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
             var reportedSecond = Math.Max(second, WorkerReport.BeforeStart);
             if (hasEnded)
                 return reportedSecond;
-            await WriteAsync(context.Statistics.Drain(reportedSecond));
+            await SendReportAsync(context.Statistics.Drain(reportedSecond));
         }
     }
 
-    private async Task<bool> CompletesWithinAsync(Task task, TimeSpan limit)
+    private async Task<bool> CompletesWithinAsync(Task task, TimeSpan timeout)
     {
         using CancellationTokenSource delaySource = new();
-        await Task.WhenAny(task, Task.Delay(limit, time, delaySource.Token));
+        await Task.WhenAny(task, Task.Delay(timeout, time, delaySource.Token));
         await delaySource.CancelAsync();
         return task.IsCompleted;
     }
@@ -219,7 +223,7 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         }
     }
 
-    private async Task WriteAsync(WorkerReport report)
+    private async Task SendReportAsync(WorkerReport report)
     {
         await output.WriteLineAsync(JsonSerializer.Serialize(report, WorkerJson.Default.WorkerReport));
         await output.FlushAsync();

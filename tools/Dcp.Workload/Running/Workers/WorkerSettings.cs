@@ -2,7 +2,8 @@ namespace Dcp.Workload.Running.Workers;
 
 /// <summary>
 /// The first line sent to a worker, describing its part of the run. It goes over a pipe instead of the command line,
-/// because the URI contains the password.
+/// because the URI contains the password. <c>OpeningAtOnce</c> limits concurrent connection attempts across all
+/// workers.
 /// </summary>
 /// <param name="Rate">Cycles per second across all workers; null for unlimited.</param>
 /// <param name="Index">

@@ -5,18 +5,18 @@ namespace Dcp.Workload.Running.Workers;
 /// <summary>Counters and histograms shared by a worker's clients. Thread-safe.</summary>
 internal sealed class WorkerStatistics
 {
-    private readonly Dictionary<string, OperationRecorder> _operations;
+    private readonly Dictionary<string, OperationRecorder> _recorders;
     private long _retries;
     private long _reconnects;
     private int _openConnections;
 
     public WorkerStatistics(IEnumerable<string> operations)
     {
-        _operations = operations
+        _recorders = operations
             .Concat([
                 OperationNames.Cycle,
                 OperationNames.Connect,
-                OperationNames.Lag,
+                OperationNames.ScheduleLag,
                 OperationNames.FirstCycle,
                 OperationNames.TimerDelay,
             ])
@@ -25,14 +25,14 @@ internal sealed class WorkerStatistics
 
     public ErrorTally Errors { get; } = new();
 
-    public void Record(string operation, TimeSpan latency) => _operations[operation].Record(latency);
+    public void Record(string operation, TimeSpan latency) => _recorders[operation].Record(latency);
 
     /// <summary>Records that a cycle skipped the operation.</summary>
-    public void CountSkipped(string operation) => _operations[operation].RecordSkip();
+    public void RecordSkip(string operation) => _recorders[operation].RecordSkip();
 
-    public void CountRetry() => Interlocked.Increment(ref _retries);
+    public void RecordRetry() => Interlocked.Increment(ref _retries);
 
-    public void CountReconnect() => Interlocked.Increment(ref _reconnects);
+    public void RecordReconnect() => Interlocked.Increment(ref _reconnects);
 
     public void OnConnectionOpened() => Interlocked.Increment(ref _openConnections);
 
@@ -43,12 +43,12 @@ internal sealed class WorkerStatistics
     {
         Dictionary<string, string> latencies = [];
         Dictionary<string, long> skipped = [];
-        foreach (var operation in _operations.Values)
+        foreach (var recorder in _recorders.Values)
         {
-            if (operation.Drain() is string encoded)
-                latencies.Add(operation.Name, encoded);
-            if (operation.DrainSkipped() is > 0 and var count)
-                skipped.Add(operation.Name, count);
+            if (recorder.DrainLatencies() is string encoded)
+                latencies.Add(recorder.Name, encoded);
+            if (recorder.DrainSkipCount() is > 0 and var count)
+                skipped.Add(recorder.Name, count);
         }
 
         var errors = Errors.Drain();

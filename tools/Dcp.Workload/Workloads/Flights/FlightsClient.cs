@@ -27,15 +27,15 @@ internal sealed class FlightsClient : IWorkloadClient
         _delayMs = run.Arguments.GetInt(FlightsArguments.Delay);
         List<(int Frequency, WorkloadTransaction Transaction)> steps =
         [
-            Step("schedule", FlightsArguments.ScheduleFrequency, run.Statements.UpdateSchedule),
-            Step("status", FlightsArguments.StatusFrequency, run.Statements.UpdateStatus),
-            Step("inventory", FlightsArguments.InventoryFrequency, run.Statements.UpdateInventory),
-            Step("price", FlightsArguments.PriceFrequency, run.Statements.UpdatePrice),
+            CreateUpdateStep("schedule", FlightsArguments.ScheduleFrequency, run.Statements.UpdateSchedule),
+            CreateUpdateStep("status", FlightsArguments.StatusFrequency, run.Statements.UpdateStatus),
+            CreateUpdateStep("inventory", FlightsArguments.InventoryFrequency, run.Statements.UpdateInventory),
+            CreateUpdateStep("price", FlightsArguments.PriceFrequency, run.Statements.UpdatePrice),
         ];
-        if (run.Catalog is not null)
+        if (run.IdCache is not null)
         {
             // Interactions with frequency 0 are removed from the cycle, so that they do not appear in the results.
-            FlightsInteractions interactions = new(run.Catalog, run.Statements, random, time);
+            FlightsInteractions interactions = new(run.IdCache, run.Statements, random, time);
             steps.AddRange(
                 ((int Frequency, WorkloadTransaction Transaction)[])
                     [
@@ -82,7 +82,7 @@ internal sealed class FlightsClient : IWorkloadClient
         return _cycle;
     }
 
-    private (int Frequency, WorkloadTransaction Transaction) Step(
+    private (int Frequency, WorkloadTransaction Transaction) CreateUpdateStep(
         string name,
         string frequencyArgument,
         Statement update
@@ -91,12 +91,12 @@ internal sealed class FlightsClient : IWorkloadClient
             _run.Arguments.GetInt(frequencyArgument),
             new WorkloadTransaction(
                 name,
-                (connection, cancellation) => UpdateAsync(connection, update, cancellation),
+                (connection, cancellation) => UpdateBatchAsync(connection, update, cancellation),
                 Isolation: _run.Statements.Isolation
             )
         );
 
-    private async Task UpdateAsync(WorkloadConnection connection, Statement update, CancellationToken cancellation)
+    private async Task UpdateBatchAsync(WorkloadConnection connection, Statement update, CancellationToken cancellation)
     {
         var select = await connection.GetCommandAsync(_run.Statements.SelectFlights, cancellation);
         select.SetParameter<long>(0, _batchSize).SetParameter(1, _random.NextInt64(Math.Max(1, _run.FlightCount / 10)));

@@ -6,11 +6,20 @@ namespace Dcp.Workload.Workloads.Flights;
 internal sealed class FlightsInitializer(
     NpgsqlConnection connection,
     Dialect dialect,
-    long flights,
+    long flightCount,
     IProgress<string> progress
-) : TableInitializer(connection, dialect, progress, FlightsSchema.CommentPrefix, flights, "flights", schemaVersion: 2)
+)
+    : TableInitializer(
+        connection,
+        dialect,
+        progress,
+        FlightsSchema.CommentPrefix,
+        flightCount,
+        "flights",
+        schemaVersion: 2
+    )
 {
-    private readonly long _flights = flights;
+    private readonly long _flightCount = flightCount;
 
     protected override IReadOnlyList<string> Tables => FlightsSchema.Tables;
 
@@ -18,13 +27,13 @@ internal sealed class FlightsInitializer(
 
     protected override async Task CreateAsync(CancellationToken cancellation)
     {
-        foreach (var sql in FlightsSchema.Create(Dialect))
+        foreach (var sql in FlightsSchema.GetCreateStatements(Dialect))
             await ExecuteAsync(sql, cancellation);
     }
 
     protected override Task LoadAsync(CancellationToken cancellation) =>
         new FlightsLoader(Connection, Dialect, new FlightsReferenceData(new Random())).LoadAsync(
-            _flights,
+            _flightCount,
             Progress,
             cancellation
         );

@@ -7,7 +7,7 @@ namespace Dcp.Workload.Workloads.Flights;
 /// looks one up or lists a route. Used by one client.
 /// </summary>
 internal sealed class FlightsInteractions(
-    FlightsCatalog catalog,
+    FlightsIdCache idCache,
     FlightsStatements statements,
     Random random,
     TimeProvider time
@@ -19,15 +19,15 @@ internal sealed class FlightsInteractions(
     public async Task GenerateAsync(WorkloadConnection connection, CancellationToken cancellation)
     {
         var command = await connection.GetCommandAsync(statements.InsertFlight, cancellation);
-        var from = random.Next(catalog.Airports.Length);
-        var to = (from + random.Next(1, catalog.Airports.Length)) % catalog.Airports.Length;
+        var fromIndex = random.Next(idCache.AirportIds.Length);
+        var toIndex = (fromIndex + random.Next(1, idCache.AirportIds.Length)) % idCache.AirportIds.Length;
         var departure = Now().AddMinutes(random.Next(7 * 24 * 60));
         var terminal = Terminals[random.Next(Terminals.Length)];
         command
-            .SetParameter(0, Pick(catalog.Airlines))
-            .SetParameter(1, Pick(catalog.Planes))
-            .SetParameter(2, catalog.Airports[from])
-            .SetParameter(3, catalog.Airports[to])
+            .SetParameter(0, Pick(idCache.AirlineIds))
+            .SetParameter(1, Pick(idCache.PlaneIds))
+            .SetParameter(2, idCache.AirportIds[fromIndex])
+            .SetParameter(3, idCache.AirportIds[toIndex])
             .SetParameter(4, departure)
             .SetParameter(5, departure.AddMinutes(random.Next(60, 480)))
             .SetParameter(6, $"{Terminals[random.Next(Terminals.Length)]}{random.Next(1, 10_000):0000}")
@@ -41,11 +41,11 @@ internal sealed class FlightsInteractions(
     /// </summary>
     public async Task UpdateAsync(WorkloadConnection connection, CancellationToken cancellation)
     {
-        var id = Pick(catalog.Flights);
+        var id = Pick(idCache.HotFlightIds);
         var select = await connection.GetCommandAsync(statements.LockFlight, cancellation);
-        var found = await select
+        var flights = await select
             .SetParameter(0, id)
-            .ReadAsync(
+            .QueryRowsAsync(
                 row => new FlightRow(
                     row.GetGuid(0),
                     row.GetString(1),
@@ -55,13 +55,13 @@ internal sealed class FlightsInteractions(
                 ),
                 cancellation
             );
-        if (found is not [var before])
+        if (flights is not [var currentRow])
             return;
-        var row = Change(before);
+        var row = ApplyRandomChange(currentRow);
         var update = await connection.GetCommandAsync(statements.WriteFlight, cancellation);
         update
             .SetParameter(0, id)
-            .SetParameter(1, row.Plane)
+            .SetParameter(1, row.PlaneId)
             .SetParameter(2, row.Phase)
             .SetParameter(3, row.Gate)
             .SetParameter(4, row.Departure)
@@ -73,7 +73,7 @@ internal sealed class FlightsInteractions(
     public async Task LookupAsync(WorkloadConnection connection, CancellationToken cancellation)
     {
         var command = await connection.GetCommandAsync(statements.SelectFlight, cancellation);
-        await command.SetParameter(0, Pick(catalog.Flights)).ExecuteNonQueryAsync(cancellation);
+        await command.SetParameter(0, Pick(idCache.HotFlightIds)).ExecuteNonQueryAsync(cancellation);
     }
 
     /// <summary>
@@ -82,16 +82,16 @@ internal sealed class FlightsInteractions(
     public async Task SearchAsync(WorkloadConnection connection, CancellationToken cancellation)
     {
         var command = await connection.GetCommandAsync(statements.SelectRoute, cancellation);
-        var from = Now().AddMinutes(random.Next(24 * 60));
+        var windowStart = Now().AddMinutes(random.Next(24 * 60));
         command
-            .SetParameter(0, Pick(catalog.Airports))
-            .SetParameter(1, Pick(catalog.Airports))
-            .SetParameter(2, from)
-            .SetParameter(3, from.AddHours(6));
+            .SetParameter(0, Pick(idCache.AirportIds))
+            .SetParameter(1, Pick(idCache.AirportIds))
+            .SetParameter(2, windowStart)
+            .SetParameter(3, windowStart.AddHours(6));
         await command.ExecuteNonQueryAsync(cancellation);
     }
 
-    private FlightRow Change(FlightRow row)
+    private FlightRow ApplyRandomChange(FlightRow row)
     {
         switch (random.Next(4))
         {
@@ -101,7 +101,7 @@ internal sealed class FlightsInteractions(
             case 1:
                 return row with { Gate = NextGate(row.Gate?[0] ?? Terminals[random.Next(Terminals.Length)]) };
             case 2:
-                return row with { Plane = Pick(catalog.Planes) };
+                return row with { PlaneId = Pick(idCache.PlaneIds) };
             default:
                 return row with { Phase = FlightPhase.Next(row.Phase) };
         }
@@ -114,7 +114,7 @@ internal sealed class FlightsInteractions(
     private T Pick<T>(T[] choices) => choices[random.Next(choices.Length)];
 
     private readonly record struct FlightRow(
-        Guid Plane,
+        Guid PlaneId,
         string Phase,
         string? Gate,
         DateTime Departure,

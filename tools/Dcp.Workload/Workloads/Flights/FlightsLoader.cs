@@ -7,7 +7,7 @@ namespace Dcp.Workload.Workloads.Flights;
 /// Loads the tables in batches, with the server generating the rows from a list of IDs. Flight i gets the i-th
 /// combination of airline, departure airport, arrival airport and plane, so a million flights cover all combinations.
 /// </summary>
-internal sealed class FlightsLoader(NpgsqlConnection connection, Dialect dialect, FlightsReferenceData reference)
+internal sealed class FlightsLoader(NpgsqlConnection connection, Dialect dialect, FlightsReferenceData referenceData)
 {
     // Uses div() and explicit integer widths, because the two dialects disagree about / on integers.
     private const string InsertFlights = """
@@ -42,34 +42,34 @@ internal sealed class FlightsLoader(NpgsqlConnection connection, Dialect dialect
     /// <summary>Rows per statement. CockroachDB needs small transactions.</summary>
     private int BatchSize => dialect == Dialect.CockroachDb ? 5_000 : 50_000;
 
-    public async Task LoadAsync(long flights, IProgress<string> progress, CancellationToken cancellation)
+    public async Task LoadAsync(long flightCount, IProgress<string> progress, CancellationToken cancellation)
     {
         await LoadReferenceAsync(cancellation);
-        for (long first = 0; first < flights; first += BatchSize)
+        for (long firstIndex = 0; firstIndex < flightCount; firstIndex += BatchSize)
         {
             Guid[] ids =
             [
-                .. Enumerable.Range(0, (int)Math.Min(BatchSize, flights - first)).Select(_ => Guid.NewGuid()),
+                .. Enumerable.Range(0, (int)Math.Min(BatchSize, flightCount - firstIndex)).Select(_ => Guid.NewGuid()),
             ];
             await connection.RunAsync(
                 InsertFlights,
                 cancellation,
                 Parameter(ids),
-                Parameter(first),
-                Parameter(reference.AirlineIds),
-                Parameter(reference.PlaneIds),
-                Parameter(reference.AirportIds)
+                Parameter(firstIndex),
+                Parameter(referenceData.AirlineIds),
+                Parameter(referenceData.PlaneIds),
+                Parameter(referenceData.AirportIds)
             );
             await connection.RunAsync(InsertStatus, cancellation, Parameter(ids));
             await connection.RunAsync(
                 InsertSeats,
                 cancellation,
                 Parameter(ids),
-                Parameter(first),
-                Parameter(reference.PlaneCapacities)
+                Parameter(firstIndex),
+                Parameter(referenceData.PlaneCapacities)
             );
             await connection.RunAsync(InsertPrices, cancellation, Parameter(ids));
-            progress.Report($"loaded {first + ids.Length:N0} of {flights:N0} flights");
+            progress.Report($"loaded {firstIndex + ids.Length:N0} of {flightCount:N0} flights");
         }
     }
 
@@ -78,24 +78,24 @@ internal sealed class FlightsLoader(NpgsqlConnection connection, Dialect dialect
         await connection.RunAsync(
             "INSERT INTO airlines (airline_id, name) SELECT * FROM unnest($1::UUID[], $2::TEXT[])",
             cancellation,
-            Parameter(reference.AirlineIds),
-            Parameter(reference.AirlineNames)
+            Parameter(referenceData.AirlineIds),
+            Parameter(referenceData.AirlineNames)
         );
         await connection.RunAsync(
             "INSERT INTO airports (airport_id, airport_code, name, city, country) SELECT * FROM unnest($1::UUID[], $2::TEXT[], $3::TEXT[], $4::TEXT[], $5::TEXT[])",
             cancellation,
-            Parameter(reference.AirportIds),
-            Parameter(reference.AirportCodes),
-            Parameter(reference.AirportNames),
-            Parameter(reference.AirportCities),
-            Parameter(reference.AirportCountries)
+            Parameter(referenceData.AirportIds),
+            Parameter(referenceData.AirportCodes),
+            Parameter(referenceData.AirportNames),
+            Parameter(referenceData.AirportCities),
+            Parameter(referenceData.AirportCountries)
         );
         await connection.RunAsync(
             "INSERT INTO planes (plane_id, model, capacity) SELECT * FROM unnest($1::UUID[], $2::TEXT[], $3::INT8[])",
             cancellation,
-            Parameter(reference.PlaneIds),
-            Parameter(reference.PlaneModels),
-            Parameter(reference.PlaneCapacities)
+            Parameter(referenceData.PlaneIds),
+            Parameter(referenceData.PlaneModels),
+            Parameter(referenceData.PlaneCapacities)
         );
     }
 

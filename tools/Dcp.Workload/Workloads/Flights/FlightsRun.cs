@@ -2,12 +2,12 @@ namespace Dcp.Workload.Workloads.Flights;
 
 /// <summary>State shared by a process's clients: arguments, statements, and the data's size and IDs.</summary>
 /// <param name="flightCount">The estimated number of flights.</param>
-/// <param name="catalog">Null if no enabled interaction needs it.</param>
+/// <param name="idCache">Null if no enabled interaction needs it.</param>
 internal sealed class FlightsRun(
     WorkloadArguments arguments,
     long flightCount,
     FlightsStatements statements,
-    FlightsCatalog? catalog
+    FlightsIdCache? idCache
 ) : IWorkloadRun
 {
     public WorkloadArguments Arguments => arguments;
@@ -16,7 +16,7 @@ internal sealed class FlightsRun(
 
     public FlightsStatements Statements => statements;
 
-    public FlightsCatalog? Catalog => catalog;
+    public FlightsIdCache? IdCache => idCache;
 
     public IWorkloadClient CreateClient(int clientNumber, Random random, TimeProvider time) =>
         new FlightsClient(this, random, time);

@@ -15,13 +15,13 @@ internal static class FlightsSchema
     public static IReadOnlyList<string> Tables { get; } =
     ["airlines", "airports", "planes", "flights", "flight_status", "seat_inventory", "flight_prices"];
 
-    public static IEnumerable<string> Create(Dialect dialect)
+    public static IEnumerable<string> GetCreateStatements(Dialect dialect)
     {
         var isCockroach = dialect == Dialect.CockroachDb;
         var textType = isCockroach ? "STRING" : "TEXT";
         var keyConstraint = isCockroach ? " PRIMARY KEY" : " NOT NULL";
         var flightConstraint = isCockroach ? " PRIMARY KEY REFERENCES flights (flight_id)" : " NOT NULL";
-        string Reference(string target) => isCockroach ? $" NOT NULL REFERENCES {target}" : " NOT NULL";
+        string ForeignKeyClause(string target) => isCockroach ? $" NOT NULL REFERENCES {target}" : " NOT NULL";
 
         yield return $"CREATE TABLE airlines (airline_id UUID PRIMARY KEY DEFAULT gen_random_uuid(), name {textType} NOT NULL)";
         yield return $"""
@@ -33,10 +33,10 @@ internal static class FlightsSchema
         yield return $"""
             CREATE TABLE flights (
                 flight_id UUID{keyConstraint} DEFAULT gen_random_uuid(),
-                airline_id UUID{Reference("airlines (airline_id)")},
-                plane_id UUID{Reference("planes (plane_id)")},
-                departure_airport UUID{Reference("airports (airport_id)")},
-                arrival_airport UUID{Reference("airports (airport_id)")},
+                airline_id UUID{ForeignKeyClause("airlines (airline_id)")},
+                plane_id UUID{ForeignKeyClause("planes (plane_id)")},
+                departure_airport UUID{ForeignKeyClause("airports (airport_id)")},
+                arrival_airport UUID{ForeignKeyClause("airports (airport_id)")},
                 scheduled_departure TIMESTAMPTZ NOT NULL,
                 scheduled_arrival TIMESTAMPTZ NOT NULL,
                 updated_at TIMESTAMPTZ NOT NULL DEFAULT now(),

@@ -17,13 +17,13 @@ internal sealed class FlightsVerifier(NpgsqlConnection connection)
 
     private static async Task CheckAsync(VerificationQueries queries, CancellationToken cancellation)
     {
-        var flights = await queries.CountAsync("SELECT count(*) FROM flights", cancellation);
+        var flightCount = await queries.CountAsync("SELECT count(*) FROM flights", cancellation);
         foreach (var table in (string[])["flight_status", "seat_inventory", "flight_prices"])
         {
-            var rows = await queries.CountAsync($"SELECT count(*) FROM {table}", cancellation);
+            var rowCount = await queries.CountAsync($"SELECT count(*) FROM {table}", cancellation);
             await queries.CheckAsync(
                 $"every flight has exactly one row in {table}",
-                flights,
+                flightCount,
                 $"""
                 SELECT f.flight_id::TEXT || ', ' || count(c.flight_id)::TEXT || ' rows'
                 FROM flights AS f LEFT JOIN {table} AS c ON c.flight_id = f.flight_id GROUP BY f.flight_id HAVING count(c.flight_id) <> 1
@@ -32,7 +32,7 @@ internal sealed class FlightsVerifier(NpgsqlConnection connection)
             );
             await queries.CheckAsync(
                 $"every row in {table} belongs to a flight",
-                rows,
+                rowCount,
                 $"SELECT c.flight_id::TEXT FROM {table} AS c LEFT JOIN flights AS f ON f.flight_id = c.flight_id WHERE f.flight_id IS NULL",
                 cancellation
             );
@@ -40,25 +40,25 @@ internal sealed class FlightsVerifier(NpgsqlConnection connection)
 
         await queries.CheckAsync(
             $"every status is one of {string.Join(", ", Statuses)}",
-            flights,
+            flightCount,
             SelectNotIn("flight_status", "status", Statuses),
             cancellation
         );
         await queries.CheckAsync(
             $"every phase is one of {string.Join(", ", FlightPhase.All)}",
-            flights,
+            flightCount,
             SelectNotIn("flights", "phase", FlightPhase.All),
             cancellation
         );
         await queries.CheckAsync(
             $"seat counts are between 0 and {MaxSeats:N0}",
-            flights,
+            flightCount,
             $"SELECT flight_id::TEXT || ', ' || seats_available::TEXT FROM seat_inventory WHERE seats_available NOT BETWEEN 0 AND {MaxSeats}",
             cancellation
         );
         await queries.CheckAsync(
             "prices are greater than 0",
-            flights,
+            flightCount,
             "SELECT flight_id::TEXT || ', ' || price_usd::TEXT FROM flight_prices WHERE price_usd <= 0",
             cancellation
         );

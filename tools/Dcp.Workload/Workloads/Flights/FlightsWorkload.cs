@@ -11,7 +11,7 @@ namespace Dcp.Workload.Workloads.Flights;
 internal sealed class FlightsWorkload : IWorkload
 {
     /// <summary>5 airlines x 20 x 20 airports x 500 planes.</summary>
-    public const long DefaultFlights = 1_000_000;
+    public const long DefaultFlightCount = 1_000_000;
 
     public string Name => "flights";
 
@@ -76,7 +76,7 @@ internal sealed class FlightsWorkload : IWorkload
     [
         WorkloadArgument.Number(
             FlightsArguments.Flights,
-            DefaultFlights,
+            DefaultFlightCount,
             1,
             100_000_000,
             "rows in flights and in each of its three related tables"
@@ -100,7 +100,11 @@ internal sealed class FlightsWorkload : IWorkload
         };
 
     public IReadOnlyList<string> GetEnabledOperations(WorkloadArguments arguments) =>
-        [.. Operations.Where(o => !Interactions.TryGetValue(o, out var frequency) || arguments.GetInt(frequency) > 0)];
+        [
+            .. Operations.Where(o =>
+                !Interactions.TryGetValue(o, out var frequencyArgument) || arguments.GetInt(frequencyArgument) > 0
+            ),
+        ];
 
     public Task InitializeAsync(
         NpgsqlConnection connection,
@@ -114,7 +118,7 @@ internal sealed class FlightsWorkload : IWorkload
             cancellation
         );
 
-    public async Task<IWorkloadRun> OpenAsync(
+    public async Task<IWorkloadRun> PrepareRunAsync(
         NpgsqlConnection connection,
         Dialect dialect,
         WorkloadArguments arguments,
@@ -122,11 +126,11 @@ internal sealed class FlightsWorkload : IWorkload
         CancellationToken cancellation
     )
     {
-        var rows = await FlightsSize.EstimateAsync(connection, dialect, cancellation);
-        var needsCatalog = Interactions.Values.Any(f => arguments.GetInt(f) > 0);
-        var catalog = needsCatalog ? await FlightsCatalog.ReadAsync(connection, cancellation) : null;
-        return rows > 0
-            ? new FlightsRun(arguments, rows, new FlightsStatements(dialect, autocommit), catalog)
+        var flightCount = await FlightCountEstimator.EstimateAsync(connection, dialect, cancellation);
+        var needsIdCache = Interactions.Values.Any(f => arguments.GetInt(f) > 0);
+        var idCache = needsIdCache ? await FlightsIdCache.ReadAsync(connection, cancellation) : null;
+        return flightCount > 0
+            ? new FlightsRun(arguments, flightCount, new FlightsStatements(dialect, autocommit), idCache)
             : throw new ExternalFailureException($"table flights is empty; run 'dcp workload init {Name}' to load it");
     }
 

@@ -19,9 +19,9 @@ internal static class Distributions
         CheckRange(from, to);
         if (!(parameter > 0))
             throw new ScriptException($"random_exponential parameter must be greater than 0, got {parameter}");
-        var cut = Math.Exp(-parameter);
+        var cutoff = Math.Exp(-parameter);
         var uniform = 1 - random.NextDouble();
-        return Scale(from, to, -Math.Log(cut + ((1 - cut) * uniform)) / parameter);
+        return Scale(from, to, -Math.Log(cutoff + ((1 - cutoff) * uniform)) / parameter);
     }
 
     /// <param name="parameter">Number of standard deviations from the mean to either bound.</param>
@@ -37,8 +37,8 @@ internal static class Distributions
         double deviation;
         do
         {
-            var length = Math.Sqrt(-2 * Math.Log(1 - random.NextDouble()));
-            deviation = length * Math.Sin(2 * Math.PI * (1 - random.NextDouble()));
+            var radius = Math.Sqrt(-2 * Math.Log(1 - random.NextDouble()));
+            deviation = radius * Math.Sin(2 * Math.PI * (1 - random.NextDouble()));
         } while (deviation < -parameter || deviation >= parameter);
         return Scale(from, to, (deviation + parameter) / (2 * parameter));
     }
@@ -75,8 +75,8 @@ internal static class Distributions
         }
     }
 
-    private static long Scale(long from, long to, double share) =>
-        Math.Min(to, from + (long)((to - from + 1.0) * share));
+    private static long Scale(long from, long to, double fraction) =>
+        Math.Min(to, from + (long)((to - from + 1.0) * fraction));
 
     private static void CheckRange(long from, long to)
     {

@@ -38,7 +38,7 @@ internal abstract record Expression
 
     /// <summary>AND and OR, with short-circuit evaluation.</summary>
     /// <param name="ShortCircuitValue">The left value that decides the result: true for OR, false for AND.</param>
-    internal sealed record Logic(bool ShortCircuitValue, Expression Left, Expression Right) : Expression
+    internal sealed record LogicalOperation(bool ShortCircuitValue, Expression Left, Expression Right) : Expression
     {
         public override ScriptValue Evaluate(ScriptContext context)
         {
@@ -60,7 +60,7 @@ internal abstract record Expression
     }
 
     /// <param name="Expected">True, false, or null for NULL.</param>
-    internal sealed record Is(Expression Operand, bool? Expected) : Expression
+    internal sealed record IsTest(Expression Operand, bool? Expected) : Expression
     {
         public override ScriptValue Evaluate(ScriptContext context)
         {

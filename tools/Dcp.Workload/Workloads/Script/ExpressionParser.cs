@@ -25,18 +25,18 @@ internal sealed class ExpressionParser
     public static (Expression Expression, IReadOnlyList<string> Variables) Parse(string text)
     {
         ExpressionParser parser = new(text);
-        var expression = parser.Read(ScriptOperator.OrLevel);
-        return parser.Peek() == '\0' ? (expression, parser._variables) : throw parser.Unexpected();
+        var expression = parser.ReadExpression(ScriptOperator.OrLevel);
+        return parser.Peek() == '\0' ? (expression, parser._variables) : throw parser.CreateSyntaxError();
     }
 
     /// <summary>Parses operators whose precedence is at least <paramref name="minPrecedence"/>.</summary>
-    private Expression Read(int minPrecedence)
+    private Expression ReadExpression(int minPrecedence)
     {
         if (++_depth > MaxDepth)
             throw new ScriptException($"expression is nested more than {MaxDepth} levels deep");
         var left = ReadOperand(minPrecedence);
-        while (TryReadOperator(left, minPrecedence) is { } extended)
-            left = extended;
+        while (TryReadOperator(left, minPrecedence) is { } combined)
+            left = combined;
         _depth--;
         return left;
     }
@@ -45,17 +45,25 @@ internal sealed class ExpressionParser
     private Expression? TryReadOperator(Expression left, int minPrecedence)
     {
         if (minPrecedence <= ScriptOperator.OrLevel && TrySkipWord("or"))
-            return new Expression.Logic(ShortCircuitValue: true, left, Read(ScriptOperator.AndLevel));
+            return new Expression.LogicalOperation(
+                ShortCircuitValue: true,
+                left,
+                ReadExpression(ScriptOperator.AndLevel)
+            );
         if (minPrecedence <= ScriptOperator.AndLevel && TrySkipWord("and"))
-            return new Expression.Logic(ShortCircuitValue: false, left, Read(ScriptOperator.NotLevel));
+            return new Expression.LogicalOperation(
+                ShortCircuitValue: false,
+                left,
+                ReadExpression(ScriptOperator.NotLevel)
+            );
         if (minPrecedence <= ScriptOperator.IsLevel)
         {
             if (TrySkipWord("is"))
                 return ReadIs(left);
             if (TrySkipWord("isnull"))
-                return new Expression.Is(left, null);
+                return new Expression.IsTest(left, null);
             if (TrySkipWord("notnull"))
-                return new Expression.Not(new Expression.Is(left, null));
+                return new Expression.Not(new Expression.IsTest(left, null));
         }
 
         Peek();
@@ -63,7 +71,7 @@ internal sealed class ExpressionParser
         if (binaryOperator is null || binaryOperator.Precedence < minPrecedence)
             return null;
         _position += binaryOperator.Symbol.Length;
-        return new Expression.Binary(binaryOperator, left, Read(binaryOperator.Precedence + 1));
+        return new Expression.Binary(binaryOperator, left, ReadExpression(binaryOperator.Precedence + 1));
     }
 
     private Expression ReadIs(Expression left)
@@ -73,15 +81,15 @@ internal sealed class ExpressionParser
             TrySkipWord("null") ? null
             : TrySkipWord("true") ? true
             : TrySkipWord("false") ? false
-            : throw Unexpected();
-        Expression test = new Expression.Is(left, expected);
+            : throw CreateSyntaxError();
+        Expression test = new Expression.IsTest(left, expected);
         return isNegated ? new Expression.Not(test) : test;
     }
 
     private Expression ReadOperand(int minPrecedence)
     {
         if (minPrecedence <= ScriptOperator.NotLevel && TrySkipWord("not"))
-            return new Expression.Not(Read(ScriptOperator.NotLevel));
+            return new Expression.Not(ReadExpression(ScriptOperator.NotLevel));
         if (Peek() == '~')
         {
             _position++;
@@ -89,7 +97,7 @@ internal sealed class ExpressionParser
             return new Expression.Binary(
                 xor,
                 new Expression.Constant(new ScriptValue(-1L)),
-                Read(ScriptOperator.SumLevel)
+                ReadExpression(ScriptOperator.SumLevel)
             );
         }
 
@@ -109,7 +117,7 @@ internal sealed class ExpressionParser
         if (first == '(')
         {
             _position++;
-            var inner = Read(ScriptOperator.OrLevel);
+            var inner = ReadExpression(ScriptOperator.OrLevel);
             Expect(')');
             return inner;
         }
@@ -118,7 +126,7 @@ internal sealed class ExpressionParser
         {
             var name = VariableName.ReadAt(_text, _position + 1);
             if (name.Length == 0)
-                throw Unexpected();
+                throw CreateSyntaxError();
             _position += 1 + name.Length;
             return ReferenceVariable(name);
         }
@@ -131,7 +139,7 @@ internal sealed class ExpressionParser
             return new Expression.Constant(new ScriptValue(false));
         if (TrySkipWord("null"))
             return new Expression.Constant(default);
-        return char.IsAsciiLetter(first) || first == '_' ? ReadCall() : throw Unexpected();
+        return char.IsAsciiLetter(first) || first == '_' ? ReadCall() : throw CreateSyntaxError();
     }
 
     private Expression.Case ReadCase()
@@ -139,16 +147,16 @@ internal sealed class ExpressionParser
         List<(Expression When, Expression Then)> branches = [];
         while (TrySkipWord("when"))
         {
-            var when = Read(ScriptOperator.OrLevel);
+            var when = ReadExpression(ScriptOperator.OrLevel);
             ExpectWord("then");
-            branches.Add((when, Read(ScriptOperator.OrLevel)));
+            branches.Add((when, ReadExpression(ScriptOperator.OrLevel)));
         }
 
         if (branches.Count == 0)
             throw new ScriptException("CASE requires at least one WHEN condition THEN value");
-        var otherwise = TrySkipWord("else") ? Read(ScriptOperator.OrLevel) : new Expression.Constant(default);
+        var elseValue = TrySkipWord("else") ? ReadExpression(ScriptOperator.OrLevel) : new Expression.Constant(default);
         ExpectWord("end");
-        return new Expression.Case(branches, otherwise);
+        return new Expression.Case(branches, elseValue);
     }
 
     private Expression.Variable ReferenceVariable(string name)
@@ -165,18 +173,18 @@ internal sealed class ExpressionParser
         if (Peek() != '(')
         {
             _position = start;
-            throw Unexpected();
+            throw CreateSyntaxError();
         }
 
         _position++;
         List<Expression> arguments = [];
         if (Peek() != ')')
         {
-            arguments.Add(Read(ScriptOperator.OrLevel));
+            arguments.Add(ReadExpression(ScriptOperator.OrLevel));
             while (Peek() == ',')
             {
                 _position++;
-                arguments.Add(Read(ScriptOperator.OrLevel));
+                arguments.Add(ReadExpression(ScriptOperator.OrLevel));
             }
         }
 
@@ -230,17 +238,17 @@ internal sealed class ExpressionParser
     private void ExpectWord(string word)
     {
         if (!TrySkipWord(word))
-            throw Unexpected();
+            throw CreateSyntaxError();
     }
 
     private void Expect(char expected)
     {
         if (Peek() != expected)
-            throw Unexpected();
+            throw CreateSyntaxError();
         _position++;
     }
 
-    private ScriptException Unexpected() =>
+    private ScriptException CreateSyntaxError() =>
         new(
             _position >= _text.Length
                 ? $"unexpected end of expression '{_text.Trim()}'"

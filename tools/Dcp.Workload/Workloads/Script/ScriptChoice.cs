@@ -23,11 +23,11 @@ internal sealed record ScriptChoice(int Weight, IReadOnlyList<ScriptFile> Files)
             .Any(part => SplitWeight(part).Path.EndsWith(Extension, StringComparison.OrdinalIgnoreCase));
 
     /// <exception cref="BadInputException">A file is unreadable or has a syntax error.</exception>
-    public static IReadOnlyList<ScriptChoice> Read(string list)
+    public static IReadOnlyList<ScriptChoice> Read(string scriptList)
     {
-        ScriptChoice[] choices = Directory.Exists(list)
-            ? [new ScriptChoice(1, [.. ListFiles(list).Select(ScriptFile.Read)])]
-            : [.. list.Split(',').Select(ReadChoice)];
+        ScriptChoice[] choices = Directory.Exists(scriptList)
+            ? [new ScriptChoice(1, [.. ListFiles(scriptList).Select(ScriptFile.Read)])]
+            : [.. scriptList.Split(',').Select(ReadChoice)];
         var duplicate = choices
             .SelectMany(choice => choice.Files)
             .GroupBy(file => file.Name)
@@ -46,7 +46,7 @@ internal sealed record ScriptChoice(int Weight, IReadOnlyList<ScriptFile> Files)
     private static ScriptChoice ReadChoice(string part)
     {
         var (paths, weight) = SplitWeight(part);
-        return new ScriptChoice(ReadWeight(paths, weight), [.. paths.Split('+').Select(ScriptFile.Read)]);
+        return new ScriptChoice(ParseWeight(paths, weight), [.. paths.Split('+').Select(ScriptFile.Read)]);
     }
 
     /// <summary>The scripts in a directory, sorted by name.</summary>
@@ -75,7 +75,7 @@ internal sealed record ScriptChoice(int Weight, IReadOnlyList<ScriptFile> Files)
         return separator < 0 ? (part, null) : (part[..separator], part[(separator + 1)..]);
     }
 
-    private static int ReadWeight(string path, string? text)
+    private static int ParseWeight(string path, string? text)
     {
         if (text is null)
             return 1;

@@ -17,11 +17,11 @@ internal sealed class ScriptClient(
     public ValueTask<IReadOnlyList<WorkloadTransaction>> NextCycleAsync(CancellationToken stop)
     {
         stop.ThrowIfCancellationRequested();
-        var drawn = random.Next(_totalWeight);
+        var remainingWeight = random.Next(_totalWeight);
         foreach (var choice in choices)
         {
-            drawn -= choice.Weight;
-            if (drawn < 0)
+            remainingWeight -= choice.Weight;
+            if (remainingWeight < 0)
                 return new ValueTask<IReadOnlyList<WorkloadTransaction>>(CreateTransactions(choice.Files));
         }
 
@@ -44,7 +44,7 @@ internal sealed class ScriptClient(
                             // A retry starts with the same variables as the first attempt.
                             var attemptContext = cycleContext.Copy();
                             await _executor.RunAsync(file, attemptContext, connection, cancellation);
-                            cycleContext.Adopt(attemptContext);
+                            cycleContext.AdoptVariables(attemptContext);
                         },
                         // A partly committed script must not be retried from the start.
                         MaxRetries: autocommit && !file.IsOneTransaction ? 0 : null,

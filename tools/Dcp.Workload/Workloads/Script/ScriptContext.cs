@@ -16,7 +16,7 @@ internal sealed class ScriptContext(Random random)
     public ScriptContext Copy() => new(random) { _variables = new Dictionary<string, ScriptValue>(_variables) };
 
     /// <summary>Adopts the variables of a copy that ran successfully.</summary>
-    public void Adopt(ScriptContext copy) => _variables = copy._variables;
+    public void AdoptVariables(ScriptContext copy) => _variables = copy._variables;
 
     /// <exception cref="ScriptException">The variable is not set.</exception>
     public ScriptValue Get(string name) =>

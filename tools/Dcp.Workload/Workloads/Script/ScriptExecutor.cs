@@ -40,9 +40,9 @@ internal sealed class ScriptExecutor(TimeProvider time)
         {
             try
             {
-                if (command is ScriptCommand.If conditional)
+                if (command is ScriptCommand.If ifCommand)
                 {
-                    var branch = conditional.Branches.FirstOrDefault(candidate =>
+                    var branch = ifCommand.Branches.FirstOrDefault(candidate =>
                         candidate.Condition.Evaluate(context).IsTrue
                     );
                     if (branch is not null)
@@ -140,14 +140,14 @@ internal sealed class ScriptExecutor(TimeProvider time)
         }
 
         Dictionary<string, string?> columns = [];
-        var rows = 0;
+        var rowCount = 0;
         await using (var reader = await command.ExecuteReaderAsync(cancellation))
-            for (; await reader.ReadAsync(cancellation); rows++)
+            for (; await reader.ReadAsync(cancellation); rowCount++)
             for (var i = 0; i < reader.FieldCount; i++)
                 columns[reader.GetName(i)] = reader.IsDBNull(i) ? null : reader.GetString(i);
 
-        if (rows != 1 && !sql.AcceptsAnyRowCount)
-            throw new ScriptException($"\\gset expected one row, got {rows}; \\aset accepts any number");
+        if (rowCount != 1 && !sql.AcceptsAnyRowCount)
+            throw new ScriptException($"\\gset expected one row, got {rowCount}; \\aset accepts any number");
         foreach (var (name, value) in columns)
             context.Set(sql.VariablePrefix + name, new ScriptValue(value));
     }

@@ -25,7 +25,7 @@ internal sealed class ScriptFile
 
     public IReadOnlyList<ScriptCommand> Commands { get; }
 
-    public bool HasTransactions =>
+    public bool HasTransactionControl =>
         Commands
             .SelectMany(command => command.Flatten())
             .OfType<ScriptCommand.Sql>()
@@ -50,24 +50,24 @@ internal sealed class ScriptFile
     /// <param name="assigned">The names already set. This script's names are added to it.</param>
     public IReadOnlyDictionary<string, int> FindRequiredVariables(AssignedVariables assigned)
     {
-        Dictionary<string, int> required = [];
-        Find(Commands);
-        return required;
+        Dictionary<string, int> firstUseLines = [];
+        Visit(Commands);
+        return firstUseLines;
 
-        void Find(IReadOnlyList<ScriptCommand> commands)
+        void Visit(IReadOnlyList<ScriptCommand> commands)
         {
             foreach (var command in commands)
             {
                 foreach (var name in command.RequiredVariables.Where(name => !assigned.Contains(name)))
-                    required.TryAdd(name, command.Line);
+                    firstUseLines.TryAdd(name, command.Line);
                 assigned.Add(command);
 
                 if (command is ScriptCommand.Pipeline pipeline)
-                    Find(pipeline.Commands);
+                    Visit(pipeline.Commands);
 
                 // A variable may be set in only one branch, and which one runs is not known until run time.
                 foreach (var branch in (command as ScriptCommand.If)?.Branches ?? [])
-                    Find(branch.Commands);
+                    Visit(branch.Commands);
             }
         }
     }
@@ -83,13 +83,13 @@ internal sealed class ScriptFile
         var count = 0;
         foreach (var command in commands)
         {
-            if (command is ScriptCommand.If conditional)
+            if (command is ScriptCommand.If ifCommand)
             {
-                var all = conditional
+                var branchResults = ifCommand
                     .Branches.Select(branch => CountTransactions(branch.Commands, isInTransaction))
                     .ToArray();
-                count += all.Max(item => item.Transactions);
-                isInTransaction = all[0].IsInTransaction;
+                count += branchResults.Max(item => item.Transactions);
+                isInTransaction = branchResults[0].IsInTransaction;
             }
             else if (command is ScriptCommand.Pipeline pipeline)
             {

@@ -24,7 +24,7 @@ internal sealed record ScriptFunction(
         ),
         new("double", "double(x)", 1, 1, (_, a) => new(a[0].ToDouble())),
         new("exp", "exp(x)", 1, 1, (_, a) => new(Math.Exp(a[0].ToDouble()))),
-        new("greatest", "greatest(x, ...)", 1, MaxVariadicArguments, (_, a) => Extreme(a, Math.Max, Math.Max)),
+        new("greatest", "greatest(x, ...)", 1, MaxVariadicArguments, (_, a) => MinOrMax(a, Math.Max, Math.Max)),
         new("hash", "hash(x, seed)", 2, 2, (_, a) => new(ScriptHash.Murmur2(a[0].ToInteger(), a[1].ToInteger()))),
         new("hash_fnv1a", "hash_fnv1a(x, seed)", 2, 2, (_, a) =>
             new(ScriptHash.Fnv1a(a[0].ToInteger(), a[1].ToInteger()))
@@ -33,10 +33,10 @@ internal sealed record ScriptFunction(
             new(ScriptHash.Murmur2(a[0].ToInteger(), a[1].ToInteger()))
         ),
         new("int", "int(x)", 1, 1, (_, a) => new(a[0].ToInteger())),
-        new("least", "least(x, ...)", 1, MaxVariadicArguments, (_, a) => Extreme(a, Math.Min, Math.Min)),
+        new("least", "least(x, ...)", 1, MaxVariadicArguments, (_, a) => MinOrMax(a, Math.Min, Math.Min)),
         new("ln", "ln(x)", 1, 1, (_, a) => new(Math.Log(a[0].ToDouble()))),
-        new("max", "max(x, ...)", 1, MaxVariadicArguments, (_, a) => Extreme(a, Math.Max, Math.Max)),
-        new("min", "min(x, ...)", 1, MaxVariadicArguments, (_, a) => Extreme(a, Math.Min, Math.Min)),
+        new("max", "max(x, ...)", 1, MaxVariadicArguments, (_, a) => MinOrMax(a, Math.Max, Math.Max)),
+        new("min", "min(x, ...)", 1, MaxVariadicArguments, (_, a) => MinOrMax(a, Math.Min, Math.Min)),
         new("mod", "mod(i, j)", 2, 2, (_, a) => ScriptOperator.Remainder(a[0].ToInteger(), a[1].ToInteger())),
         new("permute", "permute(i, size, seed)", 3, 3, (_, a) =>
             new(Permutation.Permute(a[0].ToInteger(), a[1].ToInteger(), a[2].ToInteger()))
@@ -86,7 +86,7 @@ internal sealed record ScriptFunction(
             ? throw new ScriptException($"abs({value}) is out of range for a 64-bit integer")
             : Math.Abs(value);
 
-    private static ScriptValue Extreme(
+    private static ScriptValue MinOrMax(
         ScriptValue[] values,
         Func<long, long, long> onIntegers,
         Func<double, double, double> onDoubles

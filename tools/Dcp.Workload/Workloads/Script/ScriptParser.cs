@@ -31,11 +31,14 @@ internal sealed class ScriptParser
         ScriptParser parser = new(file, text);
         var (commands, blockEnd) = parser.ReadBlock();
         if (blockEnd is not null)
-            throw parser._text.Error(blockEnd.Line, $"{blockEnd.Word} without {blockEnd.OpeningCommand} before it");
+            throw parser._text.CreateError(
+                blockEnd.Line,
+                $"{blockEnd.Keyword} without {blockEnd.OpeningCommand} before it"
+            );
         if (!commands.SelectMany(command => command.Flatten()).Any(command => command is ScriptCommand.Sql))
-            throw ScriptText.Error(file, 1, "the script contains no SQL command");
+            throw ScriptText.CreateError(file, 1, "the script contains no SQL command");
         if (parser.CheckTransactions(commands, null) is int line)
-            throw parser._text.Error(
+            throw parser._text.CreateError(
                 line,
                 "the transaction that begins here is still open at the end of the script; add END, COMMIT or ROLLBACK"
             );
@@ -64,16 +67,16 @@ internal sealed class ScriptParser
             }
 
             var line = _text.Line;
-            var meta = _text.ReadLine();
-            var word = meta.Split((char[]?)null, 2)[0];
-            if (word is "\\elif" or "\\else" or "\\endif" or EndPipeline)
-                return (commands, new BlockEnd(line, word, meta[word.Length..].Trim()));
+            var metaCommand = _text.ReadLine();
+            var keyword = metaCommand.Split((char[]?)null, 2)[0];
+            if (keyword is "\\elif" or "\\else" or "\\endif" or EndPipeline)
+                return (commands, new BlockEnd(line, keyword, metaCommand[keyword.Length..].Trim()));
             commands.Add(
-                word switch
+                keyword switch
                 {
-                    "\\if" => ReadIf(line, meta[word.Length..]),
+                    "\\if" => ReadIf(line, metaCommand[keyword.Length..]),
                     "\\startpipeline" => ReadPipeline(line),
-                    _ => ReadMeta(line, meta),
+                    _ => ReadMetaCommand(line, metaCommand),
                 }
             );
         }
@@ -84,25 +87,25 @@ internal sealed class ScriptParser
         _isInPipeline = true;
         var (commands, end) = ReadBlock();
         _isInPipeline = false;
-        if (end is not { Word: EndPipeline })
-            throw _text.Error(line, $"\\startpipeline without a matching {EndPipeline}");
-        var misplaced = commands.Find(command =>
+        if (end is not { Keyword: EndPipeline })
+            throw _text.CreateError(line, $"\\startpipeline without a matching {EndPipeline}");
+        var disallowedCommand = commands.Find(command =>
             command is not (ScriptCommand.Set or ScriptCommand.Sync or ScriptCommand.Sql { VariablePrefix: null })
         );
-        if (misplaced is not null)
-            throw _text.Error(
-                misplaced.Line,
+        if (disallowedCommand is not null)
+            throw _text.CreateError(
+                disallowedCommand.Line,
                 "only SQL commands, \\set and \\syncpipeline are allowed in a pipeline, which cannot wait for results"
             );
         return commands.Any(command => command is ScriptCommand.Sql)
             ? new ScriptCommand.Pipeline(line, commands)
-            : throw _text.Error(line, "the pipeline contains no SQL command");
+            : throw _text.CreateError(line, "the pipeline contains no SQL command");
     }
 
     private ScriptCommand.If ReadIf(int line, string condition)
     {
         if (++_depth > MaxDepth)
-            throw _text.Error(line, $"\\if is nested more than {MaxDepth} levels deep");
+            throw _text.CreateError(line, $"\\if is nested more than {MaxDepth} levels deep");
         List<ScriptCommand.Branch> branches = [];
         var (branchLine, text, isElse) = (line, condition, false);
         while (true)
@@ -111,16 +114,16 @@ internal sealed class ScriptParser
             var (commands, end) = ReadBlock();
             branches.Add(new ScriptCommand.Branch(expression, variables, commands));
             if (end is null)
-                throw _text.Error(line, "\\if without a matching \\endif");
-            if (end.Word == EndPipeline)
-                throw _text.Error(end.Line, $"{EndPipeline} without {end.OpeningCommand} before it");
-            if (end.Word != "\\elif" && end.Argument.Length > 0)
-                throw _text.Error(end.Line, $"unexpected argument after {end.Word}");
-            if (end.Word == "\\endif")
+                throw _text.CreateError(line, "\\if without a matching \\endif");
+            if (end.Keyword == EndPipeline)
+                throw _text.CreateError(end.Line, $"{EndPipeline} without {end.OpeningCommand} before it");
+            if (end.Keyword != "\\elif" && end.Argument.Length > 0)
+                throw _text.CreateError(end.Line, $"unexpected argument after {end.Keyword}");
+            if (end.Keyword == "\\endif")
                 break;
             if (isElse)
-                throw _text.Error(end.Line, $"{end.Word} cannot follow \\else; expected \\endif");
-            (branchLine, text, isElse) = (end.Line, end.Argument, end.Word == "\\else");
+                throw _text.CreateError(end.Line, $"{end.Keyword} cannot follow \\else; expected \\endif");
+            (branchLine, text, isElse) = (end.Line, end.Argument, end.Keyword == "\\else");
         }
 
         _depth--;
@@ -134,20 +137,20 @@ internal sealed class ScriptParser
     private (Expression Expression, IReadOnlyList<string> Variables) ReadCondition(int line, string text)
     {
         if (text.Trim().Length == 0)
-            throw _text.Error(line, "expected a condition, as in \\if :balance > 0");
+            throw _text.CreateError(line, "expected a condition, as in \\if :balance > 0");
         try
         {
             return ExpressionParser.Parse(text);
         }
         catch (ScriptException e)
         {
-            throw _text.Error(line, e.Message);
+            throw _text.CreateError(line, e.Message);
         }
     }
 
-    private ScriptCommand ReadMeta(int line, string meta)
+    private ScriptCommand ReadMetaCommand(int line, string metaCommand)
     {
-        var words = meta.Split((char[]?)null, 3, StringSplitOptions.RemoveEmptyEntries);
+        var words = metaCommand.Split((char[]?)null, 3, StringSplitOptions.RemoveEmptyEntries);
         try
         {
             switch (words[0])
@@ -159,16 +162,16 @@ internal sealed class ScriptParser
                 case "\\syncpipeline":
                     return _isInPipeline
                         ? new ScriptCommand.Sync(line)
-                        : throw _text.Error(line, "\\syncpipeline without a \\startpipeline before it");
+                        : throw _text.CreateError(line, "\\syncpipeline without a \\startpipeline before it");
                 case "\\gset" or "\\aset":
-                    throw _text.Error(line, $"{words[0]} must follow a SQL command, in place of its semicolon");
+                    throw _text.CreateError(line, $"{words[0]} must follow a SQL command, in place of its semicolon");
                 default:
-                    throw _text.Error(line, $"{words[0]} is not supported; {SyntaxHint}");
+                    throw _text.CreateError(line, $"{words[0]} is not supported; {SyntaxHint}");
             }
         }
         catch (ScriptException e)
         {
-            throw _text.Error(line, e.Message);
+            throw _text.CreateError(line, e.Message);
         }
     }
 
@@ -219,14 +222,14 @@ internal sealed class ScriptParser
     {
         foreach (var command in commands)
         {
-            if (command is ScriptCommand.If conditional)
+            if (command is ScriptCommand.If ifCommand)
             {
                 int?[] openLines =
                 [
-                    .. conditional.Branches.Select(branch => CheckTransactions(branch.Commands, openedAtLine)),
+                    .. ifCommand.Branches.Select(branch => CheckTransactions(branch.Commands, openedAtLine)),
                 ];
                 if (openLines.Any(end => end is null) && openLines.Any(end => end is not null))
-                    throw _text.Error(
+                    throw _text.CreateError(
                         command.Line,
                         "one branch of this \\if leaves a transaction open and another does not"
                     );
@@ -235,21 +238,21 @@ internal sealed class ScriptParser
             else if (command is ScriptCommand.Pipeline pipeline)
                 openedAtLine = CheckTransactions(pipeline.Commands, openedAtLine);
             else if (command is ScriptCommand.Sql sql)
-                openedAtLine = Check(sql, openedAtLine);
+                openedAtLine = CheckTransactionBoundary(sql, openedAtLine);
         }
 
         return openedAtLine;
     }
 
-    private int? Check(ScriptCommand.Sql sql, int? openedAtLine) =>
+    private int? CheckTransactionBoundary(ScriptCommand.Sql sql, int? openedAtLine) =>
         (sql.Boundary, openedAtLine) switch
         {
-            (TransactionBoundary.Begins, int line) => throw _text.Error(
+            (TransactionBoundary.Begins, int line) => throw _text.CreateError(
                 sql.Line,
                 $"the transaction that began on line {line} is still open"
             ),
             (TransactionBoundary.Begins, null) => sql.Line,
-            (TransactionBoundary.Ends, null) => throw _text.Error(
+            (TransactionBoundary.Ends, null) => throw _text.CreateError(
                 sql.Line,
                 "there is no transaction in progress to end here"
             ),
@@ -259,9 +262,9 @@ internal sealed class ScriptParser
 
     /// <summary>The meta-command that closes a branch or pipeline.</summary>
     /// <param name="Argument">The text after the command, such as a condition.</param>
-    private sealed record BlockEnd(int Line, string Word, string Argument)
+    private sealed record BlockEnd(int Line, string Keyword, string Argument)
     {
         /// <summary>The command that must come before it.</summary>
-        public string OpeningCommand => Word == EndPipeline ? "a \\startpipeline" : "an \\if";
+        public string OpeningCommand => Keyword == EndPipeline ? "a \\startpipeline" : "an \\if";
     }
 }

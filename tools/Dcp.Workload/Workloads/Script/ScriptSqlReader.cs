@@ -19,10 +19,10 @@ internal sealed class ScriptSqlReader(ScriptText script)
     public ScriptCommand.Sql Read()
     {
         var line = script.Line;
-        var depth = 0;
-        while (!script.IsAtEnd && (script.Current != ';' || depth > 0) && script.Current != '\\')
+        var parenthesisDepth = 0;
+        while (!script.IsAtEnd && (script.Current != ';' || parenthesisDepth > 0) && script.Current != '\\')
         {
-            depth += script.Current switch
+            parenthesisDepth += script.Current switch
             {
                 '(' => 1,
                 ')' => -1,
@@ -40,7 +40,14 @@ internal sealed class ScriptSqlReader(ScriptText script)
         var sql = _sql.ToString().Trim();
         Func<NpgsqlParameter>[] parameters = [.. _variables.Select(_ => (Func<NpgsqlParameter>)Statement.Untyped)];
         Statement statement = new(sql, parameters) { HasTextResults = true };
-        return new ScriptCommand.Sql(line, statement, _variables, prefix, Classify(sql, line), acceptsAnyRowCount);
+        return new ScriptCommand.Sql(
+            line,
+            statement,
+            _variables,
+            prefix,
+            GetTransactionBoundary(sql, line),
+            acceptsAnyRowCount
+        );
     }
 
     private void ReadNext()
@@ -59,7 +66,7 @@ internal sealed class ScriptSqlReader(ScriptText script)
                 SkipQuoted('"', hasEscapes: false);
                 break;
             case '$':
-                SkipDollar();
+                SkipDollarQuoted();
                 break;
             case ':':
                 ReadColon();
@@ -101,7 +108,7 @@ internal sealed class ScriptSqlReader(ScriptText script)
         for (script.Position++; ; script.Position++)
         {
             if (script.IsAtEnd)
-                throw script.Error(line, $"unterminated quote {quote}");
+                throw script.CreateError(line, $"unterminated quote {quote}");
 
             // A quote is escaped by doubling it or, in an E string, by a backslash.
             var isEscape = (hasEscapes && script.Current == '\\') || (script.Current == quote && script.Next == quote);
@@ -114,7 +121,7 @@ internal sealed class ScriptSqlReader(ScriptText script)
         script.Position++;
     }
 
-    private void SkipDollar()
+    private void SkipDollarQuoted()
     {
         var isInIdentifier = script.Position > 0 && IsIdentifierChar(script.Text[script.Position - 1]);
         if (isInIdentifier)
@@ -124,7 +131,7 @@ internal sealed class ScriptSqlReader(ScriptText script)
         }
 
         if (char.IsAsciiDigit(script.Next))
-            throw script.Error(script.Line, $"${script.Next} is not allowed in a script; use a :variable");
+            throw script.CreateError(script.Line, $"${script.Next} is not allowed in a script; use a :variable");
         var tag = VariableName.ReadAt(script.Text, script.Position + 1);
         var afterTag = script.Position + 1 + tag.Length;
         if (afterTag >= script.Text.Length || script.Text[afterTag] != '$')
@@ -136,29 +143,35 @@ internal sealed class ScriptSqlReader(ScriptText script)
         var delimiter = $"${tag}$";
         var end = script.Text.IndexOf(delimiter, afterTag + 1, StringComparison.Ordinal);
         if (end < 0)
-            throw script.Error(script.Line, $"unterminated quote {delimiter}");
+            throw script.CreateError(script.Line, $"unterminated quote {delimiter}");
         script.Position = end + delimiter.Length;
     }
 
     private (string Prefix, bool AcceptsAnyRowCount) ReadGset(int line)
     {
-        var commandLine = script.Line;
+        var metaCommandLine = script.Line;
         if (script.Next == ';')
-            throw script.Error(commandLine, "\\; is not allowed: each command is sent separately and ends with ;");
-        var meta = script.ReadLine();
-        var words = meta.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+            throw script.CreateError(
+                metaCommandLine,
+                "\\; is not allowed: each command is sent separately and ends with ;"
+            );
+        var metaCommand = script.ReadLine();
+        var words = metaCommand.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         if (words[0] is not ("\\gset" or "\\aset"))
-            throw script.Error(
-                commandLine,
+            throw script.CreateError(
+                metaCommandLine,
                 $"{words[0]} is inside the SQL command that began on line {line}; "
                     + "end that command with a semicolon, \\gset or \\aset"
             );
         if (words.Length > 2 || (words.Length == 2 && !VariableName.IsValid(words[1])))
-            throw script.Error(commandLine, $"{meta} is not allowed; expected {words[0]} or {words[0]} prefix");
+            throw script.CreateError(
+                metaCommandLine,
+                $"{metaCommand} is not allowed; expected {words[0]} or {words[0]} prefix"
+            );
         return (words.Length == 2 ? words[1] : "", words[0] == "\\aset");
     }
 
-    private TransactionBoundary Classify(string sql, int line)
+    private TransactionBoundary GetTransactionBoundary(string sql, int line)
     {
         string[] words = [.. FirstWords(sql).Select(w => w.ToUpperInvariant())];
         switch (words[0])
@@ -167,12 +180,15 @@ internal sealed class ScriptSqlReader(ScriptText script)
                 return TransactionBoundary.Begins;
             case "COMMIT" or "END" or "ROLLBACK" or "ABORT":
                 if (words.Contains("CHAIN") && !words.Contains("NO"))
-                    throw script.Error(line, "AND CHAIN is not allowed: the next transaction needs its own BEGIN");
+                    throw script.CreateError(
+                        line,
+                        "AND CHAIN is not allowed: the next transaction needs its own BEGIN"
+                    );
                 return words.Contains("TO") || words.Contains("PREPARED")
                     ? TransactionBoundary.None
                     : TransactionBoundary.Ends;
             case "COPY":
-                throw script.Error(line, "COPY is not allowed in a script; use INSERT");
+                throw script.CreateError(line, "COPY is not allowed in a script; use INSERT");
             default:
                 return TransactionBoundary.None;
         }

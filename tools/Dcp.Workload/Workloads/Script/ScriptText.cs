@@ -5,7 +5,7 @@ namespace Dcp.Workload.Workloads.Script;
 /// <summary>A script's text and the current read position.</summary>
 internal sealed class ScriptText(string file, string text)
 {
-    private int _countedUpTo;
+    private int _linesCountedUpTo;
     private int _line = 1;
 
     public string Text => text;
@@ -26,15 +26,16 @@ internal sealed class ScriptText(string file, string text)
         get
         {
             var end = Math.Min(Position, text.Length);
-            _line += text.AsSpan(_countedUpTo, end - _countedUpTo).Count('\n');
-            _countedUpTo = end;
+            _line += text.AsSpan(_linesCountedUpTo, end - _linesCountedUpTo).Count('\n');
+            _linesCountedUpTo = end;
             return _line;
         }
     }
 
-    public static BadInputException Error(string file, int line, string message) => new($"{file}:{line}: {message}");
+    public static BadInputException CreateError(string file, int line, string message) =>
+        new($"{file}:{line}: {message}");
 
-    public BadInputException Error(int line, string message) => Error(file, line, message);
+    public BadInputException CreateError(int line, string message) => CreateError(file, line, message);
 
     /// <summary>Skips whitespace and comments.</summary>
     public void SkipWhitespace()
@@ -63,15 +64,15 @@ internal sealed class ScriptText(string file, string text)
         do
         {
             if (IsAtEnd)
-                throw Error(line, "unterminated /* comment");
-            var change = (Current, Next) switch
+                throw CreateError(line, "unterminated /* comment");
+            var depthChange = (Current, Next) switch
             {
                 ('/', '*') => 1,
                 ('*', '/') => -1,
                 _ => 0,
             };
-            depth += change;
-            Position += change == 0 ? 1 : 2;
+            depth += depthChange;
+            Position += depthChange == 0 ? 1 : 2;
         } while (depth > 0);
         return true;
     }

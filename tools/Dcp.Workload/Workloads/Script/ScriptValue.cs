@@ -31,7 +31,8 @@ internal readonly record struct ScriptValue
     public bool IsNull => _kind == ScalarKind.Null;
 
     /// <summary>True for a boolean, or for text that parses as one.</summary>
-    public bool IsBoolean => _kind == ScalarKind.Boolean || (_kind == ScalarKind.Text && ReadBoolean() is not null);
+    public bool IsBoolean =>
+        _kind == ScalarKind.Boolean || (_kind == ScalarKind.Text && ParseBooleanText() is not null);
 
     /// <summary>The value as a condition. NULL and 0 are false.</summary>
     public bool IsTrue =>
@@ -70,7 +71,7 @@ internal readonly record struct ScriptValue
     public bool ToBoolean() =>
         _kind == ScalarKind.Boolean
             ? _integer != 0
-            : ReadBoolean() ?? throw new ScriptException($"'{ToSql() ?? "NULL"}' is neither true nor false");
+            : ParseBooleanText() ?? throw new ScriptException($"'{ToSql() ?? "NULL"}' is neither true nor false");
 
     public double ToDouble() => ToNumber() is var number && number.IsInteger ? number._integer : number._double;
 
@@ -88,7 +89,7 @@ internal readonly record struct ScriptValue
     }
 
     /// <summary>Boolean columns arrive as t and f.</summary>
-    private bool? ReadBoolean() =>
+    private bool? ParseBooleanText() =>
         _text?.ToUpperInvariant() switch
         {
             "T" or "TRUE" or "Y" or "YES" or "ON" => true,

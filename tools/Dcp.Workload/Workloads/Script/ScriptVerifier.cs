@@ -42,20 +42,20 @@ internal sealed class ScriptVerifier(string path, NpgsqlConnection connection)
         CancellationToken cancellation
     )
     {
-        long violations = 0;
+        long violationCount = 0;
         List<string> examples = [];
         await using var command = query.Statement.CreateCommand(connection);
         await using var reader = await command.ExecuteReaderAsync(cancellation);
         while (await reader.ReadAsync(cancellation))
         {
-            violations++;
+            violationCount++;
             if (examples.Count < VerificationQueries.MaxExamples)
                 examples.Add(
                     string.Join(", ", Enumerable.Range(0, reader.FieldCount).Select(column => ReadText(reader, column)))
                 );
         }
 
-        return new WorkloadCheck(invariant, violations, violations, examples);
+        return new WorkloadCheck(invariant, violationCount, violationCount, examples);
     }
 
     private static string ReadText(NpgsqlDataReader reader, int column) =>
@@ -63,9 +63,9 @@ internal sealed class ScriptVerifier(string path, NpgsqlConnection connection)
 
     private static string GetInvariant(ScriptCommand.Sql query, string[] lines)
     {
-        var above = query.Line >= 2 ? lines[query.Line - 2].Trim() : "";
-        return above.StartsWith("--", StringComparison.Ordinal)
-            ? above.TrimStart('-').Trim()
+        var previousLine = query.Line >= 2 ? lines[query.Line - 2].Trim() : "";
+        return previousLine.StartsWith("--", StringComparison.Ordinal)
+            ? previousLine.TrimStart('-').Trim()
             : $"the query on line {query.Line} returns no rows";
     }
 }

@@ -37,7 +37,7 @@ internal sealed class ScriptWorkload : IWorkload
                         $"variable :{grouping.Key} at {grouping.First().Location}"
                     )
                 ),
-            Scale,
+            ScaleArgument,
             .. CreateSeedArguments(),
             WorkloadArgument.Flag(
                 WorkloadArgument.TransactionPooling,
@@ -47,7 +47,7 @@ internal sealed class ScriptWorkload : IWorkload
     }
 
     /// <summary>Applies to both runs and initialization.</summary>
-    public static WorkloadArgument Scale { get; } =
+    public static WorkloadArgument ScaleArgument { get; } =
         WorkloadArgument.Number(ScriptArguments.Scale, 1, 1, int.MaxValue, "scale factor, available as :scale");
 
     public string Name { get; }
@@ -56,7 +56,7 @@ internal sealed class ScriptWorkload : IWorkload
 
     public IReadOnlyList<WorkloadArgument> Arguments { get; }
 
-    public IReadOnlyList<WorkloadArgument> InitArguments => [Scale];
+    public IReadOnlyList<WorkloadArgument> InitArguments => [ScaleArgument];
 
     public IReadOnlyList<string> Operations { get; }
 
@@ -87,11 +87,11 @@ internal sealed class ScriptWorkload : IWorkload
         context.Set(ScriptArguments.DefaultSeed, new ScriptValue(0L));
 
         // Not disposed, because the caller owns the connection.
-        WorkloadConnection unprepared = new(connection, prepare: false);
-        await new ScriptExecutor(TimeProvider.System).RunAsync(file, context, unprepared, cancellation);
+        WorkloadConnection workloadConnection = new(connection, preparesStatements: false);
+        await new ScriptExecutor(TimeProvider.System).RunAsync(file, context, workloadConnection, cancellation);
     }
 
-    public Task<IWorkloadRun> OpenAsync(
+    public Task<IWorkloadRun> PrepareRunAsync(
         NpgsqlConnection connection,
         Dialect dialect,
         WorkloadArguments arguments,
@@ -99,7 +99,7 @@ internal sealed class ScriptWorkload : IWorkload
         CancellationToken cancellation
     )
     {
-        if (!autocommit && _files.FirstOrDefault(f => f.HasTransactions) is ScriptFile file)
+        if (!autocommit && _files.FirstOrDefault(f => f.HasTransactionControl) is ScriptFile file)
             throw new BadInputException(
                 $"{file.Path}: begins its own transaction, so it cannot run with --no-autocommit"
             );

@@ -45,34 +45,34 @@ internal sealed class TrainClient : IWorkloadClient
         new TrainBatch(_generator, NextBatchSize()).SetParameters(insert);
         var ids = await insert.ReadIdsAsync(cancellation);
         await ThinkAsync(cancellation);
-        await ExecuteAsync(connection, _run.Statements.InsertStatuses, ids, cancellation);
+        await ExecuteForIdsAsync(connection, _run.Statements.InsertStatuses, ids, cancellation);
     }
 
     private async Task ProcessAsync(WorkloadConnection connection, CancellationToken cancellation)
     {
         // Every selected event is completed, so events finish as fast as they are added and the tables stay the same
         // size.
-        var size = NextBatchSize();
-        var offset = _run.SkipsLocked ? 0 : _random.NextInt64(Math.Max(1, _run.EventCount - size));
+        var batchSize = NextBatchSize();
+        var offset = _run.SkipsLocked ? 0 : _random.NextInt64(Math.Max(1, _run.EventCount - batchSize));
         var select = await connection.GetCommandAsync(_run.Statements.SelectUnfinished, cancellation);
-        var ids = await select.SetParameter<long>(0, size).SetParameter(1, offset).ReadIdsAsync(cancellation);
-        await ExecuteAsync(connection, _run.Statements.BeginProcessing, ids, cancellation);
+        var ids = await select.SetParameter<long>(0, batchSize).SetParameter(1, offset).ReadIdsAsync(cancellation);
+        await ExecuteForIdsAsync(connection, _run.Statements.BeginProcessing, ids, cancellation);
         await ThinkAsync(cancellation);
-        await ExecuteAsync(connection, _run.Statements.ChangePayloads, ids, cancellation);
-        await ExecuteAsync(connection, _run.Statements.EndProcessing, ids, cancellation);
+        await ExecuteForIdsAsync(connection, _run.Statements.ChangePayloads, ids, cancellation);
+        await ExecuteForIdsAsync(connection, _run.Statements.EndProcessing, ids, cancellation);
     }
 
     private async Task ArchiveAsync(WorkloadConnection connection, CancellationToken cancellation)
     {
         var select = await connection.GetCommandAsync(_run.Statements.SelectFinished, cancellation);
         var ids = await select.SetParameter<long>(0, NextBatchSize()).ReadIdsAsync(cancellation);
-        await ExecuteAsync(connection, _run.Statements.CopyToArchive, ids, cancellation);
+        await ExecuteForIdsAsync(connection, _run.Statements.CopyToArchive, ids, cancellation);
         await ThinkAsync(cancellation);
-        await ExecuteAsync(connection, _run.Statements.DeleteStatuses, ids, cancellation);
-        await ExecuteAsync(connection, _run.Statements.DeleteEvents, ids, cancellation);
+        await ExecuteForIdsAsync(connection, _run.Statements.DeleteStatuses, ids, cancellation);
+        await ExecuteForIdsAsync(connection, _run.Statements.DeleteEvents, ids, cancellation);
     }
 
-    private static async Task ExecuteAsync(
+    private static async Task ExecuteForIdsAsync(
         WorkloadConnection connection,
         Statement statement,
         Guid[] ids,

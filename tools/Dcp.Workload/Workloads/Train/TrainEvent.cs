@@ -28,5 +28,6 @@ internal sealed record TrainEvent(
     public static IReadOnlyList<string> Statuses { get; } = ["PENDING", "PROCESSING", "COMPLETE", "FAILED"];
 
     /// <summary>Possible states in a payload after processing.</summary>
-    public static IReadOnlyList<string> States { get; } = ["NEW", "QUEUED", "IN_PROGRESS", "APPLIED", "CANCELLED"];
+    public static IReadOnlyList<string> PayloadStates { get; } =
+    ["NEW", "QUEUED", "IN_PROGRESS", "APPLIED", "CANCELLED"];
 }

@@ -18,8 +18,8 @@ internal sealed class TrainEventGenerator(Random random, TimeProvider time)
         var now = time.GetUtcNow().UtcDateTime;
         var type = TrainEvent.Types[random.Next(TrainEvent.Types.Count)];
         var authorityId = NextGuid();
-        var created = now.AddSeconds(-random.NextDouble() * TimeSpan.FromDays(21).TotalSeconds);
-        created = created.AddTicks(-(created.Ticks % TimeSpan.TicksPerMicrosecond));
+        var createdAt = now.AddSeconds(-random.NextDouble() * TimeSpan.FromDays(21).TotalSeconds);
+        createdAt = createdAt.AddTicks(-(createdAt.Ticks % TimeSpan.TicksPerMicrosecond));
         var day = now.AddDays(-random.Next(30)).ToString("yyyyMMdd", CultureInfo.InvariantCulture);
         var trainId = $"RR-{random.Next(1, 100)}-{random.Next(10_000, 100_000)}-{day}";
 
@@ -30,8 +30,8 @@ internal sealed class TrainEventGenerator(Random random, TimeProvider time)
             json.WriteString("eventType", type);
             json.WriteString("authorityId", authorityId);
             json.WriteString("deviceKey", NextGuid());
-            json.WriteString("state", TrainEvent.States[0]);
-            json.WriteString("createdAt", created);
+            json.WriteString("state", TrainEvent.PayloadStates[0]);
+            json.WriteString("createdAt", createdAt);
             WriteRoute(json);
             WriteMetrics(json);
             json.WriteStartObject("train");
@@ -47,7 +47,7 @@ internal sealed class TrainEventGenerator(Random random, TimeProvider time)
             json.WriteEndObject();
         }
 
-        return new TrainEvent(type, authorityId, trainId, created, Encoding.UTF8.GetString(_buffer.WrittenSpan));
+        return new TrainEvent(type, authorityId, trainId, createdAt, Encoding.UTF8.GetString(_buffer.WrittenSpan));
     }
 
     private void WriteRoute(Utf8JsonWriter json)

@@ -9,24 +9,24 @@ internal sealed class TrainInitializer(
     NpgsqlConnection connection,
     Dialect dialect,
     TrainVariant variant,
-    long events,
+    long eventCount,
     IProgress<string> progress
-) : TableInitializer(connection, dialect, progress, $"dcp workload {variant.Name}", events, "events")
+) : TableInitializer(connection, dialect, progress, $"dcp workload {variant.Name}", eventCount, "events")
 {
     private const int BatchSize = 1_000;
 
     private readonly TrainVariant _variant = variant;
-    private readonly long _events = events;
+    private readonly long _eventCount = eventCount;
 
     protected override IReadOnlyList<string> Tables { get; } =
-    [variant.Table, variant.StatusTable, variant.ArchiveTable, variant.LedgerTable];
+    [variant.EventsTable, variant.StatusTable, variant.ArchiveTable, variant.LedgerTable];
 
-    protected override string MainTable => _variant.Table;
+    protected override string MainTable => _variant.EventsTable;
 
     protected override async Task CreateAsync(CancellationToken cancellation)
     {
         await CreateTypeAsync(cancellation);
-        foreach (var sql in TrainSchema.Create(_variant, Dialect))
+        foreach (var sql in TrainSchema.GetCreateStatements(_variant, Dialect))
             await ExecuteAsync(sql, cancellation);
     }
 
@@ -36,18 +36,18 @@ internal sealed class TrainInitializer(
         TrainStatements statements = new(_variant);
         await using var insertEvents = statements.InsertEvents.CreateCommand(Connection);
         await using var insertStatuses = statements.InsertStatuses.CreateCommand(Connection);
-        await using var begin = statements.BeginProcessing.CreateCommand(Connection);
-        for (long done = 0; done < _events; )
+        await using var beginProcessing = statements.BeginProcessing.CreateCommand(Connection);
+        for (long loadedCount = 0; loadedCount < _eventCount; )
         {
-            var size = (int)Math.Min(BatchSize, _events - done);
+            var size = (int)Math.Min(BatchSize, _eventCount - loadedCount);
             new TrainBatch(generator, size).SetParameters(insertEvents);
             var ids = await insertEvents.ReadIdsAsync(cancellation);
             await insertStatuses.SetParameter(0, ids).ExecuteNonQueryAsync(cancellation);
 
             // Half of the events start in PROCESSING, as if they had been interrupted.
-            await begin.SetParameter(0, ids[..(ids.Length / 2)]).ExecuteNonQueryAsync(cancellation);
-            done += size;
-            Progress.Report($"loaded {done:N0} of {_events:N0} events");
+            await beginProcessing.SetParameter(0, ids[..(ids.Length / 2)]).ExecuteNonQueryAsync(cancellation);
+            loadedCount += size;
+            Progress.Report($"loaded {loadedCount:N0} of {_eventCount:N0} events");
         }
     }
 
@@ -56,7 +56,7 @@ internal sealed class TrainInitializer(
 
     private async Task CreateTypeAsync(CancellationToken cancellation)
     {
-        var labels = await Connection.ReadAsync(TrainSchema.FindTypeSql, row => row.GetString(0), cancellation);
+        var labels = await Connection.QueryRowsAsync(TrainSchema.FindTypeSql, row => row.GetString(0), cancellation);
         if (labels.Count == 0)
             await ExecuteAsync(TrainSchema.CreateTypeSql, cancellation);
         else if (!labels.SequenceEqual(TrainEvent.Types))

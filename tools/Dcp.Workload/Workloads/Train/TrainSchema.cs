@@ -18,24 +18,24 @@ internal static class TrainSchema
             ORDER BY e.enumsortorder
             """;
 
-    public static IEnumerable<string> Create(TrainVariant variant, Dialect dialect)
+    public static IEnumerable<string> GetCreateStatements(TrainVariant variant, Dialect dialect)
     {
         var isCockroach = dialect == Dialect.CockroachDb;
         var textType = isCockroach ? "STRING" : "TEXT";
         var payloadType = variant.IsJson ? "JSONB" : textType;
-        var type = GetEventTypeColumnType(variant, dialect);
+        var eventTypeSql = GetEventTypeColumnType(variant, dialect);
         var statuses = string.Join(", ", TrainEvent.Statuses.Select(s => $"'{s}'"));
 
         yield return $"""
-            CREATE TABLE {variant.Table} (
+            CREATE TABLE {variant.EventsTable} (
                 id UUID PRIMARY KEY DEFAULT gen_random_uuid(),
                 payload {payloadType} NOT NULL,
-                {Columns(variant, dialect, textType)},
+                {GetPayloadColumnsSql(variant, dialect, textType)},
                 created_at TIMESTAMPTZ NOT NULL DEFAULT now())
             """;
         yield return $"""
             CREATE TABLE {variant.StatusTable} (
-                event_id UUID PRIMARY KEY REFERENCES {variant.Table} (id) ON DELETE CASCADE,
+                event_id UUID PRIMARY KEY REFERENCES {variant.EventsTable} (id) ON DELETE CASCADE,
                 status {textType} NOT NULL CHECK (status IN ({statuses})),
                 updated_at TIMESTAMPTZ NOT NULL DEFAULT now())
             """;
@@ -44,7 +44,7 @@ internal static class TrainSchema
                 id UUID PRIMARY KEY,
                 archived_at TIMESTAMPTZ NOT NULL DEFAULT now(),
                 payload {payloadType} NOT NULL,
-                event_type {type},
+                event_type {eventTypeSql},
                 authority_id UUID,
                 created_at TIMESTAMPTZ NOT NULL,
                 train_id {textType})
@@ -60,7 +60,7 @@ internal static class TrainSchema
     /// <summary>The steps that follow the load, with descriptions for the progress display.</summary>
     public static IEnumerable<(string Step, string Sql)> GetPostLoadSteps(TrainVariant variant, Dialect dialect)
     {
-        var table = variant.Table;
+        var table = variant.EventsTable;
         yield return (
             "index on events by type and time",
             $"CREATE INDEX {table}_type ON {table} (event_type, created_at DESC)"
@@ -87,20 +87,20 @@ internal static class TrainSchema
     private static string GetEventTypeColumnType(TrainVariant variant, Dialect dialect) =>
         variant.HasGeneratedColumns && dialect == Dialect.PostgreSql ? "TEXT" : "event_type";
 
-    private static string Columns(TrainVariant variant, Dialect dialect, string textType)
+    private static string GetPayloadColumnsSql(TrainVariant variant, Dialect dialect, string textType)
     {
         if (!variant.HasGeneratedColumns)
             return $"event_type event_type NOT NULL, authority_id UUID NOT NULL, train_id {textType}";
 
-        var type =
+        var eventTypeColumn =
             dialect == Dialect.CockroachDb
                 ? "event_type event_type AS ((payload->>'eventType')::event_type) STORED"
                 : $"event_type TEXT GENERATED ALWAYS AS (payload->>'eventType') STORED CHECK (event_type IN ({TypeLabels}))";
-        var generated = dialect == Dialect.CockroachDb ? "AS" : "GENERATED ALWAYS AS";
+        var generatedClause = dialect == Dialect.CockroachDb ? "AS" : "GENERATED ALWAYS AS";
         return $"""
-            {type},
-                authority_id UUID {generated} ((payload->>'authorityId')::UUID) STORED,
-                train_id {textType} {generated} (payload->'train'->>'trainId') STORED
+            {eventTypeColumn},
+                authority_id UUID {generatedClause} ((payload->>'authorityId')::UUID) STORED,
+                train_id {textType} {generatedClause} (payload->'train'->>'trainId') STORED
             """;
     }
 }

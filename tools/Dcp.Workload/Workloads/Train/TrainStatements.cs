@@ -7,7 +7,7 @@ internal sealed class TrainStatements
 {
     public TrainStatements(TrainVariant variant, bool skipsLocked = true)
     {
-        var (eventsTable, statusTable) = (variant.Table, variant.StatusTable);
+        var (eventsTable, statusTable) = (variant.EventsTable, variant.StatusTable);
         var payload = variant.IsJson ? "u.payload::JSONB" : "u.payload";
 
         // Payloads are sent as text and cast, because CockroachDB has no JSONB arrays.
@@ -58,13 +58,13 @@ internal sealed class TrainStatements
             Statement.UuidArray
         );
 
-        var states = string.Join(", ", TrainEvent.States.Select(s => $"'{s}'"));
+        var states = string.Join(", ", TrainEvent.PayloadStates.Select(s => $"'{s}'"));
         var newPayloadSql = $"""
             jsonb_set(
                     jsonb_set(payload{(
                 variant.IsJson ? "" : "::JSONB"
             )}, ARRAY['metrics', 'flags', 'fleeted'], to_jsonb(random() < 0.5)),
-                    ARRAY['state'], to_jsonb((ARRAY[{states}])[1 + floor({TrainEvent.States.Count} * random())::INT]))
+                    ARRAY['state'], to_jsonb((ARRAY[{states}])[1 + floor({TrainEvent.PayloadStates.Count} * random())::INT]))
             """;
         ChangePayloads = new Statement(
             $"UPDATE {eventsTable} SET payload = {(variant.IsJson ? newPayloadSql : $"({newPayloadSql})::TEXT")} WHERE id = ANY($1)",

@@ -4,14 +4,14 @@ namespace Dcp.Workload.Workloads.Train;
 /// One of three storage formats for the same events. Each is a separate workload with its own tables.
 /// </summary>
 /// <param name="Name">The workload's name.</param>
-/// <param name="Table">The events table. Its name is the prefix of the other tables' names.</param>
+/// <param name="EventsTable">The events table. Its name is the prefix of the other tables' names.</param>
 /// <param name="IsJson">True if the payload is JSONB, false if it is text.</param>
 /// <param name="HasGeneratedColumns">
 /// True if type, authority and train are generated columns and the payload is indexed.
 /// </param>
 internal sealed record TrainVariant(
     string Name,
-    string Table,
+    string EventsTable,
     string Description,
     bool IsJson,
     bool HasGeneratedColumns
@@ -46,10 +46,10 @@ internal sealed record TrainVariant(
 
     public static IReadOnlyList<TrainVariant> All { get; } = [Jsonb, JsonbManual, Text];
 
-    public string StatusTable => Table + "_status";
+    public string StatusTable => EventsTable + "_status";
 
-    public string ArchiveTable => Table + "_archive";
+    public string ArchiveTable => EventsTable + "_archive";
 
     /// <summary>Records every event ever added. Each inserting transaction writes one row.</summary>
-    public string LedgerTable => Table + "_ledger";
+    public string LedgerTable => EventsTable + "_ledger";
 }

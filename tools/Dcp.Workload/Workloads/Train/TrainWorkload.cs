@@ -10,7 +10,7 @@ namespace Dcp.Workload.Workloads.Train;
 /// </summary>
 internal sealed class TrainWorkload(TrainVariant variant) : IWorkload
 {
-    public const long DefaultEvents = 20_000;
+    public const long DefaultEventCount = 20_000;
 
     public string Name => variant.Name;
 
@@ -42,7 +42,7 @@ internal sealed class TrainWorkload(TrainVariant variant) : IWorkload
     [
         WorkloadArgument.Number(
             TrainArguments.Events,
-            DefaultEvents,
+            DefaultEventCount,
             0,
             100_000_000,
             "initial number of events, half PENDING and half PROCESSING"
@@ -50,7 +50,7 @@ internal sealed class TrainWorkload(TrainVariant variant) : IWorkload
         TableInitializer.FreshFlag,
     ];
 
-    public string MainTable => variant.Table;
+    public string MainTable => variant.EventsTable;
 
     public IReadOnlyList<string> Operations { get; } = ["add", "process", "archive"];
 
@@ -66,7 +66,7 @@ internal sealed class TrainWorkload(TrainVariant variant) : IWorkload
             cancellation
         );
 
-    public async Task<IWorkloadRun> OpenAsync(
+    public async Task<IWorkloadRun> PrepareRunAsync(
         NpgsqlConnection connection,
         Dialect dialect,
         WorkloadArguments arguments,
@@ -83,10 +83,10 @@ internal sealed class TrainWorkload(TrainVariant variant) : IWorkload
 
         // Report a missing table once here, instead of from a thousand clients.
         await connection.RunAsync(
-            $"SELECT count(*) FROM (SELECT 1 FROM {variant.Table}, {variant.ArchiveTable}, {variant.LedgerTable} LIMIT 0) AS found",
+            $"SELECT count(*) FROM (SELECT 1 FROM {variant.EventsTable}, {variant.ArchiveTable}, {variant.LedgerTable} LIMIT 0) AS found",
             cancellation
         );
-        var events = await connection.QueryScalarAsync<long>(
+        var eventCount = await connection.QueryScalarAsync<long>(
             $"SELECT count(*) FROM {variant.StatusTable}",
             cancellation
         );
@@ -94,7 +94,7 @@ internal sealed class TrainWorkload(TrainVariant variant) : IWorkload
             arguments,
             new TrainStatements(variant, arguments.IsSet(TrainArguments.SkipLocked)),
             dialect,
-            events
+            eventCount
         );
     }
 

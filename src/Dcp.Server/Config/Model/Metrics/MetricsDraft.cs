@@ -6,8 +6,8 @@ namespace Dcp.Server.Config;
 /// <summary>The [metrics] section while it is read.</summary>
 internal sealed class MetricsDraft(Position at, ProblemList problems)
 {
-    private const string Header = "header";
-    private const string Attribute = "attribute";
+    private const string HeaderKeyword = "header";
+    private const string AttributeKeyword = "attribute";
 
     // The special characters that are allowed in a header's name (RFC 9110, 5.6.2).
     private const string HeaderPunctuation = "!#$%&'*+-.^_`|~";
@@ -26,7 +26,7 @@ internal sealed class MetricsDraft(Position at, ProblemList problems)
     {
         switch (entry.Name.Split(' '))
         {
-            case [Header, var name]:
+            case [HeaderKeyword, var name]:
                 // The value is secret, so it is not shown.
                 if (
                     !name.All(c => char.IsAsciiLetterOrDigit(c) || HeaderPunctuation.Contains(c))
@@ -41,7 +41,7 @@ internal sealed class MetricsDraft(Position at, ProblemList problems)
                 else
                     _headers[name] = entry.Value;
                 return;
-            case [Attribute, var name]:
+            case [AttributeKeyword, var name]:
                 _attributes[name] = entry.Value;
                 return;
             default:

@@ -9,7 +9,7 @@ namespace Dcp.Server.Config;
 /// socket.</param>
 public sealed record BindAddress(string Host, int Port)
 {
-    public const string Allowed = "*:port, address:port, [IPv6]:port, name:port, /path or @name";
+    public const string AllowedForms = "*:port, address:port, [IPv6]:port, name:port, /path or @name";
 
     public bool IsUnix => Host.StartsWith('/') || Host.StartsWith('@');
 
@@ -24,7 +24,7 @@ public sealed record BindAddress(string Host, int Port)
             return text.Length > 1 && Encoding.UTF8.GetByteCount(text) <= Target.MaxSocketPathLength
                 ? new BindAddress(text, 0)
                 : null;
-        return Split(text) is var (host, port) ? new BindAddress(host.Length == 0 ? "*" : host, port) : null;
+        return SplitHostPort(text) is var (host, port) ? new BindAddress(host.Length == 0 ? "*" : host, port) : null;
     }
 
     /// <summary>Addresses that are separated by commas; null if one of them has another form.</summary>
@@ -35,7 +35,7 @@ public sealed record BindAddress(string Host, int Port)
     }
 
     /// <summary>Splits a host and its port; the host may be empty. Null if the text has another form.</summary>
-    internal static (string Host, int Port)? Split(string text)
+    internal static (string Host, int Port)? SplitHostPort(string text)
     {
         var colon = text.LastIndexOf(':');
         if (

@@ -13,26 +13,28 @@ public sealed record CheckMethod(CheckKind Kind, int? Port = null, string Path =
     /// The check is CockroachDB's readiness endpoint. Status 503 is no failure if the node is about to shut down,
     /// because it still serves existing connections.
     /// </summary>
-    public bool IsReadiness =>
+    public bool IsReadinessCheck =>
         Kind == CheckKind.Http
         && Path.StartsWith("/health?", StringComparison.Ordinal)
         && Path.Contains("ready=", StringComparison.Ordinal);
 
-    /// <summary>A word, or an address without a host, which is the target's. Null for any other text.</summary>
+    /// <summary>
+    /// Parses a check kind, or a URL without a host (the target's host is used). Null for any other text.
+    /// </summary>
     public static CheckMethod? Parse(string text)
     {
-        var end = text.IndexOf("://", StringComparison.Ordinal);
-        var word = (end < 0 ? text : text[..end]).ToLowerInvariant();
-        CheckKind? kind = word switch
+        var schemeEnd = text.IndexOf("://", StringComparison.Ordinal);
+        var scheme = (schemeEnd < 0 ? text : text[..schemeEnd]).ToLowerInvariant();
+        CheckKind? kind = scheme switch
         {
             "" or "tcp" => CheckKind.Tcp,
             "pgsql" => CheckKind.Pgsql,
             "query" => CheckKind.Query,
-            "http" or "https" when end >= 0 => CheckKind.Http,
-            "off" or "none" when end < 0 => CheckKind.None,
+            "http" or "https" when schemeEnd >= 0 => CheckKind.Http,
+            "off" or "none" when schemeEnd < 0 => CheckKind.None,
             _ => null,
         };
-        var rest = end < 0 ? "" : text[(end + 3)..];
+        var rest = schemeEnd < 0 ? "" : text[(schemeEnd + 3)..];
         var slash = rest.IndexOf('/', StringComparison.Ordinal);
         var authority = slash < 0 ? rest : rest[..slash];
         var path = slash < 0 ? "/" : rest[slash..];
@@ -40,9 +42,9 @@ public sealed record CheckMethod(CheckKind Kind, int? Port = null, string Path =
         if (kind is null || path.Any(c => c is <= ' ' or >= '\x7f') || (kind != CheckKind.Http && slash >= 0))
             return null;
         if (authority.Length == 0)
-            return new CheckMethod(kind.Value, null, path, word == "https");
-        return BindAddress.Split(authority) is ("", var port)
-            ? new CheckMethod(kind.Value, port, path, word == "https")
+            return new CheckMethod(kind.Value, null, path, scheme == "https");
+        return BindAddress.SplitHostPort(authority) is ("", var port)
+            ? new CheckMethod(kind.Value, port, path, scheme == "https")
             : null;
     }
 
@@ -59,6 +61,6 @@ public sealed record CheckMethod(CheckKind Kind, int? Port = null, string Path =
             _ => throw new InvalidOperationException("Unknown kind of check."),
         };
 
-        string WithPort(string word) => Port is null ? word : $"{word}://{port}";
+        string WithPort(string scheme) => Port is null ? scheme : $"{scheme}://{port}";
     }
 }

@@ -14,7 +14,7 @@ internal static class CockroachDefaults
     private const int HttpPort = 8080;
     private const string ReadinessPath = "/health?ready=1";
 
-    private static readonly CheckMethod s_httpCheck = new(CheckKind.Http, HttpPort, ReadinessPath);
+    private static readonly CheckMethod s_readinessCheck = new(CheckKind.Http, HttpPort, ReadinessPath);
 
     public static DatabaseConfig Apply(DatabaseConfig entry) =>
         entry with
@@ -25,17 +25,17 @@ internal static class CockroachDefaults
                 .Overrides.With(FlavorKey, s => s with { RetriesDrained = true, MigratesSessions = true })
                 .With("server_lifetime", s => s with { ServerLifetime = TimeSpan.FromMinutes(5) })
                 .With("server_lifetime_jitter", s => s with { ServerLifetimeJitter = 10 }),
-            Check = entry.Check with { Method = s_httpCheck, Interval = TimeSpan.FromSeconds(1) },
+            Check = entry.Check with { Method = s_readinessCheck, Interval = TimeSpan.FromSeconds(1) },
         };
 
     /// <summary>Changes the check to TLS, because a secure cluster also encrypts its HTTP port.</summary>
     public static DatabaseConfig WithTlsCheck(DatabaseConfig entry, SslMode mode) =>
         entry.Flavor == Flavor.CockroachDb
-        && entry.Check.Method == s_httpCheck
+        && entry.Check.Method == s_readinessCheck
         && mode is SslMode.Require or SslMode.VerifyCa or SslMode.VerifyFull
             ? entry with
             {
-                Check = entry.Check with { Method = s_httpCheck with { IsTls = true } },
+                Check = entry.Check with { Method = s_readinessCheck with { IsTls = true } },
             }
             : entry;
 }

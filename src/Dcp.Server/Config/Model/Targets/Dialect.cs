@@ -37,7 +37,7 @@ internal sealed class Dialect(bool isCockroach)
     /// <summary>set_config with NULL returns a setting's default, and defines a custom name.</summary>
     internal bool CanQueryDefaults { get; } = !isCockroach;
 
-    /// <summary>Only its own SET statement changes the setting <c>tracing</c>, and no reset does.</summary>
+    /// <summary>The setting <c>tracing</c> changes only through SET TRACING; no reset affects it.</summary>
     internal bool HasSessionTracing { get; } = isCockroach;
 
     /// <summary>A library that a session loads takes over the custom settings with its prefix.</summary>
@@ -70,7 +70,7 @@ internal sealed class Dialect(bool isCockroach)
     /// <summary>
     /// Advisory locks can outlast a transaction. Otherwise dcp avoids pg_locks, which queries every node.
     /// </summary>
-    internal bool HasSessionLocks { get; } = !isCockroach;
+    internal bool HasSessionAdvisoryLocks { get; } = !isCockroach;
 
     // Prepared statements
 
@@ -80,7 +80,9 @@ internal sealed class Dialect(bool isCockroach)
     /// <summary>A function can deallocate statements, which no command tag shows.</summary>
     internal bool FunctionsCanDeallocate { get; } = !isCockroach;
 
-    /// <summary>PREPARE is listed as it was written, so the settings of that time belong to its text.</summary>
+    /// <summary>
+    /// PREPARE is listed as written, so the meaning of its text depends on the settings at that time.
+    /// </summary>
     internal bool ListsPrepareVerbatim { get; } = !isCockroach;
 
     /// <summary>A portal can stay suspended while dcp runs another statement.</summary>
@@ -88,11 +90,13 @@ internal sealed class Dialect(bool isCockroach)
 
     // Catalog and statistics
 
-    /// <summary>pg_catalog is complete and tells what changed. Otherwise dcp rereads and translates it all.</summary>
+    /// <summary>
+    /// pg_catalog is complete and shows what changed. Otherwise dcp rereads and translates the whole catalog.
+    /// </summary>
     internal bool HasNativeCatalog { get; } = !isCockroach;
 
     /// <summary>The name of the type <c>text</c>, with its schema where a client's type could hide it.</summary>
-    internal string TextType { get; } = isCockroach ? "text" : "pg_catalog.text";
+    internal string TextTypeName { get; } = isCockroach ? "text" : "pg_catalog.text";
 
     /// <summary>pg_stat_activity, pg_locks and max_connections describe the sessions of one host.</summary>
     internal bool HasActivityViews { get; } = !isCockroach;

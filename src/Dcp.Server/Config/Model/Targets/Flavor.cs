@@ -3,7 +3,7 @@ namespace Dcp.Server.Config;
 /// <summary>The kind of database, where dcp treats it differently.</summary>
 public enum Flavor
 {
-    /// <summary>dcp detects the product when a server logs in, for everything that can wait until then.</summary>
+    /// <summary>dcp detects the product at server login. Decisions needed before that assume PostgreSQL.</summary>
     Auto,
 
     PostgreSql,

@@ -8,16 +8,16 @@ namespace Dcp.Server.Config;
 /// </summary>
 internal sealed class FrontendDraft(string name, Position at, ProblemList problems)
 {
-    private const string Server = "server";
-    private const string DefaultServer = "default_server";
+    private const string ServerKeyword = "server";
+    private const string DefaultServerKey = "default_server";
 
-    private readonly List<IniEntry> _defaults = [];
-    private readonly List<IniEntry> _servers = [];
+    private readonly List<IniEntry> _defaultServerEntries = [];
+    private readonly List<IniEntry> _serverEntries = [];
     private readonly SectionDraft<FrontendConfig> _settings = new(
         $"frontend \"{name}\"",
         new FrontendConfig { Name = name, At = at },
         FrontendKeys.All,
-        ["server NAME", .. FrontendKeys.All.Select(known => known.Name), DefaultServer],
+        ["server NAME", .. FrontendKeys.All.Select(known => known.Name), DefaultServerKey],
         problems,
         repeatableKey: FrontendKeys.Bind
     );
@@ -27,18 +27,18 @@ internal sealed class FrontendDraft(string name, Position at, ProblemList proble
     public void Add(IniEntry entry)
     {
         var words = entry.Name.Split(' ');
-        if (words[0] == Server)
+        if (words[0] == ServerKeyword)
         {
             if (words.Length == 2)
-                _servers.Add(entry);
+                _serverEntries.Add(entry);
             else
                 problems.Error(entry.At, "a server needs a name: server NAME = host:port ...");
             return;
         }
 
         var key = NormalizeKey(entry.Name);
-        if (key == DefaultServer)
-            _defaults.Add(entry);
+        if (key == DefaultServerKey)
+            _defaultServerEntries.Add(entry);
         else
             _settings.Apply(key, entry);
     }
@@ -47,10 +47,10 @@ internal sealed class FrontendDraft(string name, Position at, ProblemList proble
     public FrontendConfig Build()
     {
         TargetEntry defaults = new() { Name = "", Target = new Target("", 0) };
-        foreach (var entry in _defaults)
-            defaults = Apply(defaults, entry, WordReader.Read(entry.Value, out var error), error) ?? defaults;
+        foreach (var entry in _defaultServerEntries)
+            defaults = ApplyOptions(defaults, entry, WordReader.Read(entry.Value, out var error), error) ?? defaults;
         OrderedDictionary<string, TargetEntry> servers = new(StringComparer.Ordinal);
-        foreach (var entry in _servers)
+        foreach (var entry in _serverEntries)
         {
             if (BuildServer(entry, defaults) is not { } server)
                 continue;
@@ -64,7 +64,7 @@ internal sealed class FrontendDraft(string name, Position at, ProblemList proble
         // An invalid bind address has already been reported.
         if (!_settings.Has(FrontendKeys.Bind))
             problems.Error(at, $"{Title} has no bind address; add one, such as bind = *:5433");
-        if (_servers.Count == 0)
+        if (_serverEntries.Count == 0)
             problems.Error(at, $"{Title} has no server; add one with server NAME = host:port");
         return _settings.Model with { Servers = [.. servers.Values] };
     }
@@ -72,7 +72,7 @@ internal sealed class FrontendDraft(string name, Position at, ProblemList proble
     private TargetEntry? BuildServer(IniEntry entry, TargetEntry defaults)
     {
         var words = entry.Value.Split((char[]?)[' ', '\t'], 2, StringSplitOptions.RemoveEmptyEntries);
-        var name = entry.Name[(Server.Length + 1)..];
+        var name = entry.Name[(ServerKeyword.Length + 1)..];
         if (words.Length == 0 || BindAddress.Parse(words[0]) is not { } address || address.Host == "*")
         {
             problems.Error(
@@ -83,17 +83,17 @@ internal sealed class FrontendDraft(string name, Position at, ProblemList proble
         }
 
         var server = defaults with { Name = name, At = entry.At, Target = address.Target };
-        return words.Length < 2 ? server : Apply(server, entry, WordReader.Read(words[1], out var error), error);
+        return words.Length < 2 ? server : ApplyOptions(server, entry, WordReader.Read(words[1], out var error), error);
     }
 
-    private TargetEntry? Apply(
+    private TargetEntry? ApplyOptions(
         TargetEntry server,
         IniEntry entry,
         List<KeyValuePair<string, string>>? pairs,
         string error
     )
     {
-        var failed = pairs is null;
+        var hasErrors = pairs is null;
         if (pairs is null)
             problems.Error(entry.At, $"{Title}: {error}");
         foreach (var (keyName, value) in pairs ?? [])
@@ -103,13 +103,13 @@ internal sealed class FrontendDraft(string name, Position at, ProblemList proble
             // 'check' alone uses the check of default_server, if there is one.
             if (key?.Name == "check" && value.Length == 0 && server.Check.IsEnabled)
                 continue;
-            if (key?.Apply(server, value) is { } changed)
+            if (key?.Apply(server, value) is { } newServer)
             {
-                server = changed;
+                server = newServer;
                 continue;
             }
 
-            failed = true;
+            hasErrors = true;
             var names = TargetKeys.All.Select(known => known.Name);
             var containsSecret = pairs!.Exists(pair => NameSuggester.IsSecretKey(pair.Key));
             problems.Error(
@@ -122,7 +122,7 @@ internal sealed class FrontendDraft(string name, Position at, ProblemList proble
             );
         }
 
-        return failed ? null : server;
+        return hasErrors ? null : server;
     }
 
     /// <summary>Also accepts HAProxy's spelling: <c>timeout connect</c>, <c>on-marked-down</c>.</summary>

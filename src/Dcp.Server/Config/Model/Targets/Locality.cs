@@ -5,7 +5,7 @@ namespace Dcp.Server.Config;
 /// </summary>
 public sealed record Locality(string Text)
 {
-    public const string Allowed = "locality tiers, such as region=NAME,zone=NAME";
+    public const string AllowedForms = "locality tiers, such as region=NAME,zone=NAME";
 
     private const int MaxTiers = 15;
 
@@ -28,7 +28,7 @@ public sealed record Locality(string Text)
         var isValid =
             locality._tiers.Length is > 0 and <= MaxTiers
             && Array.TrueForAll(locality._tiers, tier =>
-                tier.IndexOf('=', StringComparison.Ordinal) is > 0 and var at && at < tier.Length - 1
+                tier.IndexOf('=', StringComparison.Ordinal) is > 0 and var equalsIndex && equalsIndex < tier.Length - 1
             );
         return isValid ? locality : null;
     }

@@ -7,8 +7,8 @@ namespace Dcp.Server.Config;
 /// <summary>The [web] section while it is read.</summary>
 internal sealed class WebDraft(Position at, ProblemList problems)
 {
-    private const string User = "user";
-    private const string Token = "token";
+    private const string UserKeyword = "user";
+    private const string TokenKeyword = "token";
 
     /// <summary>
     /// Minimum length of a token. Tokens should be generated, and a shorter one is probably a weak password.
@@ -27,8 +27,8 @@ internal sealed class WebDraft(Position at, ProblemList problems)
     public void Add(IniEntry entry)
     {
         var words = entry.Name.Split(' ');
-        if (words[0] is User or Token && words.Length == 2)
-            AddUser(entry, words[1], words[0] == Token);
+        if (words[0] is UserKeyword or TokenKeyword && words.Length == 2)
+            AddUser(entry, words[1], words[0] == TokenKeyword);
         else
             _settings.Apply(entry.Name, entry);
     }
@@ -43,7 +43,7 @@ internal sealed class WebDraft(Position at, ProblemList problems)
 
     private void AddUser(IniEntry entry, string name, bool isToken)
     {
-        var entryKind = isToken ? Token : User;
+        var entryKind = isToken ? TokenKeyword : UserKeyword;
         var words = entry.Value.Split((char[]?)null, 2, StringSplitOptions.RemoveEmptyEntries);
         WebRole? role = words.FirstOrDefault() switch
         {

@@ -8,19 +8,20 @@ internal static class WebToken
 {
     internal const string HashPrefix = "SHA-256$";
 
-    internal static bool IsWellFormed(string stored) =>
-        !stored.StartsWith(HashPrefix, StringComparison.Ordinal) || Hash(stored) is { Length: SHA256.HashSizeInBytes };
+    internal static bool IsWellFormed(string storedToken) =>
+        !storedToken.StartsWith(HashPrefix, StringComparison.Ordinal)
+        || GetStoredHash(storedToken) is { Length: SHA256.HashSizeInBytes };
 
     /// <summary>Takes the same time for every wrong token.</summary>
-    internal static bool Matches(string stored, string token) =>
-        Hash(stored) is { } expected
-        && CryptographicOperations.FixedTimeEquals(expected, SHA256.HashData(Encoding.UTF8.GetBytes(token)));
+    internal static bool Matches(string storedToken, string token) =>
+        GetStoredHash(storedToken) is { } expectedHash
+        && CryptographicOperations.FixedTimeEquals(expectedHash, SHA256.HashData(Encoding.UTF8.GetBytes(token)));
 
-    private static byte[]? Hash(string stored)
+    private static byte[]? GetStoredHash(string storedToken)
     {
-        if (!stored.StartsWith(HashPrefix, StringComparison.Ordinal))
-            return SHA256.HashData(Encoding.UTF8.GetBytes(stored));
-        var hex = stored[HashPrefix.Length..];
+        if (!storedToken.StartsWith(HashPrefix, StringComparison.Ordinal))
+            return SHA256.HashData(Encoding.UTF8.GetBytes(storedToken));
+        var hex = storedToken[HashPrefix.Length..];
         return hex.Length == 2 * SHA256.HashSizeInBytes && hex.All(char.IsAsciiHexDigit)
             ? Convert.FromHexString(hex)
             : null;

@@ -8,7 +8,7 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed partial class KerberosContext : IDisposable
 {
-    private const string Library = "libgssapi_krb5.so.2";
+    private const string LibraryName = "libgssapi_krb5.so.2";
 
     private readonly NegotiateAuthentication _negotiation;
 
@@ -30,8 +30,8 @@ internal sealed partial class KerberosContext : IDisposable
     /// <param name="keytabPath">The keytab with the service's key; empty for the system's default.</param>
     internal static KerberosContext? Open(string keytabPath, out string problem)
     {
-        problem = $"gss: could not load {Library}; install libgssapi-krb5-2 (Debian) or krb5-libs";
-        if (!NativeLibrary.TryLoad(Library, out _))
+        problem = $"gss: could not load {LibraryName}; install libgssapi-krb5-2 (Debian) or krb5-libs";
+        if (!NativeLibrary.TryLoad(LibraryName, out _))
             return null;
         problem = "";
         if (keytabPath.Length > 0)
@@ -60,7 +60,7 @@ internal sealed partial class KerberosContext : IDisposable
 
     /// <summary>For the whole process, as with PostgreSQL's krb_server_keyfile.</summary>
     [LibraryImport(
-        Library,
+        LibraryName,
         EntryPoint = "krb5_gss_register_acceptor_identity",
         StringMarshalling = StringMarshalling.Utf8
     )]

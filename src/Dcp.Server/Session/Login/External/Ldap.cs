@@ -33,8 +33,8 @@ internal static class Ldap
                 await using var connection = await LdapConnection.OpenAsync(options, server, timeoutSource.Token);
                 return await CheckOnServerAsync(connection, options, user, password, timeoutSource.Token);
             }
-            catch (Exception failure)
-                when (failure
+            catch (Exception exception)
+                when (exception
                         is IOException
                             or UnauthorizedAccessException
                             or SocketException
@@ -42,7 +42,7 @@ internal static class Ldap
                             or AsnContentException
                 )
             {
-                reason = $"ldap: {server}: {failure.Message}";
+                reason = $"ldap: {server}: {exception.Message}";
             }
             catch (OperationCanceledException)
             {
@@ -67,15 +67,15 @@ internal static class Ldap
             var result = await connection.BindAsync(options.BindDn, options.BindPassword, cancellation);
             if (result != LdapResult.Success)
                 return $"ldap: could not bind for the search: result {(int)result}";
-            var escaped = LdapFilter.Escape(user);
-            var filter = options.Filter?.Replace("$username", escaped, StringComparison.Ordinal)
-                ?? $"({options.SearchAttribute}={escaped})";
+            var escapedUser = LdapFilter.Escape(user);
+            var filter = options.Filter?.Replace("$username", escapedUser, StringComparison.Ordinal)
+                ?? $"({options.SearchAttribute}={escapedUser})";
             switch (await connection.SearchAsync(options, filter, cancellation))
             {
                 case null:
                     return "ldap: invalid search filter";
-                case [var found]:
-                    distinguishedName = found;
+                case [var foundDn]:
+                    distinguishedName = foundDn;
                     break;
                 case { Count: var count }:
                     return $"ldap: {(count == 0 ? "no entry" : "more than one entry")} for the user";

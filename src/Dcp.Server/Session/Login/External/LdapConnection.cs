@@ -69,7 +69,7 @@ internal sealed class LdapConnection : IAsyncDisposable
     }
 
     /// <summary>Checks a name and a password.</summary>
-    internal async Task<LdapResult> BindAsync(string name, string password, CancellationToken cancellation)
+    internal async Task<LdapResult> BindAsync(string distinguishedName, string password, CancellationToken cancellation)
     {
         await SendAsync(
             writer =>
@@ -77,7 +77,7 @@ internal sealed class LdapConnection : IAsyncDisposable
                 using (writer.PushSequence(s_bindRequestTag))
                 {
                     writer.WriteInteger(3);
-                    writer.WriteOctetString(Encoding.UTF8.GetBytes(name));
+                    writer.WriteOctetString(Encoding.UTF8.GetBytes(distinguishedName));
                     writer.WriteOctetString(Encoding.UTF8.GetBytes(password), new Asn1Tag(TagClass.ContextSpecific, 0));
                 }
             },
@@ -158,9 +158,9 @@ internal sealed class LdapConnection : IAsyncDisposable
     private async Task EncryptAsync(string server, CancellationToken cancellation)
     {
         var trust = LdapTrust.Load();
-        SslStream encrypted = new(_stream, leaveInnerStreamOpen: false);
-        _stream = encrypted;
-        await encrypted.AuthenticateAsClientAsync(trust.CreateOptions(server), cancellation);
+        SslStream sslStream = new(_stream, leaveInnerStreamOpen: false);
+        _stream = sslStream;
+        await sslStream.AuthenticateAsClientAsync(trust.CreateOptions(server), cancellation);
     }
 
     private byte[] EncodeMessage(Action<AsnWriter> write)
@@ -178,7 +178,7 @@ internal sealed class LdapConnection : IAsyncDisposable
     private async Task SendAsync(Action<AsnWriter> write, CancellationToken cancellation) =>
         await _stream.WriteAsync(EncodeMessage(write), cancellation);
 
-    /// <summary>Reads the next response, up to its operation.</summary>
+    /// <summary>Reads the response to the last request, and returns a reader positioned at its operation.</summary>
     private async Task<AsnReader> ReceiveAsync(CancellationToken cancellation)
     {
         while (true)
@@ -196,26 +196,26 @@ internal sealed class LdapConnection : IAsyncDisposable
     {
         var header = new byte[6];
         await _stream.ReadExactlyAsync(header.AsMemory(0, 2), cancellation);
-        var lengthBytes = header[1] < 0x80 ? 0 : header[1] & 0x7F;
-        if (header[0] != 0x30 || header[1] == 0x80 || lengthBytes > 4)
+        var lengthByteCount = header[1] < 0x80 ? 0 : header[1] & 0x7F;
+        if (header[0] != 0x30 || header[1] == 0x80 || lengthByteCount > 4)
             throw new IOException("the directory server does not speak LDAP");
-        await _stream.ReadExactlyAsync(header.AsMemory(2, lengthBytes), cancellation);
-        long length = lengthBytes == 0 ? header[1] : 0;
-        for (var i = 0; i < lengthBytes; i++)
+        await _stream.ReadExactlyAsync(header.AsMemory(2, lengthByteCount), cancellation);
+        long length = lengthByteCount == 0 ? header[1] : 0;
+        for (var i = 0; i < lengthByteCount; i++)
             length = (length << 8) | header[2 + i];
         if (length > MaxMessageLength)
             throw new IOException("a message from the directory server is too long");
-        var message = new byte[2 + lengthBytes + (int)length];
-        header.AsSpan(0, 2 + lengthBytes).CopyTo(message);
-        await _stream.ReadExactlyAsync(message.AsMemory(2 + lengthBytes), cancellation);
+        var message = new byte[2 + lengthByteCount + (int)length];
+        header.AsSpan(0, 2 + lengthByteCount).CopyTo(message);
+        await _stream.ReadExactlyAsync(message.AsMemory(2 + lengthByteCount), cancellation);
         return message;
     }
 
-    private static LdapResult ReadResult(AsnReader response, Asn1Tag expected)
+    private static LdapResult ReadResult(AsnReader response, Asn1Tag expectedTag)
     {
-        if (!response.PeekTag().HasSameClassAndValue(expected))
+        if (!response.PeekTag().HasSameClassAndValue(expectedTag))
             throw new IOException("the directory server sent an unexpected response");
-        return response.ReadSequence(expected).ReadEnumeratedValue<LdapResult>();
+        return response.ReadSequence(expectedTag).ReadEnumeratedValue<LdapResult>();
     }
 }
 

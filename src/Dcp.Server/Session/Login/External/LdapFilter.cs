@@ -91,15 +91,17 @@ internal ref struct LdapFilter
         var equalsIndex = item.IndexOf('=');
         if (equalsIndex < 1)
             return false;
-        var kind = item[equalsIndex - 1];
-        var attribute = (kind is '>' or '<' or '~' ? item[..(equalsIndex - 1)] : item[..equalsIndex]).ToString();
-        if (kind == ':' || attribute.Length == 0)
+        var operatorPrefix = item[equalsIndex - 1];
+        var attribute = (
+            operatorPrefix is '>' or '<' or '~' ? item[..(equalsIndex - 1)] : item[..equalsIndex]
+        ).ToString();
+        if (operatorPrefix == ':' || attribute.Length == 0)
             return false;
         var value = item[(equalsIndex + 1)..];
-        if (kind is '>' or '<' or '~')
+        if (operatorPrefix is '>' or '<' or '~')
             return TryWriteComparison(
-                kind == '>' ? 5
-                    : kind == '<' ? 6
+                operatorPrefix == '>' ? 5
+                    : operatorPrefix == '<' ? 6
                     : 8,
                 attribute,
                 value
@@ -157,8 +159,8 @@ internal ref struct LdapFilter
         while (!text.IsEmpty)
         {
             var backslashIndex = text.IndexOf('\\');
-            var plain = backslashIndex < 0 ? text : text[..backslashIndex];
-            bytes.AddRange(Encoding.UTF8.GetBytes(plain.ToString()));
+            var literalText = backslashIndex < 0 ? text : text[..backslashIndex];
+            bytes.AddRange(Encoding.UTF8.GetBytes(literalText.ToString()));
             if (backslashIndex < 0)
                 break;
             if (

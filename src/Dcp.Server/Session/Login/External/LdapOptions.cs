@@ -126,9 +126,10 @@ internal sealed record LdapOptions
         }
 
         var rest = url[(url.IndexOf("://", StringComparison.Ordinal) + 3)..];
-        var slash = rest.IndexOf('/', StringComparison.Ordinal);
-        var authority = slash < 0 ? rest : rest[..slash];
-        string[] parts = slash < 0 ? [] : [.. rest[(slash + 1)..].Split('?', 4).Select(Uri.UnescapeDataString)];
+        var slashIndex = rest.IndexOf('/', StringComparison.Ordinal);
+        var authority = slashIndex < 0 ? rest : rest[..slashIndex];
+        string[] parts =
+            slashIndex < 0 ? [] : [.. rest[(slashIndex + 1)..].Split('?', 4).Select(Uri.UnescapeDataString)];
         if (!Uri.TryCreate($"tcp://{authority}", UriKind.Absolute, out var hostAndPort))
         {
             error = "ldapurl has no host";

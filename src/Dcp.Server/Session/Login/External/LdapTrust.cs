@@ -13,7 +13,7 @@ internal sealed class LdapTrust
 {
     private static readonly string[] s_configPaths = ["/etc/ldap/ldap.conf", "/etc/openldap/ldap.conf"];
 
-    private X509Certificate2Collection? _authorities;
+    private X509Certificate2Collection? _caCertificates;
     private bool _skipsVerification;
 
     private LdapTrust() { }
@@ -35,7 +35,7 @@ internal sealed class LdapTrust
             if (words is not [var name, var value])
                 continue;
             if (name.Equals("TLS_CACERT", StringComparison.OrdinalIgnoreCase))
-                trust._authorities = ReadCertificates(value);
+                trust._caCertificates = ReadCertificates(value);
             else if (name.Equals("TLS_REQCERT", StringComparison.OrdinalIgnoreCase))
                 trust._skipsVerification = value is "never" or "allow";
         }
@@ -50,10 +50,10 @@ internal sealed class LdapTrust
             RevocationMode = X509RevocationMode.NoCheck,
             DisableCertificateDownloads = true,
         };
-        if (_authorities is not null)
+        if (_caCertificates is not null)
         {
             policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-            policy.CustomTrustStore.AddRange(_authorities);
+            policy.CustomTrustStore.AddRange(_caCertificates);
         }
 
         return new SslClientAuthenticationOptions
@@ -73,9 +73,9 @@ internal sealed class LdapTrust
         {
             certificates.ImportFromPemFile(file);
         }
-        catch (CryptographicException failure)
+        catch (CryptographicException exception)
         {
-            throw new IOException($"{file}: {failure.Message}");
+            throw new IOException($"{file}: {exception.Message}");
         }
 
         return certificates;

@@ -10,8 +10,8 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static unsafe partial class Pam
 {
-    private const string Service = "pgbouncer";
-    private const string Library = "libpam.so.0";
+    private const string ServiceName = "pgbouncer";
+    private const string LibraryName = "libpam.so.0";
     private const int Success = 0;
     private const int ConversationError = 19;
     private const int RemoteHostItem = 4;
@@ -22,11 +22,11 @@ internal static unsafe partial class Pam
     /// Checks up to 16 logins at a time, each on a thread of its own, because a wrong password blocks the thread for
     /// seconds.
     /// </summary>
-    private static readonly BlockingCallRunner s_threads = new("dcp-pam", 16);
+    private static readonly BlockingCallRunner s_pamRunner = new("dcp-pam", 16);
 
     /// <inheritdoc cref="Check"/>
     internal static Task<string?> CheckAsync(string user, string password, string? address) =>
-        s_threads.RunAsync(() => Check(user, password, address));
+        s_pamRunner.RunAsync(() => Check(user, password, address));
 
     /// <summary>Null if the password is correct. Otherwise the reason, for the log.</summary>
     internal static string? Check(string user, string password, string? address)
@@ -37,7 +37,7 @@ internal static unsafe partial class Pam
         }
         catch (Exception exception) when (exception is DllNotFoundException or EntryPointNotFoundException)
         {
-            return $"pam cannot be used: {Library} is not installed";
+            return $"pam cannot be used: {LibraryName} is not installed";
         }
     }
 
@@ -47,17 +47,17 @@ internal static unsafe partial class Pam
         {
             Conversation conversation = new() { Callback = &Converse, Data = secret };
             nint handle;
-            var result = Start(Service, user, &conversation, &handle);
+            var result = PamStart(ServiceName, user, &conversation, &handle);
             if (result != Success)
                 return $"pam_start failed with {result}";
             if (address is not null)
-                _ = SetItem(handle, RemoteHostItem, address);
-            result = Authenticate(handle, 0);
+                _ = PamSetItem(handle, RemoteHostItem, address);
+            result = PamAuthenticate(handle, 0);
             if (result == Success)
-                result = AccountManagement(handle, 0);
+                result = PamAcctMgmt(handle, 0);
             var reason =
-                result == Success ? null : $"pam: {Marshal.PtrToStringUTF8(ErrorText(handle, result)) ?? "failed"}";
-            _ = End(handle, result);
+                result == Success ? null : $"pam: {Marshal.PtrToStringUTF8(PamStrError(handle, result)) ?? "failed"}";
+            _ = PamEnd(handle, result);
             return reason;
         }
     }
@@ -89,23 +89,23 @@ internal static unsafe partial class Pam
         return copy;
     }
 
-    [LibraryImport(Library, EntryPoint = "pam_start", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Start(string service, string user, Conversation* conversation, nint* handle);
+    [LibraryImport(LibraryName, EntryPoint = "pam_start", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int PamStart(string service, string user, Conversation* conversation, nint* handle);
 
-    [LibraryImport(Library, EntryPoint = "pam_set_item", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int SetItem(nint handle, int item, string value);
+    [LibraryImport(LibraryName, EntryPoint = "pam_set_item", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int PamSetItem(nint handle, int item, string value);
 
-    [LibraryImport(Library, EntryPoint = "pam_authenticate")]
-    private static partial int Authenticate(nint handle, int flags);
+    [LibraryImport(LibraryName, EntryPoint = "pam_authenticate")]
+    private static partial int PamAuthenticate(nint handle, int flags);
 
-    [LibraryImport(Library, EntryPoint = "pam_acct_mgmt")]
-    private static partial int AccountManagement(nint handle, int flags);
+    [LibraryImport(LibraryName, EntryPoint = "pam_acct_mgmt")]
+    private static partial int PamAcctMgmt(nint handle, int flags);
 
-    [LibraryImport(Library, EntryPoint = "pam_strerror")]
-    private static partial nint ErrorText(nint handle, int result);
+    [LibraryImport(LibraryName, EntryPoint = "pam_strerror")]
+    private static partial nint PamStrError(nint handle, int result);
 
-    [LibraryImport(Library, EntryPoint = "pam_end")]
-    private static partial int End(nint handle, int result);
+    [LibraryImport(LibraryName, EntryPoint = "pam_end")]
+    private static partial int PamEnd(nint handle, int result);
 
     /// <summary>A prompt, as the library lays it out.</summary>
     [StructLayout(LayoutKind.Sequential)]

@@ -6,33 +6,33 @@ namespace Dcp.Workload.Running.Workers;
 /// Reads the commands that the runner sends after a worker's settings. EOF acts as a stop command, so that no worker
 /// outlives its runner.
 /// </summary>
-internal sealed class WorkerCommands : IDisposable
+internal sealed class WorkerCommandReader : IDisposable
 {
-    private readonly TaskCompletionSource _open = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource<DateTimeOffset> _start = new(
+    private readonly TaskCompletionSource _openRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<DateTimeOffset> _startTime = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
     private readonly CancellationTokenSource _stop = new();
     private readonly TextReader _input;
 
-    private WorkerCommands(TextReader input) => _input = input;
+    private WorkerCommandReader(TextReader input) => _input = input;
 
     /// <summary>Completes when the clients may connect. Canceled if the run ends first.</summary>
-    public Task OpenRequested => _open.Task;
+    public Task OpenRequested => _openRequested.Task;
 
     /// <summary>The start time of the cycles. Canceled if the run ends first.</summary>
-    public Task<DateTimeOffset> StartTime => _start.Task;
+    public Task<DateTimeOffset> StartTime => _startTime.Task;
 
     /// <summary>Canceled when the run should stop.</summary>
     public CancellationToken StopToken => _stop.Token;
 
-    public static WorkerCommands Listen(TextReader input)
+    public static WorkerCommandReader Listen(TextReader input)
     {
-        WorkerCommands commands = new(input);
+        WorkerCommandReader commands = new(input);
 
         // Reading standard input blocks, so it gets its own thread, which lasts until EOF or process exit.
         _ = Task.Factory.StartNew(
-            commands.Read,
+            commands.ReadLoop,
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default
@@ -42,18 +42,18 @@ internal sealed class WorkerCommands : IDisposable
 
     public void Dispose() => _stop.Dispose();
 
-    private void Read()
+    private void ReadLoop()
     {
         while (_input.ReadLine() is string line && Parse(line) is { Stop: false } command)
         {
             if (command.Open)
-                _open.TrySetResult();
+                _openRequested.TrySetResult();
             if (command.Start is DateTimeOffset start)
-                _start.TrySetResult(start);
+                _startTime.TrySetResult(start);
         }
 
-        _open.TrySetCanceled();
-        _start.TrySetCanceled();
+        _openRequested.TrySetCanceled();
+        _startTime.TrySetCanceled();
         try
         {
             _stop.Cancel();

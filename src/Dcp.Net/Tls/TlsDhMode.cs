@@ -1,7 +1,7 @@
 namespace Dcp.Net.Tls;
 
 /// <summary>The DHE key exchange of an accepting side, up to TLS 1.2. The values are OpenSSL's.</summary>
-public enum TlsDh
+public enum TlsDhMode
 {
     None = 0,
 

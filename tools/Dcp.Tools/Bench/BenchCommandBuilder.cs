@@ -12,12 +12,12 @@ namespace Dcp.Tools.Bench;
 /// A subcommand of <c>dcp bench</c>. Each option is declared once, with the property that it sets. Every subcommand
 /// prints a report, and <c>--json</c> also writes it to a file.
 /// </summary>
-internal sealed class BenchVerb<TOptions>(string name, string description) : OptionSet<TOptions>
+internal sealed class BenchCommandBuilder<TOptions>(string name, string description) : OptionSet<TOptions>
     where TOptions : new()
 {
     /// <summary>Adds an option that takes a positive integer.</summary>
     /// <param name="defaultValue">The default; null for none.</param>
-    internal void AddNumber(string name, int? defaultValue, string description, Func<TOptions, int, TOptions> set)
+    internal void AddNumber(string name, int? defaultValue, string description, Func<TOptions, int, TOptions> apply)
     {
         Option<int?> option = new(name) { Description = description };
         if (defaultValue is null)
@@ -29,7 +29,7 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
             if (result.GetValueOrDefault<int?>() < 1)
                 result.AddError($"{name} must be at least 1");
         });
-        Add(option, (options, parsedValue) => set(options, parsedValue!.Value));
+        Add(option, (options, parsedValue) => apply(options, parsedValue!.Value));
     }
 
     /// <summary>Adds an option that takes comma-separated positive integers.</summary>
@@ -37,7 +37,7 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
         string name,
         int[] defaultValue,
         string description,
-        Func<TOptions, int[], TOptions> set
+        Func<TOptions, int[], TOptions> apply
     ) =>
         AddList(
             new Option<int[]>(name) { Description = description, HelpName = "N,N" },
@@ -47,15 +47,15 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
                 int.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > 0
                     ? [number]
                     : [],
-            set
+            apply
         );
 
     /// <summary>Adds an option that takes one of the choices. The first is the default.</summary>
-    internal void AddChoice(string name, string[] choices, string description, Func<TOptions, string, TOptions> set)
+    internal void AddChoice(string name, string[] choices, string description, Func<TOptions, string, TOptions> apply)
     {
         Option<string> option = new(name) { Description = description, DefaultValueFactory = _ => choices[0] };
         option.AcceptOnlyFromAmong(choices);
-        Add(option, set);
+        Add(option, apply);
     }
 
     /// <summary>Adds an option that takes a comma-separated list of choices.</summary>
@@ -64,12 +64,12 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
         string[] defaultValue,
         string[] choices,
         string description,
-        Func<TOptions, string[], TOptions> set
+        Func<TOptions, string[], TOptions> apply
     )
     {
         var choicesText = string.Join(", ", choices);
         Option<string[]> option = new(name) { Description = $"{description}: any of {choicesText}", HelpName = "X,X" };
-        AddList(option, defaultValue, choicesText, word => choices.Contains(word) ? [word] : [], set);
+        AddList(option, defaultValue, choicesText, word => choices.Contains(word) ? [word] : [], apply);
     }
 
     /// <summary>Creates the command, which runs the benchmark and prints its report.</summary>
@@ -95,21 +95,21 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
                 BenchRun run = new(TimeProvider.System, Console.Error.WriteLine, interruption.Token);
                 if (await measureAsync(Read(parsed, new TOptions()), run) is not { } report)
                     return ExitCode.Success;
-                var code = print(report);
+                var exitCode = print(report);
                 await fileOption.WriteAsync(parsed, report, typeInfo);
-                return code;
+                return exitCode;
             }
         );
     }
 
-    /// <param name="expected">The allowed values, for the error message.</param>
+    /// <param name="allowedValues">The allowed values, for the error message.</param>
     /// <param name="parse">Returns an empty array for an invalid value.</param>
     private void AddList<T>(
         Option<T[]> option,
         T[] defaultValue,
-        string expected,
+        string allowedValues,
         Func<string, T[]> parse,
-        Func<TOptions, T[], TOptions> set
+        Func<TOptions, T[], TOptions> apply
     )
     {
         option.Description += $" (default {string.Join(',', defaultValue)}).";
@@ -119,16 +119,16 @@ internal sealed class BenchVerb<TOptions>(string name, string description) : Opt
             var words = result.Tokens.SelectMany(token => token.Value.Split(',', StringSplitOptions.TrimEntries));
             foreach (var word in words.Where(word => word.Length > 0).Distinct())
             {
-                var parsed = parse(word);
-                if (parsed.Length == 0)
-                    result.AddError($"{option.Name} accepts {expected}, not '{word}'");
-                values.AddRange(parsed);
+                var wordValues = parse(word);
+                if (wordValues.Length == 0)
+                    result.AddError($"{option.Name} accepts {allowedValues}, not '{word}'");
+                values.AddRange(wordValues);
             }
 
             return [.. values];
         };
 
         // The value of a missing option is an empty array.
-        Add(option, (options, parsedValue) => set(options, parsedValue is [_, ..] ? parsedValue : defaultValue));
+        Add(option, (options, parsedValue) => apply(options, parsedValue is [_, ..] ? parsedValue : defaultValue));
     }
 }

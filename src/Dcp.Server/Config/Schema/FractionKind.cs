@@ -3,9 +3,9 @@ using System.Globalization;
 namespace Dcp.Server.Config.Schema;
 
 /// <summary>A part of a whole as a percentage, <c>0.1%</c> or <c>0.1</c>; kept as a number from 0 to 1.</summary>
-internal sealed class ShareKind : ValueKind<double>
+internal sealed class FractionKind : ValueKind<double>
 {
-    public override string Allowed => "0% to 100%, such as 0.1%";
+    public override string AllowedValues => "0% to 100%, such as 0.1%";
 
     public override bool TryParse(string text, out double value)
     {

@@ -7,7 +7,7 @@ namespace Dcp.Workload.Sampling;
 
 /// <summary>Polls SHOW POOLS and SHOW STATS on the admin console of dcp or PgBouncer, reconnecting if needed.</summary>
 /// <param name="database">The database to sample; null for all except the console itself.</param>
-internal sealed class ConsoleSource(PostgresUri uri, string? database, TimeProvider time) : ISampleSource
+internal sealed class AdminConsoleSource(PostgresUri uri, string? database, TimeProvider time) : ISampleSource
 {
     private const string ConsoleDatabase = "pgbouncer";
     private static readonly TimeSpan FirstResponseTimeout = TimeSpan.FromSeconds(10);
@@ -40,7 +40,7 @@ internal sealed class ConsoleSource(PostgresUri uri, string? database, TimeProvi
     /// <summary>
     /// The pool wait since <paramref name="start"/>, which excludes the warm-up; null with fewer than two readings.
     /// </summary>
-    public PoolWait? GetWaitSince(DateTimeOffset start)
+    public PoolWait? GetPoolWaitSince(DateTimeOffset start)
     {
         if (_readings.Count < 2)
             return null;
@@ -88,24 +88,24 @@ internal sealed class ConsoleSource(PostgresUri uri, string? database, TimeProvi
     internal void ReadPools(IReadOnlyList<IReadOnlyDictionary<string, string>> rows, IDictionary<string, double> values)
     {
         IReadOnlyDictionary<string, string>[] pools = [.. rows.Where(IsSampledDatabase)];
-        values[MetricTable.PoolerClientsActive] = pools.Sum(pool => ParseNumber(pool, "cl_active"));
-        values[MetricTable.PoolerClientsWaiting] = pools.Sum(pool => ParseNumber(pool, "cl_waiting"));
-        values[MetricTable.PoolerServersActive] = pools.Sum(pool => ParseNumber(pool, "sv_active"));
-        values[MetricTable.PoolerServersIdle] = pools.Sum(pool => ParseNumber(pool, "sv_idle"));
+        values[MetricKeys.PoolerClientsActive] = pools.Sum(pool => ParseNumber(pool, "cl_active"));
+        values[MetricKeys.PoolerClientsWaiting] = pools.Sum(pool => ParseNumber(pool, "cl_waiting"));
+        values[MetricKeys.PoolerServersActive] = pools.Sum(pool => ParseNumber(pool, "sv_active"));
+        values[MetricKeys.PoolerServersIdle] = pools.Sum(pool => ParseNumber(pool, "sv_idle"));
         var maxWait = pools
             .Select(pool => (1000 * ParseNumber(pool, "maxwait")) + (ParseNumber(pool, "maxwait_us") / 1000))
             .DefaultIfEmpty()
             .Max();
-        values[MetricTable.PoolerMaxWait] = _maxWaitMs = maxWait;
+        values[MetricKeys.PoolerMaxWait] = _maxWaitMs = maxWait;
     }
 
     internal void ReadStatistics(IReadOnlyList<IReadOnlyDictionary<string, string>> rows)
     {
-        double wait = 0;
+        double waitMicroseconds = 0;
         double assignments = 0;
         foreach (var row in rows.Where(IsSampledDatabase))
         {
-            wait += ParseNumber(row, "total_wait_time");
+            waitMicroseconds += ParseNumber(row, "total_wait_time");
 
             // PgBouncer counts assignments since 1.23; in transaction pooling each transaction is one.
             assignments += ParseNumber(
@@ -114,15 +114,15 @@ internal sealed class ConsoleSource(PostgresUri uri, string? database, TimeProvi
             );
         }
 
-        _waitMicroseconds += Delta(wait, ref _lastWaitCounter);
-        _assignments += Delta(assignments, ref _lastAssignmentCounter);
+        _waitMicroseconds += AdvanceCounter(waitMicroseconds, ref _lastWaitCounter);
+        _assignments += AdvanceCounter(assignments, ref _lastAssignmentCounter);
         _readings.Add(new Reading(time.GetUtcNow(), _waitMicroseconds, _assignments, _maxWaitMs));
     }
 
     /// <summary>
     /// Returns a counter's increase. One that decreased has been reset, for example by a restart of the pooler.
     /// </summary>
-    private static double Delta(double total, ref double last)
+    private static double AdvanceCounter(double total, ref double last)
     {
         var delta = total >= last ? total - last : total;
         last = total;

@@ -7,7 +7,7 @@ using Dcp.Wire.Authentication;
 
 namespace Dcp.Tests.PoolSizing;
 
-public sealed class VarsRequestTests
+public sealed class StatusVarsRequestTests
 {
     private static readonly IPEndPoint s_node = new(IPAddress.Parse("10.0.0.1"), 8080);
 
@@ -24,8 +24,8 @@ public sealed class VarsRequestTests
             new CheckConfig { Method = new CheckMethod(CheckKind.Http) },
             new CheckAccess(ServerCredentials.None("dcp"), "dcp")
         );
-        Task<(VarsReader? Page, CheckResult? Failure)>? pendingRequest = null;
-        MemoryTransport.RunInContext(network.Reactors[0], () => pendingRequest = VarsRequest.RunAsync(request));
+        Task<(StatusVarsReader? Page, CheckResult? Failure)>? pendingRequest = null;
+        MemoryTransport.RunInContext(network.Reactors[0], () => pendingRequest = StatusVarsRequest.RunAsync(request));
         network.Run();
 
         server!.Write("HTTP");

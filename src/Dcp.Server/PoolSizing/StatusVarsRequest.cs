@@ -9,18 +9,18 @@ namespace Dcp.Server.PoolSizing;
 /// requests to HTTPS on the same port, which dcp then uses. As in the health check, the certificate is not verified (a
 /// node may have the console's, ui.crt), because dcp sends no secret and only receives statistics. Reactor thread.
 /// </summary>
-internal static class VarsRequest
+internal static class StatusVarsRequest
 {
     /// <summary>Longest page, in bytes. No node has that many metrics.</summary>
     private const long MaxPageBytes = 64L * 1024 * 1024;
 
     /// <summary>Length of <c>HTTP/1.1 200</c>.</summary>
-    private const int StatusLength = 12;
+    private const int StatusPrefixLength = 12;
 
     private static readonly CheckResult s_redirectToTls = CheckResult.Fail("L7STS", "redirected");
 
     /// <summary>The page, or the error.</summary>
-    internal static async Task<(VarsReader? Page, CheckResult? Failure)> RunAsync(CheckRequest request)
+    internal static async Task<(StatusVarsReader? Page, CheckResult? Failure)> RunAsync(CheckRequest request)
     {
         var isTls = request.Config.Method.IsTls;
         var result = await FetchAsync(request, isTls);
@@ -29,7 +29,10 @@ internal static class VarsRequest
             : result;
     }
 
-    private static async Task<(VarsReader? Page, CheckResult? Failure)> FetchAsync(CheckRequest request, bool isTls)
+    private static async Task<(StatusVarsReader? Page, CheckResult? Failure)> FetchAsync(
+        CheckRequest request,
+        bool isTls
+    )
     {
         var (checkConnection, failure) = await CheckConnection.OpenAsync(request);
         if (checkConnection is null)
@@ -44,29 +47,29 @@ internal static class VarsRequest
         }
     }
 
-    private static async Task<(VarsReader? Page, CheckResult? Failure)> ReadAsync(CheckConnection checkConnection)
+    private static async Task<(StatusVarsReader? Page, CheckResult? Failure)> ReadAsync(CheckConnection checkConnection)
     {
-        VarsReader page = new();
-        long length = 0;
-        for (var isLastAttempt = false; ; isLastAttempt = !await checkConnection.WaitAsync())
+        StatusVarsReader page = new();
+        long pageLength = 0;
+        for (var isFinalRead = false; ; isFinalRead = !await checkConnection.WaitAsync())
         {
             // The first line may arrive in pieces.
-            if (length == 0 && checkConnection.Connection.Input.Length < StatusLength && !isLastAttempt)
+            if (pageLength == 0 && checkConnection.Connection.Input.Length < StatusPrefixLength && !isFinalRead)
                 continue;
             if (
-                length == 0
+                pageLength == 0
                 && !checkConnection.Connection.Input.IsEmpty
                 && CheckStatus(checkConnection.Connection.Input) is { } statusError
             )
                 return (null, statusError);
-            length += checkConnection.Connection.Input.Length;
+            pageLength += checkConnection.Connection.Input.Length;
             page.Feed(checkConnection.Connection.Input);
             checkConnection.Connection.Consume(checkConnection.Connection.Input.Length);
-            if (length > MaxPageBytes)
+            if (pageLength > MaxPageBytes)
                 return (null, CheckResult.Fail("L7RSP", "incomplete HTTP response"));
-            if (!isLastAttempt)
+            if (!isFinalRead)
                 continue;
-            return checkConnection.IsExpired || length == 0
+            return checkConnection.IsExpired || pageLength == 0
                 ? (null, checkConnection.NoResponseFailure("L7"))
                 : (page, null);
         }
@@ -75,8 +78,8 @@ internal static class VarsRequest
     /// <summary>The error in the response's first line; null if there is none.</summary>
     private static CheckResult? CheckStatus(ReadOnlySpan<byte> input)
     {
-        var statusLine = Encoding.ASCII.GetString(input[..Math.Min(input.Length, StatusLength)]);
-        if (statusLine.Length < StatusLength || !statusLine.StartsWith("HTTP/1.", StringComparison.Ordinal))
+        var statusLine = Encoding.ASCII.GetString(input[..Math.Min(input.Length, StatusPrefixLength)]);
+        if (statusLine.Length < StatusPrefixLength || !statusLine.StartsWith("HTTP/1.", StringComparison.Ordinal))
             return CheckResult.Fail("L7STS", statusLine);
         return statusLine[9..] switch
         {

@@ -9,14 +9,14 @@ namespace Dcp.Workload.Report;
 /// Latency at a rate that every target can sustain. Unthrottled clients saturate the database, and their latency is
 /// then roughly their number divided by the throughput. Real users arrive independently.
 /// </summary>
-internal static class FixedRate
+internal static class FixedRateLatency
 {
     public static IReadOnlyList<(string Name, double Percentile)> Percentiles { get; } =
     [("p50", 50), ("p90", 90), ("p99", 99), ("p99.9", 99.9), ("max", 100)];
 
     /// <summary>A percentile of cycle latency, measured from each cycle's scheduled start.</summary>
     public static double? GetPercentileMs(RunResult run, double percentile) =>
-        RunMetrics.Cycle(run) is { Count: > 0, Histogram.Length: > 0 } cycle
+        RunMetrics.FindCycleResult(run) is { Count: > 0, Histogram.Length: > 0 } cycle
             ? LatencyHistogram.FromBase64(cycle.Histogram).PercentileMs(percentile)
             : null;
 
@@ -26,7 +26,7 @@ internal static class FixedRate
         var rate =
             rates is [var entry]
             && double.TryParse(entry, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
-                ? $": {Numbers.Short(number)} cycles per second"
+                ? $": {Numbers.Compact(number)} cycles per second"
                 : "";
         return group.Title.Length > 0 ? group.Title : $"Latency at a fixed rate{rate}";
     }
@@ -37,16 +37,16 @@ internal static class FixedRate
         + string.Join(
             ", ",
             from target in @group.Targets
-            let tail = target.GetStats(run => GetPercentileMs(run, 99))
-            where tail is not null
-            select $"{Numbers.Latency(tail.Value.Median)} {target.Phrase}"
+            let p99 = target.GetStats(run => GetPercentileMs(run, 99))
+            where p99 is not null
+            select $"{Numbers.Latency(p99.Value.Median)} {target.Phrase}"
         );
 
     public static IReadOnlyList<string> GetFindings(RunGroup group)
     {
         List<string> sentences = [];
-        if (RunValidity.DescribeBusyMachine(group) is { } busy)
-            sentences.Add(busy);
+        if (RunValidity.DescribeBusyMachine(group) is { } busyWarning)
+            sentences.Add(busyWarning);
         if (Findings.DescribeFailures(group) is { } failures)
             sentences.Add(failures);
         foreach (var other in group.ComparedTargets)
@@ -55,11 +55,11 @@ internal static class FixedRate
             {
                 if (
                     group.Compare(other, run => GetPercentileMs(run, percentile)) is { } change
-                    && group.Baseline.GetStats(run => GetPercentileMs(run, percentile)) is { } before
-                    && other.GetStats(run => GetPercentileMs(run, percentile)) is { } after
+                    && group.Baseline.GetStats(run => GetPercentileMs(run, percentile)) is { } baselineStats
+                    && other.GetStats(run => GetPercentileMs(run, percentile)) is { } otherStats
                 )
                     sentences.Add(
-                        $"{name}: {Numbers.Latency(before.Median)} {group.Baseline.Phrase}, {Numbers.Latency(after.Median)} {other.Phrase} ({change.DescribeTime()})."
+                        $"{name}: {Numbers.Latency(baselineStats.Median)} {group.Baseline.Phrase}, {Numbers.Latency(otherStats.Median)} {other.Phrase} ({change.DescribeTime()})."
                     );
             }
         }

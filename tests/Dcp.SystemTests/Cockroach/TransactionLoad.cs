@@ -8,14 +8,16 @@ namespace Dcp.SystemTests.Cockroach;
 /// Clients that run transactions through a pooler without a pause, reconnecting after an error. Half of them send
 /// single statements, and half transaction blocks. Every error is noted with its SQLSTATE.
 /// </summary>
-internal sealed class NodeLoad : IAsyncDisposable
+internal sealed class TransactionLoad : IAsyncDisposable
 {
-    private readonly CancellationTokenSource _stop = new();
-    private readonly Task[] _clients;
+    private readonly CancellationTokenSource _stopSource = new();
+    private readonly Task[] _clientTasks;
     private long _completedCount;
 
-    private NodeLoad(PoolerProcess pooler, int clients, string database) =>
-        _clients = [.. Enumerable.Range(0, clients).Select(clientNumber => RunAsync(pooler, clientNumber, database))];
+    private TransactionLoad(PoolerProcess pooler, int clientCount, string database) =>
+        _clientTasks = [
+            .. Enumerable.Range(0, clientCount).Select(clientNumber => RunAsync(pooler, clientNumber, database)),
+        ];
 
     /// <summary>The number of successful transactions.</summary>
     internal long CompletedCount => Volatile.Read(ref _completedCount);
@@ -23,14 +25,18 @@ internal sealed class NodeLoad : IAsyncDisposable
     /// <summary>The SQLSTATE and message of each failed transaction.</summary>
     internal ConcurrentQueue<(string State, string Text)> Errors { get; } = new();
 
-    internal static async Task<NodeLoad> StartAsync(PoolerProcess pooler, int clients, string database = "app")
+    internal static async Task<TransactionLoad> StartAsync(
+        PoolerProcess pooler,
+        int clientCount,
+        string database = "app"
+    )
     {
-        NodeLoad load = new(pooler, clients, database);
-        await load.WaitForTransactionsAsync(clients * 10);
+        TransactionLoad load = new(pooler, clientCount, database);
+        await load.WaitForTransactionsAsync(clientCount * 10);
         return load;
     }
 
-    /// <summary>Waits until so many further transactions are done.</summary>
+    /// <summary>Waits until the given number of further transactions has completed.</summary>
     internal Task WaitForTransactionsAsync(long transactions)
     {
         var targetCount = CompletedCount + transactions;
@@ -43,20 +49,20 @@ internal sealed class NodeLoad : IAsyncDisposable
 
     internal async Task StopAsync()
     {
-        await _stop.CancelAsync();
-        await Task.WhenAll(_clients);
+        await _stopSource.CancelAsync();
+        await Task.WhenAll(_clientTasks);
     }
 
     public async ValueTask DisposeAsync()
     {
         await StopAsync();
-        _stop.Dispose();
+        _stopSource.Dispose();
     }
 
     private async Task RunAsync(PoolerProcess pooler, int clientNumber, string database)
     {
         NpgsqlConnection? connection = null;
-        while (!_stop.IsCancellationRequested)
+        while (!_stopSource.IsCancellationRequested)
         {
             try
             {

@@ -6,21 +6,21 @@ using Dcp.Cluster.Processes;
 namespace Dcp.Lab.Drill;
 
 /// <summary>Controls the drill's clients, which run as one process in the client host.</summary>
-internal sealed class ProbeClient : IAsyncDisposable
+internal sealed class ProbeController : IAsyncDisposable
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     private readonly Process _process;
     private readonly LineRpcClient _rpc;
 
-    private ProbeClient(Process process)
+    private ProbeController(Process process)
     {
         _process = process;
         _rpc = new(process.StandardInput, process.StandardOutput, s_timeout, TimeProvider.System, greetingLines: 1);
     }
 
     /// <exception cref="ClusterException">The probe does not start.</exception>
-    internal static async Task<ProbeClient> StartAsync(LabHosts hosts, int port = LabPlan.PoolerPort)
+    internal static async Task<ProbeController> StartAsync(LabHosts hosts, int port = LabPlan.PoolerPort)
     {
         var command = hosts.Client.WrapCommand([
             .. SelfCommand.Arguments,
@@ -37,15 +37,15 @@ internal sealed class ProbeClient : IAsyncDisposable
 
         // Mark the process, so that 'down' terminates it too.
         info.Environment[LabDirectory.MarkerVariable] = hosts.Lab.Name;
-        ProbeClient client = new(Process.Start(info)!);
+        ProbeController controller = new(Process.Start(info)!);
         try
         {
-            await client.ReportAsync();
-            return client;
+            await controller.GetReportAsync();
+            return controller;
         }
         catch
         {
-            await client.DisposeAsync();
+            await controller.DisposeAsync();
             throw;
         }
     }
@@ -53,13 +53,13 @@ internal sealed class ProbeClient : IAsyncDisposable
     /// <summary>Starts a new measurement.</summary>
     /// <param name="connectTimeout">The timeout for a client's connection attempt.</param>
     /// <param name="transactionTimeout">The timeout for a transaction.</param>
-    internal Task<ProbeReport> BeginAsync(TimeSpan connectTimeout, TimeSpan transactionTimeout) =>
+    internal Task<ProbeReport> BeginMeasurementAsync(TimeSpan connectTimeout, TimeSpan transactionTimeout) =>
         RequestAsync($"begin {connectTimeout.TotalMilliseconds:0} {transactionTimeout.TotalMilliseconds:0}");
 
-    internal Task<ProbeReport> ReportAsync() => RequestAsync("report");
+    internal Task<ProbeReport> GetReportAsync() => RequestAsync("report");
 
     /// <summary>Returns a report that includes the number of lost rows.</summary>
-    internal Task<ProbeReport> ReportLostRowsAsync(LabDatabase database) =>
+    internal Task<ProbeReport> GetFinalReportAsync(LabDatabase database) =>
         RequestAsync($"count {database.PrimaryAddress}");
 
     public async ValueTask DisposeAsync()

@@ -1,7 +1,7 @@
 namespace Dcp.Server.Admin.Shows;
 
-/// <summary>All shows by their name.</summary>
-internal static class ShowTable
+/// <summary>All SHOW commands by their name.</summary>
+internal static class ShowRegistry
 {
     /// <summary>In the order of SHOW HELP.</summary>
     internal static IReadOnlyList<Show> All { get; } =
@@ -51,8 +51,8 @@ internal static class ShowTable
     ];
 
     /// <summary>
-    /// The shows whose columns differ from PgBouncer's, in PgBouncer's form. The list stays as it is, because new
-    /// values get a show of their own.
+    /// PgBouncer's variants of the commands to which dcp adds a column. This list does not grow, because new values get
+    /// a SHOW command of their own.
     /// </summary>
     private static readonly Show[] s_pgBouncerShows =
     [

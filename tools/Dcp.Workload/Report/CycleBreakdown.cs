@@ -16,7 +16,7 @@ namespace Dcp.Workload.Report;
 /// runs.
 /// </param>
 /// <param name="Rest">Everything else: network, scheduling, pooler, client, and unknown parts.</param>
-internal sealed record TimeParts(
+internal sealed record CycleBreakdown(
     double Connect,
     double Pause,
     double? PoolWait,
@@ -26,9 +26,9 @@ internal sealed record TimeParts(
 )
 {
     /// <summary>Null for a run without cycles.</summary>
-    public static TimeParts? From(RunResult run)
+    public static CycleBreakdown? From(RunResult run)
     {
-        if (RunMetrics.Cycle(run) is not { Count: > 0 } cycle)
+        if (RunMetrics.FindCycleResult(run) is not { Count: > 0 } cycle)
             return null;
         double cycleCount = cycle.Count;
         var operationsMs =
@@ -36,32 +36,34 @@ internal sealed record TimeParts(
                 .Sum(operation => operation.Count * operation.MeanMs) / cycleCount;
 
         // The pooler and the database also count the cycles that began during the warm-up.
-        var cycles = RunMetrics.CompletedCycles(run);
-        double? execution =
+        var completedCycles = RunMetrics.CompletedCycles(run);
+        double? executionMs =
             run.Statements.Count > 0
-                ? Math.Min(operationsMs, run.Statements.Sum(statement => statement.TotalMs) / cycles)
+                ? Math.Min(operationsMs, run.Statements.Sum(statement => statement.TotalMs) / completedCycles)
                 : null;
 
         // The integral of waiting sessions is in session-seconds. An explicit COMMIT is already included in the
         // execution time.
-        var hasExplicitCommit = RunMetrics.Mean(run, MetricTable.CommitMean) is not null;
-        double? commit =
+        var hasExplicitCommit = RunMetrics.Mean(run, MetricKeys.CommitMean) is not null;
+        double? commitMs =
             !hasExplicitCommit
-            && execution is { } executed
-            && RunMetrics.Integral(run, MetricTable.WaitingForCommit) is { } waiting
-                ? Math.Min(operationsMs - executed, 1000 * waiting / cycles)
+            && executionMs is { } knownExecutionMs
+            && RunMetrics.Integral(run, MetricKeys.WaitingForCommit) is { } waitingSeconds
+                ? Math.Min(operationsMs - knownExecutionMs, 1000 * waitingSeconds / completedCycles)
                 : null;
 
         // Older result files include the waits of the whole warm-up, which could exceed the cycle time.
-        var remainingMs = operationsMs - (execution ?? 0) - (commit ?? 0);
-        double? wait = run.PoolWait is { } poolWait ? Math.Min(remainingMs, poolWait.TotalMs / cycles) : null;
-        return new TimeParts(
+        var remainingMs = operationsMs - (executionMs ?? 0) - (commitMs ?? 0);
+        double? poolWaitMs = run.PoolWait is { } poolWait
+            ? Math.Min(remainingMs, poolWait.TotalMs / completedCycles)
+            : null;
+        return new CycleBreakdown(
             run.Connect.Count * run.Connect.MeanMs / cycleCount,
             Math.Max(0, cycle.MeanMs - operationsMs),
-            wait,
-            execution,
-            commit,
-            remainingMs - (wait ?? 0)
+            poolWaitMs,
+            executionMs,
+            commitMs,
+            remainingMs - (poolWaitMs ?? 0)
         );
     }
 }

@@ -8,7 +8,7 @@ namespace Dcp.Server.PoolSizing;
 /// Reads the few relevant values from a CockroachDB node's <c>/_status/vars</c> while the page arrives. A large node's
 /// page has megabytes, which are not stored. Prometheus' text format; lines longer than any relevant one are skipped.
 /// </summary>
-internal sealed class VarsReader
+internal sealed class StatusVarsReader
 {
     private const int MaxLineLength = 1024;
 
@@ -38,44 +38,44 @@ internal sealed class VarsReader
     {
         while (!text.IsEmpty)
         {
-            var end = text.IndexOf((byte)'\n');
-            var part = end < 0 ? text : text[..end];
+            var lineEnd = text.IndexOf((byte)'\n');
+            var part = lineEnd < 0 ? text : text[..lineEnd];
             if (_line.WrittenCount + part.Length > MaxLineLength)
                 _isSkippingLine = true;
             if (!_isSkippingLine)
                 _line.Write(part);
-            if (end < 0)
+            if (lineEnd < 0)
                 return;
             if (!_isSkippingLine)
                 ReadLine(_line.WrittenSpan);
             _line.ResetWrittenCount();
             _isSkippingLine = false;
-            text = text[(end + 1)..];
+            text = text[(lineEnd + 1)..];
         }
     }
 
     private void ReadLine(ReadOnlySpan<byte> line)
     {
-        var end = line.IndexOfAny((byte)'{', (byte)' ');
-        if (end <= 0)
+        var nameEnd = line.IndexOfAny((byte)'{', (byte)' ');
+        if (nameEnd <= 0)
             return;
-        var name = line[..end];
+        var name = line[..nameEnd];
         if (name.SequenceEqual("build_timestamp"u8))
             Version ??= ParseLabel(line, "tag=\""u8);
         else if (name.SequenceEqual("sys_runnable_goroutines_per_cpu"u8))
-            RunnablePerCpu = Max(RunnablePerCpu, line);
+            RunnablePerCpu = AccumulateMax(RunnablePerCpu, line);
         else if (name.SequenceEqual("admission_granter_slots_exhausted_duration_kv"u8))
-            ExhaustedDuration = Sum(ExhaustedDuration, line);
+            ExhaustedDuration = AccumulateSum(ExhaustedDuration, line);
         else if (name.SequenceEqual("admission_wait_durations_kv_sum"u8))
-            WaitNanoseconds = Sum(WaitNanoseconds, line);
+            WaitNanoseconds = AccumulateSum(WaitNanoseconds, line);
         else if (name.SequenceEqual("admission_wait_durations_kv_count"u8))
-            WaitCount = Sum(WaitCount, line);
+            WaitCount = AccumulateSum(WaitCount, line);
     }
 
-    private static double? Max(double? max, ReadOnlySpan<byte> line) =>
+    private static double? AccumulateMax(double? max, ReadOnlySpan<byte> line) =>
         ParseValue(line) is { } number && !(max > number) ? number : max;
 
-    private static double? Sum(double? sum, ReadOnlySpan<byte> line) =>
+    private static double? AccumulateSum(double? sum, ReadOnlySpan<byte> line) =>
         ParseValue(line) is { } number ? (sum ?? 0) + number : sum;
 
     private static double? ParseValue(ReadOnlySpan<byte> line)
@@ -86,12 +86,12 @@ internal sealed class VarsReader
         return Utf8Parser.TryParse(value, out double number, out _) && double.IsFinite(number) ? number : null;
     }
 
-    private static string? ParseLabel(ReadOnlySpan<byte> line, ReadOnlySpan<byte> name)
+    private static string? ParseLabel(ReadOnlySpan<byte> line, ReadOnlySpan<byte> labelPrefix)
     {
-        var start = line.IndexOf(name);
+        var start = line.IndexOf(labelPrefix);
         if (start < 0)
             return null;
-        var value = line[(start + name.Length)..];
+        var value = line[(start + labelPrefix.Length)..];
         return value.IndexOf((byte)'"') is >= 0 and var end ? Encoding.UTF8.GetString(value[..end]) : null;
     }
 }

@@ -3,7 +3,7 @@ using Dcp.Workload.Database;
 namespace Dcp.Bench.Growth;
 
 /// <summary>Creates databases from the <c>*</c> entry by connecting to each once, then leaves them idle.</summary>
-internal sealed class FallbackCase(ScratchPostgres postgres, int size) : IGrowthCase
+internal sealed class FallbackDatabaseCase(ScratchPostgres postgres, int size) : IGrowthCase
 {
     private const int MaxConcurrentLogins = 8;
 

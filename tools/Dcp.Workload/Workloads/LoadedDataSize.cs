@@ -10,11 +10,11 @@ namespace Dcp.Workload.Workloads;
 /// The word for the rows, such as <c>flights</c>. It is also the name of the <c>init</c> argument that sets their
 /// number.
 /// </param>
-internal sealed partial record LoadedData(long Rows, string RowNoun)
+internal sealed partial record LoadedDataSize(long RowCount, string RowNoun)
 {
     /// <summary>Returns null if no size is recorded.</summary>
     /// <param name="mainTable">Must be a trusted name, because it is not escaped.</param>
-    public static async Task<LoadedData?> ReadAsync(
+    public static async Task<LoadedDataSize?> ReadAsync(
         NpgsqlConnection connection,
         string mainTable,
         CancellationToken cancellation
@@ -29,7 +29,7 @@ internal sealed partial record LoadedData(long Rows, string RowNoun)
             cancellation
         );
         return CommentPattern().Match(comment ?? "") is { Success: true } match
-            ? new LoadedData(long.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture), match.Groups[2].Value)
+            ? new LoadedDataSize(long.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture), match.Groups[2].Value)
             : null;
     }
 
@@ -37,11 +37,11 @@ internal sealed partial record LoadedData(long Rows, string RowNoun)
     public IReadOnlyDictionary<string, string> InitArguments =>
         new Dictionary<string, string>
         {
-            [RowNoun] = Rows.ToString(CultureInfo.InvariantCulture),
+            [RowNoun] = RowCount.ToString(CultureInfo.InvariantCulture),
             [TableInitializer.FreshFlagName] = "true",
         };
 
-    public override string ToString() => $"{Rows} {RowNoun}";
+    public override string ToString() => $"{RowCount} {RowNoun}";
 
     [GeneratedRegex(": ([0-9]+) ([a-z]+)")]
     private static partial Regex CommentPattern();

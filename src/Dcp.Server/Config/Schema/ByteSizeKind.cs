@@ -3,14 +3,14 @@ using System.Globalization;
 namespace Dcp.Server.Config.Schema;
 
 /// <summary>A size in bytes, or with the unit kB, MB or GB (powers of 1024). Printed in bytes.</summary>
-internal sealed class SizeKind(int min) : ValueKind<int>
+internal sealed class ByteSizeKind(int min) : ValueKind<int>
 {
-    public override string Allowed => $"{min} to {int.MaxValue} bytes, or a number with kB, MB or GB";
+    public override string AllowedValues => $"{min} to {int.MaxValue} bytes, or a number with kB, MB or GB";
 
     public override bool TryParse(string text, out int value)
     {
-        var end = text.AsSpan().LastIndexOfAnyInRange('0', '9') + 1;
-        var shift = text.AsSpan(end).Trim().ToString().ToUpperInvariant() switch
+        var numberEnd = text.AsSpan().LastIndexOfAnyInRange('0', '9') + 1;
+        var unitShift = text.AsSpan(numberEnd).Trim().ToString().ToUpperInvariant() switch
         {
             "" or "B" => 0,
             "KB" => 10,
@@ -19,21 +19,24 @@ internal sealed class SizeKind(int min) : ValueKind<int>
             _ => -1,
         };
         // PgBouncer's max_packet_size may be up to 4 GB, but no message is longer than 2 GB.
-        if (uint.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var large) && large > int.MaxValue)
+        if (
+            uint.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var unsignedValue)
+            && unsignedValue > int.MaxValue
+        )
         {
             value = int.MaxValue;
             return true;
         }
 
         // Hexadecimal numbers may end with letters that are also units, so they cannot have a unit.
-        var isPlainNumber = IntegerKind.TryParseC(text, out value);
+        var isPlainNumber = IntegerKind.TryParseCStyle(text, out value);
         if (
             isPlainNumber
-            || shift < 0
-            || !int.TryParse(text.AsSpan(0, end), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            || unitShift < 0
+            || !int.TryParse(text.AsSpan(0, numberEnd), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
         )
             return isPlainNumber && value >= min;
-        var bytes = (long)number << shift;
+        var bytes = (long)number << unitShift;
         value = (int)Math.Min(bytes, int.MaxValue);
         return bytes <= int.MaxValue && value >= min;
     }

@@ -7,9 +7,9 @@ namespace Dcp.Tests.Workload;
 /// <summary>
 /// The summary matches dbworkload's exactly, except for the password and the workload's name.
 /// </summary>
-public sealed class RunSummaryTests
+public sealed class DbworkloadSummaryTests
 {
-    private static readonly DateTimeOffset Start = new(2025, 11, 24, 13, 19, 51, TimeSpan.Zero);
+    private static readonly DateTimeOffset StartTime = new(2025, 11, 24, 13, 19, 51, TimeSpan.Zero);
 
     [Fact]
     public void The_summary_has_dbworkloads_form()
@@ -17,14 +17,14 @@ public sealed class RunSummaryTests
         // The expected text is in a file because it is too wide for source code.
         var expected = Repository.Read("tests/Dcp.Tests/Workload/summary.txt");
 
-        Assert.Equal(expected, RunSummary.Format(CreateRun()));
+        Assert.Equal(expected, DbworkloadSummary.Format(CreateRun()));
     }
 
     [Fact]
     public void A_run_of_zero_duration_causes_no_division_by_zero() =>
         Assert.Contains(
             "test_duration  0\n",
-            RunSummary.Format(CreateRun() with { EndTime = Start }),
+            DbworkloadSummary.Format(CreateRun() with { EndTime = StartTime }),
             StringComparison.Ordinal
         );
 
@@ -80,7 +80,7 @@ public sealed class RunSummaryTests
     [InlineData(80)]
     [InlineData(120)]
     [InlineData(200)]
-    public void On_a_terminal_no_line_is_wider_than_it_and_parameters_are_words(int width)
+    public void Terminal_output_fits_the_width_and_spells_out_parameter_names(int width)
     {
         var run = CreateRun() with { Errors = [new("status", "57014", 2, new string('x', 30) + " and more of it")] };
         var text = RunText.Format(run, width);
@@ -91,7 +91,7 @@ public sealed class RunSummaryTests
     }
 
     [Fact]
-    public void A_run_that_failed_says_so_first()
+    public void The_report_of_a_failed_run_begins_with_FAILED()
     {
         var run = CreateRun() with
         {
@@ -134,8 +134,8 @@ public sealed class RunSummaryTests
             },
             Workers = 4,
             Connections = 256,
-            StartTime = Start,
-            EndTime = Start.AddSeconds(1001),
+            StartTime = StartTime,
+            EndTime = StartTime.AddSeconds(1001),
             Operations =
             [
                 CreateOperation("__cycle__", 27418.33, 25233.66, 48900.82, 57079.37, 73237.60, 135899.16),

@@ -6,13 +6,13 @@ namespace Dcp.SystemTests.Clients;
 /// dcp in transaction mode for tests with drivers: two shared servers, no TLS, passwords by SCRAM, and another client
 /// that keeps one server busy from time to time, so that the driver's server changes.
 /// </summary>
-internal sealed class PoolerForDriverTests : IAsyncDisposable
+internal sealed class DriverTestPooler : IAsyncDisposable
 {
     private readonly PoolerProcess _pooler;
-    private readonly CancellationTokenSource _stop = new();
-    private Task _backgroundClient = Task.CompletedTask;
+    private readonly CancellationTokenSource _stopSource = new();
+    private Task _backgroundClientTask = Task.CompletedTask;
 
-    private PoolerForDriverTests(PoolerProcess pooler, string database)
+    private DriverTestPooler(PoolerProcess pooler, string database)
     {
         _pooler = pooler;
         Database = database;
@@ -27,7 +27,7 @@ internal sealed class PoolerForDriverTests : IAsyncDisposable
     internal string Uri =>
         $"postgresql://{Users.Scram}:{System.Uri.EscapeDataString(Users.Password)}@127.0.0.1:{Port}/{Database}";
 
-    internal static async Task<PoolerForDriverTests> StartAsync(
+    internal static async Task<DriverTestPooler> StartAsync(
         PostgresFixture postgres,
         params (string Name, object Value)[] settings
     )
@@ -37,23 +37,23 @@ internal sealed class PoolerForDriverTests : IAsyncDisposable
             postgres.Server,
             [("default_pool_size", 2), ("auth_type", "scram-sha-256"), ("ignore_startup_parameters", ""), .. settings]
         );
-        PoolerForDriverTests driverPooler = new(await DcpProcess.StartAsync(config), database);
-        driverPooler._backgroundClient = driverPooler.RunBackgroundClientAsync();
+        DriverTestPooler driverPooler = new(await DcpProcess.StartAsync(config), database);
+        driverPooler._backgroundClientTask = driverPooler.RunBackgroundClientAsync();
         return driverPooler;
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync();
-        await _backgroundClient;
-        _stop.Dispose();
+        await _stopSource.CancelAsync();
+        await _backgroundClientTask;
+        _stopSource.Dispose();
         await _pooler.DisposeAsync();
     }
 
     private async Task RunBackgroundClientAsync()
     {
-        await using var other = await _pooler.ConnectAsync(Database, Users.Scram);
-        while (!_stop.IsCancellationRequested)
-            await other.ExecuteAsync("select pg_sleep(0.003)");
+        await using var connection = await _pooler.ConnectAsync(Database, Users.Scram);
+        while (!_stopSource.IsCancellationRequested)
+            await connection.ExecuteAsync("select pg_sleep(0.003)");
     }
 }

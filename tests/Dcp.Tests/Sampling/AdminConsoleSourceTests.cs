@@ -4,16 +4,16 @@ using Dcp.Workload.Sampling;
 
 namespace Dcp.Tests.Sampling;
 
-public sealed class ConsoleSourceTests
+public sealed class AdminConsoleSourceTests
 {
     private readonly ManualTime _time = new();
-    private readonly ConsoleSource _source;
+    private readonly AdminConsoleSource _source;
 
-    public ConsoleSourceTests() =>
+    public AdminConsoleSourceTests() =>
         _source = new(PostgresUri.ParseConsole("postgresql://admin@127.0.0.1:1"), null, _time);
 
     [Fact]
-    public void Pools_are_added_up_without_the_consoles_own()
+    public void Pools_are_summed_except_for_the_admin_console_s()
     {
         Dictionary<string, double> values = [];
 
@@ -22,27 +22,27 @@ public sealed class ConsoleSourceTests
             values
         );
 
-        Assert.Equal(4, values[MetricTable.PoolerClientsActive]);
-        Assert.Equal(9, values[MetricTable.PoolerClientsWaiting]);
-        Assert.Equal(1250, values[MetricTable.PoolerMaxWait]);
+        Assert.Equal(4, values[MetricKeys.PoolerClientsActive]);
+        Assert.Equal(9, values[MetricKeys.PoolerClientsWaiting]);
+        Assert.Equal(1250, values[MetricKeys.PoolerMaxWait]);
     }
 
     [Fact]
     public void The_wait_is_the_increase_of_the_counters_since_a_given_time()
     {
-        Assert.Null(_source.GetWaitSince(_time.GetUtcNow()));
-        Read(1, 4, 900);
+        Assert.Null(_source.GetPoolWaitSince(_time.GetUtcNow()));
+        RecordPoll(1, 4, 900);
         var start = _time.GetUtcNow();
-        Read(5_000_000, 10, 800);
-        Read(6_500_000, 40, 300);
+        RecordPoll(5_000_000, 10, 800);
+        RecordPoll(6_500_000, 40, 300);
 
-        Assert.Equal(new PoolWait(1500, 30, 800), _source.GetWaitSince(start));
-        Assert.Equal(new PoolWait(6_499.999, 36, 900), _source.GetWaitSince(start - TimeSpan.FromSeconds(1)));
+        Assert.Equal(new PoolWait(1500, 30, 800), _source.GetPoolWaitSince(start));
+        Assert.Equal(new PoolWait(6_499.999, 36, 900), _source.GetPoolWaitSince(start - TimeSpan.FromSeconds(1)));
 
-        void Read(long wait, long assignments, int longestMs)
+        void RecordPoll(long waitMicroseconds, long assignments, int longestMs)
         {
             _source.ReadPools([PoolRow("app", 0, 1, 0, 1000 * longestMs)], new Dictionary<string, double>());
-            _source.ReadStatistics([StatsRow("app", wait, assignments), StatsRow("pgbouncer", 9, 9)]);
+            _source.ReadStatistics([StatsRow("app", waitMicroseconds, assignments), StatsRow("pgbouncer", 9, 9)]);
             _time.Advance(1);
         }
     }
@@ -51,27 +51,30 @@ public sealed class ConsoleSourceTests
     public void A_counter_reset_by_a_pooler_restart_does_not_reduce_the_wait()
     {
         var start = _time.GetUtcNow();
-        foreach (var wait in new[] { 7000, 9000, 500 })
+        foreach (var waitMicroseconds in new[] { 7000, 9000, 500 })
         {
-            _source.ReadStatistics([StatsRow("app", wait, wait / 100)]);
+            _source.ReadStatistics([StatsRow("app", waitMicroseconds, waitMicroseconds / 100)]);
             _time.Advance(1);
         }
 
-        Assert.Equal(new PoolWait(2.5, 25, 0), _source.GetWaitSince(start));
+        Assert.Equal(new PoolWait(2.5, 25, 0), _source.GetPoolWaitSince(start));
     }
 
     [Fact]
     public void The_rows_of_other_databases_are_skipped()
     {
-        ConsoleSource source = new(PostgresUri.ParseConsole("postgresql://admin@127.0.0.1:1"), "app", _time);
+        AdminConsoleSource source = new(PostgresUri.ParseConsole("postgresql://admin@127.0.0.1:1"), "app", _time);
         var start = _time.GetUtcNow();
-        foreach (var wait in new[] { 0, 1000 })
+        foreach (var waitMicroseconds in new[] { 0, 1000 })
         {
-            source.ReadStatistics([StatsRow("app", wait, wait), StatsRow("other", 5 * wait, wait)]);
+            source.ReadStatistics([
+                StatsRow("app", waitMicroseconds, waitMicroseconds),
+                StatsRow("other", 5 * waitMicroseconds, waitMicroseconds),
+            ]);
             _time.Advance(1);
         }
 
-        Assert.Equal(new PoolWait(1, 1000, 0), source.GetWaitSince(start));
+        Assert.Equal(new PoolWait(1, 1000, 0), source.GetPoolWaitSince(start));
     }
 
     [Fact]
@@ -90,7 +93,7 @@ public sealed class ConsoleSourceTests
         _time.Advance(1);
         _source.ReadStatistics([after]);
 
-        Assert.Equal(7, _source.GetWaitSince(start)!.Assignments);
+        Assert.Equal(7, _source.GetPoolWaitSince(start)!.Assignments);
     }
 
     private static Dictionary<string, string> PoolRow(
@@ -111,11 +114,11 @@ public sealed class ConsoleSourceTests
             ["maxwait_us"] = $"{maxWaitMicroseconds}",
         };
 
-    private static Dictionary<string, string> StatsRow(string database, long wait, long assignments) =>
+    private static Dictionary<string, string> StatsRow(string database, long waitMicroseconds, long assignments) =>
         new()
         {
             ["database"] = database,
-            ["total_wait_time"] = $"{wait}",
+            ["total_wait_time"] = $"{waitMicroseconds}",
             ["total_server_assignment_count"] = $"{assignments}",
             ["total_xact_count"] = "1",
         };

@@ -4,10 +4,10 @@ using Npgsql;
 namespace Dcp.Workload.Workloads.Flights;
 
 /// <summary>Estimates the number of flights from the server's statistics.</summary>
-internal static class FlightsSize
+internal static class FlightCountEstimator
 {
-    private const string PostgreSqlEstimate = "SELECT reltuples::BIGINT FROM pg_class WHERE oid = 'flights'::REGCLASS";
-    private const string CockroachDbEstimate =
+    private const string PostgresEstimateSql = "SELECT reltuples::BIGINT FROM pg_class WHERE oid = 'flights'::REGCLASS";
+    private const string CockroachEstimateSql =
         "SELECT row_count::INT8 FROM [SHOW STATISTICS FOR TABLE flights] ORDER BY created DESC LIMIT 1";
 
     private const string CountSql = "SELECT count(*) FROM flights";
@@ -19,10 +19,10 @@ internal static class FlightsSize
         CancellationToken cancellation
     )
     {
-        var estimateSql = dialect == Dialect.CockroachDb ? CockroachDbEstimate : PostgreSqlEstimate;
-        var rows = await connection.QueryScalarAsync<long>(estimateSql, cancellation);
+        var estimateSql = dialect == Dialect.CockroachDb ? CockroachEstimateSql : PostgresEstimateSql;
+        var rowCount = await connection.QueryScalarAsync<long>(estimateSql, cancellation);
 
         // Count the rows if there are no statistics yet.
-        return rows > 0 ? rows : await connection.QueryScalarAsync<long>(CountSql, cancellation);
+        return rowCount > 0 ? rowCount : await connection.QueryScalarAsync<long>(CountSql, cancellation);
     }
 }

@@ -4,7 +4,7 @@ using Dcp.Workload.Results;
 namespace Dcp.Workload.Output;
 
 /// <summary>A run's summary for a terminal, with as many columns as fit.</summary>
-internal static class RunBrief
+internal static class TerminalSummary
 {
     // Options with these values are not worth showing.
     private static readonly string[] DefaultValues = ["", "0", "true"];
@@ -15,15 +15,15 @@ internal static class RunBrief
         var heading =
             $"{result.RunName}: {result.Workload} on {result.Target} ({result.ServerVersion}) "
             + $"for {Numbers.Duration(elapsed)}, "
-            + $"{Numbers.Count(result.Connections, "connection")} "
-            + $"from {Numbers.Count(result.Workers, "process", "processes")}.";
-        var operations = OperationTable.Format(
-            OperationColumn.Summary,
+            + $"{Numbers.CountWithNoun(result.Connections, "connection")} "
+            + $"from {Numbers.CountWithNoun(result.Workers, "process", "processes")}.";
+        var operationsTable = OperationTable.Format(
+            OperationColumn.SummaryColumns,
             result.Operations.Select(operation => PeriodRow.FromRun(operation, elapsed)),
             width
         );
         var options = result.Options.Where(option => !DefaultValues.Contains(option.Value)).Select(FormatPair);
-        var parameters = SimpleTable.Format(
+        var parametersTable = SimpleTable.Format(
             [new("Parameter", IsNumber: false), new("Value", IsNumber: false)],
             [
                 ["connected to", result.Uri],
@@ -32,7 +32,7 @@ internal static class RunBrief
             ],
             width
         );
-        return $"{TextWidth.Wrap(heading, width)}\n\n{operations}\n{parameters}";
+        return $"{TextWidth.Wrap(heading, width)}\n\n{operationsTable}\n{parametersTable}";
 
         static string FormatPair(KeyValuePair<string, string> pair) =>
             $"{pair.Key.Replace('_', ' ')} {(pair.Value is "true" or "false" ? pair.Value == "true" ? "yes" : "no" : pair.Value)}";

@@ -5,9 +5,9 @@ using Dcp.Workload.Statistics;
 
 namespace Dcp.Tests.Workload;
 
-public sealed class RunExpositionTests
+public sealed class RunPrometheusTextTests
 {
-    private readonly string[] _lines = RunExposition.Format(CreateSnapshot()).Split('\n');
+    private readonly string[] _lines = RunPrometheusText.Format(CreateSnapshot()).Split('\n');
 
     [Theory]
     [InlineData("# TYPE dcp_workload_operation_duration_seconds histogram")]

@@ -6,12 +6,12 @@ using Dcp.Workload.Statistics;
 namespace Dcp.Workload.Running.Metrics;
 
 /// <summary>Formats a run's metrics in version 0.0.4 of the Prometheus text exposition format.</summary>
-internal static class RunExposition
+internal static class RunPrometheusText
 {
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";
 
     /// <summary>Upper bounds of the buckets, in seconds.</summary>
-    private static readonly double[] Bounds =
+    private static readonly double[] BucketBounds =
     [
         0.0005,
         0.001,
@@ -34,17 +34,17 @@ internal static class RunExposition
         500,
     ];
 
-    public static string Format(RunSnapshot run)
+    public static string Format(RunSnapshot snapshot)
     {
         StringBuilder text = new();
-        var commonLabels = $"workload=\"{Escape(run.Workload)}\",target=\"{Escape(run.Target)}\"";
+        var commonLabels = $"workload=\"{Escape(snapshot.Workload)}\",target=\"{Escape(snapshot.Target)}\"";
         AppendHeader(
             text,
             "dcp_workload_operation_duration_seconds",
             "histogram",
             "Client-side latency of operations since measurement began."
         );
-        foreach (var (operation, histogram) in run.Latencies)
+        foreach (var (operation, histogram) in snapshot.Latencies)
             AppendHistogram(
                 text,
                 "dcp_workload_operation_duration_seconds",
@@ -58,7 +58,7 @@ internal static class RunExposition
             "summary",
             "Client-side latency of operations in the last complete ten-second interval."
         );
-        foreach (var row in run.LastPeriod)
+        foreach (var row in snapshot.LastPeriod)
             AppendSummary(
                 text,
                 "dcp_workload_operation_recent_seconds",
@@ -72,10 +72,10 @@ internal static class RunExposition
             "histogram",
             "Time to open a connection, including login."
         );
-        AppendHistogram(text, "dcp_workload_connect_duration_seconds", commonLabels, run.Connect);
+        AppendHistogram(text, "dcp_workload_connect_duration_seconds", commonLabels, snapshot.ConnectLatencies);
 
         AppendHeader(text, "dcp_workload_errors_total", "counter", "Errors by operation and SQLSTATE.");
-        foreach (var error in run.Errors)
+        foreach (var error in snapshot.Errors)
             AppendLine(
                 text,
                 "dcp_workload_errors_total",
@@ -87,11 +87,11 @@ internal static class RunExposition
             "dcp_workload_retries_total",
             "counter",
             "Transactions retried after a retryable error.",
-            run.Retries
+            snapshot.Retries
         );
-        AppendMetric("dcp_workload_reconnects_total", "counter", "Connections lost and reopened.", run.Reconnects);
-        AppendMetric("dcp_workload_connections", "gauge", "Target number of connections.", run.Connections);
-        AppendMetric("dcp_workload_connections_open", "gauge", "Open connections.", run.OpenConnections);
+        AppendMetric("dcp_workload_reconnects_total", "counter", "Connections lost and reopened.", snapshot.Reconnects);
+        AppendMetric("dcp_workload_connections", "gauge", "Target number of connections.", snapshot.TargetConnections);
+        AppendMetric("dcp_workload_connections_open", "gauge", "Open connections.", snapshot.OpenConnections);
         return text.ToString();
 
         void AppendMetric(string name, string type, string help, long value)
@@ -106,9 +106,9 @@ internal static class RunExposition
 
     private static void AppendHistogram(StringBuilder text, string name, string labels, LatencyHistogram histogram)
     {
-        var counts = histogram.CountsUpTo([.. Bounds.Select(b => (long)(b * 1e6))]);
-        for (var i = 0; i < Bounds.Length; i++)
-            AppendLine(text, name + "_bucket", $"{labels},le=\"{Bounds[i]}\"", counts[i]);
+        var counts = histogram.CountsUpTo([.. BucketBounds.Select(b => (long)(b * 1e6))]);
+        for (var i = 0; i < BucketBounds.Length; i++)
+            AppendLine(text, name + "_bucket", $"{labels},le=\"{BucketBounds[i]}\"", counts[i]);
         AppendLine(text, name + "_bucket", labels + ",le=\"+Inf\"", histogram.Count);
         AppendLine(text, name + "_sum", labels, histogram.MeanMs * histogram.Count / 1000);
         AppendLine(text, name + "_count", labels, histogram.Count);

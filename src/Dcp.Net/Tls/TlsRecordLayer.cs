@@ -4,7 +4,7 @@ namespace Dcp.Net.Tls;
 /// Encrypts and decrypts the records of a connection after its handshake. Nothing waits or is stored between two calls.
 /// On the connection's reactor.
 /// </summary>
-internal abstract class TlsRecords : IDisposable
+internal abstract class TlsRecordLayer : IDisposable
 {
     /// <summary>The error, for the log.</summary>
     internal string? Problem { get; private protected set; }

@@ -9,16 +9,16 @@ namespace Dcp.SystemTests.Admin;
 /// <summary>
 /// A console client that returns protocol details: column types, command tags and error fields.
 /// </summary>
-internal sealed class PeerConsole : IDisposable
+internal sealed class RawConsoleClient : IDisposable
 {
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly MessageAssembler _assembler = new(1024 * 1024);
     private readonly byte[] _buffer = new byte[64 * 1024];
-    private ReadOnlyMemory<byte> _input;
+    private ReadOnlyMemory<byte> _unreadInput;
 
-    internal static async Task<PeerConsole> OpenAsync(PoolerProcess pooler)
+    internal static async Task<RawConsoleClient> OpenAsync(PoolerProcess pooler)
     {
-        PeerConsole console = new();
+        RawConsoleClient console = new();
         await console._socket.ConnectAsync("127.0.0.1", pooler.Port, TestContext.Current.CancellationToken);
         await console.QueryAsync(output =>
             FrontendMessages.WriteStartupMessage(
@@ -59,14 +59,14 @@ internal sealed class PeerConsole : IDisposable
             var count = await _socket.ReceiveAsync(_buffer, timeout.Token);
             if (count == 0)
                 return [.. received, "the end"];
-            _input = _buffer.AsMemory(0, count);
+            _unreadInput = _buffer.AsMemory(0, count);
         }
     }
 
     /// <summary>Reads one message. Returns true for ReadyForQuery, and null if more input is needed.</summary>
     private bool? ReadNextMessage(List<string> received)
     {
-        var result = _assembler.Next(_input.Span, out var consumed, out var type, out var body);
+        var result = _assembler.Next(_unreadInput.Span, out var consumed, out var type, out var body);
         string? line = null;
         if (result == AssembleResult.Message)
         {
@@ -82,7 +82,7 @@ internal sealed class PeerConsole : IDisposable
             };
         }
 
-        _input = _input[consumed..];
+        _unreadInput = _unreadInput[consumed..];
         if (result == AssembleResult.NeedMore)
             return null;
         Assert.Equal(AssembleResult.Message, result);

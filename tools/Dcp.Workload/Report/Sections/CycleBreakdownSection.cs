@@ -4,15 +4,15 @@ using Dcp.Workload.Report.Charts;
 namespace Dcp.Workload.Report.Sections;
 
 /// <summary>The breakdown of cycle time into connecting, pool wait, execution and the rest.</summary>
-internal static class TimeSection
+internal static class CycleBreakdownSection
 {
     public static Section? Create(RunGroup group, string id)
     {
-        if (ChartBuilder.CreateTimeChart(group) is not { } chart)
+        if (ChartBuilder.CreateCycleBreakdownChart(group) is not { } chart)
             return null;
-        (TargetRuns Target, TimeParts? Parts)[] all =
+        (TargetRuns Target, CycleBreakdown? Parts)[] breakdowns =
         [
-            .. group.Targets.Select(target => (target, TimeParts.From(target.MedianRun))),
+            .. group.Targets.Select(target => (target, CycleBreakdown.From(target.MedianRun))),
         ];
         return new Section(
             "Latency breakdown",
@@ -26,19 +26,19 @@ internal static class TimeSection
             <div class="wide"><table class="facts">
             <thead><tr><th></th>{ReportPage.RenderHeadings(group)}</tr></thead>
             <tbody>
-            {Row("Connecting", parts => parts.Connect)}
-            {Row("Think time", parts => parts.Pause)}
-            {Row("Pool wait", parts => parts.PoolWait)}
-            {Row("Execution in the database", parts => parts.Execution)}
-            {Row("Commit (estimated from sampled wait events)", parts => parts.Commit)}
-            {Row("Network, scheduling, client and unmeasured time", parts => parts.Rest)}
+            {RenderRow("Connecting", parts => parts.Connect)}
+            {RenderRow("Think time", parts => parts.Pause)}
+            {RenderRow("Pool wait", parts => parts.PoolWait)}
+            {RenderRow("Execution in the database", parts => parts.Execution)}
+            {RenderRow("Commit (estimated from sampled wait events)", parts => parts.Commit)}
+            {RenderRow("Network, scheduling, client and unmeasured time", parts => parts.Rest)}
             </tbody></table></div>
             """
         );
 
-        Html Row(string label, Func<TimeParts, double?> value) =>
+        Html RenderRow(string label, Func<CycleBreakdown, double?> value) =>
             $"""
-                <tr><th scope="row">{label}</th>{all.Select(item =>
+                <tr><th scope="row">{label}</th>{breakdowns.Select(item =>
                     (Html)$"<td>{(item.Parts is { } parts && value(parts) is { } ms ? Numbers.Latency(ms) : "–")}</td>"
                 )}</tr>
                 """;
