@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Dcp.Server.Pools;
 using Dcp.Server.Session;
+using Dcp.Server.Sql;
 
 namespace Dcp.Tests.Session;
 
@@ -43,12 +44,18 @@ public sealed partial class ResetRewriteTests
     [InlineData("reset session nonsense; show x", null)]
     [InlineData("reset; show x", null)]
     [InlineData("set; set local; reset my.; show x", null)]
-    [InlineData("reset datestyle; select '\\'; show x", null)]
+    [InlineData("reset datestyle; select '\\'; show x", null, (int)LexerRules.Uncertain)]
+    [InlineData("select '\\'; reset datestyle; show x'", null, (int)LexerRules.BackslashEscapes)]
+    [InlineData("select '\\'; reset datestyle; show x", "select '\\'; reset datestyle; {DateStyle=German}show x")]
     [InlineData("select 'reset datestyle; show x'; show y", null)]
     [InlineData("", null)]
-    public void Startup_values_are_restored_after_a_RESET_in_a_multi_statement_query(string sql, string? expected)
+    public void Startup_values_are_restored_after_a_RESET_in_a_multi_statement_query(
+        string sql,
+        string? expected,
+        int rules = 0
+    )
     {
-        var rewrite = ResetRewrite.Create([.. Encoding.UTF8.GetBytes(sql), 0], s_startupParameters);
+        var rewrite = ResetRewrite.Create([.. Encoding.UTF8.GetBytes(sql), 0], (LexerRules)rules, s_startupParameters);
         Assert.Equal(
             expected,
             rewrite is null

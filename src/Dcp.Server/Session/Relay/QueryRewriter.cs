@@ -48,7 +48,15 @@ internal static class QueryRewriter
                 aliases.RecordExecution(references)
             );
         }
-        else if (session.StartupDefaults?.GetRewrite(sql, analysis, server.Pool.Database.Schema.Effects) is { } rewrite)
+        else if (
+            session.StartupDefaults?.GetRewrite(
+                sql,
+                analysis,
+                session.LexerRules,
+                server.Pool.Database.Schema.Effects
+            ) is
+            { } rewrite
+        )
         {
             FrontendMessages.WriteQuery(server.Connection!, rewrite.Sql);
             StatementRecorder.OnQuerySent(session, server, analysis, sql, rewrite);

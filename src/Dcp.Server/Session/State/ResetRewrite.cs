@@ -35,17 +35,15 @@ internal sealed class ResetRewrite : ResponseRewriter
     internal HashSet<string> RestoredNames { get; } = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Inserts the statements. Null if none is needed.</summary>
-    /// <param name="sql">The client's text.</param>
-    /// <param name="startupParameters">The client's startup parameters.</param>
-    internal static ResetRewrite? Create(ReadOnlySpan<byte> sql, ParameterValues startupParameters)
+    internal static ResetRewrite? Create(ReadOnlySpan<byte> sql, LexerRules rules, ParameterValues startupParameters)
     {
-        // With backslashes, the end of a string may depend on standard_conforming_strings.
-        if (sql.Contains((byte)'\\'))
+        // The end of a string with a backslash depends on settings.
+        if ((rules & (LexerRules.Uncertain | LexerRules.AsciiUnsafe)) != 0 && sql.Contains((byte)'\\'))
             return null;
         ResetRewrite? rewrite = null;
         var copiedOffset = 0;
         var (lostParameters, isLocal) = (ParameterValues.Empty, false);
-        SqlLexer lexer = new(sql);
+        SqlLexer lexer = new(sql, rules);
         while (lexer.Read())
         {
             if (lexer.Kind == SqlTokenKind.Semicolon)

@@ -65,8 +65,15 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
     /// </summary>
     /// <param name="schema">Settings that need a privilege are left for afterwards, because the role may lack
     /// it.</param>
-    internal ResetRewrite? GetRewrite(ReadOnlySpan<byte> sql, in SqlAnalysis analysis, SchemaEffects schema) =>
-        MayNeedRewrite(analysis) ? ResetRewrite.Create(sql, values.Where(name => !schema.NeedsPrivilege(name))) : null;
+    internal ResetRewrite? GetRewrite(
+        ReadOnlySpan<byte> sql,
+        in SqlAnalysis analysis,
+        LexerRules rules,
+        SchemaEffects schema
+    ) =>
+        MayNeedRewrite(analysis)
+            ? ResetRewrite.Create(sql, rules, values.Where(name => !schema.NeedsPrivilege(name)))
+            : null;
 
     /// <summary>
     /// Records that a rewritten query was sent. It sets these parameters again in the transaction of their RESET, so
