@@ -27,6 +27,9 @@ internal sealed class PendingSettings
     /// <summary>An entry may have been skipped after an error, or rolled back by a procedure.</summary>
     private bool _isUnconfirmed;
 
+    /// <summary>The client has also run statements that do more than change settings.</summary>
+    private bool _hasOtherStatement;
+
     /// <summary>The last entry is a DISCARD ALL that has succeeded, so the session has no state at all.</summary>
     internal bool EndsWithDiscardAll =>
         !_isIncomplete && HasSucceeded && _entries is [.., { Kind: StepKind.DiscardAll }];
@@ -91,6 +94,8 @@ internal sealed class PendingSettings
     /// <summary>Records a statement that is sent. The one before it has run, or never will.</summary>
     internal void OnStatement() => _isIncomplete |= _awaitsExecute;
 
+    internal void OnOtherStatement() => _hasOtherStatement = true;
+
     /// <summary>Records that the last entries only count if their portal is executed next.</summary>
     internal void OnBind(bool isUnnamedPortal) =>
         (_awaitsExecute, _isIncomplete) = (true, _isIncomplete || !isUnnamedPortal);
@@ -107,7 +112,7 @@ internal sealed class PendingSettings
     {
         _entries.Clear();
         _events = RelayEvents.None;
-        _isIncomplete = _hasEntryOutsideBlock = _awaitsExecute = _isUnconfirmed = false;
+        _isIncomplete = _hasEntryOutsideBlock = _awaitsExecute = _isUnconfirmed = _hasOtherStatement = false;
     }
 
     /// <summary>The settings that the server has to be asked for by name; null if it has to list all.</summary>
@@ -219,7 +224,9 @@ internal sealed class PendingSettings
             var isLast =
                 i == _entries.Count - 1
                 || !_entries[(i + 1)..].Exists(other => other.Name is null || SettingNames.AreEqual(other.Name, name));
-            if (kind == StepKind.Reset || isLast)
+
+            // Another value may be the database's spelling, or the work of a function that dcp knows nothing about.
+            if (kind == StepKind.Reset || (isLast && (!_hasOtherStatement || values[name] == value)))
                 database.AcceptedSettings.Add(user, name, value, kind == StepKind.Set ? values[name] : null);
         }
     }

@@ -51,6 +51,9 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     private bool _callsUnknownFunction;
     private bool _changesSchema;
 
+    /// <summary>A statement that is not captured yet may have run SET LOCAL … TO DEFAULT.</summary>
+    private bool _mayHaveLocalDefault;
+
     /// <summary>The last of the lease's steps that begin or end a transaction.</summary>
     private StepKind? _lastBlockStep;
 
@@ -82,9 +85,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     /// <summary>A statement that is not captured yet may have changed the rules for reading texts.</summary>
     internal bool MayChangeLexerRules { get; private set; }
 
-    /// <summary>
-    /// A statement that is not captured yet may have run under a role that ended with its transaction.
-    /// </summary>
+    /// <summary>A statement that is not captured yet may have run under a role that has ended since.</summary>
     internal bool MayHaveUsedLocalRole { get; private set; }
 
     /// <summary>
@@ -272,7 +273,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         PendingSettings?.Clear();
         _lastBlockStep = _boundBlockStep = null;
         SqlPrepares = default;
-        MayChangeLexerRules = MayHaveUsedLocalRole = false;
+        MayChangeLexerRules = MayHaveUsedLocalRole = _mayHaveLocalDefault = false;
         return effects;
     }
 
@@ -399,7 +400,9 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             PendingSettings?.MarkUnconfirmed();
 
         var effects = (analysis.Effects & ~StepEffects) | analysis.IndirectEffects | _tempObjectEffects;
-        MayHaveUsedLocalRole |= analysis.HasAny(SqlTraits.CalledCodeSetsLocal) || (effects & StateEffects.Unknown) != 0;
+        if (analysis.HasAny(SqlTraits.CalledCodeSetsLocal) || (effects & StateEffects.Unknown) != 0)
+            MayHaveUsedLocalRole = _mayHaveLocalDefault = true;
+
         _changesSchema |=
             analysis.HasAny(SqlTraits.ChangesSchema) && analysis.Details is not { SchemaChanges.Length: > 0 };
         if (analysis.Details is { } details)
@@ -438,6 +441,9 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             RecordSchemaChanges(details);
         }
 
+        if (!analysis.HasAny(SqlTraits.LocallyAnswerable))
+            PendingSettings?.OnOtherStatement();
+
         Record(effects);
     }
 
@@ -460,6 +466,11 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             hasPendingSettings = MayChangeLexerRules = true;
             SqlPrepares.OnSettingChanged(null, mayBeLocal: false);
             AddPendingSetting(new(step.Kind, IsDirect: true));
+
+            // RESET ALL skips a setting that has its default at present, so the session's value returns at the commit.
+            if (_mayHaveLocalDefault)
+                PendingSettings!.MarkIncomplete();
+
             return StateEffects.Resets | StateEffects.ChangesScope;
         }
 
@@ -475,6 +486,8 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             || SettingNames.AreEqual(name, SettingNames.StandardStrings)
             || SettingNames.AreEqual(name, SettingNames.ClientEncoding);
         MayHaveUsedLocalRole |= isLocal != false && (name is null || ParameterValues.IsRoleSetting(name));
+        _mayHaveLocalDefault |=
+            isLocal != false && (step.Kind == StepKind.Reset || step.Value.GetText(bind, rules) is null);
         if (name is not null && isLocal == true)
             session.RecordSettingUse(name);
 
