@@ -41,7 +41,7 @@ internal sealed class ClientStatement(
     internal ParseDependencies Dependencies { get; set; }
 
     /// <summary>The settings at the client's Parse; null if another process has received that.</summary>
-    internal ParseSettings? OriginalSettings { get; init; }
+    internal ParseSettings? OriginalSettings { get; set; }
 
     /// <summary>The settings that give the text its meaning; null if another process has prepared it.</summary>
     internal ParseSettings? ParseSettings { get; set; }

@@ -60,6 +60,9 @@ internal sealed class ParseSettings
         return values is null ? this : new ParseSettings(values);
     }
 
+    internal ParseSettings With(string[] names, string?[] values) =>
+        new([.. s_names.Select((name, i) => Array.IndexOf(names, name) is >= 0 and var at ? values[at] : _values[i])]);
+
     /// <summary>The mask of the settings whose values differ.</summary>
     internal uint GetDifferenceMask(ParseSettings other)
     {

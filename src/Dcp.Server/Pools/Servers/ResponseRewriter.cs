@@ -21,6 +21,10 @@ internal abstract class ResponseRewriter
     /// <param name="body">Empty if it is too long to matter.</param>
     internal virtual bool ShouldHide(BackendCode code, ReadOnlySpan<byte> body) => false;
 
+    /// <summary>Receives a row of one of dcp's own requests.</summary>
+    /// <param name="body">Empty if it is too long to matter.</param>
+    internal virtual void OnInternalRow(ReadOnlySpan<byte> body) { }
+
     /// <summary>Sends the error unchanged.</summary>
     protected static bool ForwardError(Connection client, ReadOnlySpan<byte> body)
     {

@@ -50,6 +50,8 @@ internal readonly struct StatementDependencies(
     private bool DependsOnPendingRequest(FrontendCode type, ReadOnlySpan<byte> name, ReadOnlySpan<byte> afterName)
     {
         var replies = server.Replies;
+        if (replies.HasEarlierBatch && statements.UsesPlaceholder(type, name))
+            return true;
         if (name.IsEmpty)
             return type != FrontendCode.Parse && replies.HasPendingUnnamedChange;
         if (!replies.HasEarlierBatch)

@@ -34,6 +34,15 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
         // Some drivers take the columns from their first result and never ask again, so dcp has to know them itself.
         if (session.StateTracker is not null && HasFixedShape(clientStatement))
             Describe(copy, clientStatement, rewriter: null);
+        ConfirmSettings(clientStatement);
+    }
+
+    /// <summary>After the client's own Parse: asks for the settings that it depends on, if they are in doubt.</summary>
+    internal void ConfirmSettings(ClientStatement clientStatement)
+    {
+        var mask = ParseSettings.GetMask(clientStatement.Dependencies & ~ParseDependencies.Names);
+        if (mask != 0 && session.StateTracker is not null && !scope.AreSettingsKnown && CanQueryInline(clientStatement))
+            ParseSettingsProbe.Send(server, clientStatement, mask);
     }
 
     /// <summary>The copy that a Bind can use as it is; null if there is none.</summary>
@@ -175,11 +184,14 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
         if (!scope.AreSettingsKnown)
             changedMask |= ParseSettings.GetMask(clientStatement.Dependencies);
 
-        // A query would take the transaction's snapshot, which must not happen before a SET or LOCK.
-        return changedMask == 0 || !HasFixedShape(clientStatement) || !server.Dialect.CanInterleavePortals
+        return changedMask == 0 || !CanQueryInline(clientStatement)
             ? null
-            : ParseSettingsOverride.Begin(server, [.. settings.GetItems(changedMask)]);
+            : new ParseSettingsOverride(server, [.. settings.GetItems(changedMask)]);
     }
+
+    /// <summary>A query would take the transaction's snapshot, which must not happen before a SET or LOCK.</summary>
+    private bool CanQueryInline(ClientStatement clientStatement) =>
+        HasFixedShape(clientStatement) && server.Dialect.CanInterleavePortals;
 
     /// <param name="clientStatement">The client's statement that has this description; null if it is only
     /// compared.</param>

@@ -114,6 +114,15 @@ internal sealed class StatementRelay(ClientSession session)
         && GetPreparer(server).FindUsableCopy(clientStatement) is { } copy
         && ResultShape.Matches(clientStatement.Shape, copy.Shape);
 
+    /// <summary>
+    /// The message needs <see cref="Statement.DuplicatePlaceholder"/>: it prepares a name that is in use, or binds a
+    /// DEALLOCATE.
+    /// </summary>
+    internal bool UsesPlaceholder(FrontendCode type, ReadOnlySpan<byte> name) =>
+        name.IsEmpty
+            ? type == FrontendCode.Bind && _unnamedDeallocateTarget is not null
+            : type == FrontendCode.Parse && ClientStatements.Find(name) is not null;
+
     /// <summary>The client is about to prepare a statement, and will get a copy that the server already has.</summary>
     internal bool WouldReuseCopy(ServerConnection server, ReadOnlySpan<byte> afterName) =>
         session.StateTracker is null && server.Statements.Count > 0 && server.Statements.Has(Scope.Intern(afterName));
@@ -160,6 +169,9 @@ internal sealed class StatementRelay(ClientSession session)
                     ClientStatement = clientStatement,
                 }
             );
+            GetPreparer(server).ConfirmSettings(clientStatement);
+            if (Aliases?.IsInView(name) == true)
+                return;
             StatementAliases.SendClose(server, name);
             GetPreparer(server).EnsurePrepared(clientStatement);
             return;
@@ -171,6 +183,7 @@ internal sealed class StatementRelay(ClientSession session)
             Aliases.Register(server, clientStatement.Name);
             SendParse(server, name, afterName);
             server.Replies.OnSent(new PendingRequest { Kind = RequestKind.Parse, ClientStatement = clientStatement });
+            GetPreparer(server).ConfirmSettings(clientStatement);
             return;
         }
 

@@ -323,8 +323,13 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
 
         _shouldForward =
             !server.Replies.WasReplyInternal && (!EndedWithError || !NeedsErrorRewrite(_failedRequest) || body.IsEmpty);
-        if (server.Replies.HasRewrittenReply && _shouldForward && server.Replies.OldestRewriter is { } rewriter)
+        if (!server.Replies.HasRewrittenReply || server.Replies.OldestRewriter is not { } rewriter)
+            return RelayResult.Accepted;
+
+        if (_shouldForward)
             _shouldForward = !rewriter.ShouldHide(code, body);
+        else if (code == BackendCode.DataRow)
+            rewriter.OnInternalRow(body);
         return RelayResult.Accepted;
     }
 
