@@ -83,18 +83,21 @@ internal sealed record Pipeline(params Message[] Messages)
     /// <summary>Adds the messages that must be there, so that shrinking cannot remove them.</summary>
     private IEnumerable<Message> WithRequiredMessages()
     {
-        var isInBatch = false;
+        var (isInBatch, hasDescribe) = (false, false);
         foreach (var message in Messages)
         {
             if (message is Message.Sync && !isInBatch && Messages.Length > 1)
                 continue;
 
-            if (isInBatch && message is Message.Query { JoinsBatch: false })
+            // A Describe may run a query of dcp's, so that no later statement is the batch's first (a documented limit).
+            var mustBeFirst = hasDescribe && message.Statements.Any(statement => statement.DependsOnBeingFirst);
+            if (isInBatch && (mustBeFirst || message is Message.Query { JoinsBatch: false }))
             {
                 yield return new Message.Sync();
                 isInBatch = false;
             }
 
+            hasDescribe = message is Message.Describe || (hasDescribe && isInBatch);
             yield return message;
             if (message is Message.Query { MayDeallocateSilently: true })
             {

@@ -18,7 +18,7 @@ internal static class RegressionSequences
         {
             "reads" => ReadRoutingSequences(),
             "session" => SessionPoolingSequences(),
-            _ => ResetSequences().Concat(PreparedSequences()),
+            _ => [.. ResetSequences(), .. PreparedSequences(), .. NameSequences(), .. AcceptedValueSequences()],
         }
         select new Sequence(steps, StateSql, NeedsNewSessions: false);
 
@@ -41,6 +41,14 @@ internal static class RegressionSequences
 
         yield return [Connect(Setting.Tenant), Send("set local app.tenant to default; select public.reset_all()")];
 
+        yield return [Connect(Setting.Tenant), Send($@"set app.tenant = 'a\b'; reset app.tenant; {StateSql}")];
+
+        // RESET ALL skips a setting that has its default, even if only locally.
+        foreach (
+            var sql in (string[])["set local app.tenant to default", "select set_config('app.tenant', null, true)"]
+        )
+            yield return [Send("set app.tenant = 'blue'"), Send($"{sql}; reset all")];
+
         // Later requests of a pipeline see the startup value.
         yield return
         [
@@ -51,17 +59,6 @@ internal static class RegressionSequences
 
     private static IEnumerable<Step[]> PreparedSequences()
     {
-        yield return [Send("prepare p as select 1; prepare p as select 2"), Send("execute p"), Send("execute p")];
-        yield return [Send("prepare s as select 1"), Send(new Run("s", StateSql)), Send(new Execute("s", ""))];
-        yield return
-        [
-            Send("begin"),
-            Send(new Run("s", StateSql), new Execute("s", "")),
-            Send(new Close("s")),
-            Send("prepare p as select 1"),
-            Send(new Parse("s", "select 2")),
-        ];
-
         // With the first path the columns change, and with the second the table is missing.
         foreach (var searchPath in (string[])["b", "''"])
         {
@@ -88,6 +85,54 @@ internal static class RegressionSequences
         yield return [prepare, Send(new Run("", SetTokyoSql), execute), Send(execute)];
         yield return [prepare, Send(new Query(SetTokyoSql), new Describe("s")), Send(execute)];
         yield return [prepare, Send("begin"), Send(SetTokyoSql), Send(execute), Send("commit"), Send(execute)];
+
+        // The statement is prepared under the function's setting, and keeps that meaning on other servers.
+        foreach (var sql in (string[])[SetTokyoSql, "select public.set_timezone('Asia/Tokyo')"])
+        {
+            var (parse, reset) = (new Parse("s", MidnightSql), Send("reset timezone"));
+            yield return [Send(new Run("", sql), parse), reset, Send(execute), Send(execute)];
+            yield return [Send("begin"), Send(sql), prepare, Send("rollback"), Send(execute), Send(execute)];
+        }
+    }
+
+    /// <summary>Names that are in use, by SQL or by the protocol.</summary>
+    private static IEnumerable<Step[]> NameSequences()
+    {
+        var execute = new Execute("s", "");
+        yield return [Send("prepare p as select 1; prepare p as select 2"), Send("execute p"), Send("execute p")];
+        yield return [Send("prepare s as select 1"), Send(new Run("s", StateSql)), Send(execute)];
+        yield return
+        [
+            Send("begin"),
+            Send(new Run("s", StateSql), execute),
+            Send(new Close("s")),
+            Send("prepare p as select 1"),
+            Send(new Parse("s", "select 2")),
+        ];
+        yield return
+        [
+            Send(new Parse("u", "begin")),
+            Send(new Parse("s", StateSql), new Execute("u", "")),
+            Send(new Close("u"), new Run("", $"prepare p as {StateSql}"), new Run("u", "select 2")),
+        ];
+
+        // The first batch fails, so the server skips the Close of its statements.
+        yield return
+        [
+            Send(new Parse("u", "select 1"), new Parse("s", StateSql)),
+            Send(new Parse("s", "select 2"), execute, new Sync(), new Parse("u", "select 3")),
+        ];
+    }
+
+    /// <summary>dcp answers a SET itself once a server has accepted it, with the value that the server reported.</summary>
+    private static IEnumerable<Step[]> AcceptedValueSequences()
+    {
+        const string SetParisSql = "set timezone = 'Europe/Paris'";
+        yield return
+        [
+            Send($"{SetParisSql}; select public.set_any('timezone', 'UTC')"),
+            new Step.SendPipelines('B', Pipeline.Query(SetParisSql)),
+        ];
     }
 
     /// <summary>The standby skips the Query, and sends no ReadyForQuery for it.</summary>

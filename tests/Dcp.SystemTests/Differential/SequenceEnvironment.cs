@@ -25,6 +25,8 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
 
     internal bool IsCockroach => _cockroach is not null;
 
+    internal bool HasStandby => profile.HasStandby;
+
     private string EntryName => $"app{_entryCount}";
 
     private IPEndPoint ServerAddress => new(IPAddress.Loopback, server.Port);

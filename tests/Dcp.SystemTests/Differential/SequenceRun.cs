@@ -165,6 +165,18 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
         )
             return true;
 
+        // The manual says that a read-only transaction gets the standby's own error for COPY FROM.
+        if (
+            environment.HasStandby
+            && actual
+                == expected.Replace(
+                    "COPY FROM in a read-only transaction",
+                    "COPY during recovery",
+                    StringComparison.Ordinal
+                )
+        )
+            return true;
+
         var (expectedFields, actualFields) = (expected.Split('|'), actual.Split('|'));
         return expectedFields.Length == actualFields.Length
             && expectedFields

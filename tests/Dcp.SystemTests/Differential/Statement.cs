@@ -17,6 +17,12 @@ internal sealed record Statement(string Sql)
 
     public bool ResetsInFunction => MayReset && Sql.StartsWith("select", StringComparison.Ordinal);
 
+    /// <summary>May give another response after an earlier statement of its batch.</summary>
+    public bool DependsOnBeingFirst =>
+        Sql.Split(' ')
+            is ["call" or "do" or "DISCARD" or "savepoint" or "release" or "rollback" or "commit", ..]
+                or ["set", "local", ..];
+
     public static implicit operator Statement(string sql) => new(sql);
 
     public override string ToString() =>
