@@ -76,6 +76,7 @@ public sealed class FreshReadsTests
     }
 
     [Fact]
+    [WholeRequests("The test is about bytes that arrive together.")]
     public async Task Reads_that_arrive_together_share_one_probe()
     {
         await using var world = Start("statement", out var standby);

@@ -104,6 +104,7 @@ public sealed class ReadRoutingTests
     }
 
     [Fact]
+    [WholeRequests("The test is about bytes that arrive together.")]
     public async Task A_read_only_declaration_pipelined_with_BEGIN_skips_the_primary()
     {
         await using var world = Start("declared", out var standby);

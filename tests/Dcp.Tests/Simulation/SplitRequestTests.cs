@@ -97,6 +97,7 @@ public sealed class SplitRequestTests
 
         world.Cancel(client);
         world.Run();
+        world.Advance(RequestWait.Timeout);
 
         Assert.Equal(SqlState.QueryCanceled, SendSyncAndRead(client).SqlState);
         world.AssertClean();

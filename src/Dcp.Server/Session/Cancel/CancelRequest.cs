@@ -109,9 +109,8 @@ internal static class CancelRequest
         // The query was sent before the cancel, on another connection. Yielding once lets the reactor read it.
         if (IsIdle(targetClient))
             await Task.Yield();
-        // A statement without its Sync would be running on a direct connection, so it has to start first.
         if (IsIdle(targetClient) && targetClient.ToServer.RequestWait.TryEnd(targetClient))
-            await Task.Yield();
+            await LetRequestStartAsync(targetClient);
         targetClient.CancelCallback?.Invoke();
         if (!IsIdle(targetClient))
             AbandonmentTracker.RecordAbandoned(targetClient);
@@ -141,6 +140,21 @@ internal static class CancelRequest
         }
 
         return outcome == Outcome.Confirmed;
+    }
+
+    /// <summary>
+    /// A statement that has waited for its Sync would be running on a direct connection. The database ignores a cancel
+    /// request that overtakes it.
+    /// </summary>
+    private static async Task LetRequestStartAsync(ClientSession client)
+    {
+        await Task.Yield();
+        if (client.State == ClientState.Waiting)
+            return;
+
+        TaskCompletionSource headStart = new();
+        client.Reactor.Schedule(RequestWait.Timeout, headStart.SetResult);
+        await headStart.Task;
     }
 
     /// <summary>The client has no running query, and does not wait for a server.</summary>
