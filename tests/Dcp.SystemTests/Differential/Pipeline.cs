@@ -89,7 +89,7 @@ internal sealed record Pipeline(params Message[] Messages)
             if (message is Message.Sync && !isInBatch && Messages.Length > 1)
                 continue;
 
-            // A Describe may run a query of dcp's, so that no later statement is the batch's first (a documented limit).
+            // A Describe may count as the batch's first query (a documented limit).
             var mustBeFirst = hasDescribe && message.Statements.Any(statement => statement.DependsOnBeingFirst);
             if (isInBatch && (mustBeFirst || message is Message.Query { JoinsBatch: false }))
             {

@@ -124,7 +124,7 @@ internal static class RegressionSequences
         ];
     }
 
-    /// <summary>dcp answers a SET itself once a server has accepted it, with the value that the server reported.</summary>
+    /// <summary>dcp answers a repeated SET itself, with the value that a server has reported.</summary>
     private static IEnumerable<Step[]> AcceptedValueSequences()
     {
         const string SetParisSql = "set timezone = 'Europe/Paris'";
