@@ -89,10 +89,10 @@ public abstract class Reactor
 
     /// <summary>Runs <paramref name="callback"/> once, <paramref name="delay"/> from now.</summary>
     public ReactorTimer Schedule(TimeSpan delay, Action callback) =>
-        _timers.Add(Clock.GetTimestamp() + ToTicks(delay), callback);
+        _timers.Add(Clock.GetTimestamp() + ToClockTicks(delay), callback);
 
     /// <summary>A duration in ticks of <see cref="Now"/>. Any thread.</summary>
-    public long ToTicks(TimeSpan duration) =>
+    public long ToClockTicks(TimeSpan duration) =>
         (long)((Int128)duration.Ticks * Clock.TimestampFrequency / TimeSpan.TicksPerSecond);
 
     /// <summary>Time between two readings of <see cref="Now"/>. Any thread.</summary>

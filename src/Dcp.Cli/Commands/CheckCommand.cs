@@ -111,7 +111,7 @@ internal static class CheckCommand
                 .. CheckCluster(config),
             ];
 
-        // A fault that would not prevent a start is still an error here.
+        // A problem that would not prevent a start is still an error here.
         return (config, [.. problems.Select(problem => problem.AsStrict)]);
     }
 

@@ -117,7 +117,7 @@ internal static class ServeCommand
             );
             using Signals signals = new(pooler);
             pooler.Log.Note(DescriptorEstimate.Describe(config, fileLimit));
-            pooler.LogProblems(problems.Where(problem => problem.Severity == ProblemSeverity.Fault));
+            pooler.LogProblems(problems.Where(problem => problem.Severity == ProblemSeverity.ErrorIfStrict));
             ReportIgnoredVariables(pooler, source);
             pooler.SharesSockets = takeover is not null;
             await pooler.StartAsync();
@@ -153,7 +153,10 @@ internal static class ServeCommand
     {
         foreach (var problem in problems)
         {
-            if (problem.Severity != ProblemSeverity.Note && !(problem.Severity == ProblemSeverity.Fault && logsFaults))
+            if (
+                problem.Severity != ProblemSeverity.Note
+                && !(problem.Severity == ProblemSeverity.ErrorIfStrict && logsFaults)
+            )
                 await Console.Error.WriteLineAsync(problem.ToString());
         }
     }

@@ -48,7 +48,7 @@ internal sealed record PoolerFile
             {
                 Path = path,
                 Config = config,
-                Fault = JoinProblems(ProblemSeverity.Fault),
+                Fault = JoinProblems(ProblemSeverity.ErrorIfStrict),
             };
 
         string? JoinProblems(ProblemSeverity severity) =>

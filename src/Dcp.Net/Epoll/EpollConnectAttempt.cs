@@ -19,7 +19,7 @@ internal sealed unsafe class EpollConnectAttempt : IReadyHandler
     private readonly int _fd;
     private readonly SocketAddress _address;
     private readonly TaskCompletionSource<ConnectResult> _completion = new();
-    private readonly ulong _slotToken;
+    private readonly ulong _handlerToken;
 
     /// <summary>The error from adding the socket to epoll, if any.</summary>
     private readonly SocketError _watchError;
@@ -32,7 +32,7 @@ internal sealed unsafe class EpollConnectAttempt : IReadyHandler
         _socket = socket;
         _fd = (int)socket.SafeHandle.DangerousGetHandle();
         _address = address;
-        _watchError = reactor.Watch(_fd, Poller.Writable | Poller.EdgeTriggered, this, out _slotToken);
+        _watchError = reactor.Watch(_fd, Poller.Writable | Poller.EdgeTriggered, this, out _handlerToken);
     }
 
     internal static ValueTask<ConnectResult> Start(
@@ -97,7 +97,7 @@ internal sealed unsafe class EpollConnectAttempt : IReadyHandler
     {
         _timeoutTimer?.Cancel();
         _retryTimer?.Cancel();
-        _reactor.Unwatch(_fd, _slotToken);
+        _reactor.Unwatch(_fd, _handlerToken);
         if (error != SocketError.Success)
         {
             _socket.Dispose();

@@ -20,7 +20,7 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
     private const int MaxReceivesPerTurn = 4;
 
     private EpollReactor _reactor;
-    private ulong _slotToken;
+    private ulong _handlerToken;
 
     private bool _isReceiving;
     private bool _isStoppingReceive;
@@ -161,7 +161,7 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
     {
         if (Error == SocketError.OperationAborted && Family != AddressFamily.Unix)
             SocketDescriptor.ResetOnClose(Handle);
-        _reactor.Unwatch(Handle, _slotToken);
+        _reactor.Unwatch(Handle, _handlerToken);
         _ = Libc.Close(Handle);
         Handle = -1;
         _isReleased = true;
@@ -174,7 +174,7 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
     private protected override void Detach()
     {
         Debug.Assert(_sendBlock is null && !_isReceiving && !_isDeferred, "operations are under way");
-        _reactor.Unwatch(Handle, _slotToken);
+        _reactor.Unwatch(Handle, _handlerToken);
         _reactor.AddConnectionCount(-1);
     }
 
@@ -193,7 +193,7 @@ internal sealed unsafe class EpollConnection : KernelConnection, IReadyHandler
         _reactor = (EpollReactor)Reactor;
         _isReadable = false;
         _isWritable = true;
-        _watchError = _reactor.Watch(Handle, WatchedEvents, this, out _slotToken);
+        _watchError = _reactor.Watch(Handle, WatchedEvents, this, out _handlerToken);
         _reactor.AddConnectionCount(1);
         if (_watchError != SocketError.Success)
             DeferProcessing();

@@ -12,7 +12,7 @@ internal sealed unsafe class EpollListener : KernelListener<int>, IReadyHandler
     private readonly EpollReactor _reactor;
     private readonly int _fd;
     private readonly AddressFamily _family;
-    private ulong _slotToken;
+    private ulong _handlerToken;
     private bool _isAccepting;
 
     internal EpollListener(
@@ -55,13 +55,13 @@ internal sealed unsafe class EpollListener : KernelListener<int>, IReadyHandler
     {
         Socket.Blocking = false;
         _isAccepting = true;
-        if (_reactor.Watch(_fd, Poller.Readable, this, out _slotToken) is SocketError.Success)
+        if (_reactor.Watch(_fd, Poller.Readable, this, out _handlerToken) is SocketError.Success)
             return;
         Unwatch();
         Pause(SocketError.NoBufferSpaceAvailable);
     }
 
-    private protected override void SuspendAccepting()
+    private protected override void CancelPendingAccept()
     {
         Unwatch();
         Pause(SocketError.TooManyOpenSockets);
@@ -80,6 +80,6 @@ internal sealed unsafe class EpollListener : KernelListener<int>, IReadyHandler
     private void Unwatch()
     {
         _isAccepting = false;
-        _reactor.Unwatch(_fd, _slotToken);
+        _reactor.Unwatch(_fd, _handlerToken);
     }
 }

@@ -94,7 +94,7 @@ internal abstract class KernelListener<T> : Listener
     /// Stops accepting for now, then calls <see cref="Pause"/>. Connections that are being accepted may still be
     /// distributed.
     /// </summary>
-    private protected abstract void SuspendAccepting();
+    private protected abstract void CancelPendingAccept();
 
     /// <summary>Permanently stops accepting, then calls <see cref="CompleteUnbind"/>.</summary>
     private protected abstract void StopAccepting();
@@ -112,7 +112,7 @@ internal abstract class KernelListener<T> : Listener
         if (descriptor < ClientDescriptorCeiling || IsLowOnDescriptors || IsUnbinding)
             return;
         IsLowOnDescriptors = true;
-        SuspendAccepting();
+        CancelPendingAccept();
     }
 
     /// <summary>

@@ -47,7 +47,7 @@ internal abstract unsafe class KernelReactor : Reactor, IDisposable
         Post(() =>
         {
             _drainCompletion = completion;
-            _drainDeadline = Clock.GetTimestamp() + ToTicks(DrainTimeout);
+            _drainDeadline = Clock.GetTimestamp() + ToClockTicks(DrainTimeout);
         });
         return completion.Task;
     }

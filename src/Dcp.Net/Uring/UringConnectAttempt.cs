@@ -10,7 +10,7 @@ internal sealed unsafe class UringConnectAttempt : ICompletionHandler
     private readonly UringReactor _reactor;
     private readonly AddressFamily _family;
     private readonly int _fd;
-    private readonly ulong _slotToken;
+    private readonly ulong _handlerToken;
     private readonly byte[] _address;
     private readonly TaskCompletionSource<ConnectResult> _completion = new();
     private ReactorTimer? _timeoutTimer;
@@ -23,7 +23,7 @@ internal sealed unsafe class UringConnectAttempt : ICompletionHandler
         _family = address.Family;
         _address = GC.AllocateArray<byte>(address.Size, pinned: true);
         address.Buffer.Span[..address.Size].CopyTo(_address);
-        _slotToken = reactor.AddSlot(this);
+        _handlerToken = reactor.AddHandler(this);
     }
 
     internal static ValueTask<ConnectResult> Start(
@@ -53,7 +53,7 @@ internal sealed unsafe class UringConnectAttempt : ICompletionHandler
     void ICompletionHandler.OnCompleted(UringOperation operation, int result, uint flags)
     {
         _timeoutTimer?.Cancel();
-        _reactor.RemoveSlot(_slotToken);
+        _reactor.RemoveHandler(_handlerToken);
         if (result < 0)
         {
             _ = Libc.Close(_fd);
@@ -66,13 +66,13 @@ internal sealed unsafe class UringConnectAttempt : ICompletionHandler
         _completion.SetResult(ConnectResult.Connected(connection));
     }
 
-    void ICompletionHandler.OnCancelFailed(UringOperation operation) => _reactor.Cancel(_slotToken, operation);
+    void ICompletionHandler.OnCancelFailed(UringOperation operation) => _reactor.Cancel(_handlerToken, operation);
 
     void ICompletionHandler.Abandon() => Cancel(SocketError.OperationAborted);
 
     private void Submit(TimeSpan timeout)
     {
-        ref var sqe = ref _reactor.PrepareSqe(UringAbi.OpConnect, _fd, _slotToken, UringOperation.Connect);
+        ref var sqe = ref _reactor.PrepareSqe(UringAbi.OpConnect, _fd, _handlerToken, UringOperation.Connect);
         fixed (byte* address = _address)
             sqe.Address = (ulong)address;
         sqe.Offset = (ulong)_address.Length;
@@ -85,6 +85,6 @@ internal sealed unsafe class UringConnectAttempt : ICompletionHandler
         if (_cancelReason is not null)
             return;
         _cancelReason = reason;
-        _reactor.Cancel(_slotToken, UringOperation.Connect);
+        _reactor.Cancel(_handlerToken, UringOperation.Connect);
     }
 }

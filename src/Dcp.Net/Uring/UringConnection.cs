@@ -11,7 +11,7 @@ namespace Dcp.Net.Uring;
 internal sealed unsafe class UringConnection : KernelConnection, ICompletionHandler
 {
     private UringReactor _reactor;
-    private ulong _slotToken;
+    private ulong _handlerToken;
     private bool _isReceiving;
     private bool _isStoppingReceive;
     private bool _isSendPending;
@@ -70,7 +70,7 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
                 break;
             case UringOperation.Close:
                 _isClosePending = false;
-                RemoveSlotIfDone();
+                RemoveHandlerIfDone();
                 break;
         }
     }
@@ -83,7 +83,7 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
                 ? _isReceiving && (_isStoppingReceive || IsReleased)
                 : _isSendPending && IsReleased;
         if (shouldCancel)
-            _reactor.Cancel(_slotToken, operation);
+            _reactor.Cancel(_handlerToken, operation);
     }
 
     void ICompletionHandler.Abandon()
@@ -104,12 +104,12 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
         // flag.
         _isStoppingReceive = true;
         if (_isReceiving)
-            _reactor.Cancel(_slotToken, UringOperation.Receive);
+            _reactor.Cancel(_handlerToken, UringOperation.Receive);
     }
 
     private protected override void StartSend(Block block)
     {
-        ref var sqe = ref _reactor.PrepareSqe(UringAbi.OpSend, Handle, _slotToken, UringOperation.Send);
+        ref var sqe = ref _reactor.PrepareSqe(UringAbi.OpSend, Handle, _handlerToken, UringOperation.Send);
         sqe.Address = (ulong)(block.Address + block.Start);
         sqe.Length = (uint)block.Length;
         sqe.OpFlags = UringAbi.MsgNoSignal | UringAbi.MsgWaitAll;
@@ -137,10 +137,10 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
             SocketDescriptor.ResetOnClose(Handle);
 
         if (_isReceiving)
-            _reactor.Cancel(_slotToken, UringOperation.Receive);
+            _reactor.Cancel(_handlerToken, UringOperation.Receive);
         if (_isSendPending)
-            _reactor.Cancel(_slotToken, UringOperation.Send);
-        _reactor.PrepareSqe(UringAbi.OpClose, Handle, _slotToken, UringOperation.Close);
+            _reactor.Cancel(_handlerToken, UringOperation.Send);
+        _reactor.PrepareSqe(UringAbi.OpClose, Handle, _handlerToken, UringOperation.Close);
         _isClosePending = true;
         Handle = -1;
     }
@@ -150,7 +150,7 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
         Debug.Assert(!_isReceiving && !_isSendPending && !_isClosePending, "operations are under way");
         // The reactor may still list the last silent send, and must not confuse the next send with it.
         _sendId++;
-        _reactor.RemoveSlot(_slotToken);
+        _reactor.RemoveHandler(_handlerToken);
         _reactor.AddConnectionCount(-1);
     }
 
@@ -167,13 +167,13 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
     private protected override void Attach()
     {
         _reactor = (UringReactor)Reactor;
-        _slotToken = _reactor.AddSlot(this);
+        _handlerToken = _reactor.AddHandler(this);
         _reactor.AddConnectionCount(1);
     }
 
     private void SubmitReceive()
     {
-        ref var sqe = ref _reactor.PrepareSqe(UringAbi.OpReceive, Handle, _slotToken, UringOperation.Receive);
+        ref var sqe = ref _reactor.PrepareSqe(UringAbi.OpReceive, Handle, _handlerToken, UringOperation.Receive);
         sqe.Flags = UringAbi.SqeBufferSelect;
         sqe.IoPriority = UringAbi.ReceiveMultishot;
         sqe.BufferGroup = BufferRing.GroupId;
@@ -196,7 +196,7 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
         if (_isReceiving)
             return;
         if (IsReleased)
-            RemoveSlotIfDone();
+            RemoveHandlerIfDone();
         else if (result == 0)
             OnInputEnded();
         else if (result < 0 && !IsTransient(-result))
@@ -228,14 +228,14 @@ internal sealed unsafe class UringConnection : KernelConnection, ICompletionHand
         else
             OnFailed(Errno.ToSocketError(-result), isSendFailure: true);
         if (wasReleased)
-            RemoveSlotIfDone();
+            RemoveHandlerIfDone();
     }
 
-    private void RemoveSlotIfDone()
+    private void RemoveHandlerIfDone()
     {
         if (_isReceiving || _isSendPending || _isClosePending)
             return;
-        _reactor.RemoveSlot(_slotToken);
+        _reactor.RemoveHandler(_handlerToken);
         _reactor.AddConnectionCount(-1);
     }
 }

@@ -11,7 +11,7 @@ internal sealed class UringListener : KernelListener<int>, ICompletionHandler
     private readonly UringReactor _reactor;
     private readonly AddressFamily _family;
     private readonly int _multishotFdCeiling;
-    private ulong _slotToken;
+    private ulong _handlerToken;
     private bool _isAccepting;
     private bool _isSingleShot;
 
@@ -27,7 +27,7 @@ internal sealed class UringListener : KernelListener<int>, ICompletionHandler
         _family = socket.AddressFamily;
         _multishotFdCeiling = ClientDescriptorCeiling - settings.Backlog;
         _isSingleShot = !FileLimit.HasFreeBelow(_multishotFdCeiling);
-        _reactor.Post(() => _slotToken = _reactor.AddSlot(this));
+        _reactor.Post(() => _handlerToken = _reactor.AddHandler(this));
         if (!settings.StartsPaused)
             Start();
     }
@@ -54,7 +54,7 @@ internal sealed class UringListener : KernelListener<int>, ICompletionHandler
     void ICompletionHandler.OnCancelFailed(UringOperation operation)
     {
         if (_isAccepting)
-            _reactor.Cancel(_slotToken, operation);
+            _reactor.Cancel(_handlerToken, operation);
     }
 
     private protected override void StartAccepting()
@@ -64,7 +64,7 @@ internal sealed class UringListener : KernelListener<int>, ICompletionHandler
         ref var sqe = ref _reactor.PrepareSqe(
             UringAbi.OpAccept,
             (int)Socket.SafeHandle.DangerousGetHandle(),
-            _slotToken,
+            _handlerToken,
             UringOperation.Accept
         );
         sqe.IoPriority = _isSingleShot ? (ushort)0 : UringAbi.AcceptMultishot;
@@ -72,16 +72,16 @@ internal sealed class UringListener : KernelListener<int>, ICompletionHandler
         _isAccepting = true;
     }
 
-    private protected override void SuspendAccepting()
+    private protected override void CancelPendingAccept()
     {
         if (_isAccepting)
-            _reactor.Cancel(_slotToken, UringOperation.Accept);
+            _reactor.Cancel(_handlerToken, UringOperation.Accept);
     }
 
     private protected override void StopAccepting()
     {
         if (_isAccepting)
-            _reactor.Cancel(_slotToken, UringOperation.Accept);
+            _reactor.Cancel(_handlerToken, UringOperation.Accept);
         else
             Close();
     }
@@ -101,12 +101,12 @@ internal sealed class UringListener : KernelListener<int>, ICompletionHandler
         var wasSingleShot = _isSingleShot;
         _isSingleShot = descriptor >= _multishotFdCeiling;
         if (_isSingleShot && !wasSingleShot && !IsLowOnDescriptors)
-            SuspendAccepting();
+            CancelPendingAccept();
     }
 
     private void Close()
     {
-        _reactor.RemoveSlot(_slotToken);
+        _reactor.RemoveHandler(_handlerToken);
         CompleteUnbind();
     }
 }

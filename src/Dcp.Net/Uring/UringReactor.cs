@@ -73,9 +73,9 @@ internal sealed unsafe class UringReactor : KernelReactor
         return new UringConnection(this, descriptor, SocketDescriptor.GetFamily(descriptor));
     }
 
-    internal ulong AddSlot(ICompletionHandler handler) => _handlers.Add(handler);
+    internal ulong AddHandler(ICompletionHandler handler) => _handlers.Add(handler);
 
-    internal void RemoveSlot(ulong token) => _handlers.Remove(token);
+    internal void RemoveHandler(ulong token) => _handlers.Remove(token);
 
     internal void AddSilentSend(UringConnection connection, uint sendId) => _silentSends.Add(connection, sendId);
 

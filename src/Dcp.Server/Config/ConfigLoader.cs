@@ -189,7 +189,7 @@ public static class ConfigLoader
             return UserList.Empty;
         // With auth_type any, the file is only needed for passwords of forced users, and PgBouncer starts without it.
         var unreadableSeverity =
-            draft.Pooler.AuthType == AuthType.Any ? ProblemSeverity.Warning : ProblemSeverity.Fault;
+            draft.Pooler.AuthType == AuthType.Any ? ProblemSeverity.Warning : ProblemSeverity.ErrorIfStrict;
         return UserList.Read(path, draft.Problems, draft.GetPosition("auth_file"), unreadableSeverity);
     }
 }

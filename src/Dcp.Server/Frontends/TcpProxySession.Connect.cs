@@ -294,6 +294,6 @@ internal sealed partial class TcpProxySession
     private void SetDeadline(TimeSpan timeout, TerminationState termination)
     {
         _terminationOnTimeout = termination;
-        _deadline = timeout > TimeSpan.Zero ? Reactor.Now + Reactor.ToTicks(timeout) : 0;
+        _deadline = timeout > TimeSpan.Zero ? Reactor.Now + Reactor.ToClockTicks(timeout) : 0;
     }
 }

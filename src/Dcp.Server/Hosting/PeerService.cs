@@ -119,7 +119,7 @@ internal sealed class PeerService(SessionHost host, Transport transport)
             var reactor = connection.Reactor;
             if (reactor.Now < Volatile.Read(ref _nextWarningAt))
                 return;
-            Volatile.Write(ref _nextWarningAt, reactor.Now + reactor.ToTicks(s_warningInterval));
+            Volatile.Write(ref _nextWarningAt, reactor.Now + reactor.ToClockTicks(s_warningInterval));
             host.Log.Warn(
                 $"rejected a request from {remoteAddress} on peer_port: check that all peers have the same peer_key_file"
             );

@@ -53,7 +53,7 @@ internal sealed partial class Supervisor(
             logger.LogWarning("supervisor: {Text}", text)
         );
         List<(EndPoint EndPoint, ListenSettings Settings)> desiredSockets = [];
-        foreach (var (_, getSettings, resolveAsync) in ListenAddresses.GetOwners(config))
+        foreach (var (_, getSettings, resolveAsync) in ListenAddresses.GetSources(config))
         {
             var settings = getSettings();
             var endPoints = await resolveAsync(failures).ConfigureAwait(false);

@@ -19,7 +19,7 @@ internal sealed partial class PoolScheduler
         SetState(server, ServerState.Active);
 
         // If a server closes right after its login, the next probably will too. The pause prevents a reconnect loop.
-        var retryDelay = _time.ToTicks(LoginBackoff.InitialDelay);
+        var retryDelay = _time.ToClockTicks(LoginBackoff.InitialDelay);
         if (server.HasServed || now - server.ConnectedAt >= retryDelay)
             return PoolDecision.Close(server, reason);
         _nextMinPoolOpenAt = now + retryDelay;
@@ -32,7 +32,7 @@ internal sealed partial class PoolScheduler
     {
         Overload.OnHeartbeat(now);
         List<PoolDecision> closeDecisions = [];
-        var idleTimeout = _time.ToTicks(_settings.ServerIdleTimeout);
+        var idleTimeout = _time.ToClockTicks(_settings.ServerIdleTimeout);
         foreach (var server in Shared.Idle)
         {
             if (GetCloseReason(server, now, closeDecisions.Count) is { } reason)

@@ -33,9 +33,7 @@ internal sealed partial class PoolScheduler
 
     private long _nextIdleSequence;
 
-    /// <summary>
-    /// The time before which no server is opened for the minimum. Waiting clients have pauses of their own.
-    /// </summary>
+    /// <summary>The earliest time to open a server for min_pool_size. Waiting clients have their own backoff.</summary>
     private long _nextMinPoolOpenAt = long.MinValue;
 
     /// <summary>Number of servers to open in place of those closed for rebalancing.</summary>
@@ -68,7 +66,8 @@ internal sealed partial class PoolScheduler
             _lifetimePolicy.Configure(value, _time);
             Overload.CanShed = value.LoadShedding;
             _isRoundRobin = value.ServerRoundRobin;
-            _checkDelay = value.EffectiveCheckQuery is null ? long.MaxValue : _time.ToTicks(value.ServerCheckDelay);
+            var hasCheck = value.EffectiveCheckQuery is not null;
+            _checkDelay = hasCheck ? _time.ToClockTicks(value.ServerCheckDelay) : long.MaxValue;
             if (_maxInUse == 0)
                 _maxOpen = value.PoolSize;
         }
@@ -420,7 +419,8 @@ internal sealed partial class PoolScheduler
     }
 
     private bool CanUseReserve(Waiter client, long now) =>
-        OpenCount < _maxOpen + ReserveSize && now - client.WaitingSince >= _time.ToTicks(_settings.ReservePoolTimeout);
+        OpenCount < _maxOpen + ReserveSize
+        && now - client.WaitingSince >= _time.ToClockTicks(_settings.ReservePoolTimeout);
 
     private PoolDecision OpenForMinPoolSize(long now)
     {

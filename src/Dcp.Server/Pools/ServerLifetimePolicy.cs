@@ -10,7 +10,7 @@ internal struct ServerLifetimePolicy
     private long? _lastRetiredAt;
 
     internal void Configure(PoolerSettings settings, PoolTime time) =>
-        (_lifetimeTicks, _jitterPercent) = (time.ToTicks(settings.ServerLifetime), settings.ServerLifetimeJitter);
+        (_lifetimeTicks, _jitterPercent) = (time.ToClockTicks(settings.ServerLifetime), settings.ServerLifetimeJitter);
 
     /// <summary>True if the server has to be closed now. The caller closes it.</summary>
     /// <param name="maxOpenServers">Limit of the pool's open servers; 0 for none.</param>

@@ -50,7 +50,7 @@ internal sealed class ClientStatement(
     internal ParseSettings? RunSettings { get; set; }
 
     /// <summary>The <see cref="ResultShape"/> that the client has prepared.</summary>
-    internal long Shape { get; set; }
+    internal long ShapeHash { get; set; }
 
     /// <inheritdoc cref="ServerStatement.ParameterTypes"/>
     internal byte[] ParameterTypes { get; set; } = [];

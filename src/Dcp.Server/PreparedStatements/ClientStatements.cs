@@ -44,7 +44,7 @@ internal sealed class ClientStatements(long id)
     private long _lastUnnamedVersion;
 
     /// <summary>The <see cref="ResultShape"/> of the unnamed statement that the client knows.</summary>
-    internal long UnnamedShape { get; set; }
+    internal long UnnamedShapeHash { get; set; }
 
     /// <summary><see cref="UnnamedBody"/> has the present unnamed statement, so it can be prepared again.</summary>
     internal bool HasUnnamedBody { get; private set; }
@@ -138,7 +138,7 @@ internal sealed class ClientStatements(long id)
     internal void SetUnnamedWithoutBody()
     {
         UnnamedVersion = ++_lastUnnamedVersion;
-        UnnamedShape = ResultShape.Unknown;
+        UnnamedShapeHash = ResultShape.Unknown;
         _mayRunUnnamedLater = true;
         ReleaseUnnamedBody();
     }

@@ -11,7 +11,7 @@ internal sealed class ServerStatement(Statement statement, long parsedAt, long e
     internal long ParsedAt => parsedAt;
 
     /// <summary>The <see cref="ResultShape"/> that the server has described.</summary>
-    internal long Shape { get; set; }
+    internal long ShapeHash { get; set; }
 
     /// <summary>The body of the server's ParameterDescription, as on the wire; empty if it is unknown.</summary>
     internal byte[] ParameterTypes { get; set; } = [];

@@ -57,7 +57,7 @@ internal sealed class ServerStatements
     }
 
     /// <summary>The <see cref="ResultShape"/> of the present unnamed statement.</summary>
-    internal long UnnamedShape { get; set; }
+    internal long UnnamedShapeHash { get; set; }
 
     internal void Remove(Statement statement)
     {
@@ -115,7 +115,7 @@ internal sealed class ServerStatements
     {
         _unnamedOwnerId = client.Id;
         _unnamedVersion = client.UnnamedVersion;
-        UnnamedShape = ResultShape.Unknown;
+        UnnamedShapeHash = ResultShape.Unknown;
     }
 
     internal void ClearUnnamed() => _unnamedOwnerId = NoOwner;

@@ -29,7 +29,7 @@ internal sealed class QueryStatsTable
     internal QueryStatsTable(Reactor reactor)
     {
         _reactor = reactor;
-        _ticksPerBucket = reactor.ToTicks(s_window) / QueryStatsEntry.BucketCount;
+        _ticksPerBucket = reactor.ToClockTicks(s_window) / QueryStatsEntry.BucketCount;
         _byKey = _entries.GetAlternateLookup<QueryStatsKey>();
     }
 

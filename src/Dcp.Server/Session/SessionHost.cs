@@ -291,7 +291,7 @@ internal sealed class SessionHost
         Interlocked.Increment(ref _clientCount);
         ClientSession session = new(this, connection)
         {
-            ConnectedAt = connection.Reactor.Now - connection.Reactor.ToTicks(age),
+            ConnectedAt = connection.Reactor.Now - connection.Reactor.ToClockTicks(age),
         };
         _sessionSets[connection.Reactor.Index].Add(session);
         return session;

@@ -22,7 +22,7 @@ internal sealed class CheckConnection : IDisposable
         Signal = signal;
         connection.Owner = signal;
         _deadline = new Deadline(signal, timeout);
-        _expiresAt = signal.Reactor.Clock.GetTimestamp() + signal.Reactor.ToTicks(timeout);
+        _expiresAt = signal.Reactor.Clock.GetTimestamp() + signal.Reactor.ToClockTicks(timeout);
     }
 
     internal Connection Connection { get; private set; }

@@ -78,7 +78,7 @@ internal static class PasswordFile
             ReadOnlySpan<char> rest = line;
             var matches = true;
             for (var i = 0; matches && i < expected.Length; i++)
-                matches = SkipField(ref rest, expected[i]);
+                matches = TryMatchField(ref rest, expected[i]);
             if (matches)
                 return ReadField(rest);
         }
@@ -87,7 +87,7 @@ internal static class PasswordFile
     }
 
     /// <summary>Consumes a field and its colon. False if the field does not match or ends the line.</summary>
-    private static bool SkipField(ref ReadOnlySpan<char> rest, string expected)
+    private static bool TryMatchField(ref ReadOnlySpan<char> rest, string expected)
     {
         if (rest.StartsWith("*:"))
         {

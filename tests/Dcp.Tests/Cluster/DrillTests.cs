@@ -26,7 +26,7 @@ public sealed class DrillTests
 
     [Fact]
     public void A_median_of_two_is_between_them() =>
-        Assert.Equal(15, DrillSummary.From([CreateRound("move", 10), CreateRound("move", 20)])[0].MedianMs);
+        Assert.Equal(15, DrillSummary.From([CreateRound("move", 10), CreateRound("move", 20)])[0].MedianOutageMs);
 
     [Fact]
     public void A_violation_is_listed_with_its_round()
@@ -125,7 +125,7 @@ public sealed class DrillTests
             Committed = 5,
             Errors = new(Connect: 4, Begin: 2, Commit: 1),
             RowsLost = 0,
-            DoubleAnswers = 0,
+            DuplicateArpReplies = 0,
             Fencings = 0,
             Violations = violations,
         };

@@ -102,7 +102,7 @@ public sealed class ConfigFileTests
         Assert.Null(config);
         Assert.Equal(
             [(outerFile, 3), (innerFile, 2), (usersFile, 2)],
-            problems.Where(p => p.Severity >= ProblemSeverity.Fault).Select(p => (p.File, p.Line))
+            problems.Where(p => p.Severity >= ProblemSeverity.ErrorIfStrict).Select(p => (p.File, p.Line))
         );
     }
 

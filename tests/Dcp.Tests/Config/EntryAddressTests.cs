@@ -21,7 +21,7 @@ public sealed class EntryAddressTests
         string? expectedEntry
     )
     {
-        var address = Load(entries).EntryAddresses[new BindAddress("*", 5001)];
+        var address = Load(entries).EntryListenAddresses[new BindAddress("*", 5001)];
 
         Assert.Equal(expectedEntry, address.Find(requestedName));
     }

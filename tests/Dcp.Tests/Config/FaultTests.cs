@@ -20,7 +20,7 @@ public sealed class FaultTests : IDisposable
         var (config, problems) = ConfigLoader.Load(path);
 
         Assert.Equal(0, config?.Secrets.Count);
-        Assert.Contains(problems, problem => problem is { Severity: ProblemSeverity.Fault, Line: 2 });
+        Assert.Contains(problems, problem => problem is { Severity: ProblemSeverity.ErrorIfStrict, Line: 2 });
     }
 
     [Fact]
@@ -64,8 +64,8 @@ public sealed class FaultTests : IDisposable
         Assert.Equal(
             [
                 (path, 1, ProblemSeverity.Warning),
-                (path, 5, ProblemSeverity.Fault),
-                (userFile, 3, ProblemSeverity.Fault),
+                (path, 5, ProblemSeverity.ErrorIfStrict),
+                (userFile, 3, ProblemSeverity.ErrorIfStrict),
             ],
             problems.Select(problem => (problem.File, problem.Line, problem.Severity))
         );

@@ -27,11 +27,11 @@ public sealed class ServerStatementsTests
         var closedEntry = _server.Add(statement);
         Assert.True(_server.TryEvict(1, out _));
         var newEntry = _server.Add(statement);
-        closedEntry.Shape = 7;
-        Assert.Equal(ResultShape.Unknown, _server.Find(statement)!.Shape);
+        closedEntry.ShapeHash = 7;
+        Assert.Equal(ResultShape.Unknown, _server.Find(statement)!.ShapeHash);
 
-        newEntry.Shape = 8;
-        Assert.Equal(8, _server.Find(statement)!.Shape);
+        newEntry.ShapeHash = 8;
+        Assert.Equal(8, _server.Find(statement)!.ShapeHash);
     }
 
     [Fact]

@@ -45,7 +45,7 @@ internal sealed class OverloadJobs(
     internal async Task RunAsync(int load, CancellationToken cancellation)
     {
         // The first login waits for the pooler's first server connection, which is not measured.
-        var timeout = reactor.ToTicks(TimeSpan.FromMinutes(1));
+        var timeout = reactor.ToClockTicks(TimeSpan.FromMinutes(1));
         _idleClients.Push(
             await OverloadClient.LogInAsync(reactor, poolerAddress, startupParameters, reactor.Now + timeout)
                 ?? throw new BenchException("the first client could not log in to the pooler")
@@ -123,7 +123,9 @@ internal sealed class OverloadJobs(
     /// <summary>The timestamp the given number of seconds from now, capped at the end of the run.</summary>
     private long GetDeadline(double seconds) =>
         _startedAt
-        + reactor.ToTicks(TimeSpan.FromSeconds(Math.Min(ElapsedSeconds + seconds, options.Length + RetryDelaySeconds)));
+        + reactor.ToClockTicks(
+            TimeSpan.FromSeconds(Math.Min(ElapsedSeconds + seconds, options.Length + RetryDelaySeconds))
+        );
 
     private Task DelayAsync(double seconds)
     {

@@ -3,14 +3,11 @@ using System.Text.Json.Serialization;
 
 namespace Dcp.Lab.Drill;
 
-/// <summary>
-/// The results of a drill. <c>TokenMs</c> is Corosync's token timeout, and <c>Load</c> is the number of CPU-bound
-/// background processes.
-/// </summary>
+/// <summary>The results of a drill. <c>TokenMs</c> is Corosync's token timeout.</summary>
 internal sealed record DrillReport(
     int Nodes,
     int TokenMs,
-    int Load,
+    [property: JsonPropertyName("load")] int BusyProcessCount,
     IReadOnlyList<DrillSummary> Summary,
     IReadOnlyList<DrillRound> Rounds
 )
@@ -20,15 +17,15 @@ internal sealed record DrillReport(
     internal string ToText()
     {
         StringBuilder text = new();
-        text.Append($"{Nodes} hosts, token {TokenMs} ms, {Load} background load processes\n\n");
+        text.Append($"{Nodes} hosts, token {TokenMs} ms, {BusyProcessCount} background load processes\n\n");
         text.Append("                                ms without a connection\n");
         text.Append("fault                  rounds      min   median      max  rows lost  duplicate ARPs\n");
         foreach (var summary in Summary)
         {
             text.Append(
-                $"{summary.Fault, -22} {summary.Rounds, 6} {summary.MinMs, 8:0} {summary.MedianMs, 8:0} {summary.MaxMs, 8:0}"
+                $"{summary.Fault, -22} {summary.Rounds, 6} {summary.MinOutageMs, 8:0} {summary.MedianOutageMs, 8:0} {summary.MaxOutageMs, 8:0}"
             );
-            text.Append($" {summary.RowsLost, 10} {summary.DoubleAnswers, 15}\n");
+            text.Append($" {summary.RowsLost, 10} {summary.DuplicateArpReplies, 15}\n");
         }
 
         text.Append("\n                                    ms without a commit    errors at\n");

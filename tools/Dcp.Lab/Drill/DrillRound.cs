@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Dcp.Lab.Drill;
 
 /// <summary>The result of one fault, from injection to recovery.</summary>
@@ -27,7 +29,8 @@ internal sealed record DrillRound
 
     public required int? RowsLost { get; init; }
 
-    public required int DoubleAnswers { get; init; }
+    [JsonPropertyName("doubleAnswers")]
+    public required int DuplicateArpReplies { get; init; }
 
     public required int Fencings { get; init; }
 

@@ -121,7 +121,7 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
             Committed = finalReport.Committed,
             Errors = finalReport.Errors,
             RowsLost = finalReport.RowsLost,
-            DoubleAnswers = finalReport.DoubleAnswers,
+            DuplicateArpReplies = finalReport.DuplicateArpReplies,
             Fencings = fencings.Count,
             // List causes before their consequences.
             Violations = [.. violations, .. failures],
@@ -248,8 +248,10 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
                     ? $"{lostRows} committed rows were lost"
                     : "could not query the database for the committed rows"
             );
-        if (finalReport.DoubleAnswers > 0)
-            violations.Add($"two hosts replied to the same ARP request for the VIP {finalReport.DoubleAnswers} times");
+        if (finalReport.DuplicateArpReplies > 0)
+            violations.Add(
+                $"two hosts replied to the same ARP request for the VIP {finalReport.DuplicateArpReplies} times"
+            );
         if (finalReport.Committed == 0)
             violations.Add("no transaction was committed");
         foreach (var fencing in fencings.Where(fencing => fencing.Host != host.Name))

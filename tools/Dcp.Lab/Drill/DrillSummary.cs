@@ -1,20 +1,20 @@
+using System.Text.Json.Serialization;
 using Dcp.Workload.Report;
 
 namespace Dcp.Lab.Drill;
 
 /// <summary>
-/// Statistics over all rounds of one fault. <c>MinMs</c> to <c>MaxMs</c> are times without a connection, a stall is a
-/// time without a commit, and <c>DoubleAnswers</c> counts duplicate ARP replies.
+/// Statistics over all rounds of one fault. An outage is a time without a connection, and a stall one without a commit.
 /// </summary>
 internal sealed record DrillSummary(
     string Fault,
     int Rounds,
-    double MinMs,
-    double MedianMs,
-    double MaxMs,
+    [property: JsonPropertyName("minMs")] double MinOutageMs,
+    [property: JsonPropertyName("medianMs")] double MedianOutageMs,
+    [property: JsonPropertyName("maxMs")] double MaxOutageMs,
     int TransactionsFailed,
     int RowsLost,
-    int DoubleAnswers,
+    [property: JsonPropertyName("doubleAnswers")] int DuplicateArpReplies,
     int Violations,
     double MinStallMs,
     double MedianStallMs,
@@ -36,7 +36,7 @@ internal sealed record DrillSummary(
                 outage.High,
                 faultRounds.Sum(round => round.TransactionsFailed),
                 faultRounds.Sum(round => round.RowsLost ?? 0),
-                faultRounds.Sum(round => round.DoubleAnswers),
+                faultRounds.Sum(round => round.DuplicateArpReplies),
                 faultRounds.Sum(round => round.Violations.Count),
                 stall.Low,
                 stall.Median,

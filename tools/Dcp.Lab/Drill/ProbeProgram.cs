@@ -71,7 +71,7 @@ internal sealed class ProbeProgram(int port, TextReader input, TextWriter output
             LastSuccess = _connectProbe.SuccessGaps.LastSuccessAt,
             LongestGapMs = _connectProbe.SuccessGaps.MaxGap.TotalMilliseconds,
             TakenOverAt = _vipMonitor.TakenOverAt,
-            DoubleAnswers = _vipMonitor.DuplicateReplies,
+            DuplicateArpReplies = _vipMonitor.DuplicateReplies,
             Committed = _transactionProbe.CommittedCount,
             LastCommit = _transactionProbe.CommitGaps.LastSuccessAt,
             LongestStallMs = _transactionProbe.CommitGaps.MaxGap.TotalMilliseconds,

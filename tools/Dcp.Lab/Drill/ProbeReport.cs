@@ -17,7 +17,7 @@ internal sealed record ProbeReport
     public required long TakenOverAt { get; init; }
 
     /// <summary>ARP requests for the VIP that two hosts replied to.</summary>
-    public required int DoubleAnswers { get; init; }
+    public required int DuplicateArpReplies { get; init; }
 
     public required int Committed { get; init; }
 

@@ -57,7 +57,7 @@ internal sealed class AdminConsoleSource(PostgresUri uri, string? database, Time
         );
     }
 
-    public async Task ReadAsync(IDictionary<string, double> values, CancellationToken cancellation)
+    public async Task ReadAsync(IDictionary<string, double> metrics, CancellationToken cancellation)
     {
         try
         {
@@ -65,7 +65,7 @@ internal sealed class AdminConsoleSource(PostgresUri uri, string? database, Time
                 ClientSettings.From(uri.Settings, "dcp sampler"),
                 cancellation
             );
-            ReadPools((await _client.QueryAsync("SHOW POOLS", cancellation)).RowsByColumn(), values);
+            ReadPools((await _client.QueryAsync("SHOW POOLS", cancellation)).RowsByColumn(), metrics);
             ReadStatistics((await _client.QueryAsync("SHOW STATS", cancellation)).RowsByColumn());
         }
         catch
@@ -85,18 +85,21 @@ internal sealed class AdminConsoleSource(PostgresUri uri, string? database, Time
         return ValueTask.CompletedTask;
     }
 
-    internal void ReadPools(IReadOnlyList<IReadOnlyDictionary<string, string>> rows, IDictionary<string, double> values)
+    internal void ReadPools(
+        IReadOnlyList<IReadOnlyDictionary<string, string>> rows,
+        IDictionary<string, double> metrics
+    )
     {
         IReadOnlyDictionary<string, string>[] pools = [.. rows.Where(IsSampledDatabase)];
-        values[MetricKeys.PoolerClientsActive] = pools.Sum(pool => ParseNumber(pool, "cl_active"));
-        values[MetricKeys.PoolerClientsWaiting] = pools.Sum(pool => ParseNumber(pool, "cl_waiting"));
-        values[MetricKeys.PoolerServersActive] = pools.Sum(pool => ParseNumber(pool, "sv_active"));
-        values[MetricKeys.PoolerServersIdle] = pools.Sum(pool => ParseNumber(pool, "sv_idle"));
+        metrics[MetricKeys.PoolerClientsActive] = pools.Sum(pool => ParseNumber(pool, "cl_active"));
+        metrics[MetricKeys.PoolerClientsWaiting] = pools.Sum(pool => ParseNumber(pool, "cl_waiting"));
+        metrics[MetricKeys.PoolerServersActive] = pools.Sum(pool => ParseNumber(pool, "sv_active"));
+        metrics[MetricKeys.PoolerServersIdle] = pools.Sum(pool => ParseNumber(pool, "sv_idle"));
         var maxWait = pools
             .Select(pool => (1000 * ParseNumber(pool, "maxwait")) + (ParseNumber(pool, "maxwait_us") / 1000))
             .DefaultIfEmpty()
             .Max();
-        values[MetricKeys.PoolerMaxWait] = _maxWaitMs = maxWait;
+        metrics[MetricKeys.PoolerMaxWait] = _maxWaitMs = maxWait;
     }
 
     internal void ReadStatistics(IReadOnlyList<IReadOnlyDictionary<string, string>> rows)

@@ -64,39 +64,39 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodeCount = 1, int
 
     /// <param name="version">The server's version string (<c>CockroachDB v25.2.1</c>), for pages that do not contain
     /// it.</param>
-    public void Translate(PrometheusText page, string version, IDictionary<string, double> values)
+    public void Translate(PrometheusText page, string version, IDictionary<string, double> metrics)
     {
         foreach (var (name, factor, key) in Gauges)
-            values.SetIfKnown(key, page.Values.TryGetValue(name, out var value) ? value : null, factor);
+            metrics.SetIfKnown(key, page.Values.TryGetValue(name, out var value) ? value : null, factor);
 
         // Each node reports its own share of the host's CPU, but the disk I/O of the whole host.
-        values.SetIfKnown(
+        metrics.SetIfKnown(
             MetricKeys.DatabaseCpu,
             page.Values.TryGetValue(CpuMetric, out var cpu) ? cpu : null,
             100.0 / hostCount
         );
         var deltas = _counters.Update(page.Values);
-        values.SetIfKnown(MetricKeys.Queries, deltas.Rate(StatementCounters));
+        metrics.SetIfKnown(MetricKeys.Queries, deltas.Rate(StatementCounters));
         foreach (var (name, key) in RateCounters)
-            values.SetIfKnown(key, deltas.Rate(name));
+            metrics.SetIfKnown(key, deltas.Rate(name));
         foreach (var (name, key) in HostRateCounters)
-            values.SetIfKnown(key, deltas.Rate(name), (double)hostCount / nodeCount);
+            metrics.SetIfKnown(key, deltas.Rate(name), (double)hostCount / nodeCount);
         string[] restartCounters =
         [
             .. page.Values.Keys.Where(name =>
                 name.StartsWith("txn_restarts_", StringComparison.Ordinal) && IsCounter(name)
             ),
         ];
-        values.SetIfKnown(MetricKeys.Restarts, restartCounters.Length > 0 ? deltas.Rate(restartCounters) : null);
+        metrics.SetIfKnown(MetricKeys.Restarts, restartCounters.Length > 0 ? deltas.Rate(restartCounters) : null);
 
         if (GetExhaustedMsFactor(page.BuildTag ?? version) is { } msFactor)
         {
-            values.SetIfKnown(MetricKeys.SlotsExhausted, deltas.Rate(SlotsExhaustedMetric), msFactor);
-            values.SetIfKnown(MetricKeys.TokensExhausted, deltas.Rate(TokensExhaustedMetric), msFactor);
+            metrics.SetIfKnown(MetricKeys.SlotsExhausted, deltas.Rate(SlotsExhaustedMetric), msFactor);
+            metrics.SetIfKnown(MetricKeys.TokensExhausted, deltas.Rate(TokensExhaustedMetric), msFactor);
         }
 
         foreach (var (name, p50Key, p99Key) in LatencyHistograms)
-            AddPercentiles(page, name, p50Key, p99Key, values);
+            AddPercentiles(page, name, p50Key, p99Key, metrics);
     }
 
     /// <summary>
@@ -126,7 +126,7 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodeCount = 1, int
         string name,
         string? p50Key,
         string p99Key,
-        IDictionary<string, double> values
+        IDictionary<string, double> metrics
     )
     {
         if (!page.Buckets.TryGetValue(name, out var buckets))
@@ -136,7 +136,7 @@ internal sealed class CockroachMetrics(TimeProvider time, int nodeCount = 1, int
         if (histogram.Update(buckets, 0.5, 0.99) is not { } quantiles)
             return;
         if (p50Key is not null)
-            values.SetIfKnown(p50Key, quantiles[0], MsPerNanosecond);
-        values.SetIfKnown(p99Key, quantiles[1], MsPerNanosecond);
+            metrics.SetIfKnown(p50Key, quantiles[0], MsPerNanosecond);
+        metrics.SetIfKnown(p99Key, quantiles[1], MsPerNanosecond);
     }
 }

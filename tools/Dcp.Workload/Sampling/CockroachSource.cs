@@ -36,12 +36,12 @@ internal sealed class CockroachSource : ISampleSource
         );
     }
 
-    public async Task ReadAsync(IDictionary<string, double> values, CancellationToken cancellation)
+    public async Task ReadAsync(IDictionary<string, double> metrics, CancellationToken cancellation)
     {
         using CancellationTokenSource timeout = new(ResponseTimeout, _time);
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         var texts = await Task.WhenAll(_metricUris.Select(uri => _http.GetStringAsync(uri, linkedSource.Token)));
-        _metrics.Translate(PrometheusText.Parse(string.Join('\n', texts)), _version, values);
+        _metrics.Translate(PrometheusText.Parse(string.Join('\n', texts)), _version, metrics);
     }
 
     public ValueTask DisposeAsync()

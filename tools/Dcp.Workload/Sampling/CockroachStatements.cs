@@ -57,7 +57,7 @@ internal sealed class CockroachStatements(NpgsqlDataSource dataSource) : SqlSour
 
     protected override async Task ReadAsync(
         NpgsqlConnection connection,
-        IDictionary<string, double> values,
+        IDictionary<string, double> metrics,
         CancellationToken cancellation
     ) => _firstTotals ??= await QueryAsync(connection, cancellation);
 

@@ -19,11 +19,11 @@ internal sealed class HostSource : ISampleSource
         _counters = new CounterSet(time);
     }
 
-    public Task ReadAsync(IDictionary<string, double> values, CancellationToken cancellation)
+    public Task ReadAsync(IDictionary<string, double> metrics, CancellationToken cancellation)
     {
         var ticks = _proc.ReadHostTicks();
         if (ticks is { } current && _lastTicks is { } before && current.Total > before.Total)
-            values[MetricKeys.HostCpu] = 100.0 * (current.Busy - before.Busy) / (current.Total - before.Total);
+            metrics[MetricKeys.HostCpu] = 100.0 * (current.Busy - before.Busy) / (current.Total - before.Total);
         _lastTicks = ticks;
 
         Dictionary<string, double> totals = [];
@@ -32,11 +32,11 @@ internal sealed class HostSource : ISampleSource
         if (_proc.CpuPressureMicroseconds() is { } pressure)
             totals["pressure"] = pressure;
         var deltas = _counters.Update(totals);
-        values.SetIfKnown(MetricKeys.DiskReads, deltas.Rate("reads"));
-        values.SetIfKnown(MetricKeys.DiskWrites, deltas.Rate("writes"));
+        metrics.SetIfKnown(MetricKeys.DiskReads, deltas.Rate("reads"));
+        metrics.SetIfKnown(MetricKeys.DiskWrites, deltas.Rate("writes"));
 
         // Converts microseconds per second to percent.
-        values.SetIfKnown(MetricKeys.HostCpuPressure, deltas.Rate("pressure"), 1e-4);
+        metrics.SetIfKnown(MetricKeys.HostCpuPressure, deltas.Rate("pressure"), 1e-4);
         return Task.CompletedTask;
     }
 

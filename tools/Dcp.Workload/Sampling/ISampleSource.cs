@@ -4,10 +4,10 @@ namespace Dcp.Workload.Sampling;
 internal interface ISampleSource : IAsyncDisposable
 {
     /// <summary>
-    /// Adds the source's current values to <paramref name="values"/>. May throw: the caller leaves a gap and tries
+    /// Adds the source's current values to <paramref name="metrics"/>. May throw: the caller leaves a gap and tries
     /// again next time.
     /// </summary>
-    Task ReadAsync(IDictionary<string, double> values, CancellationToken cancellation);
+    Task ReadAsync(IDictionary<string, double> metrics, CancellationToken cancellation);
 
     /// <summary>
     /// Called once, after the last reading, for data that is only read at the end. May throw: the data is then missing.

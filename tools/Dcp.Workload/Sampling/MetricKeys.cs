@@ -2,7 +2,7 @@ namespace Dcp.Workload.Sampling;
 
 /// <summary>
 /// The keys of <see cref="Results.MetricSample.Values"/>, which are stable across versions. CPU is a percentage of all
-/// cores, so that the values for one host can be summed.
+/// cores, so that the metrics for one host can be summed.
 /// </summary>
 internal static class MetricKeys
 {
@@ -116,9 +116,14 @@ internal static class MetricKeys
 internal static class MetricValues
 {
     /// <summary>Sets a metric only if the value is known and finite.</summary>
-    public static void SetIfKnown(this IDictionary<string, double> values, string key, double? value, double factor = 1)
+    public static void SetIfKnown(
+        this IDictionary<string, double> metrics,
+        string key,
+        double? value,
+        double factor = 1
+    )
     {
         if (value is { } number && double.IsFinite(number))
-            values[key] = number * factor;
+            metrics[key] = number * factor;
     }
 }

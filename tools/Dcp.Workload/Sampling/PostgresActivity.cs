@@ -35,12 +35,12 @@ internal sealed class PostgresActivity(int? cores)
     public async Task ReadAsync(
         NpgsqlConnection connection,
         PostgresStatements statements,
-        IDictionary<string, double> values,
+        IDictionary<string, double> metrics,
         CancellationToken cancellation
     )
     {
-        await ReadSessionsAsync(connection, values, cancellation);
-        if (!statements.IsAvailable || values[MetricKeys.WaitingForLock] == 0)
+        await ReadSessionsAsync(connection, metrics, cancellation);
+        if (!statements.IsAvailable || metrics[MetricKeys.WaitingForLock] == 0)
             return;
         var waits = await connection.QueryRowsAsync(
             LockWaitsQuery,
@@ -53,7 +53,7 @@ internal sealed class PostgresActivity(int? cores)
 
     private async Task ReadSessionsAsync(
         NpgsqlConnection connection,
-        IDictionary<string, double> values,
+        IDictionary<string, double> metrics,
         CancellationToken cancellation
     )
     {
@@ -77,9 +77,9 @@ internal sealed class PostgresActivity(int? cores)
             cancellation
         );
         foreach (var (key, count) in keys.Zip(counts[0]))
-            values[key] = count;
-        values[MetricKeys.WaitsLock] = values[MetricKeys.WaitingForLock];
+            metrics[key] = count;
+        metrics[MetricKeys.WaitsLock] = metrics[MetricKeys.WaitingForLock];
         if (cores is { } coreCount)
-            values[MetricKeys.SessionsBeyondCores] = Math.Max(0, values[MetricKeys.ActiveSessions] - coreCount);
+            metrics[MetricKeys.SessionsBeyondCores] = Math.Max(0, metrics[MetricKeys.ActiveSessions] - coreCount);
     }
 }

@@ -51,7 +51,7 @@ internal sealed class PostgresCounters(TimeProvider time)
 
     public async Task ReadAsync(
         NpgsqlConnection connection,
-        IDictionary<string, double> values,
+        IDictionary<string, double> metrics,
         CancellationToken cancellation
     )
     {
@@ -65,7 +65,7 @@ internal sealed class PostgresCounters(TimeProvider time)
         var totals = columns
             .Where(column => column.Value is long or decimal or double)
             .ToDictionary(column => column.Key, column => Convert.ToDouble(column.Value, CultureInfo.InvariantCulture));
-        Translate(totals, columns["timed"] is true, columns["wal_timed"] is true, values);
+        Translate(totals, columns["timed"] is true, columns["wal_timed"] is true, metrics);
     }
 
     /// <param name="isIoTimed">
@@ -76,22 +76,22 @@ internal sealed class PostgresCounters(TimeProvider time)
         IReadOnlyDictionary<string, double> totals,
         bool isIoTimed,
         bool isWalTimed,
-        IDictionary<string, double> values
+        IDictionary<string, double> metrics
     )
     {
         var deltas = _counters.Update(totals);
-        values.SetIfKnown(MetricKeys.Transactions, deltas.Rate("transactions"));
-        values.SetIfKnown(MetricKeys.NewSessions, deltas.Rate("sessions"));
-        values.SetIfKnown(MetricKeys.Deadlocks, deltas.Rate("deadlocks"));
-        values.SetIfKnown(MetricKeys.TemporaryFiles, deltas.Rate("temp_bytes"), 1e-6);
-        values.SetIfKnown(MetricKeys.BlockReads, deltas.Rate("reads"));
-        values.SetIfKnown(MetricKeys.BlockWrites, deltas.Rate("writes"));
-        values.SetIfKnown(MetricKeys.SessionWrites, deltas.Rate("session_writes"));
-        values.SetIfKnown(MetricKeys.WalSyncs, deltas.Rate("syncs"));
+        metrics.SetIfKnown(MetricKeys.Transactions, deltas.Rate("transactions"));
+        metrics.SetIfKnown(MetricKeys.NewSessions, deltas.Rate("sessions"));
+        metrics.SetIfKnown(MetricKeys.Deadlocks, deltas.Rate("deadlocks"));
+        metrics.SetIfKnown(MetricKeys.TemporaryFiles, deltas.Rate("temp_bytes"), 1e-6);
+        metrics.SetIfKnown(MetricKeys.BlockReads, deltas.Rate("reads"));
+        metrics.SetIfKnown(MetricKeys.BlockWrites, deltas.Rate("writes"));
+        metrics.SetIfKnown(MetricKeys.SessionWrites, deltas.Rate("session_writes"));
+        metrics.SetIfKnown(MetricKeys.WalSyncs, deltas.Rate("syncs"));
         if (isIoTimed)
-            values.SetIfKnown(MetricKeys.BlockReadTime, deltas.Ratio("blk_read_time", "blks_read"));
+            metrics.SetIfKnown(MetricKeys.BlockReadTime, deltas.Ratio("blk_read_time", "blks_read"));
         if (isWalTimed)
-            values.SetIfKnown(MetricKeys.WalSyncTime, deltas.Ratio("sync_time", "syncs"));
+            metrics.SetIfKnown(MetricKeys.WalSyncTime, deltas.Ratio("sync_time", "syncs"));
     }
 
     private static string GetQuery(int version) =>

@@ -41,18 +41,18 @@ internal sealed class PostgresSource : SqlSource
             // The sampler's queries are then tracked like any others.
         }
 
-        await _statements.OpenAsync(connection, cancellation);
+        await _statements.DetectExtensionAsync(connection, cancellation);
     }
 
     protected override async Task ReadAsync(
         NpgsqlConnection connection,
-        IDictionary<string, double> values,
+        IDictionary<string, double> metrics,
         CancellationToken cancellation
     )
     {
-        await _activity.ReadAsync(connection, _statements, values, cancellation);
-        await _counters.ReadAsync(connection, values, cancellation);
-        await _statements.ReadAsync(connection, values, cancellation);
+        await _activity.ReadAsync(connection, _statements, metrics, cancellation);
+        await _counters.ReadAsync(connection, metrics, cancellation);
+        await _statements.ReadAsync(connection, metrics, cancellation);
     }
 
     protected override Task FinishAsync(NpgsqlConnection connection, CancellationToken cancellation) =>

@@ -35,7 +35,7 @@ internal sealed class PostgresStatements(TimeProvider time)
     /// <summary>True if the extension is installed and readable.</summary>
     public bool IsAvailable { get; private set; }
 
-    public async Task OpenAsync(NpgsqlConnection connection, CancellationToken cancellation)
+    public async Task DetectExtensionAsync(NpgsqlConnection connection, CancellationToken cancellation)
     {
         try
         {
@@ -51,7 +51,7 @@ internal sealed class PostgresStatements(TimeProvider time)
 
     public async Task ReadAsync(
         NpgsqlConnection connection,
-        IDictionary<string, double> values,
+        IDictionary<string, double> metrics,
         CancellationToken cancellation
     )
     {
@@ -68,7 +68,7 @@ internal sealed class PostgresStatements(TimeProvider time)
             [.. currentTotals.Keys.Where(queryId => !_texts.ContainsKey(queryId))],
             cancellation
         );
-        AddReading(currentTotals, values);
+        AddReading(currentTotals, metrics);
     }
 
     /// <summary>Records that a sample found this many sessions waiting for a lock in this statement.</summary>
@@ -107,7 +107,7 @@ internal sealed class PostgresStatements(TimeProvider time)
                 .Take(MaxStatements),
         ];
 
-    internal void AddReading(IReadOnlyDictionary<long, Totals> currentTotals, IDictionary<string, double> values)
+    internal void AddReading(IReadOnlyDictionary<long, Totals> currentTotals, IDictionary<string, double> metrics)
     {
         var readAt = time.GetUtcNow();
         var seconds = (readAt - _lastTime).TotalSeconds;
@@ -129,12 +129,12 @@ internal sealed class PostgresStatements(TimeProvider time)
 
         if (!_isFirstReading && seconds > 0)
         {
-            values[MetricKeys.Queries] = allStatements.Calls / seconds;
-            values.SetIfKnown(
+            metrics[MetricKeys.Queries] = allStatements.Calls / seconds;
+            metrics.SetIfKnown(
                 MetricKeys.StatementMean,
                 allStatements.Calls > 0 ? allStatements.Milliseconds / allStatements.Calls : null
             );
-            values.SetIfKnown(MetricKeys.CommitMean, commits.Calls > 0 ? commits.Milliseconds / commits.Calls : null);
+            metrics.SetIfKnown(MetricKeys.CommitMean, commits.Calls > 0 ? commits.Milliseconds / commits.Calls : null);
         }
 
         (_lastTime, _isFirstReading) = (readAt, false);

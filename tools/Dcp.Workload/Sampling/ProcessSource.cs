@@ -37,7 +37,7 @@ internal sealed class ProcessSource : ISampleSource
         _cores = proc.CountCores();
     }
 
-    public Task ReadAsync(IDictionary<string, double> values, CancellationToken cancellation)
+    public Task ReadAsync(IDictionary<string, double> metrics, CancellationToken cancellation)
     {
         var startedAt = _time.GetTimestamp();
         if (_proc.ReadCpuTicks(_pid) is not { } parentTicks)
@@ -48,13 +48,13 @@ internal sealed class ProcessSource : ISampleSource
         var ticks =
             parentTicks.Self + parentTicks.ReapedChildren + children.Sum(child => _proc.ReadCpuTicks(child)?.Self ?? 0);
 
-        // On a saturated host, reading hundreds of processes takes seconds, so the values are timestamped at the
+        // On a saturated host, reading hundreds of processes takes seconds, so the metrics are timestamped at the
         // midpoint. Otherwise a fast reading after a slow one could show more CPU than the host has.
         var midpointAt = startedAt + ((_time.GetTimestamp() - startedAt) / 2);
         if (_cpuRate.Update(ticks, midpointAt) is { } rate)
-            values[_cpuKey] = Math.Min(100, 100 * rate / ProcFiles.TicksPerSecond / _cores);
+            metrics[_cpuKey] = Math.Min(100, 100 * rate / ProcFiles.TicksPerSecond / _cores);
         if (_memoryKey is not null && ReadMemory([_pid, .. children]) is var bytes and > 0)
-            values[_memoryKey] = bytes / (1024.0 * 1024);
+            metrics[_memoryKey] = bytes / (1024.0 * 1024);
         return Task.CompletedTask;
     }
 

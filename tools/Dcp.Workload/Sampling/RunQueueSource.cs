@@ -22,7 +22,7 @@ internal sealed class RunQueueSource : ISampleSource
         _time = time;
     }
 
-    public Task ReadAsync(IDictionary<string, double> values, CancellationToken cancellation)
+    public Task ReadAsync(IDictionary<string, double> metrics, CancellationToken cancellation)
     {
         var now = _time.GetTimestamp();
         Dictionary<int, (long Wait, long TimeSlices)> readings = [];
@@ -33,7 +33,7 @@ internal sealed class RunQueueSource : ISampleSource
         }
 
         if (_lastReadings is not null && readings.Count > 0)
-            AddMetrics(readings, _lastReadings, _time.GetElapsedTime(_lastTime, now), values);
+            AddMetrics(readings, _lastReadings, _time.GetElapsedTime(_lastTime, now), metrics);
         (_lastReadings, _lastTime) = (readings, now);
         return Task.CompletedTask;
     }
@@ -48,7 +48,7 @@ internal sealed class RunQueueSource : ISampleSource
         Dictionary<int, (long Wait, long TimeSlices)> readings,
         Dictionary<int, (long Wait, long TimeSlices)> previousReadings,
         TimeSpan elapsed,
-        IDictionary<string, double> values
+        IDictionary<string, double> metrics
     )
     {
         double waitNanoseconds = 0;
@@ -64,7 +64,7 @@ internal sealed class RunQueueSource : ISampleSource
         }
 
         // Wait time divided by elapsed time is the mean number of waiting processes.
-        values[MetricKeys.RunQueue] = waitNanoseconds / elapsed.TotalNanoseconds;
-        values.SetIfKnown(MetricKeys.SchedulingMean, slices > 0 ? waitNanoseconds / slices / 1e6 : null);
+        metrics[MetricKeys.RunQueue] = waitNanoseconds / elapsed.TotalNanoseconds;
+        metrics.SetIfKnown(MetricKeys.SchedulingMean, slices > 0 ? waitNanoseconds / slices / 1e6 : null);
     }
 }

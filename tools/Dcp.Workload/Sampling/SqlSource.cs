@@ -8,7 +8,7 @@ internal abstract class SqlSource(NpgsqlDataSource dataSource) : ISampleSource
 {
     private NpgsqlConnection? _connection;
 
-    public async Task ReadAsync(IDictionary<string, double> values, CancellationToken cancellation)
+    public async Task ReadAsync(IDictionary<string, double> metrics, CancellationToken cancellation)
     {
         try
         {
@@ -18,7 +18,7 @@ internal abstract class SqlSource(NpgsqlDataSource dataSource) : ISampleSource
                 await OnOpenedAsync(_connection, cancellation);
             }
 
-            await ReadAsync(_connection, values, cancellation);
+            await ReadAsync(_connection, metrics, cancellation);
         }
         catch (DbException)
         {
@@ -45,7 +45,7 @@ internal abstract class SqlSource(NpgsqlDataSource dataSource) : ISampleSource
 
     protected abstract Task ReadAsync(
         NpgsqlConnection connection,
-        IDictionary<string, double> values,
+        IDictionary<string, double> metrics,
         CancellationToken cancellation
     );
 

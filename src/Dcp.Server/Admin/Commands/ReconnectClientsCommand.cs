@@ -27,7 +27,7 @@ internal sealed class ReconnectClientsCommand() : NodeCommand("RECONNECT_CLIENTS
         }
 
         context.LogCommand(Name);
-        ReconnectWindow window = new(context.Reactor.Now, context.Reactor.ToTicks(duration));
+        ReconnectWindow window = new(context.Reactor.Now, context.Reactor.ToClockTicks(duration));
         foreach (var database in databases)
             database.PendingReconnect = window;
         var affectedFlags = await context.Host.CollectAsync(session =>

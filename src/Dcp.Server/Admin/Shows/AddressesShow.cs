@@ -11,7 +11,7 @@ internal sealed class AddressesShow()
     )
 {
     private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
-        from address in context.Host.Registry.Config.EntryAddresses.Values
+        from address in context.Host.Registry.Config.EntryListenAddresses.Values
         let isListening = context.Control.ListensOn(address.Address)
         from name in address.EntryByName
         orderby address.Address.ToString(), name.Key

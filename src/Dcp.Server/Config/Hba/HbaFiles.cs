@@ -7,12 +7,12 @@ internal static class HbaFiles
 {
     /// <summary>
     /// The rules. Empty without a file, and null if it cannot be read. No client can then log in by a rule, which is a
-    /// fault if rules are needed.
+    /// strict-mode error if rules are needed.
     /// </summary>
     internal static HbaRules? Read(PoolerSettings settings, ProblemList problems, Func<string, Position> positionOf)
     {
         var file = settings.AuthHbaFile;
-        var severity = settings.AuthType == AuthType.Hba ? ProblemSeverity.Fault : ProblemSeverity.Warning;
+        var severity = settings.AuthType == AuthType.Hba ? ProblemSeverity.ErrorIfStrict : ProblemSeverity.Warning;
         if (file.Length == 0)
         {
             if (settings.AuthType == AuthType.Hba)
@@ -43,7 +43,7 @@ internal static class HbaFiles
             if (invalidLines.Count == 0)
                 return content;
             foreach (var line in invalidLines)
-                problems.Fault(new Position(path, line), TextFile.InvalidUtf8Message);
+                problems.ErrorIfStrict(new Position(path, line), TextFile.InvalidUtf8Message);
             return string.Join(
                 '\n',
                 content!.Split('\n').Select((line, i) => invalidLines.Contains(i + 1) ? "" : line)

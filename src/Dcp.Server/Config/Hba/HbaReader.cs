@@ -92,7 +92,7 @@ internal sealed class HbaReader(
 
     private bool Fail(Position at, string subject, string reason)
     {
-        problems.Fault(at, $"{subject}: {reason}; all following rules are ignored");
+        problems.ErrorIfStrict(at, $"{subject}: {reason}; all following rules are ignored");
         return false;
     }
 }

@@ -124,7 +124,7 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
             if (line[0] is ';' or '#')
                 problems.Warning(at, "this comment contains invalid UTF-8");
             else if (_section is Config.Sections.Databases && line[0] is not ('[' or '%'))
-                problems.Fault(at, TextFile.InvalidUtf8Message);
+                problems.ErrorIfStrict(at, TextFile.InvalidUtf8Message);
             else
                 problems.Error(at, "not a text file: invalid UTF-8");
             return;

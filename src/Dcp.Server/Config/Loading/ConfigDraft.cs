@@ -105,7 +105,7 @@ internal sealed class ConfigDraft
                 .. entries.Where(entry => WildcardEntry.IsWildcard(entry.Name) && entry.Name != WildcardEntry.CatchAll),
             ],
             FallbackEntry = entries.FirstOrDefault(entry => entry.Name == WildcardEntry.CatchAll),
-            EntryAddresses = EntryAddress.CreateAll(entries, Problems),
+            EntryListenAddresses = EntryAddress.CreateAll(entries, Problems),
             Users = _users,
             Peers = _peers,
             Frontends = [.. _frontends.Values.Select(frontend => frontend.Build())],
@@ -173,9 +173,9 @@ internal sealed class ConfigDraft
         foreach (var host in HostsKind.Split(database.Host ?? ""))
         {
             if (HostsKind.FindPort(host) is { } port)
-                Problems.Fault(entry.At, $"\"{entry.Name}\": host must not include a port; use port={port}");
+                Problems.ErrorIfStrict(entry.At, $"\"{entry.Name}\": host must not include a port; use port={port}");
             else if (host.Contains("://", StringComparison.Ordinal))
-                Problems.Fault(
+                Problems.ErrorIfStrict(
                     entry.At,
                     $"\"{entry.Name}\": host must be a host name or an address, not a URL; use host=... port=... "
                         + "dbname=..."

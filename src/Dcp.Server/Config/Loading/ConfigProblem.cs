@@ -13,11 +13,11 @@ public sealed record ConfigProblem(ProblemSeverity Severity, string File, int Li
         Severity switch
         {
             ProblemSeverity.Error => "error",
-            ProblemSeverity.Warning or ProblemSeverity.Fault => "warning",
+            ProblemSeverity.Warning or ProblemSeverity.ErrorIfStrict => "warning",
             _ => "note",
         };
 
-    /// <summary>The problem in strict mode, where a fault is an error.</summary>
+    /// <summary>The problem in strict mode, where more problems are errors.</summary>
     internal ConfigProblem AsStrict =>
-        Severity == ProblemSeverity.Fault ? this with { Severity = ProblemSeverity.Error } : this;
+        Severity == ProblemSeverity.ErrorIfStrict ? this with { Severity = ProblemSeverity.Error } : this;
 }

@@ -6,7 +6,7 @@ internal readonly record struct EntryProblems(ProblemList Problems, Position At,
 {
     internal void Error(string text) => Problems.Error(At, $"{Title}: {text}");
 
-    internal void Fault(string text) => Problems.Fault(At, $"{Title}: {text}");
+    internal void ErrorIfStrict(string text) => Problems.ErrorIfStrict(At, $"{Title}: {text}");
 
     internal void Warning(string text) => Problems.Warning(At, $"{Title}: {text}");
 

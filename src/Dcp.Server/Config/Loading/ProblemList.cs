@@ -18,7 +18,7 @@ public sealed class ProblemList
 
     public void Error(Position at, string text) => Add(ProblemSeverity.Error, at, text);
 
-    public void Fault(Position at, string text) => Add(ProblemSeverity.Fault, at, text);
+    public void ErrorIfStrict(Position at, string text) => Add(ProblemSeverity.ErrorIfStrict, at, text);
 
     public void Warning(Position at, string text) => Add(ProblemSeverity.Warning, at, text);
 
@@ -30,7 +30,7 @@ public sealed class ProblemList
         if (_isStrict)
             problem = problem.AsStrict;
         HasErrors |= problem.Severity == ProblemSeverity.Error;
-        _hasFaults |= problem.Severity == ProblemSeverity.Fault;
+        _hasFaults |= problem.Severity == ProblemSeverity.ErrorIfStrict;
         if (_problems.Count < MaxProblems)
             _problems.Add(problem);
         else

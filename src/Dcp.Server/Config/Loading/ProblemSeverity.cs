@@ -10,6 +10,6 @@ public enum ProblemSeverity
     /// Something is missing, but the rest works without it. This is an error when the file is checked, a warning when
     /// dcp starts, and an error there too with <c>strict = 1</c>.
     /// </summary>
-    Fault,
+    ErrorIfStrict,
     Error,
 }

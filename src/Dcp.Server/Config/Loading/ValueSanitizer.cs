@@ -24,13 +24,13 @@ internal static class ValueSanitizer
         var value = entry.Value;
         if (FindComment(value) is { } commentStart)
         {
-            problems.Fault(entry.At, $"{entry.Name}: {CommentError}");
+            problems.ErrorIfStrict(entry.At, $"{entry.Name}: {CommentError}");
             value = value[..commentStart].TrimEnd();
         }
 
         if (value is [('"' or '\'') and var quote, .., var last] && quote == last && value.Count(quote) == 2)
         {
-            problems.Fault(entry.At, $"{entry.Name}: remove the quotes around the value");
+            problems.ErrorIfStrict(entry.At, $"{entry.Name}: remove the quotes around the value");
             value = value[1..^1];
         }
 

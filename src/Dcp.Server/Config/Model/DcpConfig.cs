@@ -27,7 +27,7 @@ public sealed record DcpConfig
         Databases.Values.Concat(SuffixEntries).Concat(FallbackEntry is null ? [] : [FallbackEntry]);
 
     /// <summary>The dedicated listen addresses of [databases] entries.</summary>
-    public IReadOnlyDictionary<BindAddress, EntryAddress> EntryAddresses { get; init; } =
+    public IReadOnlyDictionary<BindAddress, EntryAddress> EntryListenAddresses { get; init; } =
         new Dictionary<BindAddress, EntryAddress>();
 
     public required IReadOnlyDictionary<string, UserConfig> Users { get; init; }

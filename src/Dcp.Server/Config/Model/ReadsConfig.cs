@@ -66,7 +66,7 @@ public sealed record ReadsConfig
     public TimeSpan LagInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Settings for measuring the lag of standbys; null if it is not measured.</summary>
-    public LagConfig? Lag =>
+    public LagConfig? LagMonitoring =>
         MaxLag is null && Mode == ReadsMode.Off
             ? null
             : new LagConfig(EffectiveMaxLag, LagInterval, Mode == ReadsMode.Off ? null : CatchUpTimeout);

@@ -109,11 +109,11 @@ internal static class TlsSettingsParser
     /// </summary>
     internal static IReadOnlyList<TlsCipherSuite>? ParseSuites(string ciphers, string? ciphers13, List<string> problems)
     {
-        var legacySuites = IsCipherExpression(ciphers)
+        var tls12Suites = IsCipherExpression(ciphers)
             ? ExpandCipherExpression(ciphers, problems)
             : ParseSuiteNames(ciphers, "failed to set ciphers", problems);
         var tls13Suites = ParseSuiteNames(ciphers13 ?? "", "failed to set the TLSv1.3 cipher suites", problems);
-        return legacySuites is null && tls13Suites is null ? null : [.. tls13Suites ?? [], .. legacySuites ?? []];
+        return tls12Suites is null && tls13Suites is null ? null : [.. tls13Suites ?? [], .. tls12Suites ?? []];
     }
 
     /// <summary>The @SECLEVEL in an OpenSSL cipher string; null for the system default.</summary>

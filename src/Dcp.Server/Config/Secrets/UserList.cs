@@ -85,9 +85,9 @@ public sealed class UserList
             if (line.IsEmpty || line[0] == ';')
                 continue;
             if (invalidLines?.Contains(lineNumber) == true)
-                problems.Fault(at, TextFile.InvalidUtf8Message);
+                problems.ErrorIfStrict(at, TextFile.InvalidUtf8Message);
             else if (ParseLine(line, out var user, out var secret) is { } error)
-                problems.Fault(at, error);
+                problems.ErrorIfStrict(at, error);
             else
                 Add(secrets, user, secret, at, problems);
         }

@@ -29,20 +29,20 @@ internal sealed class AddressChecks
                 checks.Check(bind, $"frontend \"{frontend.Name}\"", frontend.At, ProblemSeverity.Error);
         }
 
-        foreach (var address in config.EntryAddresses.Values)
+        foreach (var address in config.EntryListenAddresses.Values)
             checks.Check(address.Address, address.Title, address.Entries[0].At, ProblemSeverity.Error);
         foreach (var bind in config.Web?.ListenAddresses ?? [])
-            checks.Check(bind, "[web]", config.Web!.At, ProblemSeverity.Fault);
+            checks.Check(bind, "[web]", config.Web!.At, ProblemSeverity.ErrorIfStrict);
     }
 
     /// <param name="severity">The severity for an exact duplicate. An overlap with a wildcard address is always a
-    /// fault.</param>
+    /// strict-mode error.</param>
     private void Check(BindAddress address, string owner, Position at, ProblemSeverity severity)
     {
         var isDuplicate = _owners.ContainsKey(address);
         if (AddOrGetOwner(address, owner) is { } existingOwner)
             _problems.Add(
-                isDuplicate ? severity : ProblemSeverity.Fault,
+                isDuplicate ? severity : ProblemSeverity.ErrorIfStrict,
                 at,
                 $"{owner}: {address} is already used by {existingOwner}"
             );

@@ -48,7 +48,7 @@ internal static class EntryChecks
         foreach (var target in database.Targets)
         {
             if (target.Host.Length == 0)
-                problems.Problems.Fault(
+                problems.Problems.ErrorIfStrict(
                     problems.At,
                     $"{problems.Title} has no host, and unix_socket_dir is empty: no client can use it"
                 );

@@ -9,7 +9,7 @@ internal static class GlobalChecks
     public static void Run(DcpConfig config, ConfigDraft draft)
     {
         var settings = config.Pooler;
-        CheckListeners(settings, config.Frontends.Count + config.EntryAddresses.Count > 0, draft);
+        CheckListeners(settings, config.Frontends.Count + config.EntryListenAddresses.Count > 0, draft);
         CheckFiles(settings, draft);
         CheckAccess(config, draft);
         SizeChecks.CheckGlobal(settings, draft);
@@ -53,7 +53,7 @@ internal static class GlobalChecks
                     + $"{Target.MaxSocketPathLength} bytes"
             );
         else if (!directory.StartsWith('@') && !Directory.Exists(directory))
-            draft.Problems.Fault(at, $"unix_socket_dir: directory {directory} does not exist");
+            draft.Problems.ErrorIfStrict(at, $"unix_socket_dir: directory {directory} does not exist");
     }
 
     /// <summary>Checks the files and directories that dcp writes to.</summary>
@@ -69,7 +69,7 @@ internal static class GlobalChecks
         }
         // A keytab may also have a type before its path, as in FILE:/etc/dcp.keytab.
         if (settings.KrbServerKeyFile is ['/', ..] and var keytab && !File.Exists(keytab))
-            draft.Problems.Fault(
+            draft.Problems.ErrorIfStrict(
                 draft.GetPosition("krb_server_keyfile"),
                 $"krb_server_keyfile {keytab}: No such file or directory"
             );

@@ -10,7 +10,7 @@ internal static class LoopChecks
     internal static void Check(DcpConfig config, DatabaseConfig database, EntryProblems problems)
     {
         if (IsLoop(config, database))
-            problems.Fault(
+            problems.ErrorIfStrict(
                 $"{database.Targets[0]} is dcp's own address, so dcp would connect to itself in a loop; specify the "
                     + "database's host and port"
             );

@@ -11,7 +11,7 @@ internal static class PasswordChecks
         if (source is { Command: not null, File: not null } || database.Password is not null)
             problems.Error("set only one of password, password_command and password_file");
         if (source.File is { } file && !UserFile.IsPerUser(file) && !File.Exists(file))
-            problems.Fault($"password_file {file}: No such file or directory");
+            problems.ErrorIfStrict($"password_file {file}: No such file or directory");
         if (
             database is { Check.Password: null }
             && (

@@ -20,7 +20,7 @@ internal static class ReadsChecks
             return;
         }
 
-        if (reads.Lag is not null && database.Check.User is null && database.User is null)
+        if (reads.LagMonitoring is not null && database.Check.User is null && database.User is null)
             problems.Error(
                 $"{(reads.Mode == ReadsMode.Off ? "max_lag" : "reads")} requires check_user or user to poll each "
                     + "host's WAL position"

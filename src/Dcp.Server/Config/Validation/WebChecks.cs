@@ -46,7 +46,7 @@ internal static class WebChecks
                 // The file may be missing, or the user's line broken.
                 string.IsNullOrEmpty(config.Pooler.AuthFile)
                     ? ProblemSeverity.Error
-                    : ProblemSeverity.Fault,
+                    : ProblemSeverity.ErrorIfStrict,
                 user.At,
                 $"[web]: user {user.Name} has no password: add one after the role, or add the user to auth_file"
             );

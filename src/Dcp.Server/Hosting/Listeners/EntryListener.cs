@@ -22,7 +22,7 @@ internal sealed class EntryListener(EntryAddress entryAddress, SessionHost host)
     public string Title => CurrentEntryAddress.Title;
 
     private EntryAddress CurrentEntryAddress =>
-        host.Registry.Config.EntryAddresses.TryGetValue(Address, out var current)
+        host.Registry.Config.EntryListenAddresses.TryGetValue(Address, out var current)
             ? _lastEntryAddress = current
             : _lastEntryAddress;
 

@@ -163,7 +163,7 @@ internal sealed class ExtraListeners(Transport transport, FrontendSet frontends,
         var oldListeners = _entryListeners.ToDictionary(entry => entry.Address);
         _entryListeners =
         [
-            .. config.EntryAddresses.Values.Select(entryAddress =>
+            .. config.EntryListenAddresses.Values.Select(entryAddress =>
                 oldListeners.Remove(entryAddress.Address, out var existing)
                     ? existing
                     : new EntryListener(entryAddress, host)

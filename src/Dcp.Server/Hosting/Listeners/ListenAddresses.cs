@@ -11,7 +11,7 @@ namespace Dcp.Server.Hosting;
 /// <param name="GetSettings">How to listen. Throws if the group of Unix sockets does not exist.</param>
 /// <param name="ResolveEndPointsAsync">Resolves its addresses, and reports names that cannot be resolved as
 /// failures.</param>
-internal sealed record ListenOwner(
+internal sealed record ListenSource(
     Position At,
     Func<ListenSettings> GetSettings,
     Func<ListenFailures, Task<IReadOnlyList<EndPoint>>> ResolveEndPointsAsync
@@ -20,22 +20,22 @@ internal sealed record ListenOwner(
 /// <summary>Finds the addresses to listen on.</summary>
 internal static class ListenAddresses
 {
-    /// <summary>The owners of addresses: dcp itself, frontends, and databases with addresses of their own.</summary>
-    internal static IEnumerable<ListenOwner> GetOwners(DcpConfig config)
+    /// <summary>The sources of listen addresses: dcp itself, frontends, and databases with their own.</summary>
+    internal static IEnumerable<ListenSource> GetSources(DcpConfig config)
     {
         var at = config.SettingPositions.GetValueOrDefault(
             "listen_addr",
             new Position(config.Pooler.ConfFile ?? "", 0)
         );
-        yield return new ListenOwner(at, GetDefaultSettings, failures => GetEndPointsAsync(config.Pooler, failures));
+        yield return new ListenSource(at, GetDefaultSettings, failures => GetEndPointsAsync(config.Pooler, failures));
         foreach (var frontend in config.Frontends)
-            yield return new ListenOwner(
+            yield return new ListenSource(
                 frontend.At,
                 () => Frontend.GetListenOptions(frontend),
                 failures => ExtraListeners.ResolveAsync(Frontend.FormatTitle(frontend), frontend.Binds, failures)
             );
-        foreach (var (bind, entryAddress) in config.EntryAddresses)
-            yield return new ListenOwner(entryAddress.Entries[0].At, GetDefaultSettings, failures =>
+        foreach (var (bind, entryAddress) in config.EntryListenAddresses)
+            yield return new ListenSource(entryAddress.Entries[0].At, GetDefaultSettings, failures =>
                 ExtraListeners.ResolveAsync(entryAddress.Title, [bind], failures)
             );
 

@@ -22,7 +22,7 @@ internal static class KeepAliveCheck
     {
         var settings = config.Pooler;
         var addresses = settings.ListenAddr.Names.Concat(
-            config.EntryAddresses.Keys.Where(address => !address.IsUnix).Select(address => address.Host)
+            config.EntryListenAddresses.Keys.Where(address => !address.IsUnix).Select(address => address.Host)
         );
         if (!config.Entries.Any() || !addresses.Any(IsExternal))
             yield break;

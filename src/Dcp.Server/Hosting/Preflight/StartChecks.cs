@@ -21,7 +21,7 @@ internal static class StartChecks
     internal static Position? FindSocketOnlyPosition(DcpConfig config) =>
         config.Pooler.ListenAddr.Names.Count > 0
         || config.SettingPositions.ContainsKey("listen_addr")
-        || config.EntryAddresses.Count > 0
+        || config.EntryListenAddresses.Count > 0
         || !config.Entries.Any()
             ? null
             : config.SettingPositions.GetValueOrDefault("listen_port", new Position(config.Pooler.ConfFile ?? "", 0));
@@ -51,9 +51,9 @@ internal static class StartChecks
         List<ConfigProblem> problems = [];
         Position at = default;
         ListenFailures failures = new(isStrict: false, isTakeover: false, text =>
-            problems.Add(new ConfigProblem(ProblemSeverity.Fault, at.File, at.Line, text))
+            problems.Add(new ConfigProblem(ProblemSeverity.ErrorIfStrict, at.File, at.Line, text))
         );
-        foreach (var (position, _, resolveAsync) in ListenAddresses.GetOwners(config))
+        foreach (var (position, _, resolveAsync) in ListenAddresses.GetSources(config))
         {
             at = position;
             foreach (var endPoint in await resolveAsync(failures))

@@ -86,7 +86,7 @@ internal static class DatabaseTargets
                     Check = config.Check,
                     SlowStart = config.SlowStart,
                     ClosesConnectionsWhenDown = config.ClosesConnectionsWhenDown,
-                    Lag = config.Dialect.HasStandbys ? config.Reads.Lag : null,
+                    Lag = config.Dialect.HasStandbys ? config.Reads.LagMonitoring : null,
                 }),
         ];
     }

@@ -22,7 +22,7 @@ internal sealed class ConnectRateLimiter
             var now = reactor.Clock.GetTimestamp();
             if (now < _nextAllowedAt)
                 return reactor.Elapsed(now, _nextAllowedAt);
-            _nextAllowedAt = now + reactor.ToTicks(TimeSpan.FromSeconds(1) / maxPerSecond);
+            _nextAllowedAt = now + reactor.ToClockTicks(TimeSpan.FromSeconds(1) / maxPerSecond);
             return null;
         }
     }

@@ -35,7 +35,7 @@ internal sealed class SharedLimitQueue(PoolTime time)
     /// Time for which a busy pool keeps its only server. This limits reconnects to one a second for each slot. Also
     /// the time for which a rejection is remembered: a pool with waiting clients asks again a few times a second.
     /// </summary>
-    internal long TimeSlice { get; } = time.ToTicks(TimeSpan.FromSeconds(1));
+    internal long TimeSlice { get; } = time.ToClockTicks(TimeSpan.FromSeconds(1));
 
     /// <summary>Time for which a claim waits for a spare server, before it takes a pool's only one.</summary>
     internal long GracePeriod => TimeSlice / 4;

@@ -25,7 +25,7 @@ internal sealed class OverloadOrder(
     /// <summary>Maximum number of positions that are searched for a client on the server's own reactor.</summary>
     private const int MaxSearchDistance = 16;
 
-    private readonly long _measurePeriod = time.ToTicks(TimeSpan.FromMilliseconds(250));
+    private readonly long _measurePeriod = time.ToClockTicks(TimeSpan.FromMilliseconds(250));
     private readonly Dictionary<(string? Name, bool IsBackground), ApplicationQueue> _queuesByApplication = [];
 
     /// <summary>The applications with a client that can still be served in time. The first one is next.</summary>

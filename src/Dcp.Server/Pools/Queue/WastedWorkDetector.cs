@@ -19,7 +19,7 @@ internal sealed class WastedWorkDetector(PoolTime time)
     /// <summary>A duration is usual if at least one of this many successful transactions reaches it.</summary>
     private const int UsualOneIn = 16;
 
-    private readonly long _minWindow = time.ToTicks(TimeSpan.FromMilliseconds(250));
+    private readonly long _minWindow = time.ToClockTicks(TimeSpan.FromMilliseconds(250));
 
     /// <summary>For each wasted transaction of the window, the time after which its client gave up.</summary>
     private readonly List<long> _wastedTimeouts = [];

@@ -19,7 +19,7 @@ internal sealed partial class ReplyQueue
     private PendingPositions _positions = new();
 
     /// <summary>The hash of the described parameters, while the description of the columns is still to come.</summary>
-    private long _parameterShape;
+    private long _parameterHash;
 
     /// <summary>
     /// The server would certainly accept a Parse now. It is not in a failed transaction, and runs nothing that could
@@ -90,29 +90,29 @@ internal sealed partial class ReplyQueue
     {
         if (code == BackendCode.ParameterDescription)
         {
-            _parameterShape = ResultShape.FromParameters(body);
+            _parameterHash = ResultShape.FromParameters(body);
             if (Oldest.ServerStatement is { } serverCopy && !body.SequenceEqual(serverCopy.ParameterTypes))
                 serverCopy.ParameterTypes = body.ToArray();
             return;
         }
 
         // A portal has no parameters, and its description applies to one execution only.
-        if (code is not (BackendCode.RowDescription or BackendCode.NoData) || _parameterShape == ResultShape.Unknown)
+        if (code is not (BackendCode.RowDescription or BackendCode.NoData) || _parameterHash == ResultShape.Unknown)
             return;
-        var shape = code == BackendCode.NoData ? _parameterShape : ResultShape.WithColumns(_parameterShape, body);
-        _parameterShape = ResultShape.Unknown;
+        var shape = code == BackendCode.NoData ? _parameterHash : ResultShape.WithColumns(_parameterHash, body);
+        _parameterHash = ResultShape.Unknown;
         ref readonly var request = ref Oldest;
-        request.ServerStatement?.Shape = shape;
+        request.ServerStatement?.ShapeHash = shape;
         if (request.ClientStatement is { } clientStatement)
-            (clientStatement.Shape, clientStatement.ParameterTypes) = (
+            (clientStatement.ShapeHash, clientStatement.ParameterTypes) = (
                 shape,
                 request.ServerStatement?.ParameterTypes ?? []
             );
         if (!request.DescribesUnnamed)
             return;
-        Statements.UnnamedShape = shape;
+        Statements.UnnamedShapeHash = shape;
         if (!request.IsInternal && clientStatements is not null)
-            clientStatements.UnnamedShape = shape;
+            clientStatements.UnnamedShapeHash = shape;
     }
 
     /// <summary>

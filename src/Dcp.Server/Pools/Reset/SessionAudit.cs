@@ -21,7 +21,7 @@ internal static class SessionAudit
     internal static long GetNextAuditAt(Reactor reactor, PoolerSettings settings, int poolCount = 1) =>
         settings.ServerAuditDelay > TimeSpan.Zero
             ? reactor.Clock.GetTimestamp()
-                + reactor.ToTicks(settings.ServerAuditDelay * Math.Max(1.0, (double)poolCount / MaxAuditsPerDelay))
+                + reactor.ToClockTicks(settings.ServerAuditDelay * Math.Max(1.0, (double)poolCount / MaxAuditsPerDelay))
             : 0;
 
     /// <summary>The server counts as clean, and no client waits for it, unless all servers are audited.</summary>

@@ -174,9 +174,9 @@ internal sealed class SchemaCache
         {
             var now = reactor.Clock.GetTimestamp();
             var pause = (now - startedAt) * (isDone ? _loader.PauseFactor : 1);
-            var retryAt = now + reactor.ToTicks(_loader.Backoff);
+            var retryAt = now + reactor.ToClockTicks(_loader.Backoff);
             var routineRefreshAt = Math.Max(
-                Math.Max(startedAt + reactor.ToTicks(s_refreshInterval), now + pause),
+                Math.Max(startedAt + reactor.ToClockTicks(s_refreshInterval), now + pause),
                 retryAt
             );
 

@@ -51,9 +51,9 @@ internal sealed class LoginBackoff(PoolTime time)
             _delay = _delay == TimeSpan.Zero ? InitialDelay : _delay * 2;
             if (_delay > maxDelay)
                 _delay = maxDelay;
-            _retryAt = now + time.ToTicks(_delay);
+            _retryAt = now + time.ToClockTicks(_delay);
             if (!failure.IsUnreachable)
-                _retryAt = Math.Min(_retryAt, now + TimeUntilRegularAttempt(time.ToTicks(maxDelay), now));
+                _retryAt = Math.Min(_retryAt, now + TimeUntilRegularAttempt(time.ToClockTicks(maxDelay), now));
         }
 
         LastError = failure.ClientError;
@@ -68,7 +68,7 @@ internal sealed class LoginBackoff(PoolTime time)
     /// </summary>
     internal bool TryReportToWaiters(ServerLoginFailure failure, TimeSpan interval, long now)
     {
-        if (failure.Error.IsTransient && now - (_reportedAt ??= now) < time.ToTicks(interval))
+        if (failure.Error.IsTransient && now - (_reportedAt ??= now) < time.ToClockTicks(interval))
             return false;
         _reportedAt = now;
         return true;
@@ -90,7 +90,7 @@ internal sealed class LoginBackoff(PoolTime time)
 /// <param name="Frequency">Ticks of the clock per second.</param>
 internal readonly record struct PoolTime(long Frequency)
 {
-    internal long ToTicks(TimeSpan span) => (long)((Int128)span.Ticks * Frequency / TimeSpan.TicksPerSecond);
+    internal long ToClockTicks(TimeSpan span) => (long)((Int128)span.Ticks * Frequency / TimeSpan.TicksPerSecond);
 
     internal TimeSpan ToTimeSpan(long ticks) => new((long)((Int128)ticks * TimeSpan.TicksPerSecond / Frequency));
 }

@@ -204,7 +204,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     /// </summary>
     internal void OnTakenOver(TimeSpan age, ParameterValues parameters)
     {
-        ConnectedAt -= Reactor.ToTicks(age);
+        ConnectedAt -= Reactor.ToClockTicks(age);
         Reported = Reported.Names.Aggregate(Reported, (values, name) =>
             values.With(name, parameters[name] ?? values[name]!)
         );

@@ -36,7 +36,8 @@ internal static class ClientLifetimeLimit
         var dueAt = long.MaxValue;
         var stopRequest = StopRequest.LifetimeExpired;
         if (lifetime > TimeSpan.Zero)
-            dueAt = session.ConnectedAt + (long)(session.Reactor.ToTicks(lifetime) * (1 - (JitterFraction * jitter)));
+            dueAt =
+                session.ConnectedAt + (long)(session.Reactor.ToClockTicks(lifetime) * (1 - (JitterFraction * jitter)));
         if (
             reconnect is not null
             && session.ConnectedAt <= reconnect.StartedAt

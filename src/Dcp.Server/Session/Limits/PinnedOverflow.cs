@@ -116,7 +116,7 @@ internal sealed class PinnedOverflow(SessionHost host)
             return Math.Min(requestedCount, headroom);
         }
 
-        _retryAtByPool[pool] = _reactor.Now + _reactor.ToTicks(s_retryDelay);
+        _retryAtByPool[pool] = _reactor.Now + _reactor.ToClockTicks(s_retryDelay);
         if (!wasDenied)
             Log(pool, $"cannot open more server connections: {denialReason}");
         return 0;

@@ -22,7 +22,7 @@ internal static class WelcomeStage
         }
 
         // With only max_lag, standbys are not checked per request, so the login waits until the lag is measured.
-        if (session.Pool!.Database is { Config.Reads.Lag: { CatchUpTimeout: null } } database)
+        if (session.Pool!.Database is { Config.Reads.LagMonitoring: { CatchUpTimeout: null } } database)
             await session.Host.Pools.GetTargets(database).LagSubscription.WaitUntilMeasuredAsync(session.Signal);
 
         if (await ResolveParametersAsync(session) is not { } reported)

@@ -89,7 +89,7 @@ internal readonly struct StatementDependencies(
     {
         var clientStatement = name.IsEmpty ? null : ClientStatements.Find(name);
         var isNeeded = name.IsEmpty
-            ? ClientStatements.UnnamedShape != ResultShape.Unknown
+            ? ClientStatements.UnnamedShapeHash != ResultShape.Unknown
                 && UnnamedStatement.GetShape(server, ClientStatements) == ResultShape.Unknown
             : clientStatement is not null
                 && statements.Aliases?.IsInView(name) != true
@@ -119,7 +119,7 @@ internal readonly struct StatementDependencies(
             return false;
         if (name.IsEmpty)
             return !ResultShape.Matches(
-                    ClientStatements.UnnamedShape,
+                    ClientStatements.UnnamedShapeHash,
                     UnnamedStatement.GetShape(server, ClientStatements)
                 ) && ClientStatements.HasAllReferenced(statements.GetReferences(name));
         return ClientStatements.Find(name) is { } clientStatement

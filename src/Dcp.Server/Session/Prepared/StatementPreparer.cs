@@ -120,11 +120,11 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
     /// </summary>
     internal bool NeedsDescription(ClientStatement clientStatement)
     {
-        if (clientStatement.Shape == ResultShape.Unknown || server.Replies.IsTransactionFailed)
+        if (clientStatement.ShapeHash == ResultShape.Unknown || server.Replies.IsTransactionFailed)
             return false;
-        if (FindCopyOrSwitchStatement(clientStatement) is not { Shape: not ResultShape.Unknown } copy)
+        if (FindCopyOrSwitchStatement(clientStatement) is not { ShapeHash: not ResultShape.Unknown } copy)
             return true;
-        if (ResultShape.Matches(clientStatement.Shape, copy.Shape))
+        if (ResultShape.Matches(clientStatement.ShapeHash, copy.ShapeHash))
             return false;
 
         // The types of parameters were fixed at the client's Parse, even if the columns' types have changed since.
@@ -152,7 +152,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
         if (
             server.Replies.IsTransactionFailed
             || FindUsableCopy(clientStatement) is not { } copy
-            || ResultShape.Matches(clientStatement.Shape, copy.Shape)
+            || ResultShape.Matches(clientStatement.ShapeHash, copy.ShapeHash)
         )
             return false;
         clientStatement.Statement.IsRetired = true;

@@ -112,7 +112,7 @@ internal sealed class StatementRelay(ClientSession session)
         && !name.IsEmpty
         && ClientStatements.Find(name) is { } clientStatement
         && GetPreparer(server).FindUsableCopy(clientStatement) is { } copy
-        && ResultShape.Matches(clientStatement.Shape, copy.Shape);
+        && ResultShape.Matches(clientStatement.ShapeHash, copy.ShapeHash);
 
     /// <summary>
     /// The message needs <see cref="Statement.DuplicatePlaceholder"/>: it prepares a name that is in use, or binds a

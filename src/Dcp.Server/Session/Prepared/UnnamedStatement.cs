@@ -57,5 +57,5 @@ internal static class UnnamedStatement
     }
 
     internal static long GetShape(ServerConnection server, ClientStatements clientStatements) =>
-        server.Statements.HasUnnamedFor(clientStatements) ? server.Statements.UnnamedShape : ResultShape.Unknown;
+        server.Statements.HasUnnamedFor(clientStatements) ? server.Statements.UnnamedShapeHash : ResultShape.Unknown;
 }

@@ -74,14 +74,14 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
         (_arrivedAt, _waitStartedAt, _takesSnapshot) = (Now, session.Reactor.Now, takesSnapshot);
         _mayWaitLong =
             !IsStrongConsistency
-            && Math.Max(history.LastWriteAt, _lastLongWaitAt) < _waitStartedAt - ToTicks(s_longWaitInterval);
+            && Math.Max(history.LastWriteAt, _lastLongWaitAt) < _waitStartedAt - ToClockTicks(s_longWaitInterval);
     }
 
     /// <summary>Begins the wait of <see cref="CheckReadiness"/>. The time in a pool's queue does not count.</summary>
     internal void BeginCheck() => (_linkedAt, _waitStartedAt) = (Now, session.Reactor.Now);
 
     internal void Avoid(TargetState standby) =>
-        (_avoidedStandby, _avoidedUntil) = (standby, session.Reactor.Now + ToTicks(s_avoidTime));
+        (_avoidedStandby, _avoidedUntil) = (standby, session.Reactor.Now + ToClockTicks(s_avoidTime));
 
     internal bool IsUsable(TargetState host) =>
         (UsesFollowerReads || (host.Role is { InRecovery: true } && !host.Lag.Status.IsLagging))
@@ -101,7 +101,7 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
         var monitorVersion = monitor?.UpdateVersion ?? 0;
         TargetState? bestReady = null,
             bestCandidate = null;
-        var (reason, maxWait) = (RouteReason.Lag, ToTicks(_mayWaitLong ? s_maxLongWait : Config.CatchUpTimeout));
+        var (reason, maxWait) = (RouteReason.Lag, ToClockTicks(_mayWaitLong ? s_maxLongWait : Config.CatchUpTimeout));
         for (var i = 0; i < hosts.Count; i++)
         {
             var host = hosts[i];
@@ -123,7 +123,7 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
         if (!ReferenceEquals(bestCandidate, bestReady))
         {
             _lastLongWaitAt = _mayWaitLong ? session.Reactor.Now : _lastLongWaitAt;
-            var shortDeadline = _waitStartedAt + ToTicks(Config.CatchUpTimeout);
+            var shortDeadline = _waitStartedAt + ToClockTicks(Config.CatchUpTimeout);
             monitor!.RegisterWaiter(
                 session.Signal,
                 monitorVersion,
@@ -146,13 +146,13 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
             || server.TargetState is not { } standby
         )
             return StandbyReadiness.Behind;
-        var maxWait = ToTicks(canFallBack ? Config.CatchUpTimeout : Config.EffectiveMaxLag);
+        var maxWait = ToClockTicks(canFallBack ? Config.CatchUpTimeout : Config.EffectiveMaxLag);
         var readiness = standby.Lag.Status.IsLagging
             ? StandbyReadiness.Behind
             : GetReadiness(standby, monitor, maxWait);
 
         // WAL replay may be blocked by this very transaction, so waiting longer would delay all readers.
-        var hasWaitedLong = session.Reactor.Now >= _waitStartedAt + ToTicks(Config.CatchUpTimeout);
+        var hasWaitedLong = session.Reactor.Now >= _waitStartedAt + ToClockTicks(Config.CatchUpTimeout);
         if (
             readiness == StandbyReadiness.CatchingUp
             && hasWaitedLong
@@ -213,7 +213,7 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
         return
             router.Settings.MinPosition == 0
             && router.Standbys.FollowerAge is { } age
-            && _arrivedAt - ToTicks(age) > requiredTime
+            && _arrivedAt - ToClockTicks(age) > requiredTime
             ? StandbyReadiness.Ready
             : StandbyReadiness.Behind;
     }
@@ -234,7 +234,7 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
 
         // The long wait is only for a standby that has the client's own writes.
         if (_mayWaitLong && wal.CaughtUpToTime <= requiredByWrites)
-            maxWait = Math.Min(maxWait, ToTicks(Config.CatchUpTimeout));
+            maxWait = Math.Min(maxWait, ToClockTicks(Config.CatchUpTimeout));
         if (now >= _waitStartedAt + maxWait || !wal.IsResponsive(now, maxWait) || wal.IsBehind(now, maxWait))
             return StandbyReadiness.Behind;
         if (monitor.SampledAt > requiredTime)
@@ -256,7 +256,7 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
             return requiredByWrites = _takesSnapshot ? _arrivedAt : Math.Min(_arrivedAt, lastSampleAt);
 
         // Without a primary there are no new WAL samples, and no new commits that dcp could know of.
-        var maxLagCutoff = _arrivedAt - ToTicks(Config.EffectiveMaxLag);
+        var maxLagCutoff = _arrivedAt - ToClockTicks(Config.EffectiveMaxLag);
         requiredByWrites = Math.Max(
             history.GetLastWriteAt(router.Settings.SessionSlot, _arrivedAt),
             monitor.Primary is null ? Math.Min(maxLagCutoff, lastSampleAt) : maxLagCutoff
@@ -264,5 +264,5 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
         return Math.Max(requiredByWrites, history.GetLastSeenElsewhereAt(standby));
     }
 
-    private long ToTicks(TimeSpan time) => session.Reactor.ToTicks(time);
+    private long ToClockTicks(TimeSpan time) => session.Reactor.ToClockTicks(time);
 }

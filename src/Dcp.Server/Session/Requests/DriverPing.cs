@@ -44,7 +44,7 @@ internal static class DriverPing
             || session.Host.IsSuspended
             || pool.Constraints.IsPaused
             || pool.WithLock(static scheduler => scheduler.LastResponseAt)
-                < session.Waiter.WaitingSince - session.Reactor.ToTicks(s_maxSilence)
+                < session.Waiter.WaitingSince - session.Reactor.ToClockTicks(s_maxSilence)
             || !pool.TryCancelWait(session.Waiter)
         )
             return false;

@@ -86,7 +86,7 @@ internal static class RetryEligibility
         var isOnServer =
             type == FrontendCode.Parse
                 ? statements.WouldReuseCopy(server, body[header.NameEnd..])
-                : statements.ClientStatements.Find(header.Name) is { Shape: ResultShape.Unknown } clientStatement
+                : statements.ClientStatements.Find(header.Name) is { ShapeHash: ResultShape.Unknown } clientStatement
                     && server.Statements.Has(clientStatement.Statement);
         var executeCount = 0;
         while (isOnServer && messages.TryRead(out type, out _))

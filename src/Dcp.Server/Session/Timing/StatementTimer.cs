@@ -54,7 +54,7 @@ internal sealed class StatementTimer
     private void Configure(PoolerSettings settings, MetricsConfig? traceConfig)
     {
         var threshold = settings.SlowStatementThreshold;
-        _slowThresholdTicks = threshold > TimeSpan.Zero ? _session.Reactor.ToTicks(threshold) : long.MaxValue;
+        _slowThresholdTicks = threshold > TimeSpan.Zero ? _session.Reactor.ToClockTicks(threshold) : long.MaxValue;
         _tracksStats = settings.TrackStatements;
         _sampleRatio = traceConfig?.TraceSampleRate;
         _sentStatements.ParsesTraceParent = traceConfig is not null;

@@ -138,7 +138,7 @@ internal sealed class HostWalState(LagMonitor monitor, Reactor reactor) : WalPol
         if (previousMissingSince is not { } since || Progress.CaughtUpToTime < since)
             return;
         Volatile.Write(ref _replayDelayTicks, now - since);
-        Volatile.Write(ref _replayDelayExpiresAt, now + reactor.ToTicks(s_replayDelayLifetime));
+        Volatile.Write(ref _replayDelayExpiresAt, now + reactor.ToClockTicks(s_replayDelayLifetime));
     }
 
     Task<(CheckRequest? Request, string? Problem)> WalPollConnection.IOwner.CreateRequestAsync() =>
@@ -172,7 +172,7 @@ internal sealed class HostWalState(LagMonitor monitor, Reactor reactor) : WalPol
             (Error, _rejectionCount) = (problem, isRejection ? _rejectionCount + 1 : 0);
             var hasOtherLogins = ++LoginFailures < Subscribers.Count && !isRejection;
             _retryAt =
-                reactor.Now + (hasOtherLogins ? 0 : reactor.ToTicks(s_retryDelay) << Math.Min(_rejectionCount, 5));
+                reactor.Now + (hasOtherLogins ? 0 : reactor.ToClockTicks(s_retryDelay) << Math.Min(_rejectionCount, 5));
         }
 
         monitor.OnDisconnected(this, isNewFailure);

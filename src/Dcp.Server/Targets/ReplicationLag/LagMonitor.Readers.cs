@@ -56,7 +56,7 @@ internal sealed partial class LagMonitor
     /// <summary>Extends or restarts periodic polling, because a client is reading.</summary>
     internal void KeepActive(long now)
     {
-        var activePeriod = _reactor.ToTicks(s_activePeriod);
+        var activePeriod = _reactor.ToClockTicks(s_activePeriod);
         if (Volatile.Read(ref _activeUntil) > now + activePeriod - (activePeriod >> 4))
             return;
         Interlocked.Exchange(ref _activeUntil, now + activePeriod);

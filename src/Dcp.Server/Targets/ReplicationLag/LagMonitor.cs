@@ -80,13 +80,13 @@ internal sealed partial class LagMonitor
                 _samples.CreateProbeIfNeeded(
                     position,
                     host.PassedProbe,
-                    sampledBefore: _reactor.Now - _reactor.ToTicks(s_probeDelay)
+                    sampledBefore: _reactor.Now - _reactor.ToClockTicks(s_probeDelay)
                 );
             return;
         }
 
         host.LastProbe?.CommitsHash ??= position.CommitsHash;
-        _samples.Add(position, host.PolledAt, _reactor.Now + _reactor.ToTicks(position.FlushDelay));
+        _samples.Add(position, host.PolledAt, _reactor.Now + _reactor.ToClockTicks(position.FlushDelay));
         UpdateAllProgress();
         Volatile.Write(ref _sampledAt, host.PolledAt);
     }
@@ -180,7 +180,10 @@ internal sealed partial class LagMonitor
         )
             return null;
         _pollInterval = lagConfig.PollInterval < _pollInterval ? lagConfig.PollInterval : _pollInterval;
-        _maxReadWaitTicks = Math.Max(_maxReadWaitTicks, _reactor.ToTicks(lagConfig.CatchUpTimeout ?? TimeSpan.Zero));
+        _maxReadWaitTicks = Math.Max(
+            _maxReadWaitTicks,
+            _reactor.ToClockTicks(lagConfig.CatchUpTimeout ?? TimeSpan.Zero)
+        );
         _isAlwaysActive |= lagConfig.CatchUpTimeout is null;
         if (!_hosts.TryGetValue(endPoint, out var host))
             _hosts[endPoint] = host = new HostWalState(this, _reactor);

@@ -37,7 +37,7 @@ internal sealed class LagSubscription(TargetSet set, TargetServices services)
     internal async ValueTask WaitUntilMeasuredAsync(Signal signal)
     {
         var reactor = signal.Reactor;
-        var deadline = reactor.Now + reactor.ToTicks(LagEvaluator.UnknownLagGrace * 1.5);
+        var deadline = reactor.Now + reactor.ToClockTicks(LagEvaluator.UnknownLagGrace * 1.5);
         while (reactor.Now < deadline && EnsureMonitoring(reactor.Now) is { UpdateVersion: var version } monitor)
         {
             if (set.Members.All(host => host.Lag.Status.IsMeasured || !host.IsUp || host.EndPoint is null))

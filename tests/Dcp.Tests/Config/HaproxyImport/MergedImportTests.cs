@@ -73,7 +73,7 @@ public sealed class MergedImportTests : IDisposable
             StringComparison.Ordinal
         );
         Assert.Empty(config.Frontends);
-        Assert.Equal("app_ro", config.EntryAddresses[new BindAddress("*", 5001)].Find("app"));
+        Assert.Equal("app_ro", config.EntryListenAddresses[new BindAddress("*", 5001)].Find("app"));
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class MergedImportTests : IDisposable
 
         Assert.Equal(["app", "reading"], config.Databases.Keys);
         Assert.Equal(SessionAttrs.Standby, config.Databases["reading"].SessionAttrs);
-        Assert.Equal("reading", config.EntryAddresses[new BindAddress("*", 5001)].Find("app"));
+        Assert.Equal("reading", config.EntryListenAddresses[new BindAddress("*", 5001)].Find("app"));
         Assert.DoesNotContain("_ro", text, StringComparison.Ordinal);
     }
 
@@ -106,7 +106,7 @@ public sealed class MergedImportTests : IDisposable
         );
 
         Assert.Equal(["app", "app_ro", "app_sync"], config.Databases.Keys);
-        Assert.Equal("app_sync", config.EntryAddresses[new BindAddress("*", 5002)].Find("app"));
+        Assert.Equal("app_sync", config.EntryListenAddresses[new BindAddress("*", 5002)].Find("app"));
     }
 
     [Fact]
@@ -124,8 +124,8 @@ public sealed class MergedImportTests : IDisposable
             text,
             StringComparison.Ordinal
         );
-        Assert.Equal("any", config.EntryAddresses[new BindAddress("*", 5000)].Find("any"));
-        Assert.Equal("any_ro", config.EntryAddresses[new BindAddress("*", 5001)].Find("any"));
+        Assert.Equal("any", config.EntryListenAddresses[new BindAddress("*", 5000)].Find("any"));
+        Assert.Equal("any_ro", config.EntryListenAddresses[new BindAddress("*", 5001)].Find("any"));
         var standbyEntry = config.FindDatabase("any_ro")!;
         Assert.Equal(("any", SessionAttrs.Standby), (standbyEntry.DbName, standbyEntry.SessionAttrs));
         Assert.Contains("15: not imported: maxconn", notes);
@@ -198,7 +198,7 @@ public sealed class MergedImportTests : IDisposable
         Assert.Equal("10.0.0.11,10.0.0.12", config.Databases["app"].Host);
         Assert.Equal(
             remainsFrontend ? (2, 0, 2) : (0, 2, 4),
-            (config.Frontends.Count, config.EntryAddresses.Count, config.Databases.Count)
+            (config.Frontends.Count, config.EntryListenAddresses.Count, config.Databases.Count)
         );
         Assert.Equal(
             remainsFrontend,
@@ -216,7 +216,7 @@ public sealed class MergedImportTests : IDisposable
         );
 
         Assert.Equal(["primary", "standbys"], config.Frontends.Select(frontend => frontend.Name));
-        Assert.Empty(config.EntryAddresses);
+        Assert.Empty(config.EntryListenAddresses);
     }
 
     [Theory]

@@ -36,7 +36,7 @@ public sealed class ImageVariablesTests : IDisposable
         var config = EnvironmentConfig.LoadValid(null, ContainerVariables(UrlVariable, variable));
 
         Assert.Equal((mode, port), (config.Pooler.PoolMode, config.Pooler.ListenPort));
-        Assert.Equal(extraAddresses, string.Join(',', config.EntryAddresses.Keys));
+        Assert.Equal(extraAddresses, string.Join(',', config.EntryListenAddresses.Keys));
         Assert.Equal(("app", "secret"), (config.Databases["shop"].AuthUser, config.Secrets.Find("app")!.Text));
     }
 

@@ -20,7 +20,7 @@ public sealed class FaultConnection : WrappedConnection
         Plan = plan;
         _timer = new FaultTimer(Pump);
         _output = new FaultOutput(inner, plan, ResetBothEnds);
-        _cutAt = plan.CutAtAge is { } age ? Reactor.Clock.GetTimestamp() + Reactor.ToTicks(age) : long.MaxValue;
+        _cutAt = plan.CutAtAge is { } age ? Reactor.Clock.GetTimestamp() + Reactor.ToClockTicks(age) : long.MaxValue;
         SetTimer();
     }
 
@@ -42,9 +42,9 @@ public sealed class FaultConnection : WrappedConnection
         {
             var arrivedBytes = Inner.Input.Length - _inputQueue.Length;
             if (arrivedBytes > 0)
-                _inputQueue.Add(now + Reactor.ToTicks(Plan.InputDelay), arrivedBytes);
+                _inputQueue.Add(now + Reactor.ToClockTicks(Plan.InputDelay), arrivedBytes);
             if (Inner.InputEnded || Inner.Error != SocketError.Success)
-                _inputEndDueAt ??= now + Reactor.ToTicks(Plan.InputDelay);
+                _inputEndDueAt ??= now + Reactor.ToClockTicks(Plan.InputDelay);
             _inputQueue.GetDueBytes(now);
             _output.FlushDue(Reactor, now);
         }

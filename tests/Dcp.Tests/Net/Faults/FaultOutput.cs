@@ -33,7 +33,7 @@ internal sealed class FaultOutput(Connection inner, FaultPlan plan, Action onCut
         if (queuedCount <= 0)
             return 0;
         _queue.Write(bytes[..queuedCount], reactor.BlockPool);
-        _delays.Add(now + reactor.ToTicks(plan.OutputDelay), queuedCount);
+        _delays.Add(now + reactor.ToClockTicks(plan.OutputDelay), queuedCount);
         return queuedCount;
     }
 
@@ -109,7 +109,7 @@ internal sealed class FaultOutput(Connection inner, FaultPlan plan, Action onCut
     {
         if (plan.StallOutputAfterBytes is null || _forwardedBytes < plan.StallOutputAfterBytes)
             return false;
-        _stalledUntil ??= plan.StallFor < TimeSpan.Zero ? long.MaxValue : now + reactor.ToTicks(plan.StallFor);
+        _stalledUntil ??= plan.StallFor < TimeSpan.Zero ? long.MaxValue : now + reactor.ToClockTicks(plan.StallFor);
         return now < _stalledUntil;
     }
 

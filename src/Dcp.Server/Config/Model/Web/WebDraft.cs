@@ -63,7 +63,7 @@ internal sealed class WebDraft(Position at, ProblemList problems)
         // The value is secret, so no part of it is shown.
         if (words.Length > 1 && ValueSanitizer.FindComment(words[1]) is not null)
         {
-            problems.Fault(
+            problems.ErrorIfStrict(
                 entry.At,
                 $"[web]: {entryKind} {name} is ignored: {ValueSanitizer.CommentError}. If the text is part of the password, hash "
                     + "it with 'dcp secret'"
