@@ -116,6 +116,15 @@ internal static class RegressionSequences
             Send(new Close("u"), new Run("", $"prepare p as {StateSql}"), new Run("u", "select 2")),
         ];
 
+        foreach (var searchPath in (string[])["b", "''"])
+            yield return
+            [
+                Send(new Run("", "prepare p as select 1"), new Run("s", SelectItemSql)),
+                Send($"set search_path = {searchPath}"),
+                Send(new Describe("s")),
+                Send(execute),
+            ];
+
         // The first batch fails, so the server skips the Close of its statements.
         yield return
         [

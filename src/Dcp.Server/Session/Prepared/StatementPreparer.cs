@@ -29,12 +29,17 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
             return;
         }
 
-        var copy = SendParse(clientStatement.Statement, clientStatement);
+        RecordShape(SendParse(clientStatement.Statement, clientStatement), clientStatement);
+        ConfirmSettings(clientStatement);
+    }
 
-        // Some drivers take the columns from their first result and never ask again, so dcp has to know them itself.
+    /// <summary>
+    /// Some drivers take the columns from their first result and never ask again, so dcp has to know them itself.
+    /// </summary>
+    internal void RecordShape(ServerStatement copy, ClientStatement clientStatement)
+    {
         if (session.StateTracker is not null && HasFixedShape(clientStatement))
             Describe(copy, clientStatement, rewriter: null);
-        ConfirmSettings(clientStatement);
     }
 
     /// <summary>After the client's own Parse: asks for the settings that it depends on, if they are in doubt.</summary>

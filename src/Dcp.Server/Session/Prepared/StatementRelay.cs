@@ -169,11 +169,12 @@ internal sealed class StatementRelay(ClientSession session)
                     ClientStatement = clientStatement,
                 }
             );
-            GetPreparer(server).ConfirmSettings(clientStatement);
+            var preparer = GetPreparer(server);
+            preparer.ConfirmSettings(clientStatement);
             if (Aliases?.IsInView(name) == true)
                 return;
             StatementAliases.SendClose(server, name);
-            GetPreparer(server).EnsurePrepared(clientStatement);
+            preparer.RecordShape(preparer.EnsurePrepared(clientStatement), clientStatement);
             return;
         }
 
