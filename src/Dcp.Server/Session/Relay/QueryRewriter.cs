@@ -27,7 +27,7 @@ internal static class QueryRewriter
             return false;
 
         var sql = request.FirstBody;
-        var (analysis, length) = (request.Analysis, request.Length);
+        var (analysis, length, schema) = (request.Analysis, request.Length, server.Pool.Database.Schema.Effects);
         if (RejectedRequest.GetRejection(session, server, sql, analysis) is { } rejection)
         {
             session.ReadRouter?.OnRejected(rejection);
@@ -48,15 +48,7 @@ internal static class QueryRewriter
                 aliases.RecordExecution(references)
             );
         }
-        else if (
-            session.StartupDefaults?.GetRewrite(
-                sql,
-                analysis,
-                session.LexerRules,
-                server.Pool.Database.Schema.Effects
-            ) is
-            { } rewrite
-        )
+        else if (session.StartupDefaults?.GetRewrite(sql, analysis, session.LexerRules, schema) is { } rewrite)
         {
             FrontendMessages.WriteQuery(server.Connection!, rewrite.Sql);
             StatementRecorder.OnQuerySent(session, server, analysis, sql, rewrite);

@@ -487,7 +487,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             || SettingNames.AreEqual(name, SettingNames.ClientEncoding);
         MayHaveUsedLocalRole |= isLocal != false && (name is null || ParameterValues.IsRoleSetting(name));
         _mayHaveLocalDefault |=
-            isLocal != false && (step.Kind == StepKind.Reset || step.Value.GetText(bind, rules) is null);
+            isLocal != false && (step.Kind == StepKind.Reset || step.IsUncertain || step.Value.IsNull(bind));
         if (name is not null && isLocal == true)
             session.RecordSettingUse(name);
 
