@@ -21,6 +21,9 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
     private static readonly TimeSpan s_drainMargin = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan s_defaultDrainTimeout = TimeSpan.FromSeconds(10);
 
+    // All steps of a stop must fit into Pacemaker's timeout, which is the drain timeout plus 20 s.
+    private static readonly TimeSpan s_resetStepTimeout = TimeSpan.FromSeconds(3);
+
     internal static string Metadata =>
         AgentMetadata.Write(
             "vip",
@@ -123,6 +126,7 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
                     drainTimeout + s_drainMargin
                 )
                 .ConfigureAwait(false);
+        await ResetConnectionsAsync(device).ConfigureAwait(false);
         var removeResult = await RunIpAsync("del", device).ConfigureAwait(false);
         return removeResult.Ok || FindCurrentInterface() is null
             ? OcfCode.Success
@@ -130,6 +134,32 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
     }
 
     internal int Monitor() => FindCurrentInterface() is null ? OcfCode.NotRunning : OcfCode.Success;
+
+    /// <summary>
+    /// Resets the connections that dcp has not closed: those that arrived after the drain, or all if it hangs. Without
+    /// the address, the kernel could not tell their clients, and one that waits for a response would wait for hours.
+    /// </summary>
+    private async Task ResetConnectionsAsync(string device)
+    {
+        // Without its local route, the address receives nothing but can still send. So no new connection slips in.
+        await TryRunAsync(["ip", "route", "delete", "local", $"{Address}", "dev", device, "table", "local"])
+            .ConfigureAwait(false);
+        await TryRunAsync(["ss", "--kill", "--tcp", "--numeric", "state", "established", "src", $"[{Address}]"])
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Only logs a failure, because Pacemaker fences a node that fails to stop a resource.</summary>
+    private async Task TryRunAsync(string[] command)
+    {
+        try
+        {
+            await ExternalTool.GetOutputAsync(command, s_resetStepTimeout).ConfigureAwait(false);
+        }
+        catch (ClusterException e)
+        {
+            context.Log($"clients of {Address} may not notice that it has moved: {e.Message}");
+        }
+    }
 
     /// <summary>Null if dcp has run the command; otherwise the reason.</summary>
     private Task<string?> RunCommandAsync(string command, TimeSpan timeout, bool ignoreNotRunning = false) =>

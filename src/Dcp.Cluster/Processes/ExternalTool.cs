@@ -52,12 +52,19 @@ internal static class ExternalTool
 
     /// <summary>Runs a program, and returns its output.</summary>
     /// <exception cref="ClusterException">The program has failed. The message has its error output.</exception>
+    internal static Task<string> GetOutputAsync(
+        IReadOnlyList<string> command,
+        CancellationToken cancellation = default
+    ) => GetOutputAsync(command, DefaultTimeout, cancellation);
+
+    /// <inheritdoc cref="GetOutputAsync(IReadOnlyList{string}, CancellationToken)"/>
     internal static async Task<string> GetOutputAsync(
         IReadOnlyList<string> command,
+        TimeSpan timeout,
         CancellationToken cancellation = default
     )
     {
-        var result = await RunAsync(command, DefaultTimeout, cancellation).ConfigureAwait(false);
+        var result = await RunAsync(command, timeout, cancellation).ConfigureAwait(false);
         return result.Ok
             ? result.Output
             : throw new ClusterException($"{string.Join(' ', command)}: {result.ErrorMessage}");

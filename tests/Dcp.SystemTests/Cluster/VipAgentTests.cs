@@ -1,0 +1,62 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Cluster;
+
+/// <summary>Checks what clients see when <c>ocf:dcp:vip</c> removes its address.</summary>
+public sealed class VipAgentTests : IDisposable
+{
+    /// <summary>
+    /// Runs in namespaces of its own, with the client in a second network namespace. dcp is frozen, so the kernel
+    /// accepts the login and nothing answers it, like a login that arrives just after a drain.
+    /// </summary>
+    private const string RemoveDuringLoginScript = """
+        set -e; cd "$HA_RSCTMP"
+        mount -t sysfs sysfs /sys; mount -t tmpfs tmpfs /run
+        ip link set lo up; ip netns add client; ip link add node type veth peer eth0 netns client
+        ip address add 10.9.9.1/24 dev node; ip address add fd09::1/64 dev node nodad; ip link set node up
+        ip -n client address add 10.9.9.2/24 dev eth0; ip -n client address add fd09::2/64 dev eth0 nodad
+        ip -n client link set eth0 up
+        printf '[pgbouncer]\nlisten_addr = *\nauth_type = any\nunix_socket_dir = %s\n' "$PWD" >dcp.ini
+        "$DCP" serve dcp.ini 2>dcp.log & dcp=$!
+        until [ -S .s.PGSQL.6432 ]; do sleep 0.05; done
+        ip address add "$OCF_RESKEY_ip/$OCF_RESKEY_cidr_netmask" dev node $FLAGS
+        kill -STOP $dcp
+        ip netns exec client psql -h "$OCF_RESKEY_ip" -p 6432 -c 'select 1' 2>&1 & client=$!
+        until ss -Htn state established | grep -q '^[1-9]'; do sleep 0.05; done
+        "$DCP" ocf vip stop
+        wait $client || true
+        ip address show dev node; ip route show table local; ip -6 route show table local
+        """;
+
+    private readonly string _directory = Directory.CreateTempSubdirectory("dcp-test-vip-").FullName;
+
+    [Theory]
+    [InlineData("10.9.9.7", "24", "")]
+    [InlineData("fd09::7", "64", "nodad")]
+    public async Task A_client_that_waits_for_a_response_is_reset(string address, string prefixLength, string flags)
+    {
+        await using var lab = await LabScope.CreateAsync();
+
+        var result = await Tool.RunAsync(
+            "unshare",
+            ["--net", "--mount-proc", "--pid", "--fork", "--kill-child", "sh", "-c", RemoveDuringLoginScript],
+            environment: new Dictionary<string, string>
+            {
+                ["DCP"] = await DcpBinary.GetPathAsync(),
+                ["FLAGS"] = flags,
+                ["HA_RSCTMP"] = _directory,
+                ["OCF_RESKEY_config"] = Path.Combine(_directory, "dcp.ini"),
+                ["OCF_RESKEY_ip"] = address,
+                ["OCF_RESKEY_cidr_netmask"] = prefixLength,
+                ["OCF_RESKEY_drain"] = "0",
+            }
+        );
+
+        var lines = result.EnsureSuccess().Output.Split('\n');
+        Assert.Contains("server closed the connection unexpectedly", lines[0], StringComparison.Ordinal);
+        Assert.DoesNotContain(lines[1..], line => line.Contains(address, StringComparison.Ordinal));
+        Assert.Empty(result.Error);
+    }
+
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
+}
