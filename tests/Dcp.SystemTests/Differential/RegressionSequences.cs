@@ -116,10 +116,12 @@ internal static class RegressionSequences
             Send(new Close("u"), new Run("", $"prepare p as {StateSql}"), new Run("u", "select 2")),
         ];
 
+        // After these statements, the server gets a Parse under the client's own name.
+        foreach (var sql in (string[])["prepare p as select 1", "select count(*) from pg_prepared_statements"])
         foreach (var searchPath in (string[])["b", "''"])
             yield return
             [
-                Send(new Run("", "prepare p as select 1"), new Run("s", SelectItemSql)),
+                Send(new Run("", sql), new Run("s", SelectItemSql)),
                 Send($"set search_path = {searchPath}"),
                 Send(new Describe("s")),
                 Send(execute),

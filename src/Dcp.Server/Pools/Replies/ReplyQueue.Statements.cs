@@ -93,6 +93,8 @@ internal sealed partial class ReplyQueue
             _parameterHash = ResultShape.FromParameters(body);
             if (Oldest.ServerStatement is { } serverCopy && !body.SequenceEqual(serverCopy.ParameterTypes))
                 serverCopy.ParameterTypes = body.ToArray();
+            else if (Oldest is { ServerStatement: null, ClientStatement: { } statementInView })
+                statementInView.ParameterTypes = body.ToArray();
             return;
         }
 
@@ -106,7 +108,7 @@ internal sealed partial class ReplyQueue
         if (request.ClientStatement is { } clientStatement)
             (clientStatement.ShapeHash, clientStatement.ParameterTypes) = (
                 shape,
-                request.ServerStatement?.ParameterTypes ?? []
+                request.ServerStatement?.ParameterTypes ?? clientStatement.ParameterTypes
             );
         if (!request.DescribesUnnamed)
             return;

@@ -33,17 +33,43 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
         ConfirmSettings(clientStatement);
     }
 
+    /// <summary>Sends the client's own Parse with the name that the client chose.</summary>
+    /// <param name="mayExist">SQL may have prepared a statement of this name.</param>
+    /// <param name="isInView">The server keeps that name for pg_prepared_statements, and gets no shared copy.</param>
+    internal void ParseUnderClientName(
+        ClientStatement clientStatement,
+        ReadOnlySpan<byte> afterName,
+        bool mayExist,
+        bool isInView
+    )
+    {
+        session.Counters.ServerParses++;
+        StatementHeader.WriteParse(server.Connection!, clientStatement.Name, afterName);
+        server.Replies.OnSent(
+            new PendingRequest
+            {
+                Kind = RequestKind.Parse,
+                MayDeallocate = mayExist,
+                ClientStatement = clientStatement,
+            }
+        );
+        ConfirmSettings(clientStatement);
+        if (!isInView)
+            StatementAliases.SendClose(server, clientStatement.Name);
+        RecordShape(isInView ? null : EnsurePrepared(clientStatement), clientStatement);
+    }
+
     /// <summary>
     /// Some drivers take the columns from their first result and never ask again, so dcp has to know them itself.
     /// </summary>
-    internal void RecordShape(ServerStatement copy, ClientStatement clientStatement)
+    private void RecordShape(ServerStatement? copy, ClientStatement clientStatement)
     {
         if (session.StateTracker is not null && HasFixedShape(clientStatement))
             Describe(copy, clientStatement, rewriter: null);
     }
 
     /// <summary>After the client's own Parse: asks for the settings that it depends on, if they are in doubt.</summary>
-    internal void ConfirmSettings(ClientStatement clientStatement)
+    private void ConfirmSettings(ClientStatement clientStatement)
     {
         var mask = ParseSettings.GetMask(clientStatement.Dependencies & ~ParseDependencies.Names);
         if (mask != 0 && session.StateTracker is not null && !scope.AreSettingsKnown && CanQueryInline(clientStatement))
@@ -198,11 +224,13 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
     private bool CanQueryInline(ClientStatement clientStatement) =>
         HasFixedShape(clientStatement) && server.Dialect.CanInterleavePortals;
 
+    /// <param name="copy">Null if the server has the statement under the client's name.</param>
     /// <param name="clientStatement">The client's statement that has this description; null if it is only
     /// compared.</param>
-    private void Describe(ServerStatement copy, ClientStatement? clientStatement, ResponseRewriter? rewriter)
+    private void Describe(ServerStatement? copy, ClientStatement? clientStatement, ResponseRewriter? rewriter)
     {
-        FrontendMessages.WriteDescribe(server.Connection!, ObjectKind.Statement, copy.Statement.ServerName);
+        ReadOnlySpan<byte> name = copy is null ? clientStatement!.Name : copy.Statement.ServerName;
+        FrontendMessages.WriteDescribe(server.Connection!, ObjectKind.Statement, name);
         server.Replies.OnSent(
             new PendingRequest
             {

@@ -160,21 +160,8 @@ internal sealed class StatementRelay(ClientSession session)
             // This Parse uses the client's own name, so that the server itself says whether the name is in use. Later
             // messages wait for that, because an alias would replace the statement that SQL has prepared.
             Aliases?.CloseIfAliased(server, name);
-            SendParse(server, name, afterName);
-            server.Replies.OnSent(
-                new PendingRequest
-                {
-                    Kind = RequestKind.Parse,
-                    MayDeallocate = true,
-                    ClientStatement = clientStatement,
-                }
-            );
-            var preparer = GetPreparer(server);
-            preparer.ConfirmSettings(clientStatement);
-            if (Aliases?.IsInView(name) == true)
-                return;
-            StatementAliases.SendClose(server, name);
-            preparer.RecordShape(preparer.EnsurePrepared(clientStatement), clientStatement);
+            var isInView = Aliases?.IsInView(name) == true;
+            GetPreparer(server).ParseUnderClientName(clientStatement, afterName, mayExist: true, isInView);
             return;
         }
 
@@ -182,9 +169,7 @@ internal sealed class StatementRelay(ClientSession session)
         if (Aliases is { ViewState: StatementViewState.InUse })
         {
             Aliases.Register(server, clientStatement.Name);
-            SendParse(server, name, afterName);
-            server.Replies.OnSent(new PendingRequest { Kind = RequestKind.Parse, ClientStatement = clientStatement });
-            GetPreparer(server).ConfirmSettings(clientStatement);
+            GetPreparer(server).ParseUnderClientName(clientStatement, afterName, mayExist: false, isInView: true);
             return;
         }
 
@@ -200,7 +185,8 @@ internal sealed class StatementRelay(ClientSession session)
     {
         session.Host.Log.StatementExists(session.LogName, clientStatement.Name);
         GetPreparer(server).EnsurePrepared(Statement.DuplicatePlaceholder);
-        SendParse(server, Statement.DuplicatePlaceholder.ServerName, afterName);
+        session.Counters.ServerParses++;
+        StatementHeader.WriteParse(server.Connection!, Statement.DuplicatePlaceholder.ServerName, afterName);
         server.Replies.OnSent(
             new PendingRequest
             {
@@ -497,10 +483,4 @@ internal sealed class StatementRelay(ClientSession session)
         || (session.StateTracker is { PendingEffects: var effects } && (effects & StateEffects.Prepares) != 0);
 
     internal StatementAliases EnsureAliases() => Aliases ??= new StatementAliases(session, ClientStatements);
-
-    private void SendParse(ServerConnection server, ReadOnlySpan<byte> name, ReadOnlySpan<byte> afterName)
-    {
-        session.Counters.ServerParses++;
-        StatementHeader.WriteParse(server.Connection!, name, afterName);
-    }
 }
