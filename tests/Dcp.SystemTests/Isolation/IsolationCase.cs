@@ -109,9 +109,7 @@ internal sealed class IsolationCase(IsolationFixture fixture, LeakVector vector,
 
     /// <param name="mayMergePreparations">The preparations may be merged into the requests, because both connections
     /// will get every request.</param>
-    private (Request[] Preparations, IReadOnlyList<Request> GenerateRequests) GenerateRequests(
-        bool mayMergePreparations
-    )
+    private (Request[] Preparations, IReadOnlyList<Request> Requests) GenerateRequests(bool mayMergePreparations)
     {
         var kindIndex = _random.Next(vector.SettingsOnly ? StateKind.SettingCount : StateKind.All.Length);
         var kind = StateKind.All[kindIndex];
