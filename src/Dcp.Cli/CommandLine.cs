@@ -19,7 +19,7 @@ internal static class CommandLine
         if (ProgramName.IsInvokedAs(IsReadyCommand.Name))
             return await new IsReadyCommand(variables).RunAsync(args, Console.Out, Console.Error);
 
-        var pgBouncerArgs = PgBouncerCommand.GetArgumentsAfterName(args, variables);
+        var pgBouncerArgs = PgBouncerCommand.StripPgBouncerWord(args, variables);
         if (pgBouncerArgs is not null || PgBouncerCommand.IsPgBouncerInvocation(args))
         {
             var exitCode = await InvokeAsync(

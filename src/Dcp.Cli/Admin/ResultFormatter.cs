@@ -99,7 +99,7 @@ internal static class ResultFormatter
             null => "",
             "" => "\"\"",
             // Names come from clients, and a spreadsheet would run a text that begins like a formula.
-            _ => CsvField.EscapeText(Sanitize(value, keepLineBreaks: true)),
+            _ => CsvField.EscapeForSpreadsheet(Sanitize(value, keepLineBreaks: true)),
         };
 
     // int8, int2, int4, float4, float8, numeric: https://www.postgresql.org/docs/current/catalog-pg-type.html

@@ -36,7 +36,7 @@ internal static class PgBouncerCommand
     /// The arguments after a leading <c>pgbouncer</c> in a container's command; null if it does not begin with that
     /// word.
     /// </summary>
-    internal static string[]? GetArgumentsAfterName(string[] arguments, EnvironmentVariables variables) =>
+    internal static string[]? StripPgBouncerWord(string[] arguments, EnvironmentVariables variables) =>
         variables.IsInContainer && arguments is [var first, .. var rest] && Path.GetFileName(first) == Name
             ? rest
             : null;

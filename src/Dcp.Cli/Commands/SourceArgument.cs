@@ -20,7 +20,7 @@ internal sealed class SourceArgument(string name, EnvironmentVariables variables
         command.Validators.Add(result =>
         {
             var file = result.GetValue(_argument);
-            if (file is not null && variables.HasAny(EnvironmentVariables.CommandLineVariable))
+            if (file is not null && variables.HasAny(EnvironmentVariables.UrlArgumentsVariable))
                 result.AddError("specify either a configuration file or a URL, not both");
             else if (file is "" || ConfigSource.Find(file, variables) is null)
                 result.AddError("specify a configuration file or a database URL, or set DATABASE_URL");

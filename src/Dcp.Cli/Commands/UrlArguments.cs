@@ -22,8 +22,8 @@ internal static partial class UrlArguments
         string[] otherArgs = [.. args.Where(word => !IsUrl(word))];
 
         // .NET keeps a copy of the environment, which the C library does not see.
-        Environment.SetEnvironmentVariable(EnvironmentVariables.CommandLineVariable, urls);
-        if (SetEnv(EnvironmentVariables.CommandLineVariable, urls, overwrite: 1) == 0)
+        Environment.SetEnvironmentVariable(EnvironmentVariables.UrlArgumentsVariable, urls);
+        if (SetEnv(EnvironmentVariables.UrlArgumentsVariable, urls, overwrite: 1) == 0)
             _ = ExecV(SelfCommand.ArgumentsAsInvoked[0], [.. SelfCommand.ArgumentsAsInvoked, .. otherArgs, null]);
         return otherArgs;
     }

@@ -124,8 +124,8 @@ internal sealed class Frontend : IListenerOwner
         target = null;
         if (session.QueueNode is not null)
             return AcquireResult.Queued;
-        var isWoken = session.IsWoken;
-        session.IsWoken = false;
+        var isWoken = session.HasQueueTurn;
+        session.HasQueueTurn = false;
         var isFull = _activeCount >= _maxSessions || (!isWoken && _queue.Count > 0);
         if (!isFull)
             target = Targets.Acquire(request, out isFull);
@@ -165,7 +165,7 @@ internal sealed class Frontend : IListenerOwner
             session.QueueNode = null;
         }
 
-        if (session.IsWoken)
+        if (session.HasQueueTurn)
             WakeNext();
     }
 
@@ -298,7 +298,7 @@ internal sealed class Frontend : IListenerOwner
             _queue.Remove(first);
             next = first.Value;
             next.QueueNode = null;
-            next.IsWoken = true;
+            next.HasQueueTurn = true;
         }
 
         next.Wake();

@@ -89,19 +89,19 @@ internal sealed class FrontendSet(IReadOnlyList<Reactor> reactors, Resolver reso
 
     private TargetSet CreateTargets(Frontend frontend)
     {
-        TargetServices services = new(reactors, resolver, log, GetCheckAccess)
+        TargetServices services = new(reactors, resolver, log, GetHealthCheckLogin)
         {
             OnTargetChanged = frontend.OnTargetChanged,
         };
         return new TargetSet(frontend.Name, services, frontend.Config.Balance, frontend.Config.Servers);
     }
 
-    private static CheckAccess GetCheckAccess(TargetEntry entry)
+    private static HealthCheckLogin GetHealthCheckLogin(TargetEntry entry)
     {
         var user = entry.Check.User ?? DefaultCheckUser;
         var credentials = entry.Check.Password is { } password
             ? ServerCredentials.FromPassword(user, password.Text)
             : ServerCredentials.None(user);
-        return new CheckAccess(credentials, entry.Check.DbName ?? user);
+        return new HealthCheckLogin(credentials, entry.Check.DbName ?? user);
     }
 }

@@ -35,7 +35,7 @@ internal sealed partial class TcpProxySession
     private EndPoint? _proxiedDestination;
 
     /// <summary>The session's turn in the queue has come. On its reactor.</summary>
-    internal bool IsWoken { get; set; }
+    internal bool HasQueueTurn { get; set; }
 
     internal LinkedListNode<TcpProxySession>? QueueNode { get; set; }
 

@@ -28,7 +28,7 @@ internal sealed class ClientStatement(
     internal int Length { get; } = statement.Body.Length;
 
     /// <summary>The <see cref="LogicalClock"/> value before which a server's copy is too old for this client.</summary>
-    internal long PreparedAt { get; set; }
+    internal long MinCopyParsedAt { get; set; }
 
     /// <summary>The number of the request that prepared it; null if another process received that.</summary>
     internal int? PreparedInRequest { get; init; }
@@ -41,10 +41,13 @@ internal sealed class ClientStatement(
     internal ParseDependencies Dependencies { get; set; }
 
     /// <summary>The settings at the client's Parse; null if another process has received that.</summary>
-    internal ParseSettings? OriginalSettings { get; set; }
+    internal ParseSettings? SettingsAtParse { get; set; }
 
-    /// <summary>The settings that give the text its meaning; null if another process has prepared it.</summary>
-    internal ParseSettings? ParseSettings { get; set; }
+    /// <summary>
+    /// The settings that give the text its meaning. They differ from <see cref="SettingsAtParse"/> once it has run with
+    /// another search_path. Null if another process has prepared it.
+    /// </summary>
+    internal ParseSettings? SettingsAtLastAnalysis { get; set; }
 
     /// <summary>The settings with which all clients run <see cref="Statement"/>.</summary>
     internal ParseSettings? RunSettings { get; set; }
@@ -56,7 +59,7 @@ internal sealed class ClientStatement(
     internal byte[] ParameterTypes { get; set; } = [];
 
     /// <summary>The number of the request for which a copy with another shape was last parsed again.</summary>
-    internal int? RecheckedInRequest { get; set; }
+    internal int? LastReparseRequestNumber { get; set; }
 
     /// <summary>
     /// The body of a Parse that names the types of all parameters; null if they are unknown, or are named already.

@@ -12,7 +12,7 @@ internal sealed record CheckRequest(
     EndPoint EndPoint,
     Target Target,
     CheckConfig Config,
-    CheckAccess Access,
+    HealthCheckLogin Login,
     ProxyProtocol Proxy = ProxyProtocol.None
 )
 {
@@ -20,7 +20,7 @@ internal sealed record CheckRequest(
     internal bool WasReady { get; init; }
 
     /// <summary>The target has refused to report its timeline, so it is not asked again.</summary>
-    internal bool HidesTimeline { get; init; }
+    internal bool IsTimelineDenied { get; init; }
 
     /// <summary>
     /// The first bytes of the check's connection. In the words of proxy-protocol.txt, the connection is LOCAL: no

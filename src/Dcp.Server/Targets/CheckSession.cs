@@ -35,9 +35,9 @@ internal sealed class CheckSession : IDisposable
         _checkConnection = checkConnection;
         _login = new DatabaseLogin(
             checkConnection.Connection,
-            request.Access.Credentials,
+            request.Login.Credentials,
             s_scramKeys,
-            request.Access.AuthPolicy
+            request.Login.AuthPolicy
         );
     }
 
@@ -125,7 +125,7 @@ internal sealed class CheckSession : IDisposable
         FrontendMessages.WriteStartupMessage(
             _checkConnection.Connection,
             StartupCode.Protocol30,
-            [new("user", _request.Access.Credentials.User), new("database", _request.Access.DbName)]
+            [new("user", _request.Login.Credentials.User), new("database", _request.Login.DbName)]
         );
         _checkConnection.Connection.Flush();
         for (var isLastAttempt = false; ; )
@@ -134,7 +134,7 @@ internal sealed class CheckSession : IDisposable
             if (step == LoginStep.Done)
                 return null;
             if (step == LoginStep.Failed && _login.State.Failure is { } failure)
-                return _request.Access.ToRejectedResult(failure);
+                return _request.Login.ToRejectedResult(failure);
             if (step is not null)
                 continue;
             if (isLastAttempt)

@@ -15,11 +15,11 @@ internal sealed class CheckSubscription(SharedCheck check, TargetSet set, Target
     /// <summary>Null if the target only has an agent.</summary>
     internal HealthTracker? HealthTracker { get; } = target.Health;
 
-    internal CheckAccess Access => set.Services.GetCheckAccess(target.Entry);
+    internal HealthCheckLogin Login => set.Services.GetHealthCheckLogin(target.Entry);
 
     internal bool NeedsRole => set.RequiresRole;
 
-    internal bool HidesTimeline => target.HidesTimeline;
+    internal bool IsTimelineDenied => target.IsTimelineDenied;
 
     /// <inheritdoc cref="CheckRequest.WasReady"/>
     internal bool WasReady => HealthTracker?.Report is { IsUp: true, CheckCount: > 0 };
@@ -28,7 +28,7 @@ internal sealed class CheckSubscription(SharedCheck check, TargetSet set, Target
     internal bool NeedsResult { get; set; } = true;
 
     /// <summary>The target with the lowest value provides the login for the next check.</summary>
-    internal long LastUsedOrder { get; set; }
+    internal long LoginUseSequence { get; set; }
 
     /// <summary>The host does not have the target's database, so a check with it says little.</summary>
     internal bool LacksDatabase { get; private set; }
@@ -73,9 +73,9 @@ internal sealed class CheckSubscription(SharedCheck check, TargetSet set, Target
         new(
             result.Passed ? null : result.Info,
             result.HostInfo?.Role.ReadOnly ?? false,
-            HidesTimeline || result.HidesTimeline
+            IsTimelineDenied || result.IsTimelineDenied
         );
 
     /// <summary>The parts of a result that may differ between the databases of a host.</summary>
-    private readonly record struct LoginOutcome(string? Error, bool IsReadOnly, bool HidesTimeline);
+    private readonly record struct LoginOutcome(string? Error, bool IsReadOnly, bool IsTimelineDenied);
 }

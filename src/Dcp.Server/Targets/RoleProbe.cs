@@ -8,7 +8,7 @@ namespace Dcp.Server.Targets;
 internal sealed class RoleProbe(Func<string, Task<HostReply>> runQuery)
 {
     /// <summary>The host refuses to report its timeline. It counts as healthy, and need not be asked again.</summary>
-    internal bool HidesTimeline { get; private set; }
+    internal bool IsTimelineDenied { get; private set; }
 
     /// <summary>The information about the host; null if it did not report its role.</summary>
     /// <param name="loginParameters">The parameters that the host reported at the login.</param>
@@ -39,7 +39,7 @@ internal sealed class RoleProbe(Func<string, Task<HostReply>> runQuery)
         if (role.InRecovery || !queryTimeline)
             return new HostInfo(role);
         var reply = await runQuery(HostInfo.TimelineSql);
-        HidesTimeline = reply.IsRejected;
+        IsTimelineDenied = reply.IsRejected;
         return reply.Cells is [var walFile, var systemId, ..]
             ? HostInfo.FromPrimary(role, walFile, systemId)
             : new HostInfo(role);

@@ -75,7 +75,7 @@ internal sealed class SharedCheck
     /// </summary>
     internal void CheckSoon(CheckSubscription subscription)
     {
-        _reactor.Post(() => subscription.LastUsedOrder = 0);
+        _reactor.Post(() => subscription.LoginUseSequence = 0);
         _checkLoop?.CheckSoon();
     }
 
@@ -117,16 +117,20 @@ internal sealed class SharedCheck
         while (
             _subscriptions
                 .Where(subscription => subscription.NeedsResult)
-                .MinBy(subscription => (subscription.LacksDatabase, subscription.LastUsedOrder))
+                .MinBy(subscription => (subscription.LacksDatabase, subscription.LoginUseSequence))
                 is { } next
         )
         {
-            next.LastUsedOrder = ++_lastOrder;
-            var access = next.Access with
+            next.LoginUseSequence = ++_lastOrder;
+            var checkLogin = next.Login with
             {
                 QueriesRole = _subscriptions.Exists(subscription => subscription.NeedsRole),
             };
-            var request = CreateRequest(access) with { WasReady = next.WasReady, HidesTimeline = next.HidesTimeline };
+            var request = CreateRequest(checkLogin) with
+            {
+                WasReady = next.WasReady,
+                IsTimelineDenied = next.IsTimelineDenied,
+            };
             var startedAt = _reactor.Clock.GetTimestamp();
             var result = WithTiming(await RunAsync(request), startedAt);
             next.OnOwnResult(result);
@@ -146,14 +150,14 @@ internal sealed class SharedCheck
         if (_subscriptions is not [var first, ..])
             return;
         var startedAt = _reactor.Clock.GetTimestamp();
-        var (reply, result) = await AgentCheck.RunAsync(CreateRequest(first.Access));
+        var (reply, result) = await AgentCheck.RunAsync(CreateRequest(first.Login));
         _lastAgentReply = (reply, result = WithTiming(result, startedAt));
         foreach (var subscription in _subscriptions)
             subscription.Observe(reply, result);
     }
 
-    private CheckRequest CreateRequest(CheckAccess access) =>
-        new(_reactor, Key.EndPoint, Key.Target, Key.Config, access, Key.Proxy);
+    private CheckRequest CreateRequest(HealthCheckLogin checkLogin) =>
+        new(_reactor, Key.EndPoint, Key.Target, Key.Config, checkLogin, Key.Proxy);
 
     private CheckResult WithTiming(CheckResult result, long startedAt) =>
         result with

@@ -20,16 +20,16 @@ internal sealed class SharedChecks
             return;
         if (!config.IsEnabled && config.AgentPort is null)
             return;
-        var access = set.Services.GetCheckAccess(entry);
+        var checkLogin = set.Services.GetHealthCheckLogin(entry);
         // The operator's own query may read tables, unless the same one runs in every database that clients name.
-        var isDatabaseSpecific = config.Query != CheckConfig.None.Query && !access.MayLackDatabase;
+        var isDatabaseSpecific = config.Query != CheckConfig.None.Query && !checkLogin.MayLackDatabase;
         CheckKey key = new(
             endPoint,
             entry.Target,
             config,
             entry.CheckProxyProtocol,
-            config.Method.Kind is CheckKind.Pgsql or CheckKind.Query ? access.Credentials.User : null,
-            isDatabaseSpecific ? access.DbName : null
+            config.Method.Kind is CheckKind.Pgsql or CheckKind.Query ? checkLogin.Credentials.User : null,
+            isDatabaseSpecific ? checkLogin.DbName : null
         );
         if (target.CheckSubscription?.Check.Key == key)
             return;

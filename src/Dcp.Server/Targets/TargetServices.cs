@@ -5,12 +5,12 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Targets;
 
 /// <summary>The services that a set of targets needs from the rest of the process.</summary>
-/// <param name="GetCheckAccess">The login and encryption for the checks of a target.</param>
+/// <param name="GetHealthCheckLogin">The login and encryption for the checks of a target.</param>
 internal sealed record TargetServices(
     IReadOnlyList<Reactor> Reactors,
     Resolver Resolver,
     PoolerLog Log,
-    Func<TargetEntry, CheckAccess> GetCheckAccess
+    Func<TargetEntry, HealthCheckLogin> GetHealthCheckLogin
 )
 {
     internal TimeProvider Clock => Reactors[0].Clock;
@@ -24,7 +24,7 @@ internal sealed record TargetServices(
     /// <summary>
     /// The login for a monitor, whose password may have to be fetched; null with the reason if that fails.
     /// </summary>
-    internal Func<TargetEntry, Task<(CheckAccess? Access, string? Problem)>>? GetLagAccess { get; init; }
+    internal Func<TargetEntry, Task<(HealthCheckLogin? Login, string? Problem)>>? GetLagLogin { get; init; }
 
     /// <summary>There are clients for whom the lag of standbys matters. Any thread.</summary>
     internal Func<bool>? HasClients { get; init; }

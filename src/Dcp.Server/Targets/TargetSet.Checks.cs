@@ -257,7 +257,7 @@ internal sealed partial class TargetSet
             return;
         var wasFailing = health.Report.LastResult is { Passed: false };
         var change = health.Observe(result);
-        targetState.HidesTimeline |= result.HidesTimeline;
+        targetState.IsTimelineDenied |= result.IsTimelineDenied;
         var hasChanged = result.HostInfo is { } info
             ? UpdateHostInfo(targetState, info)
             : wasFailing && result.Passed && ClearHostInfo(targetState);

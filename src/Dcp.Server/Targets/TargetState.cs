@@ -140,7 +140,7 @@ internal sealed class TargetState
     /// <summary>
     /// The host has refused to report its timeline, and would log an error for each further query.
     /// </summary>
-    internal bool HidesTimeline { get; set; }
+    internal bool IsTimelineDenied { get; set; }
 
     /// <summary>The TCP settings that the host is known to support; null until a login has shown that.</summary>
     internal KeepAliveLevel? KeepAliveLevel { get; set; }
@@ -262,7 +262,7 @@ internal sealed class TargetState
         Health = entry.Check.IsEnabled
             ? new HealthTracker(entry.Check, startsDown: Health?.Report.IsUp == false)
             : null;
-        HidesTimeline = false;
+        IsTimelineDenied = false;
         IsReadOnlyByDefault = null;
         if (entry.Check.AgentPort != previousEntry.Check.AgentPort)
             AgentReport = null;

@@ -10,7 +10,7 @@ public static class CsvField
             : $"\"{value.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
     /// <summary>Also prefixes an apostrophe to text that a spreadsheet would treat as a formula.</summary>
-    public static string EscapeText(string value) =>
+    public static string EscapeForSpreadsheet(string value) =>
         Escape(
             value.Length > 0 && value[0] is '=' or '@' or '+'
             || (value.Length > 1 && value[0] == '-' && !char.IsAsciiDigit(value[1]))

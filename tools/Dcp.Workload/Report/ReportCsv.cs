@@ -87,7 +87,9 @@ internal static class ReportCsv
         {
             if (index > 0)
                 text.Append(',');
-            text.Append(CsvField.EscapeText(Convert.ToString(cells[index], CultureInfo.InvariantCulture) ?? ""));
+            text.Append(
+                CsvField.EscapeForSpreadsheet(Convert.ToString(cells[index], CultureInfo.InvariantCulture) ?? "")
+            );
         }
 
         text.Append("\r\n");

@@ -7,7 +7,7 @@ internal sealed class AddressesShow()
         "address = listen address",
         "name = database name requested by the client; * matches any other",
         "database = database entry that serves it",
-        "listening:i = 0 if dcp cannot listen there; see SHOW PROBLEMS"
+        "listening:int4 = 0 if dcp cannot listen there; see SHOW PROBLEMS"
     )
 {
     private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>

@@ -6,12 +6,12 @@ internal sealed class BudgetShow()
         "BUDGET",
         "budget = database, or database and user",
         "node = node name",
-        "total:i = cluster-wide limit",
-        "guaranteed:i = share guaranteed to each node",
-        "held:i = this node's additional share",
-        "limit:i = guaranteed plus held",
-        "used:i = open connections (local node only)",
-        "demand:i = connections the node could use",
+        "total:int4 = cluster-wide limit",
+        "guaranteed:int4 = share guaranteed to each node",
+        "held:int4 = this node's additional share",
+        "limit:int4 = guaranteed plus held",
+        "used:int4 = open connections (local node only)",
+        "demand:int4 = connections the node could use",
         "state = local node: shared, or why it is not sharing; others: member, off, in doubt or may hold all"
     )
 {

@@ -8,7 +8,7 @@ internal sealed class ClosesShow()
         "CLOSES",
         "side = client, server, or frontend",
         "reason = short label for the reason; the log may use different wording",
-        "count:q = connections closed"
+        "count:int8 = connections closed"
     )
 {
     private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>

@@ -3,7 +3,7 @@ using Dcp.Wire;
 namespace Dcp.Server.Admin.Shows;
 
 /// <summary>
-/// Columns in short form: <c>name</c> is text, <c>name:i</c> int4, <c>name:q</c> int8, <c>name:n</c> numeric. Behind
+/// Columns in short form: <c>name:int4</c>, <c>name:int8</c>, <c>name:numeric</c>, or <c>name</c> for text. Behind
 /// <c> = </c> comes the column's description for the manual.
 /// </summary>
 internal static class ColumnList
@@ -20,9 +20,10 @@ internal static class ColumnList
     private static FieldDescription ParseColumn(string text) =>
         text.Split(DescriptionSeparator)[0].Split(':') switch
         {
-            [var name, "i"] => FieldDescription.Int4(name),
-            [var name, "q"] => FieldDescription.Int8(name),
-            [var name, "n"] => new FieldDescription(name, NumericOid),
-            var parts => FieldDescription.Text(parts[0]),
+            [var name, "int4"] => FieldDescription.Int4(name),
+            [var name, "int8"] => FieldDescription.Int8(name),
+            [var name, "numeric"] => new FieldDescription(name, NumericOid),
+            [var name] => FieldDescription.Text(name),
+            _ => throw new ArgumentException($"unknown column type in '{text}'", nameof(text)),
         };
 }

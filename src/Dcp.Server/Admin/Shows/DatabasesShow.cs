@@ -10,21 +10,21 @@ internal sealed class DatabasesShow()
         "DATABASES",
         "name = database entry",
         "host = database hosts; NULL for the Unix socket",
-        "port:i = port of the first host",
+        "port:int4 = port of the first host",
         "database = database name on the host",
         "force_user = user for all server connections; NULL if clients use their own",
-        "pool_size:i = maximum server connections per pool; with automatic sizing, the largest pool's",
-        "min_pool_size:i = minimum server connections per pool",
-        "reserve_pool_size:i = additional connections for clients that wait too long",
-        "server_lifetime:i = age in seconds at which an idle server connection is closed",
+        "pool_size:int4 = maximum server connections per pool; with automatic sizing, the largest pool's",
+        "min_pool_size:int4 = minimum server connections per pool",
+        "reserve_pool_size:int4 = additional connections for clients that wait too long",
+        "server_lifetime:int4 = age in seconds at which an idle server connection is closed",
         "pool_mode = NULL if the global setting applies",
         "load_balance_hosts = load balancing method; NULL with a single host",
-        "max_connections:i = max_db_connections; 0 is unlimited",
-        "current_connections:i = current server connections",
-        "max_client_connections:i = max_db_client_connections; 0 is unlimited",
-        "current_client_connections:i = current client connections",
-        "paused:i = 1 if paused",
-        "disabled:i = 1 if disabled"
+        "max_connections:int4 = max_db_connections; 0 is unlimited",
+        "current_connections:int4 = current server connections",
+        "max_client_connections:int4 = max_db_client_connections; 0 is unlimited",
+        "current_client_connections:int4 = current client connections",
+        "paused:int4 = 1 if paused",
+        "disabled:int4 = 1 if disabled"
     )
 {
     /// <summary>PgBouncer's value for its own database.</summary>

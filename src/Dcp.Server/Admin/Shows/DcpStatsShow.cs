@@ -11,8 +11,8 @@ internal sealed class DcpStatsShow()
         "DCP_STATS",
         [
             .. StatsShow.ColumnNames(StatsValues.Names.SkipLast(1)),
-            .. StatsValues.ExtraNames.Select(name => $"total_{name}:n"),
-            .. StatsValues.ExtraNames.Select(name => $"avg_{name}:n"),
+            .. StatsValues.ExtraNames.Select(name => $"total_{name}:numeric"),
+            .. StatsValues.ExtraNames.Select(name => $"avg_{name}:numeric"),
         ]
     )
 {

@@ -4,7 +4,12 @@ namespace Dcp.Server.Admin.Shows;
 
 /// <summary>The host names whose addresses are remembered.</summary>
 internal sealed class DnsHostsShow()
-    : Show("DNS_HOSTS", "hostname = host name", "ttl:q = seconds until the next lookup", "addrs = resolved addresses")
+    : Show(
+        "DNS_HOSTS",
+        "hostname = host name",
+        "ttl:int8 = seconds until the next lookup",
+        "addrs = resolved addresses"
+    )
 {
     private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>
         from host in context.Host.Pools.Resolver.CachedNames

@@ -22,14 +22,14 @@ internal static class FdsShow
     private static readonly IReadOnlyList<FieldDescription> s_columns =
     [
         .. ColumnList.Parse(
-            "fd:i",
+            "fd:int4",
             "task",
             "user",
             "database",
             "addr",
-            "port:i",
-            "cancel:q",
-            "link:i",
+            "port:int4",
+            "cancel:int8",
+            "link:int4",
             "client_encoding",
             "std_strings",
             "datestyle",

@@ -12,19 +12,19 @@ internal sealed class FrontendsShow()
         "name = frontend name",
         "bind = listen addresses",
         "balance = load balancing algorithm",
-        "sessions:i = current client connections",
-        "max_sessions:i = peak client connections",
-        "maxconn:i = connection limit",
-        "waiting:i = current queue length",
-        "max_waiting:i = peak queue length",
-        "total_sessions:q = total client connections",
-        "bytes_in:q = bytes from clients",
-        "bytes_out:q = bytes to clients",
-        "denied:q = rejected clients",
-        "errors:q = clients that could not be connected to a server",
-        "retries:q = connection retries",
-        "targets_up:i = servers that are up",
-        "targets:i = total servers"
+        "sessions:int4 = current client connections",
+        "max_sessions:int4 = peak client connections",
+        "maxconn:int4 = connection limit",
+        "waiting:int4 = current queue length",
+        "max_waiting:int4 = peak queue length",
+        "total_sessions:int8 = total client connections",
+        "bytes_in:int8 = bytes from clients",
+        "bytes_out:int8 = bytes to clients",
+        "denied:int8 = rejected clients",
+        "errors:int8 = clients that could not be connected to a server",
+        "retries:int8 = connection retries",
+        "targets_up:int4 = servers that are up",
+        "targets:int4 = total servers"
     )
 {
     private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>

@@ -15,8 +15,8 @@ internal sealed class HistogramsShow()
         "database = database entry",
         "user = user that logs in to the database",
         "what = as in LATENCIES",
-        "le_us:n = bucket's upper bound in microseconds; NULL for infinity",
-        "count:q = samples in this bucket (not cumulative)"
+        "le_us:numeric = bucket's upper bound in microseconds; NULL for infinity",
+        "count:int8 = samples in this bucket (not cumulative)"
     )
 {
     private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>

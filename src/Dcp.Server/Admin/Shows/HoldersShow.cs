@@ -8,14 +8,14 @@ internal sealed class HoldersShow()
         "HOLDERS",
         "database = database entry",
         "user = user that logs in to the database",
-        "id:q = client ID, for `KILL_CLIENT`",
+        "id:int8 = client ID, for `KILL_CLIENT`",
         "application_name = the client's application",
         "addr = the client's address",
         "state = `running`, `idle in transaction` or `keeps its server` (pinned)",
-        "state_ms:q = time in this state",
+        "state_ms:int8 = time in this state",
         "pinned = why the client is pinned",
-        "server_pid:i = PID of the backend process",
-        "blocked_by:i = PID of the blocking process, if dcp has "
+        "server_pid:int4 = PID of the backend process",
+        "blocked_by:int4 = PID of the blocking process, if dcp has "
             + "[queried the database](troubleshooting.md#how-dcp-finds-the-cause)",
         "statement = current or last statement, normalized, if dcp has queried it"
     )

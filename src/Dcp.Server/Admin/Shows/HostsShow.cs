@@ -5,11 +5,11 @@ internal sealed class HostsShow()
     : Show(
         "HOSTS",
         "host = host shared by the databases",
-        "limit:i = max_host_connections, or this node's share of a cluster-wide limit",
-        "connections:i = open connections across all databases",
+        "limit:int4 = max_host_connections, or this node's share of a cluster-wide limit",
+        "connections:int4 = open connections across all databases",
         "database = database name",
-        "used:i = this database's open connections",
-        "guaranteed:i = connections guaranteed to this database"
+        "used:int4 = this database's open connections",
+        "guaranteed:int4 = connections guaranteed to this database"
     )
 {
     private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>

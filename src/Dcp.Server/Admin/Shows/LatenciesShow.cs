@@ -12,13 +12,13 @@ internal sealed class LatenciesShow()
         "database = database entry",
         "user = user that logs in to the database",
         "what = login, wait (in the queue), server (query), total (transaction including its wait) or server_login",
-        "count:q = number of samples",
-        "avg_us:q = mean, in microseconds",
-        "p50_us:q = median",
-        "p90_us:q = 90th percentile",
-        "p99_us:q = 99th percentile",
-        "p999_us:q = 99.9th percentile",
-        "max_us:q = maximum"
+        "count:int8 = number of samples",
+        "avg_us:int8 = mean, in microseconds",
+        "p50_us:int8 = median",
+        "p90_us:int8 = 90th percentile",
+        "p99_us:int8 = 99th percentile",
+        "p999_us:int8 = 99.9th percentile",
+        "max_us:int8 = maximum"
     )
 {
     private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>

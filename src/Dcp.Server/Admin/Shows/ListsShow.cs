@@ -6,7 +6,7 @@ namespace Dcp.Server.Admin.Shows;
 /// The number of objects of each kind. Some are always 0, because dcp keeps no spare objects and lets the operating
 /// system look up names.
 /// </summary>
-internal sealed class ListsShow() : Show("LISTS", "list = item type", "items:i = number of items")
+internal sealed class ListsShow() : Show("LISTS", "list = item type", "items:int4 = number of items")
 {
     internal override async ValueTask<IEnumerable<string?[]>> GetRowsAsync(ConsoleContext context)
     {

@@ -8,10 +8,10 @@ internal sealed class MemShow()
     : Show(
         "MEM",
         "name = item type",
-        "size:i = bytes per item; NULL if unknown",
-        "used:i = items in use",
-        "free:i = items available for reuse",
-        "memtotal:i = total bytes"
+        "size:int4 = bytes per item; NULL if unknown",
+        "used:int4 = items in use",
+        "free:int4 = items available for reuse",
+        "memtotal:int4 = total bytes"
     )
 {
     internal override async ValueTask<IEnumerable<string?[]>> GetRowsAsync(ConsoleContext context)

@@ -5,9 +5,9 @@ internal sealed class NodesShow()
     : Show(
         "NODES",
         "node = node name in [cluster]",
-        "node_id:i = Corosync node ID",
+        "node_id:int4 = Corosync node ID",
         "state = self, member, absent, off or unknown",
-        "process:i = PID of the node's dcp",
+        "process:int4 = PID of the node's dcp",
         "version = dcp version",
         "detail = problem description, if any"
     )

@@ -4,11 +4,11 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class PeerPoolsShow()
     : Show(
         "PEER_POOLS",
-        "peer_id:i = peer ID",
-        "cl_active_cancel_req:i = cancel requests being forwarded to the peer",
-        "cl_waiting_cancel_req:i = always 0",
-        "sv_active_cancel:i = same as cl_active_cancel_req",
-        "sv_login:i = always 0"
+        "peer_id:int4 = peer ID",
+        "cl_active_cancel_req:int4 = cancel requests being forwarded to the peer",
+        "cl_waiting_cancel_req:int4 = always 0",
+        "sv_active_cancel:int4 = same as cl_active_cancel_req",
+        "sv_login:int4 = always 0"
     )
 {
     private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>

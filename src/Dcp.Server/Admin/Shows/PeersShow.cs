@@ -4,10 +4,10 @@ namespace Dcp.Server.Admin.Shows;
 internal sealed class PeersShow()
     : Show(
         "PEERS",
-        "peer_id:i = peer ID; 0 for a peer found through peer_dns_name",
+        "peer_id:int4 = peer ID; 0 for a peer found through peer_dns_name",
         "host = peer's host",
-        "port:i = peer's port",
-        "pool_size:i = maximum concurrent cancel requests"
+        "port:int4 = peer's port",
+        "pool_size:int4 = maximum concurrent cancel requests"
     )
 {
     private protected override IEnumerable<string?[]> GetRows(ConsoleContext context)

@@ -10,16 +10,16 @@ internal sealed class PoolSizesShow()
         "POOL_SIZES",
         "database = database entry",
         "user = user that logs in to the database",
-        "pool_size:i = size currently being tried",
-        "best:i = best size so far",
-        "least:i = lower bound",
-        "most:i = upper bound",
+        "pool_size:int4 = size currently being tried",
+        "best:int4 = best size so far",
+        "least:int4 = lower bound",
+        "most:int4 = upper bound",
         "phase = current phase of the search",
         "xact_rate = transactions per second in the last measurement",
         "elasticity = how throughput scales with size: 1 is proportionally, 0 not at all",
         "pressure = database load score; 1 or more means overloaded",
         "signals = components of the load score",
-        "changes:q = changes of the best size"
+        "changes:int8 = changes of the best size"
     )
 {
     private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>

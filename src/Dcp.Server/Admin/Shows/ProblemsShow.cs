@@ -12,7 +12,7 @@ internal sealed class ProblemsShow()
         "subject = the file, address, name, database or pool",
         "since = start time",
         "until = end time; NULL if ongoing",
-        "count:q = occurrences; for kind log, lines lost",
+        "count:int8 = occurrences; for kind log, lines lost",
         "text = description and suggested fix"
     )
 {

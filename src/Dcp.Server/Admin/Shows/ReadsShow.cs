@@ -10,15 +10,15 @@ internal sealed class ReadsShow()
         "READS",
         "database = database entry",
         "user = user that logs in to the database",
-        "standby:q = ran on a standby",
-        "wrote:q = no standby replayed the latest commits in time",
-        "lag:q = no standby was usable",
-        "transaction:q = the transaction was not declared read-only",
-        "function:q = the read calls a volatile function, locks rows or returns host-specific information",
-        "hint:q = the client requested the primary, or listens for notifications",
-        "refused:q = a standby rejected the statement",
-        "conflict:q = a standby aborted it because of a recovery conflict, or went down",
-        "write:q = not a read"
+        "standby:int8 = ran on a standby",
+        "wrote:int8 = no standby replayed the latest commits in time",
+        "lag:int8 = no standby was usable",
+        "transaction:int8 = the transaction was not declared read-only",
+        "function:int8 = the read calls a volatile function, locks rows or returns host-specific information",
+        "hint:int8 = the client requested the primary, or listens for notifications",
+        "refused:int8 = a standby rejected the statement",
+        "conflict:int8 = a standby aborted it because of a recovery conflict, or went down",
+        "write:int8 = not a read"
     )
 {
     private static readonly RouteReason[] s_reasons = Enum.GetValues<RouteReason>();

@@ -12,17 +12,17 @@ internal sealed class RetriesShow()
         "RETRIES",
         "database = database entry",
         "user = user that logs in to the database",
-        "retry_serialization:i = configured value",
-        "retries:q = statement retries after SQLSTATE 40001",
-        "recovered:q = statements that succeeded on retry",
-        "exhausted:q = 40001 errors still returned to the client",
-        "reruns:q = requests retried on another connection after theirs was lost",
-        "retry_transactions:i = configured value",
-        "transaction_reruns:q = retries of whole transactions",
-        "transactions_recovered:q = transactions committed on retry",
-        "transactions_given_up:q = transactions that still failed with 40001",
-        "sessions_moved:q = sessions moved to another server connection",
-        "sessions_kept:q = sessions that could not be moved"
+        "retry_serialization:int4 = configured value",
+        "retries:int8 = statement retries after SQLSTATE 40001",
+        "recovered:int8 = statements that succeeded on retry",
+        "exhausted:int8 = 40001 errors still returned to the client",
+        "reruns:int8 = requests retried on another connection after theirs was lost",
+        "retry_transactions:int4 = configured value",
+        "transaction_reruns:int8 = retries of whole transactions",
+        "transactions_recovered:int8 = transactions committed on retry",
+        "transactions_given_up:int8 = transactions that still failed with 40001",
+        "sessions_moved:int8 = sessions moved to another server connection",
+        "sessions_kept:int8 = sessions that could not be moved"
     )
 {
     private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>

@@ -6,8 +6,8 @@ internal sealed class StateCausesShow()
         "STATE_CAUSES",
         "database = database entry",
         "user = user that logs in to the database",
-        "questions:q = state queries caused by the statement",
-        "cleanings:q = resets caused by the statement",
+        "questions:int8 = state queries caused by the statement",
+        "cleanings:int8 = resets caused by the statement",
         "statement = normalized text",
         "reason = why it may change the session, such as `calls add_job, which runs LISTEN`"
     )

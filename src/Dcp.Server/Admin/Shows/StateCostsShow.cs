@@ -8,11 +8,11 @@ internal sealed class StateCostsShow()
         "STATE_COSTS",
         "database = database entry",
         "user = user that logs in to the database",
-        "transactions:q = completed transactions, for comparison",
-        "questions:q = state queries sent by dcp",
-        "cleanings:q = server connection resets",
-        "restores:q = times that a client's settings were restored",
-        "own_answers:q = requests that dcp answered itself: resets, and SET with a known value"
+        "transactions:int8 = completed transactions, for comparison",
+        "questions:int8 = state queries sent by dcp",
+        "cleanings:int8 = server connection resets",
+        "restores:int8 = times that a client's settings were restored",
+        "own_answers:int8 = requests that dcp answered itself: resets, and SET with a known value"
     )
 {
     private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>

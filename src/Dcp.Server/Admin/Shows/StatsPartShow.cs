@@ -18,11 +18,11 @@ internal sealed class StatsPartShow(string name, bool isAverage) : Show(name, [.
     private static IEnumerable<string> ColumnNames(bool isAverage) =>
         StatsValues
             .Names.Select(name =>
-                name is "received" or "sent" ? $"bytes_{name}:n"
+                name is "received" or "sent" ? $"bytes_{name}:numeric"
                 : isAverage
                 && name is "client_parse_count" or "server_parse_count" or "bind_count" or "client_login_count"
-                    ? $"avg_{name}:n"
-                : $"{name}:n"
+                    ? $"avg_{name}:numeric"
+                : $"{name}:numeric"
             )
             .Prepend("database");
 }

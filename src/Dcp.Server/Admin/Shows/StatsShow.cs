@@ -8,8 +8,8 @@ internal sealed class StatsShow() : Show("STATS", [.. ColumnNames(StatsValues.Na
     internal static IEnumerable<string> ColumnNames(IEnumerable<string> statNames) =>
         [
             "database",
-            .. statNames.Select(name => $"total_{name}:n"),
-            .. statNames.Select(name => name == "received" ? "avg_recv:n" : $"avg_{name}:n"),
+            .. statNames.Select(name => $"total_{name}:numeric"),
+            .. statNames.Select(name => name == "received" ? "avg_recv:numeric" : $"avg_{name}:numeric"),
         ];
 
     private protected override IEnumerable<string?[]> GetRows(ConsoleContext context) =>

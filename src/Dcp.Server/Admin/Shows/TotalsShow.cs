@@ -3,7 +3,7 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Admin.Shows;
 
 /// <summary>The totals and averages over all databases, including the console.</summary>
-internal sealed class TotalsShow() : Show("TOTALS", "name", "value:n")
+internal sealed class TotalsShow() : Show("TOTALS", "name", "value:numeric")
 {
     private static readonly string[] s_names =
     [

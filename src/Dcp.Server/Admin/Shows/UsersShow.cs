@@ -11,10 +11,10 @@ internal sealed class UsersShow()
         "pool_size = per-user override; empty if inherited from the database",
         "reserve_pool_size = likewise for the reserve pool",
         "pool_mode = NULL if inherited from the database",
-        "max_user_connections:i = 0 is unlimited",
-        "current_connections:i = current server connections",
-        "max_user_client_connections:i = 0 is unlimited",
-        "current_client_connections:i = current client connections"
+        "max_user_connections:int4 = 0 is unlimited",
+        "current_connections:int4 = current server connections",
+        "max_user_client_connections:int4 = 0 is unlimited",
+        "current_client_connections:int4 = current client connections"
     )
 {
     private protected override IEnumerable<string?[]> GetRows(ConsoleContext context)

@@ -14,7 +14,7 @@ internal sealed record ConfigSource(string? File, EnvironmentVariables? Variable
     /// <param name="file">The file on the command line; null for none.</param>
     internal static ConfigSource? Find(string? file, EnvironmentVariables variables)
     {
-        if (file is null && variables.HasAny(EnvironmentVariables.CommandLineVariable))
+        if (file is null && variables.HasAny(EnvironmentVariables.UrlArgumentsVariable))
             return new(null, variables);
         if (variables.IsInContainer)
             return new(ImageFiles.ChooseConfigFile(file, variables), variables);

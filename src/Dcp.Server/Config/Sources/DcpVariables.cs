@@ -36,7 +36,7 @@ internal static class DcpVariables
     internal static string GetVariableName(string setting) => EnvironmentVariables.Prefix + setting.ToUpperInvariant();
 
     internal static bool SpecifiesDatabase(EnvironmentVariables variables) =>
-        variables.HasAny(EnvironmentVariables.CommandLineVariable, UrlVariable, DatabasesVariable);
+        variables.HasAny(EnvironmentVariables.UrlArgumentsVariable, UrlVariable, DatabasesVariable);
 
     /// <summary>The variables that would change a setting.</summary>
     internal static IEnumerable<string> FindSettingVariables(EnvironmentVariables variables) =>
@@ -88,7 +88,7 @@ internal static class DcpVariables
     private static Variable[] ReadUrls(VariableEntries entries, bool mayUseCommonUrl)
     {
         var dcpUrl = entries.Read(UrlVariable);
-        if (entries.Read(EnvironmentVariables.CommandLineVariable) is { } commandLine)
+        if (entries.Read(EnvironmentVariables.UrlArgumentsVariable) is { } commandLine)
             return [.. commandLine.Value.Split('\n').Select(url => new Variable(url, new Position("command line", 0)))];
         if (mayUseCommonUrl && !SpecifiesDatabase(entries.Variables))
             dcpUrl = entries.Read(CommonUrlVariable);

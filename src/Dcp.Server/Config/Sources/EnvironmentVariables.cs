@@ -18,7 +18,7 @@ internal sealed partial class EnvironmentVariables
     internal const string OverrideVariable = "DCP_OVERRIDE";
 
     /// <summary>Holds the URLs of the command line, one per line, where the process list does not show them.</summary>
-    internal const string CommandLineVariable = "DCP_COMMAND_LINE";
+    internal const string UrlArgumentsVariable = "DCP_COMMAND_LINE";
 
     internal const string FileSuffix = "_FILE";
 

@@ -17,13 +17,13 @@ internal static class DatabaseTargets
     internal static TargetSet Create(PoolSet pools, Database database)
     {
         TargetServices services = new(pools.Reactors, pools.Resolver, pools.Log, entry =>
-            GetCheckAccess(pools, database, entry)
+            GetHealthCheckLogin(pools, database, entry)
         )
         {
             OnTargetChanged = targetState => OnTargetChanged(pools, database, targetState),
             Checks = pools.HealthChecks,
             LagMonitors = pools.LagMonitors,
-            GetLagAccess = entry => GetLagAccessAsync(pools, database, entry),
+            GetLagLogin = entry => GetLagLoginAsync(pools, database, entry),
             HasClients = () => database.ClientLimit.Count > 0,
             OnDefaultsChanged = () =>
             {
@@ -132,33 +132,33 @@ internal static class DatabaseTargets
             targetState.EndPoint!,
             targetState.Entry.Target,
             check,
-            GetCheckAccess(pools, database, targetState.Entry)
+            GetHealthCheckLogin(pools, database, targetState.Entry)
         );
 
     /// <summary>
     /// Gets the login for a lag monitor. Its connection is long-lived, so it may use an expiring password.
     /// </summary>
-    private static async Task<(CheckAccess?, string?)> GetLagAccessAsync(
+    private static async Task<(HealthCheckLogin?, string?)> GetLagLoginAsync(
         PoolSet pools,
         Database database,
         TargetEntry entry
     )
     {
-        var access = GetCheckAccess(pools, database, entry) with { MayLackDatabase = false };
-        var (user, config) = (access.Credentials.User, database.Config);
+        var checkLogin = GetHealthCheckLogin(pools, database, entry) with { MayLackDatabase = false };
+        var (user, config) = (checkLogin.Credentials.User, database.Config);
         var hasOwnPassword =
             entry.Check.Password is not null
             || (user != config.User && pools.Registry.Config.Secrets.Find(user) is not null);
         if (hasOwnPassword || !config.PasswordSource.IsSet)
-            return (access, null);
+            return (checkLogin, null);
         var result = await ExpiringPasswordLogin.GetPasswordAsync(pools, database, user, entry.Target);
         return result.Password is { } password
-            ? (access with { Credentials = ServerCredentials.FromPassword(user, password) }, null)
+            ? (checkLogin with { Credentials = ServerCredentials.FromPassword(user, password) }, null)
             : (null, $"no password for user \"{user}\": {result.ClientMessage}");
     }
 
     /// <summary>The user, password and encryption for checks and other internal queries.</summary>
-    private static CheckAccess GetCheckAccess(PoolSet pools, Database database, TargetEntry entry)
+    private static HealthCheckLogin GetHealthCheckLogin(PoolSet pools, Database database, TargetEntry entry)
     {
         var config = pools.Registry.Config;
         var tls = pools.Registry.ServerTls;
@@ -166,7 +166,7 @@ internal static class DatabaseTargets
         var credentials = entry.Check.Password is { } password
             ? new ServerCredentials(user, PoolCredentials.ToUserSecret(password))
             : PoolCredentials.Resolve(config, database, user, null);
-        return new CheckAccess(
+        return new HealthCheckLogin(
             credentials,
             entry.Check.DbName ?? database.Config.DbName,
             tls.GetForHealthCheck(user, pools.Reactors[0].Clock.GetUtcNow()),

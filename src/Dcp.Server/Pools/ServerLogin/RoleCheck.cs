@@ -21,10 +21,10 @@ internal static class RoleCheck
     )
     {
         RoleProbe probe = new(query => QueryAsync(server, query, deadline.Remaining));
-        var shouldQueryTimeline = !target.HidesTimeline && targets.Members.Count > 1 && server.Dialect.HasStandbys;
+        var shouldQueryTimeline = !target.IsTimelineDenied && targets.Members.Count > 1 && server.Dialect.HasStandbys;
         if (await probe.RunAsync(server.LoginParameters, queryRole: true, shouldQueryTimeline) is not { } hostInfo)
             return CloseAndFail(server, CloseReason.RoleUnknown);
-        target.HidesTimeline |= probe.HidesTimeline;
+        target.IsTimelineDenied |= probe.IsTimelineDenied;
         var role = hostInfo.Role;
         DatabaseTargets.ApplyHostInfo(server.Pool.PoolSet, server.Pool.Database, target, hostInfo);
         if (target.Successor is { } successor)

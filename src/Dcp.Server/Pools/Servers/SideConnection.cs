@@ -52,7 +52,7 @@ internal static class SideConnection
     internal static string DescribeFailure(CheckResult failure) =>
         failure.Info.Length > 0 ? failure.Info : failure.Code;
 
-    private static async Task<CheckAccess> GetAccessAsync(Pool pool, TargetState host)
+    private static async Task<HealthCheckLogin> GetAccessAsync(Pool pool, TargetState host)
     {
         var (entry, tls) = (pool.Database.Config, pool.PoolSet.Registry.ServerTls);
         var credentials =
@@ -66,7 +66,7 @@ internal static class SideConnection
                 is { Password: { } password }
                 ? ServerCredentials.FromPassword(pool.User.Name, password)
                 : pool.Credentials;
-        return new CheckAccess(
+        return new HealthCheckLogin(
             credentials,
             entry.DbName,
             tls.GetForHealthCheck(pool.User.Name, pool.Reactors[0].Clock.GetUtcNow()),

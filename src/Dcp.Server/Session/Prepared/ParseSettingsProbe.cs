@@ -28,9 +28,9 @@ internal sealed class ParseSettingsProbe : InlineSettingsQuery
 
     internal override void OnInternalRow(ReadOnlySpan<byte> body)
     {
-        if (!DataRowMessage.TryParse(body, out var row) || _statement.OriginalSettings is not { } assumed)
+        if (!DataRowMessage.TryParse(body, out var row) || _statement.SettingsAtParse is not { } assumed)
             return;
 
-        _statement.OriginalSettings = _statement.ParseSettings = assumed.With(_names, row.ToStrings());
+        _statement.SettingsAtParse = _statement.SettingsAtLastAnalysis = assumed.With(_names, row.ToStrings());
     }
 }

@@ -129,9 +129,9 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
     internal void ParseAlias(ClientStatement clientStatement, ResponseRewriter? rewriter = null)
     {
         var settingsOverride =
-            clientStatement.OriginalSettings is { } originalSettings
-            && originalSettings.HasOtherSearchPath(scope.CurrentSettings)
-                ? ApplyParseSettings(clientStatement, originalSettings, ParseDependencies.Names)
+            clientStatement.SettingsAtParse is { } settingsAtParse
+            && settingsAtParse.HasOtherSearchPath(scope.CurrentSettings)
+                ? ApplyParseSettings(clientStatement, settingsAtParse, ParseDependencies.Names)
                 : ApplyParseSettings(clientStatement);
         StatementHeader.WriteParse(server.Connection!, clientStatement.Name, clientStatement.Statement.Body);
         server.Replies.OnSent(
@@ -168,9 +168,9 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
             return NeedsDescription(clientStatement);
         }
 
-        if (clientStatement.RecheckedInRequest == session.Lease.RequestNumber)
+        if (clientStatement.LastReparseRequestNumber == session.Lease.RequestNumber)
             return false;
-        (clientStatement.RecheckedInRequest, clientStatement.PreparedAt) = (
+        (clientStatement.LastReparseRequestNumber, clientStatement.MinCopyParsedAt) = (
             session.Lease.RequestNumber,
             LogicalClock.Next()
         );
@@ -199,7 +199,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
     /// ended; null if none is needed or possible.
     /// </summary>
     private ParseSettingsOverride? ApplyParseSettings(ClientStatement clientStatement) =>
-        clientStatement.ParseSettings?.AfterRunWith(scope.CurrentSettings) is { } settings
+        clientStatement.SettingsAtLastAnalysis?.AfterRunWith(scope.CurrentSettings) is { } settings
             ? ApplyParseSettings(clientStatement, settings, ParseDependencies.None)
             : null;
 

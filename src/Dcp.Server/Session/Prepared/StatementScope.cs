@@ -83,11 +83,11 @@ internal sealed class StatementScope(ClientSession session)
         {
             PreparedInRequest = session.Lease.RequestNumber,
             Dependencies = dependencies,
-            OriginalSettings = settings,
-            ParseSettings = settings,
+            SettingsAtParse = settings,
+            SettingsAtLastAnalysis = settings,
             RunSettings = settings,
             // With transaction_state = ignore, any copy of the statement will do, as in PgBouncer.
-            PreparedAt = session.StateTracker is null ? 0 : LogicalClock.Next(),
+            MinCopyParsedAt = session.StateTracker is null ? 0 : LogicalClock.Next(),
         };
     }
 
@@ -104,7 +104,7 @@ internal sealed class StatementScope(ClientSession session)
     {
         if (session.StateTracker is { } tracker && (tracker.Pins & StateEffects.TempObjects) != 0)
             RecordTempObject();
-        return copy.ParsedAt >= Math.Max(clientStatement.PreparedAt, _firstTempObjectAt)
+        return copy.ParsedAt >= Math.Max(clientStatement.MinCopyParsedAt, _firstTempObjectAt)
             && clientStatement.RunSettings is { } settings
             && (
                 clientStatement.Dependencies == ParseDependencies.None
@@ -119,14 +119,18 @@ internal sealed class StatementScope(ClientSession session)
     internal void SwitchStatement(ClientStatement clientStatement, byte[] body)
     {
         // A statement from another process has only its text.
-        if (clientStatement.ParseSettings is null)
+        if (clientStatement.SettingsAtLastAnalysis is null)
             clientStatement.Dependencies = ParseDependencyScan.Find(body, session.LexerRules);
         clientStatement.RunSettings = CurrentSettings;
-        clientStatement.ParseSettings = clientStatement.ParseSettings?.AfterRunWith(clientStatement.RunSettings)
-            ?? clientStatement.RunSettings;
+        clientStatement.SettingsAtLastAnalysis = clientStatement.SettingsAtLastAnalysis?.AfterRunWith(
+            clientStatement.RunSettings
+        ) ?? clientStatement.RunSettings;
         var canReuse = clientStatement.Statement.IsPrivate && ReferenceEquals(body, clientStatement.Statement.Body);
-        clientStatement.Statement = FindShared(body, clientStatement.Dependencies, clientStatement.ParseSettings)
-            ?? (canReuse ? clientStatement.Statement : Table.CreatePrivate(body));
+        clientStatement.Statement = FindShared(
+            body,
+            clientStatement.Dependencies,
+            clientStatement.SettingsAtLastAnalysis
+        ) ?? (canReuse ? clientStatement.Statement : Table.CreatePrivate(body));
     }
 
     /// <summary>Records a text that the client runs.</summary>

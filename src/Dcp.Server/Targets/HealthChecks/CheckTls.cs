@@ -17,7 +17,7 @@ internal static class CheckTls
     /// <summary>Requests encryption. Null if the check can continue.</summary>
     internal static async Task<CheckResult?> NegotiateAsync(CheckRequest request, CheckConnection checkConnection)
     {
-        if (request.Access.TlsClient is not { } tls || request.Target.IsUnix)
+        if (request.Login.TlsClient is not { } tls || request.Target.IsUnix)
             return null;
         FrontendMessages.WriteSslRequest(checkConnection.Connection);
         checkConnection.Connection.Flush();
@@ -33,7 +33,7 @@ internal static class CheckTls
 
         var response = checkConnection.Connection.Input.Length == 1 ? (char)checkConnection.Connection.Input[0] : '\0';
         checkConnection.Connection.Consume(checkConnection.Connection.Input.Length);
-        if (response == 'N' && !request.Access.TlsRequired)
+        if (response == 'N' && !request.Login.TlsRequired)
             return null;
         if (response != 'S')
             return CheckResult.Fail(

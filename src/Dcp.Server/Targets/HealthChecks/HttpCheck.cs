@@ -31,9 +31,9 @@ internal static class HttpCheck
                 var isComplete = isLastAttempt || checkConnection.Connection.InputEnded;
                 if (
                     Evaluate(request, response, isComplete) is { } result
-                    && !(request.Access.QueriesRole && PatroniResponse.NeedsMoreData(response, isComplete))
+                    && !(request.Login.QueriesRole && PatroniResponse.NeedsMoreData(response, isComplete))
                 )
-                    return request.Access.QueriesRole
+                    return request.Login.QueriesRole
                         ? result with
                         {
                             HostInfo = PatroniResponse.Parse(response),

@@ -22,13 +22,13 @@ internal static class PgsqlCheck
             FrontendMessages.WriteStartupMessage(
                 checkConnection.Connection,
                 StartupCode.Protocol30,
-                [new("user", request.Access.Credentials.User), new("database", request.Access.DbName)]
+                [new("user", request.Login.Credentials.User), new("database", request.Login.DbName)]
             );
             checkConnection.Connection.Flush();
             using MessageAssembler assembler = new(MaxMessageLength);
             for (var isLastRead = false; ; isLastRead = !await checkConnection.WaitAsync())
             {
-                if (ReadResult(request.Access, checkConnection, assembler) is { } result)
+                if (ReadResult(request.Login, checkConnection, assembler) is { } result)
                     return result;
                 if (isLastRead)
                     return checkConnection.NoResponseFailure("L7");
@@ -37,7 +37,7 @@ internal static class PgsqlCheck
     }
 
     private static CheckResult? ReadResult(
-        CheckAccess access,
+        HealthCheckLogin checkLogin,
         CheckConnection checkConnection,
         MessageAssembler assembler
     )
@@ -55,7 +55,7 @@ internal static class PgsqlCheck
                 "L7OK",
                 "PostgreSQL server is ok"
             ),
-            AssembleResult.Message when (BackendCode)type == BackendCode.ErrorResponse => access.ToRejectedResult(
+            AssembleResult.Message when (BackendCode)type == BackendCode.ErrorResponse => checkLogin.ToRejectedResult(
                 ErrorFields.TryParse(body, out var error) ? error : null,
                 error?.Message ?? "malformed error"
             ),

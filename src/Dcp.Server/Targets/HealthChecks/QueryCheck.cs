@@ -14,8 +14,8 @@ internal static class QueryCheck
         using (session)
         {
             RoleProbe probe = new(async query => ToReply(await session.QueryAsync(query)));
-            var queryRole = request.Access.QueriesRole;
-            var info = await probe.RunAsync(session.LoginParameters, queryRole, queryRole && !request.HidesTimeline);
+            var queryRole = request.Login.QueriesRole;
+            var info = await probe.RunAsync(session.LoginParameters, queryRole, queryRole && !request.IsTimelineDenied);
             var (rows, error) = await session.QueryAsync(request.Config.Query);
             var firstCell = rows is [[var cell, ..], ..] ? cell : null;
             var result = error
@@ -27,7 +27,7 @@ internal static class QueryCheck
                             $"returned {firstCell ?? "nothing"}, expected {request.Config.ExpectedValue}"
                         )
                 );
-            return result with { HostInfo = info, HidesTimeline = probe.HidesTimeline };
+            return result with { HostInfo = info, IsTimelineDenied = probe.IsTimelineDenied };
         }
     }
 

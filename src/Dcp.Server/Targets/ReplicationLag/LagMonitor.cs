@@ -54,14 +54,14 @@ internal sealed partial class LagMonitor
     internal async Task<(CheckRequest? Request, string? Problem)> CreateRequestAsync(HostWalState host)
     {
         var (set, target) = host.Subscribers[host.LoginFailures % host.Subscribers.Count];
-        var (access, problem) = await set.Services.GetLagAccess!(target.Entry);
+        var (checkLogin, problem) = await set.Services.GetLagLogin!(target.Entry);
         var checkConfig = target.Entry.Check with
         {
             Method = new CheckMethod(CheckKind.Query),
             Timeout = WalPollConnection.ResponseTimeout,
         };
         return (
-            access is null ? null : new(_reactor, target.EndPoint!, target.Entry.Target, checkConfig, access),
+            checkLogin is null ? null : new(_reactor, target.EndPoint!, target.Entry.Target, checkConfig, checkLogin),
             problem
         );
     }

@@ -3,13 +3,13 @@ using System.Buffers;
 namespace Dcp.Server.Config.HaproxyImport;
 
 /// <summary>Reports conditions and environment variables in an haproxy.cfg, which are not evaluated.</summary>
-internal static class HaproxyScript
+internal static class UnevaluatedSyntax
 {
     private static readonly SearchValues<char> s_nameChars = SearchValues.Create(
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
     );
 
-    internal static void ReportUnevaluated(string text, ImportNotes notes)
+    internal static void Report(string text, ImportNotes notes)
     {
         var lineNumber = 0;
         foreach (var line in text.AsSpan().EnumerateLines())

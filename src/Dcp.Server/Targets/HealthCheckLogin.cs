@@ -8,7 +8,7 @@ namespace Dcp.Server.Targets;
 /// <param name="TlsClient">The TLS settings; null for no encryption.</param>
 /// <param name="TlsRequired">The check fails if the target does not support encryption.</param>
 /// <param name="QueriesRole">The check also finds out which host is the primary.</param>
-internal sealed record CheckAccess(
+internal sealed record HealthCheckLogin(
     ServerCredentials Credentials,
     string DbName,
     TlsClient? TlsClient = null,
