@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Dcp.Terminal;
 
 /// <summary>A field of a CSV file (RFC 4180).</summary>
@@ -10,11 +12,12 @@ public static class CsvField
             : $"\"{value.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
     /// <summary>Also prefixes an apostrophe to text that a spreadsheet would treat as a formula.</summary>
-    public static string EscapeForSpreadsheet(string value) =>
-        Escape(
-            value.Length > 0 && value[0] is '=' or '@' or '+'
-            || (value.Length > 1 && value[0] == '-' && !char.IsAsciiDigit(value[1]))
-                ? "'" + value
-                : value
-        );
+    public static string EscapeForSpreadsheet(string value) => Escape(MayBeFormula(value) ? "'" + value : value);
+
+    private static bool MayBeFormula(string value) =>
+        value is ['=' or '@' or '+' or '\t' or '\r', ..] || (value is ['-', _, ..] && !IsNumber(value));
+
+    private static bool IsNumber(string value) =>
+        double.TryParse(value, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
+        && double.IsFinite(number);
 }

@@ -39,7 +39,9 @@ public sealed class ResultFormatterTests
     [Theory]
     [InlineData("=cmd|' /C calc'!A0", "'=cmd|' /C calc'!A0")]
     [InlineData("-x", "'-x")]
+    [InlineData("-1+HYPERLINK(A1)", "'-1+HYPERLINK(A1)")]
     [InlineData("-1", "-1")]
+    [InlineData("-1.5e3", "-1.5e3")]
     [InlineData("a\u001b[2Jb", "a\ufffd[2Jb")]
     public void Csv_escapes_formulas_and_control_characters(string value, string expected) =>
         Assert.Equal(
