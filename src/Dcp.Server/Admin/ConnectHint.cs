@@ -27,9 +27,11 @@ internal static class ConnectHint
                     : address.ToString();
         }
 
-        return endPoints.Any(endPoint => endPoint is UnixDomainSocketEndPoint)
-            ? ShellQuote(Path.GetFullPath(config.Pooler.UnixSocketDir))
-            : null;
+        if (!endPoints.Any(endPoint => endPoint is UnixDomainSocketEndPoint))
+            return null;
+        var directory = config.Pooler.UnixSocketDir;
+        var isAbstract = directory.StartsWith('@');
+        return ShellQuote(isAbstract ? directory : Path.GetFullPath(directory));
     }
 
     /// <summary>Quotes a text so that a shell reads it as one word.</summary>

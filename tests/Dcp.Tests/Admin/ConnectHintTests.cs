@@ -14,6 +14,7 @@ public sealed class ConnectHintTests
     [InlineData(TwoDatabases, "10.0.0.5", "psql -h 10.0.0.5 -p 6432 -U USER shop")]
     [InlineData(TwoDatabases, "::", "psql -h localhost -p 6432 -U USER shop")]
     [InlineData(TwoDatabases, null, "psql -h /tmp -p 6432 -U USER shop")]
+    [InlineData(TwoDatabases + "[pgbouncer]\nunix_socket_dir = @dcp\n", null, "psql -h @dcp -p 6432 -U USER shop")]
     [InlineData("[databases]\n* = host=a\n", "127.0.0.1", "psql -h 127.0.0.1 -p 6432 -U USER DATABASE")]
     [InlineData("[databases]\n\"a b\" = host=a\n", "127.0.0.1", "psql -h 127.0.0.1 -p 6432 -U USER 'a b'")]
     [InlineData("[pgbouncer]\nlisten_port = 6432\n", "127.0.0.1", null)]
