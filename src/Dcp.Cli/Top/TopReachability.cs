@@ -23,11 +23,7 @@ internal sealed class TopReachability(IReadOnlyList<TopRow> targets, IReadOnlyLi
         var targetsByOwner = targets.GroupBy(row => (Kind: row.Text("kind"), Name: row.Text("owner"))).ToList();
         if (targetsByOwner.Count == 0)
             yield break;
-        var unreachable = targetsByOwner
-            .Where(owner =>
-                owner.All(IsDown) || (owner.Key.Kind == DatabaseKind && _databasesWithProblems.Contains(owner.Key.Name))
-            )
-            .ToList();
+        var unreachable = targetsByOwner.Where(owner => owner.All(IsDown) || HasProblem(owner.Key)).ToList();
         yield return
         [
             .. targetsByOwner
@@ -46,7 +42,7 @@ internal sealed class TopReachability(IReadOnlyList<TopRow> targets, IReadOnlyLi
                     );
                 }),
         ];
-        foreach (var owner in unreachable.Where(owner => !_databasesWithProblems.Contains(owner.Key.Name)))
+        foreach (var owner in unreachable.Where(owner => !HasProblem(owner.Key)))
         {
             var reason = owner.Select(row => row.Text("last_check")).FirstOrDefault(text => text.Length > 0);
             yield return
@@ -70,6 +66,9 @@ internal sealed class TopReachability(IReadOnlyList<TopRow> targets, IReadOnlyLi
                 ),
             ];
     }
+
+    private bool HasProblem((string Kind, string Name) owner) =>
+        owner.Kind == DatabaseKind && _databasesWithProblems.Contains(owner.Name);
 
     /// <summary>The host has no check, and no client has needed it.</summary>
     internal static bool IsUntried(TopRow target) =>

@@ -280,6 +280,17 @@ public sealed class TopScreenTests
     }
 
     [Fact]
+    public void A_problem_of_a_database_does_not_hide_a_frontend_of_the_same_name()
+    {
+        var sample = CreateSample(
+            ("TARGETS", "owner,kind,name,address,status", ["app,database,a,x,DOWN", "app,frontend,b,x,DOWN"]),
+            ("PROBLEMS", "kind,subject,until,text", ["database,app,,not reachable"])
+        );
+
+        Assert.Contains("\napp: no host up\n", Render(new TopScreen(null, sample, 0)), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_narrow_screen_leaves_columns_out_and_keeps_the_reason_of_a_fault()
     {
         TopScreen screen = new(
