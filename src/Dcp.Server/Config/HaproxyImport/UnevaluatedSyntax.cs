@@ -33,7 +33,7 @@ internal static class UnevaluatedSyntax
         var quote = '\0';
         for (var i = 0; i < line.Length; i++)
         {
-            if (line[i] == '\\')
+            if (line[i] == '\\' && quote != '\'')
                 i++;
             else if (line[i] is '"' or '\'' && (quote == '\0' || quote == line[i]))
                 quote = quote == '\0' ? line[i] : '\0';

@@ -222,6 +222,14 @@ public sealed class HaproxyImporterTests
     }
 
     [Fact]
+    public void A_backslash_in_single_quotes_does_not_hide_a_later_variable()
+    {
+        var (_, problems) = HaproxyImporter.TranslateText("listen pg\n  description 'a\\' \"$NAME\"\n", "h.cfg");
+
+        Assert.Contains(problems, problem => problem.Text.StartsWith("not imported: $NAME", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void Conditions_and_variables_are_skipped_and_reported()
     {
         var (text, problems) = HaproxyImporter.TranslateText(
