@@ -35,9 +35,10 @@ internal sealed class CancelRelay(SessionHost host, IGroupLink link, Action<Grou
         var id = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
         var pendingCancel = await link.InvokeAsync(() =>
         {
-            PendingCancel request = new([.. _otherMembers]);
-            if (_otherMembers.Count == 0)
+            // A burst passes the first check before any of its requests is counted.
+            if (_otherMembers.Count == 0 || _pendingCancels.Count >= MaxPendingCancels)
                 return null;
+            PendingCancel request = new([.. _otherMembers]);
             _pendingCancels[id] = request;
             send(new NodeCancelRequest(id, processId, secret));
             return request;
