@@ -37,7 +37,8 @@ public sealed class SigningKey : IEquatable<SigningKey>
 
     public override bool Equals(object? obj) => Equals(obj as SigningKey);
 
-    public override int GetHashCode() => File.GetHashCode(StringComparison.Ordinal);
+    // Equal keys may come from different files, and a hash of the bytes would tell something about them.
+    public override int GetHashCode() => _bytes.Length;
 
     public override string ToString() => $"{File} (hidden)";
 }
