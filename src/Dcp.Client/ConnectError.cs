@@ -6,7 +6,7 @@ namespace Dcp.Client;
 /// <summary>Describes a connect error in readable text.</summary>
 public static class ConnectError
 {
-    public static string Describe(SocketError error, EndPoint target) =>
+    public static string Describe(SocketError error, EndPoint? target) =>
         error switch
         {
             SocketError.TimedOut => "timed out",

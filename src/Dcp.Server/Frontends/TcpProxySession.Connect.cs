@@ -147,7 +147,7 @@ internal sealed partial class TcpProxySession
 
             if (result is AcquireResult.NoTarget or AcquireResult.QueueFull)
             {
-                // Too many clients are already waiting, so no error message is sent.
+                // If too many clients are already waiting, no error message is sent.
                 if (result == AcquireResult.NoTarget)
                     await RejectAsync(TerminationState.NoServer);
                 else
@@ -283,7 +283,7 @@ internal sealed partial class TcpProxySession
         if (failure != SocketError.TooManyOpenSockets)
             _frontend.Targets.OnConnectFailed(
                 target,
-                failure is { } error ? ConnectError.Describe(error, target.EndPoint!) : "closed the connection at once"
+                failure is { } error ? ConnectError.Describe(error, target.EndPoint) : "closed the connection at once"
             );
         _server?.Abort();
         _server = null;
