@@ -36,7 +36,22 @@ public sealed class WireReplayTests(ReplayPoolers poolers) : IClassFixture<Repla
         Assert.True(direct == received, $"Directly:\n{direct}\n\nThrough the pooler:\n{received}");
     }
 
-    private async Task<string> RunScenarioAsync(WireScript script, string mode)
+    /// <summary>After a pause, dcp checks that the server is alive, and holds back the response until it knows.</summary>
+    [Theory]
+    [InlineData("transaction")]
+    [InlineData("statement")]
+    public async Task Rows_before_a_fatal_error_arrive_from_a_server_that_was_idle(string mode)
+    {
+        var script = WireScripts.All["the server ends the session"];
+
+        Assert.Equal(
+            await RunScenarioAsync(script, ReplayPoolers.DirectMode),
+            await RunScenarioAsync(script, mode, pause: TimeSpan.FromMilliseconds(600))
+        );
+    }
+
+    /// <param name="pause">The time before each step.</param>
+    private async Task<string> RunScenarioAsync(WireScript script, string mode, TimeSpan pause = default)
     {
         var database = await poolers.ResetDatabaseAsync(mode, script.SetupSql);
         using var client = await WireClient.ConnectAsync(
@@ -51,6 +66,7 @@ public sealed class WireReplayTests(ReplayPoolers poolers) : IClassFixture<Repla
                     : null;
             foreach (var step in script.Steps)
             {
+                await Delay.ElapseAsync(pause);
                 var (code, count) = Send.GetExpectedEnd(step);
                 if (!await client.SendMessagesAsync(step) || !await client.ReadUntilAsync(code, count))
                     break;

@@ -218,7 +218,8 @@ internal static class InterceptedRequest
     /// <param name="retry">Becomes null once the request cannot run again.</param>
     private static RelayResult? ForwardResponse(ClientSession session, ServerConnection server, ref RequestRetry? retry)
     {
-        if (retry is not null && FinalMessages.IsServerLost(server))
+        // Forwarding part of a response from a lost server would prevent a retry.
+        if (retry is { IsRuledOut: false } && FinalMessages.IsServerLost(server))
             return RelayResult.ServerLost;
 
         // The rest of a batch without its Sync waits for the responses to dcp's own queries.

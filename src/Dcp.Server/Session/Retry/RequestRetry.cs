@@ -93,6 +93,11 @@ internal sealed class RequestRetry(ClientSession session)
     internal bool AwaitsLivenessProbe => _livenessProbe.IsPending;
 
     /// <summary>
+    /// The request was only recorded in case its server had ended while idle, and that server has answered the probe.
+    /// </summary>
+    internal bool IsRuledOut => _possibleReasons == RetryReasons.ClosedWhileIdle && !AwaitsLivenessProbe;
+
+    /// <summary>
     /// The client has received nothing of the response to the present request, of which there is a copy.
     /// </summary>
     internal bool IsBuffering { get; private set; }
