@@ -36,7 +36,7 @@ public sealed class WireReplayTests(ReplayPoolers poolers) : IClassFixture<Repla
         Assert.True(direct == received, $"Directly:\n{direct}\n\nThrough the pooler:\n{received}");
     }
 
-    /// <summary>After a pause, dcp checks that the server is alive, and holds back the response until it knows.</summary>
+    /// <summary>After a pause, dcp holds back the response until it knows that the server is alive.</summary>
     [Theory]
     [InlineData("transaction")]
     [InlineData("statement")]
