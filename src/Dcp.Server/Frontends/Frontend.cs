@@ -124,9 +124,9 @@ internal sealed class Frontend : IListenerOwner
         target = null;
         if (session.QueueNode is not null)
             return AcquireResult.Queued;
-        var isWoken = session.HasQueueTurn;
+        var hadQueueTurn = session.HasQueueTurn;
         session.HasQueueTurn = false;
-        var isFull = _activeCount >= _maxSessions || (!isWoken && _queue.Count > 0);
+        var isFull = _activeCount >= _maxSessions || (!hadQueueTurn && _queue.Count > 0);
         if (!isFull)
             target = Targets.Acquire(request, out isFull);
         if (target is not null)
@@ -137,9 +137,9 @@ internal sealed class Frontend : IListenerOwner
 
         if (!isFull)
             return AcquireResult.NoTarget;
-        if (!isWoken && _queue.Count >= Math.Max(Config.Backlog, Config.MaxConn))
+        if (!hadQueueTurn && _queue.Count >= Math.Max(Config.Backlog, Config.MaxConn))
             return AcquireResult.QueueFull;
-        session.QueueNode = isWoken ? _queue.AddFirst(session) : _queue.AddLast(session);
+        session.QueueNode = hadQueueTurn ? _queue.AddFirst(session) : _queue.AddLast(session);
         _peakQueueLength = Math.Max(_peakQueueLength, _queue.Count);
         return AcquireResult.Queued;
     }

@@ -11,7 +11,7 @@ internal static class GlobalChecks
         var settings = config.Pooler;
         CheckListeners(settings, config.Frontends.Count + config.EntryListenAddresses.Count > 0, draft);
         CheckFiles(settings, draft);
-        HealthCheckLogin(config, draft);
+        CheckAccess(config, draft);
         SizeChecks.CheckGlobal(settings, draft);
         ReportIgnoredSettings(settings, draft);
         if (settings.AcceptProxyFrom.Networks.Any(network => network.PrefixLength == 0))
@@ -81,7 +81,7 @@ internal static class GlobalChecks
             );
     }
 
-    private static void HealthCheckLogin(DcpConfig config, ConfigDraft draft)
+    private static void CheckAccess(DcpConfig config, ConfigDraft draft)
     {
         var settings = config.Pooler;
         if (settings.AuthType == AuthType.Ldap && string.IsNullOrEmpty(settings.AuthLdapOptions))

@@ -37,7 +37,7 @@ internal static class SideConnection
                 endPoint,
                 host.Entry.Target,
                 s_checkConfig,
-                await GetAccessAsync(pool, host)
+                await GetLoginAsync(pool, host)
             )
         );
     }
@@ -52,7 +52,7 @@ internal static class SideConnection
     internal static string DescribeFailure(CheckResult failure) =>
         failure.Info.Length > 0 ? failure.Info : failure.Code;
 
-    private static async Task<HealthCheckLogin> GetAccessAsync(Pool pool, TargetState host)
+    private static async Task<HealthCheckLogin> GetLoginAsync(Pool pool, TargetState host)
     {
         var (entry, tls) = (pool.Database.Config, pool.PoolSet.Registry.ServerTls);
         var credentials =
