@@ -123,7 +123,7 @@ internal sealed partial class ClientSession
         );
         // A client in login waits after each message, so it reads the error before it sends again.
         if (_isErrorSent && State != ClientState.Login && !HasNoInput)
-            LingeringClose.Close(Connection, State != ClientState.Waiting || PeekRequest().CountPipelined() is null);
+            LingeringClose.Close(Connection, State == ClientState.Active || PeekRequest().CountPipelined() is null);
         else
             Connection.Close();
         Host.Remove(this);

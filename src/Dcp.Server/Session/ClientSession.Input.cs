@@ -8,8 +8,8 @@ namespace Dcp.Server.Session;
 /// </content>
 internal sealed partial class ClientSession
 {
-    /// <summary>The position in the client's stream. It wraps around, so only differences count.</summary>
-    internal int ConsumedBytes { get; private set; }
+    /// <summary>The position in the client's stream.</summary>
+    internal long ConsumedBytes { get; private set; }
 
     /// <summary>All input of the client has been dealt with.</summary>
     internal bool HasNoInput => Connection.Input.IsEmpty && ToServer.IsBetweenMessages;

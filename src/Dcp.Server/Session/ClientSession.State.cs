@@ -1,6 +1,5 @@
 using Dcp.Server.Pools;
 using Dcp.Server.Telemetry;
-using Dcp.Wire;
 
 namespace Dcp.Server.Session;
 
@@ -9,10 +8,6 @@ namespace Dcp.Server.Session;
 /// </content>
 internal sealed partial class ClientSession
 {
-    /// <summary>The error for a request that is canceled before any server has begun it.</summary>
-    internal static ErrorFields CanceledError { get; } =
-        ErrorFields.Error(SqlState.QueryCanceled, "canceling statement due to user request");
-
     internal ClientState State { get; private set; }
 
     /// <summary>Ends the login of a console client, which never needs a server and has no time limit.</summary>
@@ -95,22 +90,6 @@ internal sealed partial class ClientSession
         StateTracker?.TakePendingEffects();
         ReadRouter?.OnLeaseEnded(Lease.Server!);
         Lease.RollBack();
-        BecomeIdle();
-    }
-
-    /// <summary>Answers the next request, which no server has begun, with an error.</summary>
-    /// <param name="error">Null if the request was canceled.</param>
-    internal void RejectRequest(ErrorFields? error = null)
-    {
-        Retry?.StopRecording();
-        if (Lease.LostTransaction is not null)
-            Lease.SetLostTransaction(PeekRequest().EndsBlock ? null : LostTransaction.Failed);
-        ReadRouter?.CancelRequest();
-        var isQuery = ToServer.Reject(Connection);
-        BackendMessages.WriteErrorResponse(Connection, error ?? CanceledError);
-        if (isQuery)
-            BackendMessages.WriteReadyForQuery(Connection, Lease.StatusWithoutServer);
-        Connection.Flush();
         BecomeIdle();
     }
 }

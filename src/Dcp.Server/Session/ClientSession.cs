@@ -118,6 +118,7 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
                 || !Channels.IsEmpty
                 || Migration is not null
                 || IsMovingTransaction
+                || ConsumedBytes < Lease.ReadOnlyRepeatEnd
             )
                 return false;
             return State switch

@@ -25,37 +25,10 @@ internal sealed class Lease(ClientSession session)
     /// </summary>
     private const int MaxTaintedServers = 100;
 
-    /// <summary>
-    /// Divides one second to give the idle time (10 ms) after which a server gets a liveness probe. A server in steady
-    /// use gets none, because the probe costs one more response.
-    /// </summary>
-    private const int IdleThresholdDivisor = 100;
-
-    /// <summary>
-    /// The divisor for a server that comes straight from its last client. Its time since the last request is mostly the
-    /// round trip, and in a full pool a probe would add another round trip to a remote database.
-    /// </summary>
-    private const int HandoffIdleThresholdDivisor = 4;
-
-    private enum ServerUse : byte
-    {
-        /// <summary>The server has answered something in this lease, or there is none.</summary>
-        Used,
-
-        /// <summary>The server has come from the pool, and has received nothing since.</summary>
-        Unused,
-
-        /// <summary>
-        /// The server is unused in this lease and was idle before, so it may have ended unnoticed
-        /// (idle_session_timeout, a restart).
-        /// </summary>
-        UnusedAfterIdle,
-    }
-
     private long _queryStartedAt;
     private long _queryRequestedAt;
     private int _lastLossRequestNumber = -1;
-    private ServerUse _serverUse;
+    private int _lossCount;
     private bool _hasFailedSinceSync;
     private bool _isQueryRunning;
     private PrependedSync? _prependedSync;
@@ -100,11 +73,20 @@ internal sealed class Lease(ClientSession session)
 
     internal bool IsIntercepting => Path == RequestPath.Intercept;
 
-    /// <inheritdoc cref="ServerUse.Unused"/>
-    internal bool IsUnused => _serverUse != ServerUse.Used;
+    /// <summary>The server has come from the pool, and has received nothing since.</summary>
+    internal bool IsUnused { get; private set; }
 
-    /// <inheritdoc cref="ServerUse.UnusedAfterIdle"/>
-    internal bool NeedsLivenessProbe => _serverUse == ServerUse.UnusedAfterIdle;
+    /// <summary>No request of the client has been answered in this lease.</summary>
+    internal bool IsFirstRequest { get; private set; }
+
+    /// <summary>The position in the client's stream up to which requests are a <see cref="ReadOnlyRepeat"/>.</summary>
+    internal long ReadOnlyRepeatEnd { get; private set; }
+
+    /// <summary>The server's transaction is that of a <see cref="ReadOnlyRepeat"/>, and not the client's.</summary>
+    internal bool IsInReadOnlyRepeat { get; set; }
+
+    /// <summary>The server's last status, without dcp's own transaction.</summary>
+    internal TransactionStatus ClientStatus => IsInReadOnlyRepeat ? TransactionStatus.Idle : Server!.Replies.Status;
 
     /// <summary>
     /// The statements before the lease's first request, until they are answered; otherwise null.
@@ -180,12 +162,7 @@ internal sealed class Lease(ClientSession session)
         var server = Server!;
         if (session.ToClient.IsReportedStandby && server.InRecovery == false)
             ReportedParameters.ReportPromotion(session);
-        var divisor =
-            server.HasServed && server.IdleSince < server.QuietSince
-                ? HandoffIdleThresholdDivisor
-                : IdleThresholdDivisor;
-        var wasIdle = (StartedAt - server.QuietSince) * divisor >= session.Reactor.Clock.TimestampFrequency;
-        _serverUse = wasIdle ? ServerUse.UnusedAfterIdle : ServerUse.Unused;
+        IsUnused = IsFirstRequest = true;
         server.MarkServed();
     }
 
@@ -207,15 +184,15 @@ internal sealed class Lease(ClientSession session)
     internal bool TryCountLostServer(bool isTainted = false) =>
         ++LostServerCount < (isTainted ? MaxTaintedServers : MaxLostServers);
 
-    /// <summary>
-    /// Records that the current request lost its server. False if that has happened to this request before.
-    /// </summary>
-    internal bool TryRecordFirstLoss()
+    /// <summary>Records that the current request lost its server. Returns how often that has happened to it.</summary>
+    internal int CountLoss()
     {
-        var isFirst = _lastLossRequestNumber != RequestNumber;
+        _lossCount = _lastLossRequestNumber == RequestNumber ? _lossCount + 1 : 1;
         _lastLossRequestNumber = RequestNumber;
-        return isFirst;
+        return _lossCount;
     }
+
+    internal void RepeatReadOnlyUpTo(long position) => ReadOnlyRepeatEnd = Math.Max(ReadOnlyRepeatEnd, position);
 
     /// <summary>Records that the running query, if there is one, gets no response from its server.</summary>
     internal void OnQueryLost()
@@ -235,7 +212,7 @@ internal sealed class Lease(ClientSession session)
     internal void OnRequestFailed() => _hasFailedSinceSync |= ParametersBeforeSync is not null;
 
     /// <summary>Records that the server has answered one of dcp's own queries.</summary>
-    internal void MarkUsed() => _serverUse = ServerUse.Used;
+    internal void MarkUsed() => IsUnused = false;
 
     /// <summary>
     /// Gives the server back. If the client may have left state there, the server is reset before its next client. A
@@ -258,7 +235,7 @@ internal sealed class Lease(ClientSession session)
 
         if (server.DedicatedStartupParameters is not null)
             Discard(CloseReason.ClientLeft);
-        else if (isMidMessage || !server.IsUsable || session.Retry is { AwaitsLivenessProbe: true })
+        else if (isMidMessage || !server.IsUsable)
             AbandonedServer.ReuseOrClose(session, End(), isMidMessage, isDisconnecting);
         else
             ReturnToPool(server, isDisconnecting);
@@ -322,7 +299,7 @@ internal sealed class Lease(ClientSession session)
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void OnQueryStarted()
     {
-        _serverUse = ServerUse.Used;
+        IsUnused = false;
         _isQueryRunning = true;
         var (server, now) = (Server!, session.Reactor.Now);
         _queryStartedAt = _queryRequestedAt = now;
@@ -339,7 +316,7 @@ internal sealed class Lease(ClientSession session)
     /// <summary>Counts the queries that the server has answered, and the transactions that ended with them.</summary>
     internal void OnQueriesCompleted(int queryCount, int transactionCount)
     {
-        LostServerCount = 0;
+        (LostServerCount, IsFirstRequest) = (0, false);
         RequestNumber++;
         RequestCopy.Invalidate();
         var counters = session.Counters;
@@ -359,10 +336,7 @@ internal sealed class Lease(ClientSession session)
         }
 
         if (!isBusy)
-        {
-            session.ActiveStatements?.OnTransactionEnded();
-            PendingCommit = default;
-        }
+            OnTransactionEnded();
 
         counters.Transactions += transactionCount;
         counters.TransactionTime += now - StartedAt;
@@ -382,6 +356,22 @@ internal sealed class Lease(ClientSession session)
         StartedAt = now;
     }
 
+    /// <summary>Counts the transaction of a repeated read, which dcp has ended.</summary>
+    internal void OnReadOnlyRepeatEnded()
+    {
+        OnTransactionEnded();
+        session.Counters.Transactions++;
+        (IsInReadOnlyRepeat, RequestedAt) = (false, null);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private void OnTransactionEnded()
+    {
+        session.ActiveStatements?.OnTransactionEnded();
+
+        PendingCommit = default;
+    }
+
     private ServerConnection End()
     {
         var server = Server!;
@@ -390,9 +380,9 @@ internal sealed class Lease(ClientSession session)
 
         session.StateTracker?.OnTransactionEnded();
         Sequences.EndLease(session);
-        (ParametersBeforeSync, _hasFailedSinceSync, Probes, _serverUse) = (null, false, default, ServerUse.Used);
+        (ParametersBeforeSync, _hasFailedSinceSync, Probes) = (null, false, default);
         Server = null;
-        AwaitsNotification = _isQueryRunning = false;
+        AwaitsNotification = IsUnused = IsFirstRequest = IsInReadOnlyRepeat = _isQueryRunning = false;
         Path = RequestPath.Relay;
         session.ToClient.TakeEvents();
         session.InvalidateRequest();

@@ -4,13 +4,14 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// A transaction block that its client believes to be open, although it was rolled back with its lost server. The
-/// client has no server until its next request, which <see cref="TransactionRecovery"/> handles.
+/// client has no server until its next request, which <see cref="TransactionRecovery"/> handles. Only with
+/// retry_transactions.
 /// </summary>
 /// <param name="Status">The status that the client knows.</param>
-/// <param name="Error">The error that is due unless a replay succeeds; null once the client has had one.</param>
+/// <param name="Error">The error that is due unless a replay succeeds.</param>
 /// <param name="CanReplay">All its requests are recorded, and may run again.</param>
-internal sealed record LostTransaction(TransactionStatus Status, ErrorFields? Error, bool CanReplay)
+internal sealed record LostTransaction(TransactionStatus Status, ErrorFields Error, bool CanReplay)
 {
-    /// <summary>The client has had an error, and has to end the block.</summary>
-    internal static LostTransaction Failed { get; } = new(TransactionStatus.Failed, null, CanReplay: false);
+    /// <summary>The transaction after the client has had an error. Only a rollback succeeds from then on.</summary>
+    internal LostTransaction AsFailed() => this with { Status = TransactionStatus.Failed, CanReplay = false };
 }

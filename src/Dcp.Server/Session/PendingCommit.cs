@@ -15,6 +15,9 @@ internal struct PendingCommit
     internal const SqlTraits WriteTraits =
         SqlTraits.UsesSequence | SqlTraits.CalledCodeWrites | SqlTraits.ChangesSchema | SqlTraits.SignalsBackend;
 
+    /// <summary>Statements that read or write rows, unlike SET or SHOW.</summary>
+    internal const SqlTraits DataTraits = SqlTraits.Dml | SqlTraits.Query | WriteTraits;
+
     /// <summary>SELECT INTO counts as <see cref="StateEffects.TempObjects"/>, whichever table it creates.</summary>
     private const StateEffects WriteEffects =
         StateEffects.Unknown | StateEffects.TempObjects | StateEffects.NotResettable;
@@ -34,10 +37,6 @@ internal struct PendingCommit
     }
 
     private LastStatement _lastStatement;
-
-    /// <summary>The last step that begins or ends a block.</summary>
-    private StepKind? _lastBlockStep;
-    private bool _hasBegin;
     private bool _mayEndBlock;
 
     /// <summary>A statement may write, and no BEGIN precedes it in its own request.</summary>
@@ -46,8 +45,16 @@ internal struct PendingCommit
     /// <summary>A statement does more than to begin or end a block.</summary>
     private bool _hasNonControlStatement;
 
-    /// <summary>A statement is neither transaction control, nor DML, nor a change of a setting.</summary>
-    private bool _hasUtilityStatement;
+    /// <summary>A statement may commit on any database, even if it fails afterwards.</summary>
+    private bool _commitsByItself;
+
+    /// <summary>The traits of all statements together.</summary>
+    internal SqlTraits Traits { readonly get; private set; }
+
+    internal bool HasBegin { readonly get; private set; }
+
+    /// <summary>A statement reads or writes rows, and was not sent after a BEGIN.</summary>
+    internal bool HasDataBeforeBegin { readonly get; private set; }
 
     /// <summary>Records a statement that is about to be sent to the server with these unanswered requests.</summary>
     internal void Add(in SqlAnalysis analysis, ReplyQueue replies)
@@ -55,10 +62,11 @@ internal struct PendingCommit
         _lastStatement = LastStatement.Other;
         if (analysis.Details is not null && AddSteps(analysis))
             return;
-
+        if (analysis.HasAny(SqlTraits.CommitsByItself))
+            _commitsByItself |= _mayEndBlock || (replies.Status == TransactionStatus.Idle && !IsAfterBegin(replies));
+        Traits |= analysis.Traits;
         _hasNonControlStatement = true;
-        if (!analysis.HasAny(SqlTraits.Dml | SqlTraits.LocallyAnswerable))
-            _hasUtilityStatement = true;
+        HasDataBeforeBegin |= !HasBegin && analysis.HasAny(DataTraits);
         if (
             analysis.HasAny(KnownKindTraits)
             && !analysis.HasAny(WriteTraits)
@@ -67,19 +75,16 @@ internal struct PendingCommit
             return;
 
         // A text that was not analyzed may contain COMMIT, and dblink commits on a connection of its own.
-        _mayEndBlock |=
-            (analysis.Effects & StateEffects.Unknown) != 0 || (analysis.AllEffects & StateEffects.NotResettable) != 0;
+        if ((analysis.Effects & StateEffects.Unknown) != 0 || (analysis.AllEffects & StateEffects.NotResettable) != 0)
+            _mayEndBlock = _commitsByItself = true;
         AddWrite(replies);
     }
 
     /// <summary>Records a request that may write, and cannot end a block.</summary>
-    /// <remarks>
-    /// A BEGIN in an earlier request counts only once it is confirmed. If a cancel request hit it, the statements
-    /// behind it would commit one by one.
-    /// </remarks>
     internal void AddWrite(ReplyQueue replies)
     {
-        _mayWrite |= !_hasBegin || replies.HasEarlierBatch;
+        _mayWrite |= !IsAfterBegin(replies);
+        HasDataBeforeBegin |= !HasBegin;
         (_lastStatement, _hasNonControlStatement) = (LastStatement.Other, true);
     }
 
@@ -95,7 +100,7 @@ internal struct PendingCommit
     /// <inheritdoc cref="IsPossible"/>
     internal readonly bool IsOnlyBlockControl(TransactionStatus status) =>
         status == TransactionStatus.Idle
-            ? _hasBegin && !_hasNonControlStatement
+            ? HasBegin && !_hasNonControlStatement
             : _lastStatement == LastStatement.OnlyRollback;
 
     /// <summary>Something of the transaction may be committed, if the server is lost now.</summary>
@@ -103,18 +108,17 @@ internal struct PendingCommit
     internal readonly bool MayHaveCommitted(TransactionStatus status, Dialect dialect) =>
         (_mayEndBlock && _lastStatement != LastStatement.OnlyRollback)
         || (_mayWrite && status == TransactionStatus.Idle)
-        || (_hasUtilityStatement && dialect.CommitsWithinBlocks && (_hasBegin || status != TransactionStatus.Idle));
+        || ((HasBegin || status != TransactionStatus.Idle) && MayCommitUnreported(dialect));
 
-    /// <summary>
-    /// The status that the client expects after an error for its request. Null if that depends on whether its BEGIN has
-    /// run.
-    /// </summary>
-    /// <inheritdoc cref="IsPossible"/>
-    internal readonly TransactionStatus? GetStatusAfterError(TransactionStatus status) =>
-        _lastBlockStep == StepKind.End ? TransactionStatus.Idle
-        : status != TransactionStatus.Idle ? TransactionStatus.Failed
-        : _hasBegin ? null
-        : TransactionStatus.Idle;
+    /// <summary>A statement may commit without the command tag COMMIT, and even if it fails afterwards.</summary>
+    internal readonly bool MayCommitUnreported(Dialect dialect) =>
+        _commitsByItself || (dialect.CommitsWithinBlocks && (Traits & SqlTraits.CommitsByItself) != 0);
+
+    /// <remarks>
+    /// A BEGIN in an earlier request counts only once it is confirmed. If a cancel request hit it, the statements
+    /// behind it would commit one by one.
+    /// </remarks>
+    private readonly bool IsAfterBegin(ReplyQueue replies) => HasBegin && !replies.HasEarlierBatch;
 
     /// <summary>True if the statement only begins or ends a block.</summary>
     private bool AddSteps(in SqlAnalysis analysis)
@@ -127,8 +131,7 @@ internal struct PendingCommit
             isControl = analysis.IsPlain;
             _lastStatement =
                 isControl && step.Kind == StepKind.End && !_mayEndBlock ? LastStatement.OnlyEnd : LastStatement.Other;
-            _lastBlockStep = step.Kind;
-            _hasBegin |= step.Kind == StepKind.Begin;
+            HasBegin |= step.Kind == StepKind.Begin;
             _mayEndBlock |= step.Kind == StepKind.End;
         }
 

@@ -3,9 +3,8 @@ using Dcp.Server.Pools;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// A copy of the input that begins with a read or a BEGIN, in case its server is lost. It is valid until the client
-/// receives a byte of the response. The buffer belongs to the server, so a copy costs no allocation and an idle client
-/// no memory.
+/// A copy of the input that begins a transaction, in case its server is lost. It is valid until the client receives a
+/// byte of the response. The buffer belongs to the server, so a copy costs no allocation and an idle client no memory.
 /// </summary>
 internal struct RequestCopy
 {
@@ -13,7 +12,7 @@ internal struct RequestCopy
     internal const int MaxLength = 16 * 1024;
 
     /// <summary>The client's <see cref="ClientSession.ConsumedBytes"/> before the request.</summary>
-    private int _startPosition;
+    private long _startPosition;
     private int _length;
 
     internal readonly bool IsValid => _length > 0;
@@ -31,6 +30,6 @@ internal struct RequestCopy
     internal readonly ReadOnlySpan<byte> GetSentBytes(ClientSession session, ServerConnection server)
     {
         var count = session.ConsumedBytes - _startPosition;
-        return count > 0 && count <= _length ? server.GetRequestBuffer(count) : default;
+        return count > 0 && count <= _length ? server.GetRequestBuffer((int)count) : default;
     }
 }

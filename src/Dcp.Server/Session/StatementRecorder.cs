@@ -29,7 +29,10 @@ internal static class StatementRecorder
             );
 
         // This comes second, because only the tracker sees that a set_config with a bound NULL is a RESET.
-        session.StateTracker?.Record(analysis, sql, bind, isBound);
+        if (session.StateTracker is { } tracker)
+            tracker.Record(analysis, sql, bind, isBound);
+        else
+            session.Lease.PendingCommit.Add(analysis, server.Replies);
         if (!hasEffects || server.Replies.IsIgnoringRequests)
             return;
 
@@ -95,7 +98,13 @@ internal static class StatementRecorder
             return;
 
         ExclusiveDatabaseCommand.EvictIfExclusive(server, body[header.NameEnd..]);
-        if (analysis.HasAny(SqlTraits.SignalsBackend) || session.StartupDefaults?.IsAffectedBy(analysis) == true)
+        if (header.Name.IsEmpty)
+            session.Lease.PendingCommit.Add(analysis, server.Replies);
+        if (
+            analysis.HasAny(SqlTraits.SignalsBackend)
+            || (!header.Name.IsEmpty && (analysis.ControlsTransaction || analysis.HasAny(SqlTraits.CommitsByItself)))
+            || session.StartupDefaults?.IsAffectedBy(analysis) == true
+        )
             session.EnsureUntrackedStatements().Add(header.Name, analysis);
         else
             session.UntrackedStatements?.Remove(header.Name);
@@ -107,10 +116,13 @@ internal static class StatementRecorder
     /// </summary>
     internal static void OnUntrackedBind(ClientSession session, ServerConnection server, ReadOnlySpan<byte> body)
     {
-        if (
-            session.UntrackedStatements is { } untracked
-            && StatementHeader.TryRead(FrontendCode.Bind, body, out var header)
-        )
-            session.StartupDefaults?.OnStatement(untracked.Find(header.Name), isOnlyRequest: false, server.Dialect);
+        var hasName = StatementHeader.TryRead(FrontendCode.Bind, body, out var header);
+        var analysis = hasName ? session.UntrackedStatements?.Find(header.Name) : null;
+        if (analysis is not null)
+            session.StartupDefaults?.OnStatement(analysis.Value, isOnlyRequest: false, server.Dialect);
+
+        // An unnamed statement of this batch was recorded at its Parse.
+        if (!hasName || !header.Name.IsEmpty || !server.Replies.IsBatchOpen)
+            session.Lease.PendingCommit.Add(analysis ?? default, server.Replies);
     }
 }

@@ -52,6 +52,13 @@ internal sealed record StopRequest(CloseReason Reason, ErrorFields? Error)
             DescribesCause = true,
         };
 
+    /// <summary>Ends a session with the error for a request that must not fail alone.</summary>
+    internal static StopRequest FromError(ErrorFields error) =>
+        new(
+            CloseReason.FromError(error),
+            ErrorFields.Create("FATAL", error.SqlState, error.Message, error.Detail, error.Hint)
+        );
+
     /// <summary>Adds the cause as a detail for people.</summary>
     internal StopRequest WithDetail(string cause) =>
         Error is null ? this : this with { Error = ErrorFields.Create("FATAL", Error.SqlState, Error.Message, cause) };

@@ -37,6 +37,16 @@ internal readonly record struct SqlAnalysis(
     /// <summary>The code that the text runs may reset settings, which no command tag shows.</summary>
     internal bool CodeMayReset => (IndirectEffects & (StateEffects.Resets | StateEffects.AnySetting)) != 0;
 
+    /// <summary>A statement begins or ends a transaction block or a savepoint. Drivers count those.</summary>
+    internal bool ControlsTransaction =>
+        HasAny(SqlTraits.UsesSavepoint)
+        || (
+            Details is { } details
+            && Array.Exists(details.Steps, step =>
+                step.Kind is StepKind.Begin or StepKind.End or StepKind.RollbackToSavepoint
+            )
+        );
+
     internal ReadOnlySpan<SessionStep> Steps => Details is null ? default : Details.Steps;
 
     /// <summary>Names of prepared statements in the text.</summary>

@@ -2,7 +2,7 @@ namespace Dcp.Server.Sql;
 
 /// <summary>The traits of a text other than the state that it leaves.</summary>
 [Flags]
-internal enum SqlTraits : ushort
+internal enum SqlTraits
 {
     None = 0,
 
@@ -51,11 +51,20 @@ internal enum SqlTraits : ushort
     /// </summary>
     HostDependent = 1 << 12,
 
-    /// <summary>The text may run code that contains a writing statement, also through a view or a policy.</summary>
+    /// <summary>The text may run code that writes or notifies, also through a view or a policy.</summary>
     CalledCodeWrites = 1 << 13,
 
     /// <summary>The text may run code that changes a setting only until the end of the transaction.</summary>
     CalledCodeSetsLocal = 1 << 14,
+
+    /// <summary>The text defines or releases a savepoint.</summary>
+    UsesSavepoint = 1 << 15,
+
+    /// <summary>
+    /// A statement other than COMMIT may commit by itself, as a procedure, VACUUM or a schema change can. On PostgreSQL
+    /// that is impossible within a transaction block.
+    /// </summary>
+    CommitsByItself = 1 << 16,
 
     /// <summary>The traits that a caller gets from the functions that it calls.</summary>
     Inherited =

@@ -34,6 +34,13 @@ internal readonly record struct TransactionStart(bool? IsReadOnly, bool IsSerial
         return lexer.Is("commit"u8) || lexer.Is("rollback"u8) || lexer.Is("end"u8) || lexer.Is("abort"u8);
     }
 
+    /// <summary>The text begins with a COMMIT.</summary>
+    internal static bool IsCommit(ReadOnlySpan<byte> sql)
+    {
+        SqlLexer lexer = new(sql);
+        return lexer.Read() && (lexer.Is("commit"u8) || lexer.Is("end"u8));
+    }
+
     /// <summary>The text rolls back the whole transaction block, and does nothing else.</summary>
     internal static bool IsRollback(ReadOnlySpan<byte> sql)
     {

@@ -107,6 +107,7 @@ internal sealed partial record CloseReason
         CancelUnconfirmed = new("cancel request was never confirmed", "a cancel request for it was never confirmed"),
         LostDuringCancel = new("lost while a request was canceled"),
         LostDuringRetry = new("lost during a transaction retry", "lost while a transaction ran again"),
+        RepeatFailed = new("a read failed when it was repeated after a lost connection"),
         ReplayDiffered = new("a replayed transaction had other results"),
         LostDuringMigration = new("lost during session migration", "lost while its client"),
         StandbyReadFailed = new("standby did not complete a read", "standby has ended a read");

@@ -39,10 +39,10 @@ public sealed class ServerLossTests(PostgresFixture postgres)
         await pooler.WaitForLogAsync("is not reachable");
         await server.RestartAsync();
 
-        Assert.Equal("08007", error.SqlState);
+        Assert.Equal(("FATAL", "08007"), (error.Severity, error.SqlState));
         Assert.Equal("0", await readTask);
         await transaction.CommitAsync(TestContext.Current.CancellationToken);
-        Assert.Equal("blue", await writer.ScalarAsync("select string_agg(entry, ' ') from log"));
+        Assert.Equal("blue", await reader.ScalarAsync("select string_agg(entry, ' ') from log"));
     }
 
     [Fact]
@@ -58,6 +58,27 @@ public sealed class ServerLossTests(PostgresFixture postgres)
         await Eventually.EqualAsync("1", () => direct.ScalarAsync($"{terminateSql} and datname = current_database()"));
 
         Assert.Equal("57P01", (await Assert.ThrowsAsync<PostgresException>(() => readTask)).SqlState);
+    }
+
+    [Fact]
+    public async Task A_read_whose_process_has_crashed_is_not_repeated()
+    {
+        await using var server = await PostgresServer.StartAsync();
+        await using var pooler = await StartAsync($"host=127.0.0.1 port={server.Port} dbname=postgres");
+        await using var client = await pooler.ConnectAsync("app", Users.Admin);
+        await client.ExecuteAsync("select 1");
+        await client.ExecuteAsync("select 1");
+        var readTask = client.ScalarAsync("select count(*) from pg_sleep(60)");
+        await using var direct = await server.ConnectAsync("postgres", Users.Admin);
+        await direct.WaitUntilSleepingAsync("postgres");
+        var pid = int.Parse(
+            (await direct.ScalarAsync(CountSleepersSql.Replace("count(*)", "pid", StringComparison.Ordinal)))!
+        );
+
+        Signals.Send(pid, Signals.Kill);
+
+        var error = await Assert.ThrowsAsync<PostgresException>(() => readTask);
+        Assert.Equal(("FATAL", "08006"), (error.Severity, error.SqlState));
     }
 
     [Fact]

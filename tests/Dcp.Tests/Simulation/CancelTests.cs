@@ -273,7 +273,6 @@ public sealed class CancelTests
         busy.SendQuery("sleep 1000");
         world.Run();
         waiting.SendQuery("echo never");
-        waiting.SendQuery("echo afterwards");
         next.SendQuery("echo next");
         world.Run();
         var canceller = world.Cancel(waiting);
@@ -282,6 +281,7 @@ public sealed class CancelTests
         Assert.True(canceller.IsClosed);
         Assert.Equal("57014", waiting.ReadResponse().SqlState);
         Assert.Equal(0, world.Database.CancelCount);
+        waiting.SendQuery("echo afterwards");
         world.AdvanceSeconds(2);
         Assert.Equal("slept", busy.ReadResponse().Row);
         Assert.Equal("next", next.ReadResponse().Row);
@@ -329,14 +329,15 @@ public sealed class CancelTests
     [Theory]
     [InlineData(3)]
     [InlineData(9)]
-    public async Task The_remainder_of_a_long_query_cancelled_in_the_queue_is_dropped(int firstChunkLength)
+    public async Task The_remainder_of_a_long_statement_cancelled_in_the_queue_is_dropped(int firstChunkLength)
     {
         await using var world = World.Start("default_pool_size = 1");
         var (busy, waiting) = (world.Login(), world.Login());
         busy.SendQuery("sleep 1000");
         world.Run();
         System.Buffers.ArrayBufferWriter<byte> query = new();
-        FrontendMessages.WriteQuery(query, "echo " + new string('x', 100_000));
+        FrontendMessages.WriteParse(query, "", "echo " + new string('x', 100_000));
+        FrontendMessages.WriteSync(query);
         FrontendMessages.WriteQuery(query, "echo last");
         waiting.SendBytes(query.WrittenSpan[..firstChunkLength]);
         world.Run();

@@ -130,15 +130,35 @@ public sealed class DrainedRequestTests
     [Theory]
     [InlineData("echo begun; die")]
     [InlineData("die")]
-    public async Task A_request_fails_if_it_was_partly_executed_or_every_node_aborts_it(string sql)
+    public async Task A_shutdown_error_other_than_that_of_a_drain_allows_no_retry(string sql)
     {
         await using NodePair nodes = new("");
         var client = nodes.World.Login();
         client.SendQuery(sql);
         nodes.World.AdvanceSeconds(5);
 
-        Assert.Equal("08007", client.ReadResponse().SqlState);
-        Assert.Equal(sql == "die" ? 5 : 0, SumCounters(nodes).RequestRetries);
+        Assert.Equal("08007", client.FatalError?.SqlState);
+        Assert.Equal(0, SumCounters(nodes).RequestRetries);
+        nodes.World.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_drain_error_behind_a_result_allows_no_retry()
+    {
+        await using NodePair nodes = new("inter=60s");
+        var client = nodes.World.Login();
+        nodes.World.Database.HangOnText = nodes.Second.HangOnText = "update";
+        client.SendQuery("update one 0");
+        nodes.World.AdvanceSeconds(1);
+        var backend = (
+            nodes.Second.GetExecuted("update").Any() ? nodes.Second : nodes.World.Database
+        ).Backends.Single();
+        backend.SendUnsolicited(output => BackendMessages.WriteCommandComplete(output, "UPDATE 1"));
+        backend.Kill(s_shutdownError);
+        nodes.World.AdvanceSeconds(1);
+
+        Assert.Equal(("08007", 0), (client.FatalError?.SqlState, SumCounters(nodes).RequestRetries));
+        Assert.Equal(["UPDATE 1"], client.PartialResponse.Tags);
         nodes.World.AssertClean();
     }
 
@@ -164,7 +184,7 @@ public sealed class DrainedRequestTests
     {
         await using NodePair nodes = new($"inter=60s {entryOptions}", settings);
         SimClient[] clients = [.. Enumerable.Range(0, 4).Select(_ => nodes.World.Login())];
-        // Give each client a recently used server, so that none is opened during the shutdown and none counts as idle.
+        // Give each client a recently used server, so that none is opened during the shutdown.
         foreach (var client in clients)
             client.SendQuery("sleep 5");
         nodes.World.AdvanceSeconds(0.005);
@@ -182,18 +202,26 @@ public sealed class DrainedRequestTests
     }
 
     [Fact]
-    public async Task A_pipelined_request_is_not_retried_on_another_node()
+    [WholeRequests("Both requests must be sent to the draining node together.")]
+    public async Task A_pipeline_that_the_node_has_not_begun_runs_once_on_another()
     {
         await using NodePair nodes = new("inter=60s");
         var client = nodes.World.Login();
         client.Execute("echo first");
-        nodes.World.Database.DrainError = nodes.Second.DrainError = s_shutdownError;
-        client.SendQuery("echo one");
-        client.SendQuery("echo two");
+        var (draining, other) = nodes.Second.GetExecuted("echo").Any()
+            ? (nodes.Second, nodes.World.Database)
+            : (nodes.World.Database, nodes.Second);
+        draining.DrainError = s_shutdownError;
+        client.Send(output =>
+        {
+            FrontendMessages.WriteQuery(output, "echo one");
+            FrontendMessages.WriteQuery(output, "echo two");
+        });
         nodes.World.AdvanceSeconds(1);
 
-        Assert.Equal("57P01", client.PartialResponse.SqlState ?? client.FatalError?.SqlState);
-        Assert.Equal(0, SumCounters(nodes).RequestRetries);
+        Assert.Equal(("one", "two"), (client.ReadResponse().Row, client.ReadResponse().Row));
+        Assert.Equal(["echo one", "echo two"], other.GetExecuted("echo"));
+        Assert.Equal(["echo first"], draining.GetExecuted("echo"));
         nodes.World.AssertClean();
     }
 

@@ -24,12 +24,12 @@ public sealed class FailoverTests
         world.Database.SetStalled(true);
         Promote(secondHost, 2);
         world.AdvanceSeconds(2);
-        var error = client.ReadResponse().Error;
+        var error = client.FatalError;
         Assert.Equal(
             ("08007", "server connection closed: another host is the primary (outcome unknown, may have committed)"),
             (error?.SqlState, error?.Message)
         );
-        Assert.Equal("new", client.Execute("echo new").Row);
+        Assert.Equal("new", world.Login().Execute("echo new").Row);
 
         // The old primary resumes and still claims to be the primary.
         world.Database.SetStalled(false);

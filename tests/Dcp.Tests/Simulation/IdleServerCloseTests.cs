@@ -5,7 +5,7 @@ namespace Dcp.Tests.Simulation;
 
 /// <summary>
 /// A server that closes between two clients (idle_session_timeout, a restart), while a request is already being sent to
-/// it: a request that it has not begun runs on another server.
+/// it. A write runs on another server only if the database has said that it did not begin it.
 /// </summary>
 [WholeRequests("The request must be sent to the server before dcp sees its close, or no retry is needed.")]
 public sealed class IdleServerCloseTests
@@ -20,66 +20,74 @@ public sealed class IdleServerCloseTests
         "terminating connection due to administrator command"
     );
 
-    private enum ServerCloseKind
+    public enum ServerCloseKind
     {
         Timeout,
         Restart,
         Silent,
     }
 
-    public static TheoryData<string, string> Cases =>
-        new MatrixTheoryData<string, string>(
-            [nameof(ServerCloseKind.Timeout), nameof(ServerCloseKind.Restart), nameof(ServerCloseKind.Silent)],
-            ["pool_mode = transaction", "pool_mode = session", "pool_mode = statement", "max_prepared_statements = 0"]
+    public static TheoryData<string> Settings =>
+        [
+            "pool_mode = transaction",
+            "pool_mode = session",
+            "pool_mode = statement",
+            "max_prepared_statements = 0",
+            "retry_serialization = 3",
+        ];
+
+    public static TheoryData<ServerCloseKind, string> UnprovenCases =>
+        new MatrixTheoryData<ServerCloseKind, string>(
+            [ServerCloseKind.Restart, ServerCloseKind.Silent],
+            Settings.Select(row => row.Data)
         );
 
     [Theory]
-    [MemberData(nameof(Cases))]
-    public async Task A_request_that_races_with_a_server_s_close_runs_on_another(string closeKind, string settings)
+    [MemberData(nameof(Settings))]
+    public async Task A_request_that_races_with_an_idle_timeout_runs_on_another_server(string settings)
     {
         await using var world = World.Start($"{settings}\ndefault_pool_size = 1");
         var client = LoginWithIdleServer(world);
-        CloseServersDuring(world, closeKind, () => client.SendQuery("echo simple"));
+        CloseServersDuring(world, ServerCloseKind.Timeout, () => client.SendQuery("echo simple"));
         Assert.Equal("simple", client.ReadResponse().Row);
         Assert.Equal(["echo simple"], world.Database.GetExecuted("echo simple"));
         client.Terminate();
         world.Run();
 
         client = LoginWithIdleServer(world);
-        CloseServersDuring(world, closeKind, () => client.SendExtended("echo $1", "extended"));
+        CloseServersDuring(world, ServerCloseKind.Timeout, () => client.SendExtended("echo $1", "extended"));
         Assert.Equal("extended", client.ReadResponse().Row);
         Assert.Equal(2, CountRetries(world));
         world.AssertClean();
     }
 
-    /// <summary>The backend responds to dcp's Sync and then stalls without reading the request.</summary>
+    /// <summary>A proxy may have delivered the request, and PostgreSQL sends 57P01 during statements too.</summary>
     [Theory]
-    [InlineData(true, true)]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    [InlineData(false, false)]
-    public async Task After_the_liveness_probe_s_response_only_an_idle_timeout_allows_a_retry(
-        bool isTimeout,
-        bool arrivesWithResponse
+    [MemberData(nameof(UnprovenCases))]
+    public async Task A_write_that_races_with_any_other_close_is_not_sent_again(
+        ServerCloseKind closeKind,
+        string settings
     )
     {
-        await using var world = World.Start("default_pool_size = 1");
+        await using var world = World.Start($"{settings}\ndefault_pool_size = 1");
         var client = LoginWithIdleServer(world);
-        var backend = Assert.Single(world.Database.Backends);
-        backend.HasStoppedReading = true;
-        client.SendQuery("echo late");
-        world.Run();
+        CloseServersDuring(world, closeKind, () => client.SendQuery("update one 0"));
 
-        backend.SendUnsolicited(connection => BackendMessages.WriteReadyForQuery(connection, TransactionStatus.Idle));
-        if (!arrivesWithResponse)
-            world.Run();
-        backend.Kill(isTimeout ? s_idleTimeoutError : s_shutdownError);
-        world.AdvanceSeconds(1);
+        Assert.Contains("may have committed", $"{client.FatalError?.Message} {client.FatalError?.Detail}");
+        Assert.True(client.IsClosed);
+        Assert.Empty(world.Database.GetExecuted("update"));
+        world.AssertClean();
+    }
 
-        Assert.Equal(isTimeout ? null : SqlState.AdminShutdown, client.FatalError?.SqlState);
-        Assert.Equal(isTimeout ? ["echo late"] : [], world.Database.GetExecuted("echo late"));
-        if (isTimeout)
-            Assert.Equal("late", client.ReadResponse().Row);
+    [Fact]
+    public async Task A_session_s_own_idle_timeout_disconnects_it()
+    {
+        await using var world = World.Start("pool_mode = session");
+        var client = LoginWithIdleServer(world);
+        client.Execute("set app.tenant to 7");
+        CloseServersDuring(world, ServerCloseKind.Timeout, () => client.SendQuery("show app.tenant"));
+
+        Assert.Equal("57P05", client.FatalError?.SqlState);
         world.AssertClean();
     }
 
@@ -88,7 +96,7 @@ public sealed class IdleServerCloseTests
     {
         await using var world = World.Start("default_pool_size = 1");
         var client = LoginWithIdleServer(world);
-        CloseServersDuring(world, nameof(ServerCloseKind.Timeout), () =>
+        CloseServersDuring(world, ServerCloseKind.Timeout, () =>
         {
             client.SendQuery("begin");
             client.SendQuery("echo one");
@@ -114,15 +122,11 @@ public sealed class IdleServerCloseTests
         Assert.Equal("first", client.ReadResponse().Row);
         client.Terminate();
         client = LoginWithIdleServer(world);
-        CloseServersDuring(world, nameof(ServerCloseKind.Restart), () =>
-            SendPrepared(client, withParse: true, "again")
-        );
+        CloseServersDuring(world, ServerCloseKind.Timeout, () => SendPrepared(client, withParse: true, "again"));
         Assert.Equal("again", client.ReadResponse().Row);
 
         world.AdvanceSeconds(1);
-        CloseServersDuring(world, nameof(ServerCloseKind.Restart), () =>
-            SendPrepared(client, withParse: false, "at last")
-        );
+        CloseServersDuring(world, ServerCloseKind.Timeout, () => SendPrepared(client, withParse: false, "at last"));
         Assert.Equal("at last", client.ReadResponse().Row);
         world.AssertClean();
     }
@@ -138,7 +142,7 @@ public sealed class IdleServerCloseTests
         client.SendQuery(sql);
         world.Run();
 
-        Assert.Equal(sqlState, client.FatalError?.SqlState ?? client.ReadResponse().SqlState);
+        Assert.Equal(sqlState, client.FatalError?.SqlState);
         Assert.Single(world.Database.GetExecuted(sql));
         Assert.Equal(0, CountRetries(world));
         world.AssertClean();
@@ -158,13 +162,13 @@ public sealed class IdleServerCloseTests
         world.Database.SetStalled(false);
         world.Run();
 
-        Assert.Equal("08007", client.ReadResponse().SqlState);
+        Assert.Equal("08007", client.FatalError?.SqlState);
         Assert.Equal(0, CountRetries(world));
         world.AssertClean();
     }
 
     [Fact]
-    public async Task COPY_data_may_arrive_before_the_liveness_probe_is_answered()
+    public async Task COPY_data_may_arrive_with_the_first_request_on_an_idle_server()
     {
         await using var world = World.Start("default_pool_size = 1");
         var client = LoginWithIdleServer(world);
@@ -195,8 +199,7 @@ public sealed class IdleServerCloseTests
         world.Run();
         foreach (var backend in world.Database.Backends.ToArray())
         {
-            backend.HasStoppedReading = true;
-            backend.SendUnsolicited(connection => connection.ShutdownOutput());
+            backend.Kill(s_idleTimeoutError);
         }
 
         world.Database.SetStalled(false);
@@ -213,26 +216,19 @@ public sealed class IdleServerCloseTests
         world.AssertClean();
     }
 
-    /// <summary>
-    /// The liveness check is avoided where possible: it keeps dcp's probe from sharing the request's round trip.
-    /// </summary>
-    [Theory]
-    [InlineData(30, false)]
-    [InlineData(300, true)]
-    public async Task A_server_that_comes_straight_from_a_short_request_is_not_checked(int milliseconds, bool isChecked)
+    [Fact]
+    public async Task A_pipeline_on_an_idle_server_is_sent_at_once()
     {
         await using var world = World.Start("default_pool_size = 1");
-        var (first, second) = (world.Login(), world.Login());
-        world.AdvanceSeconds(1);
-        first.SendQuery($"sleep {milliseconds}");
+        var client = LoginWithIdleServer(world);
+        world.Database.SetStalled(true);
+        client.SendQuery("echo one");
+        client.SendQuery("echo two");
         world.Run();
-        second.SendQuery("sleep 1000");
-        world.Advance(TimeSpan.FromMilliseconds(milliseconds + 1));
 
-        var isInterceptingTask = world.Pooler.Host.CollectAsync(session => session.Lease.IsIntercepting);
+        Assert.Equal(2, Assert.Single(world.PoolStats().Servers).Replies.Count);
+        world.Database.SetStalled(false);
         world.Run();
-        Assert.Equal(isChecked, (await isInterceptingTask).Contains(true));
-        world.AdvanceSeconds(1);
         world.AssertClean();
     }
 
@@ -243,7 +239,7 @@ public sealed class IdleServerCloseTests
             new WorldOptions { Databases = "app = host=10.0.0.1 retry_drained=0", Settings = "default_pool_size = 1" }
         );
         var client = LoginWithIdleServer(world);
-        CloseServersDuring(world, nameof(ServerCloseKind.Timeout), () => client.SendQuery("echo lost"));
+        CloseServersDuring(world, ServerCloseKind.Timeout, () => client.SendQuery("echo lost"));
 
         Assert.Equal("57P05", client.FatalError?.SqlState);
         world.AssertClean();
@@ -263,19 +259,19 @@ public sealed class IdleServerCloseTests
     }
 
     /// <summary>Closes the servers after the request is sent and before they read it.</summary>
-    private static void CloseServersDuring(World world, string closeKind, Action send)
+    private static void CloseServersDuring(World world, ServerCloseKind closeKind, Action send)
     {
-        world.Database.SetStalled(closeKind == nameof(ServerCloseKind.Silent));
+        world.Database.SetStalled(closeKind == ServerCloseKind.Silent);
         send();
-        if (closeKind == nameof(ServerCloseKind.Silent))
+        if (closeKind == ServerCloseKind.Silent)
             world.Run();
         foreach (var backend in world.Database.Backends.ToArray())
         {
             backend.HasStoppedReading = true;
-            if (closeKind == nameof(ServerCloseKind.Silent))
+            if (closeKind == ServerCloseKind.Silent)
                 backend.SendUnsolicited(connection => connection.ShutdownOutput());
             else
-                backend.Kill(closeKind == nameof(ServerCloseKind.Timeout) ? s_idleTimeoutError : s_shutdownError);
+                backend.Kill(closeKind == ServerCloseKind.Timeout ? s_idleTimeoutError : s_shutdownError);
         }
 
         world.Database.SetStalled(false);

@@ -188,7 +188,7 @@ public sealed class NodeReadinessTests
         nodes.World.AdvanceSeconds(3);
 
         Assert.Equal("DOWN", nodes.GetStatus(nodeIndex));
-        Assert.Equal(SqlState.TransactionResolutionUnknown, client.ReadResponse().SqlState);
+        Assert.Equal(SqlState.TransactionResolutionUnknown, client.FatalError?.SqlState);
         Assert.Contains(nodes.World.Log.Lines, line => line.Contains(expectedText, StringComparison.Ordinal));
         nodes.World.AssertClean();
     }

@@ -260,7 +260,9 @@ public sealed class ReadRoutingTests
         world.Run();
         Assert.All(Enumerable.Range(0, 3), _ => Assert.Null(client.ReadResponse().Error));
         Assert.Equal((1, 0), CountExecuted(world, standby, "update"));
-        Assert.Equal((0, 2), CountExecuted(world, standby, "values"));
+
+        // The last read is sent while the write runs, so it shares that server.
+        Assert.Equal((1, 1), CountExecuted(world, standby, "values"));
         world.AssertClean();
     }
 
@@ -316,7 +318,7 @@ public sealed class ReadRoutingTests
     }
 
     [Fact]
-    public async Task The_loss_of_a_standby_causes_no_client_error()
+    public async Task The_shutdown_of_a_standby_causes_no_client_error()
     {
         await using var world = Start("statement", out var standby);
         var client = Login(world);
@@ -325,7 +327,7 @@ public sealed class ReadRoutingTests
         client.SendQuery(ReadSql);
         world.Run();
         Assert.Equal(0, client.ResponseCount);
-        standby.Stop();
+        standby.Stop(ErrorFields.Fatal(SqlState.AdminShutdown, "terminating connection"));
         world.AdvanceSeconds(0.5);
         Assert.Null(client.ReadResponse().Error);
         for (var i = 0; i < 5; i++)

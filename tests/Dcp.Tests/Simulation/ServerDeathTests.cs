@@ -51,7 +51,7 @@ public sealed class ServerDeathTests
     }
 
     [Fact]
-    public async Task A_server_that_crashes_in_mid_query_fails_only_that_query()
+    public async Task A_server_that_crashes_in_mid_query_disconnects_only_its_client()
     {
         await using var world = World.Start("default_pool_size = 2");
         var (one, other) = (world.Login(), world.Login());
@@ -60,8 +60,7 @@ public sealed class ServerDeathTests
         one.SendQuery("crash");
         world.Run();
 
-        Assert.Equal("08007", one.ReadResponse().SqlState);
-        Assert.Equal("well", one.Execute("echo well").Row);
+        Assert.Equal(("08007", true), (one.FatalError?.SqlState, one.IsClosed));
         world.AdvanceSeconds(1);
         Assert.Equal("slept", other.ReadResponse().Row);
         Assert.Equal("well", other.Execute("echo well").Row);
@@ -207,9 +206,8 @@ public sealed class ServerDeathTests
         client.SendQuery("echo lost");
         world.AdvanceSeconds(10);
 
-        Assert.Equal("08007", client.ReadResponse().SqlState);
-        // The third login asks whether the host is up.
-        Assert.Equal(3, world.Database.LoginCount);
+        Assert.Equal("08007", client.FatalError?.SqlState);
+        Assert.Equal(2, world.Database.LoginCount);
         world.AssertClean();
     }
 

@@ -4,8 +4,8 @@ using Dcp.Wire;
 namespace Dcp.Tests.Simulation;
 
 /// <summary>
-/// Clients survive the loss of their server. In the scripted database, <c>values</c> is a read, and <c>notify</c> a
-/// write whose commits are counted.
+/// The loss of a server is either hidden from its client, or disconnects it. In the scripted database, <c>values</c> is
+/// a read, and <c>notify</c> a write whose commits are counted.
 /// </summary>
 public sealed class ServerLossTests
 {
@@ -48,6 +48,68 @@ public sealed class ServerLossTests
         Assert.Empty(response.Notices);
         Assert.Equal("7", client.Execute("show app.tenant").Row);
         Assert.Equal(1, GetCounters(world).RequestRetries);
+        Assert.Equal(sql == ReadSql ? TransactionStatus.Idle : TransactionStatus.InTransaction, response.Status);
+        Assert.Equal(sql == ReadSql, world.Database.Queries.Contains("BEGIN READ ONLY"));
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("", "25006")]
+    [InlineData("", "P0001")]
+    [InlineData(ReplayOption, "25006")]
+    public async Task A_repeated_read_that_fails_has_an_unknown_outcome(string entryOptions, string sqlState)
+    {
+        await using var world = Start(entryOptions);
+        var client = world.Login();
+        SendWithFault(world, client, ReadSql, Fault.BrokenConnection, clearsHang: false);
+
+        world
+            .Database.Backends.Single()
+            .SendUnsolicited(output =>
+                BackendMessages.WriteErrorResponse(output, ErrorFields.Error(sqlState, "refused"))
+            );
+        world.Run();
+
+        AssertDisconnected(client, "08007", "(outcome unknown");
+        Assert.Equal("The database reported: refused", client.FatalError!.Detail);
+        world.AssertClean();
+    }
+
+    [Fact]
+    [WholeRequests("The server must receive the whole pipeline before it is lost.")]
+    public async Task Only_the_requests_that_the_lost_server_had_are_repeated_read_only()
+    {
+        await using var world = Start();
+        var client = world.Login();
+        world.Database.SetStalled(true);
+        client.Send(output =>
+        {
+            FrontendMessages.WriteQuery(output, ReadSql);
+            FrontendMessages.WriteQuery(output, "show TimeZone");
+            FrontendMessages.WriteQuery(output, ReadSql);
+        });
+        world.Run();
+        InjectFault(world, Fault.FastShutdown);
+        client.SendQuery(WriteSql);
+        world.Run();
+
+        Assert.All(Enumerable.Range(0, 4), _ => Assert.Null(client.ReadResponse().Error));
+        Assert.Equal(
+            ["BEGIN READ ONLY", ReadSql, "COMMIT", "show TimeZone", "BEGIN READ ONLY", ReadSql, "COMMIT", WriteSql],
+            world.Database.Queries.Where(sql => !sql.Contains("pg_", StringComparison.Ordinal))
+        );
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_query_for_the_access_mode_is_not_repeated_read_only()
+    {
+        await using var world = Start();
+        var client = world.Login();
+
+        SendWithFault(world, client, "select 'transaction_read_only'", Fault.FastShutdown);
+
+        AssertDisconnected(client, "08006", "server conn crashed?");
         world.AssertClean();
     }
 
@@ -64,9 +126,8 @@ public sealed class ServerLossTests
             InjectFault(world, Fault.FastShutdown);
         }
 
-        AssertError(client.ReadResponse(), "08006", "rolled back", TransactionStatus.Idle);
+        AssertDisconnected(client, "08006", "server conn crashed?");
         Assert.Equal(2, world.Database.GetExecuted(ReadSql).Count());
-        Assert.Equal("fine", client.Execute("echo fine").Row);
         world.AssertClean();
     }
 
@@ -80,9 +141,12 @@ public sealed class ServerLossTests
         await using var world = Start(entryOptions);
         var client = world.Login();
 
-        AssertError(ExecuteWithFault(world, client, ReadSql, fault), "08006", "rolled back", TransactionStatus.Idle);
+        SendWithFault(world, client, ReadSql, fault);
+        AssertDisconnected(client, "08006", "server conn crashed?");
+        client = world.Login();
         client.Execute("begin");
-        AssertError(ExecuteWithFault(world, client, ReadSql, fault), "08006", "rolled back", TransactionStatus.Failed);
+        SendWithFault(world, client, ReadSql, fault);
+        AssertDisconnected(client, "08006", "(rolled back)");
 
         Assert.Equal(2, world.Database.GetExecuted(ReadSql).Count());
         world.AssertClean();
@@ -107,7 +171,7 @@ public sealed class ServerLossTests
         world.AdvanceSeconds(5);
 
         Assert.Equal(
-            ("57P01", s_shutdownError.Message, "The transaction was rolled back."),
+            ("57P01", s_shutdownError.Message, isIdleInTransaction ? "The transaction was rolled back." : null),
             (client.FatalError?.SqlState, client.FatalError?.Message, client.FatalError?.Detail)
         );
         Assert.True(client.IsClosed);
@@ -145,47 +209,44 @@ public sealed class ServerLossTests
         if (sql is "commit" or "prepare transaction 'x'")
             client.Execute("begin");
 
-        AssertError(
-            ExecuteWithFault(world, client, sql, Fault.FastShutdown),
-            "08007",
-            "outcome unknown",
-            TransactionStatus.Idle
-        );
+        SendWithFault(world, client, sql, Fault.FastShutdown);
 
+        AssertDisconnected(client, "08007", "outcome unknown");
         Assert.Single(world.Database.GetExecuted(sql));
-        Assert.Equal("fine", client.Execute("echo fine").Row);
         world.AssertClean();
     }
 
     [Theory]
-    [InlineData(true, "rollback")]
-    [InlineData(false, "rollback")]
-    [InlineData(false, "commit")]
-    public async Task Without_replays_a_lost_transaction_fails_as_after_any_error(bool isRunning, string endSql)
+    [InlineData("", "echo first", true)]
+    [InlineData("", "echo first", false)]
+    [InlineData(ReplayOption, "rows 100 1000", true)]
+    [InlineData(ReplayOption, "rows 100 1000", false)]
+    [InlineData(ReplayOption, "SELECT pg_catalog.pg_advisory_xact_lock(1)", false)]
+    public async Task A_lost_transaction_that_is_not_replayed_disconnects_its_client_at_once(
+        string entryOptions,
+        string firstSql,
+        bool isRunning
+    )
     {
-        await using var world = Start();
+        await using var world = Start(entryOptions);
         var client = world.Login();
         client.Execute("begin");
-        if (!isRunning)
+        Assert.Null(client.Execute(firstSql).Error);
+
+        if (isRunning)
+            SendWithFault(world, client, WriteSql, Fault.FastShutdown);
+        else
             InjectFault(world, Fault.FastShutdown);
 
-        var response = isRunning
-            ? ExecuteWithFault(world, client, WriteSql, Fault.FastShutdown)
-            : client.ExecuteExtended(WriteSql);
-
-        AssertError(response, "08006", "rolled back", TransactionStatus.Failed);
-        Assert.Equal(SqlState.InFailedTransaction, client.Execute(WriteSql).SqlState);
-        Assert.Equal("ROLLBACK", client.Execute(endSql).Tag);
+        AssertDisconnected(client, "08006", "(rolled back)");
         Assert.Empty(world.Database.Notifications);
         world.AssertClean();
     }
 
-    [Theory]
-    [InlineData("")]
-    [InlineData(ReplayOption)]
-    public async Task The_rollback_of_a_lost_transaction_does_not_wait_for_the_database(string entryOptions)
+    [Fact]
+    public async Task The_rollback_of_a_lost_transaction_does_not_wait_for_the_database()
     {
-        await using var world = Start(entryOptions);
+        await using var world = Start(ReplayOption);
         var client = world.Login();
         client.Execute("begin");
         world.Database.Stop(s_shutdownError);
@@ -236,7 +297,6 @@ public sealed class ServerLossTests
     [Theory]
     [InlineData("tick", ReadSql, TransactionStatus.Failed)]
     [InlineData("tick", "commit", TransactionStatus.Idle)]
-    [InlineData("rows 100 1000", "commit", TransactionStatus.Idle)]
     public async Task A_transaction_that_cannot_be_replayed_fails_with_40001(
         string firstSql,
         string nextSql,
@@ -256,6 +316,57 @@ public sealed class ServerLossTests
         Assert.Equal(TransactionStatus.Idle, client.Execute("rollback").Status);
         Assert.Empty(world.Database.Notifications);
         Assert.Equal(1, GetCounters(world).TransactionRetriesExhausted);
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("commit", false)]
+    [InlineData("end", false)]
+    [InlineData("commit and chain", false)]
+    [InlineData("rollback to savepoint a", true)]
+    [InlineData("savepoint b", true)]
+    [InlineData("release a", true)]
+    [InlineData("begin", true)]
+    [InlineData("echo one; commit", true)]
+    [InlineData("prepare transaction 'x'", true)]
+    public async Task After_a_failed_replay_only_a_rollback_succeeds(string sql, bool disconnects)
+    {
+        await using var world = Start(ReplayOption);
+        var client = LoginAfterFailedReplay(world);
+        Assert.Equal(SqlState.InFailedTransaction, client.ExecuteExtended(WriteSql).SqlState);
+
+        client.SendQuery(sql);
+        world.Run();
+
+        if (disconnects)
+            AssertDisconnected(client, "40001", "(rolled back)");
+        else
+            AssertError(client.ReadResponse(), "40001", "(rolled back)", TransactionStatus.Idle);
+        Assert.Empty(world.Database.Notifications);
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_named_rollback_ends_a_lost_transaction_only_if_it_is_executed(bool isExecuted)
+    {
+        await using var world = Start(ReplayOption);
+        var client = LoginAfterFailedReplay(world);
+
+        client.Send(output =>
+        {
+            FrontendMessages.WriteParse(output, "mine", "rollback");
+            FrontendMessages.WriteBind(output, "", "mine", [], [], []);
+            if (isExecuted)
+                FrontendMessages.WriteExecute(output, ""u8);
+            FrontendMessages.WriteSync(output);
+        });
+        world.Run();
+
+        Assert.Equal(!isExecuted, client.IsClosed);
+        if (isExecuted)
+            Assert.Equal(("ROLLBACK", "fine"), (client.ReadResponse().Tag, client.Execute("echo fine").Row));
         world.AssertClean();
     }
 
@@ -334,20 +445,62 @@ public sealed class ServerLossTests
         InjectFault(world, Fault.FastShutdown, clearsHang: true);
 
         Assert.Single(world.Database.GetExecuted(sql));
-        Assert.Contains("unknown", client.FatalError?.Detail ?? client.ReadResponse().Error?.Message);
+        Assert.Contains("unknown", $"{client.FatalError?.Message} {client.FatalError?.Detail}");
         world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("savepoint cockroach_restart")]
+    [InlineData("set local statement_timeout = 5")]
+    [InlineData("set transaction priority high")]
+    [InlineData("show timezone")]
+    public async Task Other_statements_do_not_commit_a_block_on_CockroachDB(string sql)
+    {
+        await using var world = Start();
+        world.Database.BecomeCockroach();
+        var client = world.Login();
+        client.Execute("begin");
+
+        SendWithFault(world, client, sql, Fault.HostCrash);
+
+        AssertDisconnected(client, "08006", "(rolled back)");
+        world.AssertClean();
+    }
+
+    private static SimClient LoginAfterFailedReplay(World world)
+    {
+        var client = world.Login();
+        client.Execute("begin");
+        client.Execute(WriteSql);
+        client.Execute("tick");
+        InjectFault(world, Fault.FastShutdown);
+        AssertError(client.Execute("deallocate ignored"), "40001", "rolled back", TransactionStatus.Failed);
+        return client;
     }
 
     private static World Start(string entryOptions = "") =>
         World.Start(new WorldOptions { Databases = $"app = host=10.0.0.1 pool_size=1 {entryOptions}" });
 
-    /// <summary>Lets the fault happen while the statement runs.</summary>
     private static SimResponse ExecuteWithFault(
         World world,
         SimClient client,
         string sql,
         Fault fault,
         bool isExtended = false
+    )
+    {
+        SendWithFault(world, client, sql, fault, isExtended);
+        return client.ReadResponse();
+    }
+
+    /// <summary>Lets the fault happen while the statement runs.</summary>
+    private static void SendWithFault(
+        World world,
+        SimClient client,
+        string sql,
+        Fault fault,
+        bool isExtended = false,
+        bool clearsHang = true
     )
     {
         // Unlike PostgreSQL, the scripted database would send ParseComplete and BindComplete before the result.
@@ -358,8 +511,7 @@ public sealed class ServerLossTests
         else
             client.SendQuery(sql);
         world.Run();
-        InjectFault(world, fault, clearsHang: true);
-        return client.ReadResponse();
+        InjectFault(world, fault, clearsHang);
     }
 
     /// <summary>Causes the fault, and lets the database come back.</summary>
@@ -429,6 +581,12 @@ public sealed class ServerLossTests
     {
         Assert.Equal(("ERROR", sqlState, status), (response.Error?.Severity, response.SqlState, response.Status));
         Assert.Contains(expectedText, response.Error!.Message);
+    }
+
+    private static void AssertDisconnected(SimClient client, string sqlState, string expectedText)
+    {
+        Assert.Equal((sqlState, true, 0), (client.FatalError?.SqlState, client.IsClosed, client.ResponseCount));
+        Assert.Contains(expectedText, client.FatalError!.Message);
     }
 
     private static Counters GetCounters(World world) => Counters.Sum(world.Pools.All[0].CountersByReactor);

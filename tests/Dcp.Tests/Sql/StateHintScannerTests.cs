@@ -19,6 +19,7 @@ public sealed class StateHintScannerTests
     [InlineData("x(")]
     [InlineData(" (")]
     [InlineData("&")]
+    [InlineData("[")]
     [InlineData("nto")]
     [InlineData("NtO")]
     [InlineData("pg_")]
@@ -61,7 +62,7 @@ public sealed class StateHintScannerTests
             .. Enumerable
                 .Range(0, text.Length)
                 .Where(position =>
-                    text[position] is ';' or '&'
+                    text[position] is ';' or '[' or '&'
                     || (position + 1 < text.Length && text[position + 1] == '(' && text[position] != ',')
                     || (
                         position + 2 < text.Length

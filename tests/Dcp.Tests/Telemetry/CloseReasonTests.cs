@@ -16,6 +16,7 @@ public sealed class CloseReasonTests
         "a client",
         "a client wants to drop, rename or copy the database",
         "a notification cannot be told in the client",
+        "a read failed when it was repeated after a lost connection",
         "a replayed transaction had other results",
         "abandoned_timeout",
         "another database needs the connection",

@@ -169,7 +169,7 @@ internal static class TimeoutSettings
             s => s.QueueTimeout,
             (s, v) => s with { QueueTimeout = v },
             "How long a request may wait for a server connection before it fails; 0 means unlimited. The client stays "
-                + "connected. See docs/overload.md."
+                + "connected, unless the request begins a transaction. See docs/overload.md."
         ).PerDatabaseAndUser(),
         new TimeSetting(
             "abandoned_timeout = 30",

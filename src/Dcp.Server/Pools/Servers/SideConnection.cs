@@ -1,3 +1,5 @@
+using System.Net;
+using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Targets;
 using Dcp.Wire.Authentication;
@@ -31,16 +33,12 @@ internal static class SideConnection
             return (null, CheckResult.Fail("", "the pool has no server connection"));
         if (FindReachedLimit(pool) is { } limit)
             return (null, CheckResult.Fail("", $"{limit.SettingName} has been reached"));
-        return await CheckSession.OpenAsync(
-            new CheckRequest(
-                pool.Reactors[0],
-                endPoint,
-                host.Entry.Target,
-                s_checkConfig,
-                await GetLoginAsync(pool, host)
-            )
-        );
+        return await OpenAsync(pool, pool.Reactors[0], host.Entry.Target, endPoint);
     }
+
+    /// <summary>Connects to the host of a lost server, and uses its slot under the limits. On its reactor.</summary>
+    internal static Task<(CheckSession? Session, CheckResult? Failure)> OpenInPlaceOfAsync(ServerConnection server) =>
+        OpenAsync(server.Pool, server.Reactor, server.Target!, server.EndPoint!);
 
     /// <summary>A limit that the pool shares with others and that allows no further server, or null.</summary>
     internal static ConnectionLimit? FindReachedLimit(Pool pool) =>
@@ -52,17 +50,22 @@ internal static class SideConnection
     internal static string DescribeFailure(CheckResult failure) =>
         failure.Info.Length > 0 ? failure.Info : failure.Code;
 
-    private static async Task<HealthCheckLogin> GetLoginAsync(Pool pool, TargetState host)
+    private static async Task<(CheckSession? Session, CheckResult? Failure)> OpenAsync(
+        Pool pool,
+        Reactor reactor,
+        Target target,
+        EndPoint endPoint
+    ) =>
+        await CheckSession.OpenAsync(
+            new CheckRequest(reactor, endPoint, target, s_checkConfig, await GetLoginAsync(pool, target))
+        );
+
+    private static async Task<HealthCheckLogin> GetLoginAsync(Pool pool, Target target)
     {
         var (entry, tls) = (pool.Database.Config, pool.PoolSet.Registry.ServerTls);
         var credentials =
             entry.PasswordSource.IsSet
-            && await ExpiringPasswordLogin.GetPasswordAsync(
-                pool.PoolSet,
-                pool.Database,
-                pool.User.Name,
-                host.Entry.Target
-            )
+            && await ExpiringPasswordLogin.GetPasswordAsync(pool.PoolSet, pool.Database, pool.User.Name, target)
                 is { Password: { } password }
                 ? ServerCredentials.FromPassword(pool.User.Name, password)
                 : pool.Credentials;

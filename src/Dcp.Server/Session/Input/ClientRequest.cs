@@ -84,9 +84,32 @@ internal sealed class ClientRequest(ClientSession session)
     /// <summary>The first statement is a ROLLBACK of the whole transaction block.</summary>
     internal bool IsRollback => _analysis.Steps is [{ Kind: StepKind.End }] && TransactionStart.IsRollback(Sql);
 
-    /// <summary>The first statement ends the transaction block, even if it fails.</summary>
-    internal bool EndsBlock =>
-        _analysis.Steps is [{ Kind: StepKind.End }, ..] && TransactionStart.IsTransactionEnd(Sql);
+    /// <summary>The first statement is a COMMIT, which ends the transaction block even if it fails.</summary>
+    internal bool IsCommit => _analysis.Steps is [{ Kind: StepKind.End }, ..] && TransactionStart.IsCommit(Sql);
+
+    /// <summary>The first statement is executed before any other, and not only prepared.</summary>
+    internal bool RunsFirstStatement
+    {
+        get
+        {
+            if (IsSingleStatement || !StatementHeader.TryRead(FirstMessageType, FirstBody, out var first))
+                return IsSingleStatement;
+            var isBound = false;
+            for (var messages = Messages; messages.TryRead(out var type, out var body); )
+            {
+                if (type is not (FrontendCode.Parse or FrontendCode.Bind or FrontendCode.Describe))
+                    return isBound && type == FrontendCode.Execute;
+                if (
+                    type != FrontendCode.Describe
+                    && !(StatementHeader.TryRead(type, body, out var header) && header.Name.SequenceEqual(first.Name))
+                )
+                    return false;
+                isBound |= type == FrontendCode.Bind;
+            }
+
+            return false;
+        }
+    }
 
     /// <summary>The body of a single statement's Bind.</summary>
     internal ReadOnlySpan<byte> BindBody =>
@@ -161,7 +184,7 @@ internal sealed class ClientRequest(ClientSession session)
         return messages.Remaining.IsEmpty && session.ToServer.IsBetweenMessages ? count : null;
     }
 
-    private static bool EndsRequest(FrontendCode type) =>
+    internal static bool EndsRequest(FrontendCode type) =>
         type is FrontendCode.Query or FrontendCode.Sync or FrontendCode.FunctionCall;
 
     private void Parse(ReadOnlySpan<byte> input)
@@ -205,7 +228,7 @@ internal sealed class ClientRequest(ClientSession session)
             _analysis = AnalyzeBind(input[HeaderSize..]);
     }
 
-    private SqlAnalysis AnalyzeBind(ReadOnlySpan<byte> bindBody) =>
+    internal SqlAnalysis AnalyzeBind(ReadOnlySpan<byte> bindBody) =>
         !StatementHeader.TryRead(FrontendCode.Bind, bindBody, out var header) ? default
         : session.TrackedStatements is { } statements ? statements.GetAnalysis(header.Name)
         : session.UntrackedStatements?.Find(header.Name) ?? default;

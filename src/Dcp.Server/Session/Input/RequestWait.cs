@@ -16,7 +16,7 @@ internal struct RequestWait
     internal static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(10);
 
     /// <summary>The start of the request that the timer is for, in <see cref="ClientSession.ConsumedBytes"/>.</summary>
-    private int _requestPosition;
+    private long _requestPosition;
     private bool _hasExpired;
     private ReactorTimer? _timer;
 

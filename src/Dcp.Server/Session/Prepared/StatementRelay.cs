@@ -318,6 +318,7 @@ internal sealed class StatementRelay(ClientSession session)
                 _portalDeallocatesAll = false;
                 // The name may have been prepared by SQL.
                 session.StateTracker?.Record(StateEffects.Executes);
+                session.Lease.PendingCommit.Add(new(default, default, SqlTraits.CommitsByItself), server.Replies);
             }
 
             server.Replies.OnSent(request);

@@ -5,7 +5,7 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// The few prepared statements whose Bind needs a feature of dcp even if prepared statements are not tracked: those
-/// that signal a backend, or change a startup parameter.
+/// that signal a backend, change a startup parameter, or may begin or end a transaction.
 /// </summary>
 internal sealed class UntrackedStatements
 {

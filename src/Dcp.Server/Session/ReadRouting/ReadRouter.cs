@@ -253,7 +253,8 @@ internal sealed class ReadRouter
 
     /// <summary>
     /// Holds the response of a standby until it is clear that it belongs to the client; then null. NeedInput: more of
-    /// it has to arrive. NeedServer: the standby has not run the request, which waits for the primary.
+    /// it has to arrive. NeedServer: the standby has not run the request, which waits for the primary. ServerLost:
+    /// the response will not arrive.
     /// </summary>
     internal RelayResult? InspectResponse(ServerConnection server)
     {
@@ -263,6 +264,9 @@ internal sealed class ReadRouter
             ClearRelayedRetry();
             return null;
         }
+
+        if (FinalMessages.IsServerLost(server))
+            return RelayResult.ServerLost;
 
         // The response cannot be held until a ReadyForQuery that may never come.
         if (server.Replies.MaySkipQuery)

@@ -100,10 +100,16 @@ internal static class StandbyGuard
     private static async Task<RelayResult> CancelAsync(ClientSession session, ServerConnection server)
     {
         session.Waiter.IsCancelRequested = false;
+        if (!RequestRejection.CanKeepConnection(session))
+        {
+            session.Fail(StopRequest.FromError(RequestRejection.CanceledError).Error!);
+            return RelayResult.SessionEnded;
+        }
+
         if (server.Replies.IsInSync && !session.RetainsServer)
         {
             session.ReleaseServer();
-            session.RejectRequest();
+            RequestRejection.Reject(session);
             return RelayResult.NeedServer;
         }
 
@@ -117,7 +123,7 @@ internal static class StandbyGuard
         var client = session.Connection;
         session.StateTracker?.OnEvents(RelayEvents.Failed);
         session.ConsumeInput(session.PeekRequest().Length);
-        BackendMessages.WriteErrorResponse(client, ClientSession.CanceledError);
+        BackendMessages.WriteErrorResponse(client, RequestRejection.CanceledError);
         BackendMessages.WriteReadyForQuery(client, status);
         client.Flush();
         return status == TransactionStatus.Idle ? RelayResult.InSync : RelayResult.InTransaction;

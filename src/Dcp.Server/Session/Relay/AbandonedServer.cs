@@ -70,11 +70,7 @@ internal sealed class AbandonedServer
         _timeout = server.Pool.Settings.AbandonedTimeout;
         _drainer = new ResponseDrainer(server)
         {
-            IsOutOfSync =
-                isMidMessage
-                || !session.HasDisconnected
-                || !session.ToClient.IsBetweenMessages
-                || session.Retry is { AwaitsLivenessProbe: true },
+            IsOutOfSync = isMidMessage || !session.HasDisconnected || !session.ToClient.IsBetweenMessages,
             IsTainted =
                 session.StateTracker?.EndLease(isDisconnecting: true) == ResetAction.Close || session.TaintsServer,
         };

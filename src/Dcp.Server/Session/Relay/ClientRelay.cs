@@ -63,6 +63,10 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
     internal readonly bool IsBetweenMessages =>
         _longMessage is null && !_isHeaderHeld && _discardMode == DiscardMode.None && _scanner.AtBoundary;
 
+    /// <summary>The next request begins with a long message that is partly consumed, and is not a query.</summary>
+    internal readonly bool IsHoldingStatementMessage =>
+        _longMessage is not null || (_isHeaderHeld && _scanner.Type != (byte)FrontendCode.Query);
+
     internal readonly bool RejectsQueries => rejectsQueries;
 
     internal readonly int MaxLength => maxLength;

@@ -32,6 +32,10 @@ internal static class QueryRewriter
         {
             session.ReadRouter?.OnRejected(rejection);
             RejectedRequest.SendQuery(server, rejection);
+
+            // The query's BEGIN or COMMIT does not run either, and later requests rely on it.
+            if (analysis.ControlsTransaction)
+                session.Stop(StopRequest.FromError(rejection));
         }
         else if (GetReferences(session, server, analysis) is { } references)
         {

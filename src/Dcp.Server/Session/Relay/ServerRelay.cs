@@ -5,6 +5,7 @@ using Dcp.Server.Notifications;
 using Dcp.Server.Pools;
 using Dcp.Server.PreparedStatements;
 using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -284,6 +285,12 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
             case BackendCode.ErrorResponse
             or BackendCode.NoticeResponse when FinalMessages.TryRecord(server, code, body):
                 StatementTimer?.OnError(body);
+                (_shouldForward, _failedRequest) = (false, default);
+                return RelayResult.ServerLost;
+            case BackendCode.ErrorResponse when session.Lease.IsInReadOnlyRepeat:
+                if (ErrorFields.TryParse(body, out var error))
+                    server.OnFinalMessage(error!);
+                server.Abort(CloseReason.RepeatFailed);
                 (_shouldForward, _failedRequest) = (false, default);
                 return RelayResult.ServerLost;
             case BackendCode.CommandComplete when body.Length is > 0 and <= CommandTag.MaxLength:

@@ -20,10 +20,11 @@ internal static partial class ClientLoop
     private static NextAction StepWaiting(ClientSession session)
     {
         var waiter = session.Waiter;
+
         if (waiter.IsCancelRequested && TryLeaveQueue(session))
         {
             waiter.IsCancelRequested = false;
-            session.RejectRequest();
+            RequestRejection.Reject(session);
             return NextAction.Continue;
         }
 
@@ -78,18 +79,16 @@ internal static partial class ClientLoop
         return NextAction.Continue;
     }
 
-    /// <summary>
-    /// Refuses a request after queue_timeout. A pipeline keeps waiting: if its first request is a BEGIN, the others
-    /// would run outside of the transaction.
-    /// </summary>
+    /// <summary>Refuses a request after queue_timeout. A pipeline keeps waiting, as it cannot be refused.</summary>
     private static bool TryRejectOverdue(ClientSession session)
     {
         session.Waiter.HasQueueTimedOut = false;
         if (session.PeekRequest().CountPipelined() != 1 || !TryLeaveQueue(session))
             return false;
         AbandonmentTracker.RecordRejected(session);
+
         session.Host.Log.ClientError(session.LogName, s_queueTimeoutError.Message);
-        session.RejectRequest(s_queueTimeoutError);
+        RequestRejection.Reject(session, s_queueTimeoutError);
         return true;
     }
 

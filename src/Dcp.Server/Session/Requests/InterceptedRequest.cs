@@ -23,7 +23,8 @@ internal static class InterceptedRequest
         | RequestSteps.IsolateSequences
         | RequestSteps.PrepareStatementsView
         | RequestSteps.RewritePids
-        | RequestSteps.Rewrite;
+        | RequestSteps.Rewrite
+        | RequestSteps.RepeatReadOnly;
 
     /// <summary>
     /// Runs the next request, or one of the steps before it. InSync, InTransaction: the request is answered.
@@ -53,6 +54,12 @@ internal static class InterceptedRequest
             return await SequenceIsolation.PrepareForCurrvalAsync(session, server);
         if (HasAny(steps, RequestSteps.PrepareStatementsView))
             return ToResult(await PreparedStatementsView.SetUpAsync(session, server));
+
+        if (
+            HasAny(steps, RequestSteps.RepeatReadOnly)
+            && await ReadOnlyRepeat.BeginAsync(session, server) is { } failure
+        )
+            return failure;
 
         lease.ChangePath(RequestPath.Intercept);
         session.ReadRouter?.ClearRelayedRetry();
@@ -115,6 +122,8 @@ internal static class InterceptedRequest
         if (session.ToClient.HasLastRequestFailed && !hasCommitted && server.Dialect.HasTransactionalSet)
             session.StartupDefaults?.OnRolledBack(session.Overrides, server);
 
+        if (session.Lease.IsInReadOnlyRepeat && !await ReadOnlyRepeat.EndAsync(session, server))
+            return RelayResult.SessionEnded;
         var status = server.Replies.Status;
         if (!await SyncParametersAsync(session, server, status))
             return RelayResult.SessionEnded;
@@ -173,9 +182,8 @@ internal static class InterceptedRequest
             if (Relay.SendIntercepted(session) == RelayResult.SessionEnded)
                 return RelayResult.SessionEnded;
             retry?.OnBytesSent(inputLengthBefore - session.Connection.Input.Length);
-            // The reply to the liveness probe comes before those of the prepended sync.
-            var decision = retry?.CheckLiveness(server) ?? RequestRetry.Decision.Forward;
-            if (decision == RequestRetry.Decision.Forward && session.Lease.PrependedSync is { } prependedSync)
+            var decision = RequestRetry.Decision.Forward;
+            if (session.Lease.PrependedSync is { } prependedSync)
             {
                 if (prependedSync.DrainResponses(server) is not { } prependedResult)
                     continue;
@@ -219,7 +227,7 @@ internal static class InterceptedRequest
     private static RelayResult? ForwardResponse(ClientSession session, ServerConnection server, ref RequestRetry? retry)
     {
         // Forwarding part of a response from a lost server would prevent a retry.
-        if (retry is { IsRuledOut: false } && FinalMessages.IsServerLost(server))
+        if (retry is not null && FinalMessages.IsServerLost(server))
             return RelayResult.ServerLost;
 
         // The rest of a batch without its Sync waits for the responses to dcp's own queries.

@@ -52,8 +52,11 @@ internal enum RequestSteps : ushort
     /// <summary>A read for a standby is copied, in case the primary has to run it.</summary>
     CopyRead = 1 << 13,
 
-    /// <summary>A read or a BEGIN is copied, in case its server is lost (<see cref="RequestCopy"/>).</summary>
+    /// <summary>A transaction's first request is kept for another server (<see cref="RequestCopy"/>).</summary>
     CopyRequest = 1 << 14,
+
+    /// <summary>The request is a read that has lost its server before (<see cref="ReadOnlyRepeat"/>).</summary>
+    RepeatReadOnly = 1 << 15,
 }
 
 internal readonly record struct RequestPlan(RequestPath Path, RequestSteps Steps);

@@ -18,7 +18,7 @@ internal static class RequestPlanner
         var steps = PlanForSession(session, server, request);
         if (!request.Analysis.IsPlain)
             steps |= PlanForStatement(session, server, request);
-        else if (!request.Analysis.HasAny(PendingCommit.WriteTraits) && server.Replies.IsInSync)
+        if (server.Replies.IsInSync)
             steps |= RequestSteps.CopyRequest;
 
         var isIntercepted = (steps & ~(RequestSteps.CopyRead | RequestSteps.CopyRequest)) != 0;
@@ -68,6 +68,8 @@ internal static class RequestPlanner
                 steps |= RequestSteps.ShowWalPosition;
         }
 
+        if (ReadOnlyRepeat.IsDue(session, request))
+            return steps | RequestSteps.RepeatReadOnly;
         return RetryEligibility.MayNeedRetry(session, server, request) ? steps | RequestSteps.Retry : steps;
     }
 

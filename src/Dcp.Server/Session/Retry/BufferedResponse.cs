@@ -33,6 +33,9 @@ internal struct BufferedResponse
     /// <summary>The response contains a committed transaction, even if an error follows it.</summary>
     internal bool HasCommitted { get; private set; }
 
+    /// <summary>The server has bound a statement, so it may have executed one.</summary>
+    internal bool HasBound { get; private set; }
+
     internal ErrorFields? Error { get; private set; }
 
     /// <summary>The status after a complete response.</summary>
@@ -163,8 +166,9 @@ internal struct BufferedResponse
     {
         switch (code)
         {
+            case BackendCode.BindComplete:
+                return HasBound = true;
             case BackendCode.ParseComplete
-            or BackendCode.BindComplete
             or BackendCode.CloseComplete
             or BackendCode.NoData
             or BackendCode.ParameterDescription:

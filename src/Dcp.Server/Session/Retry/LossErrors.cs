@@ -9,6 +9,9 @@ internal enum LossOutcome : byte
     /// <summary>No request was running, and no transaction was open.</summary>
     NoWork,
 
+    /// <summary>A read outside of a block. dcp makes no claim, because its analysis may miss a write.</summary>
+    ReadInterrupted,
+
     /// <summary>The server has received nothing that commits.</summary>
     RolledBack,
     Unknown,
@@ -20,19 +23,28 @@ internal enum LossOutcome : byte
 /// </summary>
 internal static class LossErrors
 {
-    /// <summary>The error for a client that stays connected.</summary>
-    /// <param name="invitesRetry">A retry loop should run the transaction again, if it was rolled back.</param>
-    internal static ErrorFields CreateError(ServerConnection server, LossOutcome outcome, bool invitesRetry) =>
-        Create(server, outcome, "ERROR", invitesRetry ? SqlState.SerializationFailure : SqlState.ConnectionFailure);
+    /// <summary>The error after a replay with other results. Retry loops know its code.</summary>
+    internal static ErrorFields CreateReplayFailure(ServerConnection server) =>
+        Create(server, LossOutcome.RolledBack, "ERROR", SqlState.SerializationFailure);
+
+    /// <summary>The error for a client whose host has stopped or crashed.</summary>
+    internal static ErrorFields CreateLost(ServerConnection server, LossOutcome outcome) =>
+        Create(server, outcome, "FATAL", SqlState.ConnectionFailure);
 
     /// <summary>
-    /// The error for a client that is disconnected. An error from the database keeps its code and message.
+    /// The error for a client whose session may have been terminated. An error from the database, or from a proxy,
+    /// keeps its code and message.
     /// </summary>
     internal static ErrorFields CreateFatal(ServerConnection server, LossOutcome outcome)
     {
         if (server.FinalMessage is not { Severity: not "WARNING" } error)
             return Create(server, outcome, "FATAL", server.ConnectionLostError.SqlState);
-        if (outcome == LossOutcome.NoWork || error is not { SqlState: SqlState.AdminShutdown, Detail: null })
+        if (!error.IsFatal)
+            error = ErrorFields.Create("FATAL", error.SqlState, error.Message, error.Detail, error.Hint);
+        if (
+            outcome is LossOutcome.NoWork or LossOutcome.ReadInterrupted
+            || error is not { SqlState: SqlState.AdminShutdown or ['0', '8', ..], Detail: null }
+        )
             return error;
 
         var detail =
@@ -48,7 +60,12 @@ internal static class LossErrors
         var detail = server.FinalMessage is { } finalMessage ? $"The database reported: {finalMessage.Message}" : null;
         return outcome switch
         {
-            LossOutcome.NoWork => ErrorFields.Create(severity, sqlState, message, detail),
+            LossOutcome.NoWork or LossOutcome.ReadInterrupted => ErrorFields.Create(
+                severity,
+                sqlState,
+                message,
+                detail
+            ),
             LossOutcome.RolledBack => ErrorFields.Create(severity, sqlState, $"{message} (rolled back)", detail),
             _ => ErrorFields.Create(
                 severity,

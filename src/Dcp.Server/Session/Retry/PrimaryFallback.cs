@@ -11,12 +11,9 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class PrimaryFallback
 {
-    /// <summary>
-    /// The standby has failed the request or lost its connection, and the primary has to run the request.
-    /// </summary>
-    internal static bool IsRequired(ServerConnection server, in BufferedResponse response) =>
-        (response.IsComplete ? response.Error is not null : !server.Connection!.IsAlive)
-        && GetRouteReason(response.Error) is not null;
+    /// <summary>The standby has failed the request, and the primary has to run it.</summary>
+    internal static bool IsRequired(in BufferedResponse response) =>
+        response is { IsComplete: true, Error: { } error } && GetRouteReason(error) is not null;
 
     /// <summary>
     /// Aborts the server of an unusable standby, if the primary can run its request instead. The retry then works as

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Dcp.Net;
 using Dcp.Server.Pools;
+using Dcp.Server.Sql;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
@@ -8,16 +9,13 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// The reasons to run a request again. <see cref="RetryEligibility.GetPossibleReasons"/> knows the requests, and
-/// <see cref="RequestRetry"/> the signs in their responses.
+/// <see cref="RequestRetry"/> the signs in their responses. <see cref="ServerLoss"/> handles a missing response.
 /// </summary>
 /// <remarks>
 /// <code>
 /// reason               request                    sign in the response          runs again          at most
-/// ClosedWhileIdle      first on an idle server    the end, before the probe's   on another server   5 times
-///                                                 reply; or 57P05, then the end
-/// NodeDraining         alone, on CockroachDB      57P01 alone, then the end     on another server   5 times
-/// StandbyRejected      on a standby, before its   a standby's error, or the     on the primary      once
-///                      transaction has read       end
+/// StandbyRejected      on a standby, before its   a standby's error             on the primary      once
+///                      transaction has read
 /// StalePlan            prepares or describes a    0A000                         with a new one      once
 ///                      statement of the server
 /// StatementEvicted     binds on CockroachDB       26000                         prepared again      once
@@ -29,13 +27,11 @@ namespace Dcp.Server.Session;
 internal enum RetryReasons : byte
 {
     None = 0,
-    ClosedWhileIdle = 1,
-    NodeDraining = 2,
-    StandbyRejected = 4,
-    StalePlan = 8,
-    StatementEvicted = 16,
-    StatementConflict = 32,
-    TransactionConflict = 64,
+    StandbyRejected = 1,
+    StalePlan = 2,
+    StatementEvicted = 4,
+    StatementConflict = 8,
+    TransactionConflict = 16,
 }
 
 /// <summary>
@@ -46,13 +42,10 @@ internal enum RetryReasons : byte
 /// </summary>
 internal sealed class RequestRetry(ClientSession session)
 {
-    /// <summary>Maximum number of server switches for one request. More nodes than this do not drain at once.</summary>
-    private const int MaxServerSwitches = 5;
-
     private const RetryReasons ConflictReasons = RetryReasons.StatementConflict | RetryReasons.TransactionConflict;
 
     private readonly RecordedRequests _recordedRequests = new();
-    private readonly LivenessProbe _livenessProbe = new(session);
+
     private IncrementalHash? _responseHasher;
 
     /// <summary>The reasons that may apply to the present request, and the one that does.</summary>
@@ -60,6 +53,7 @@ internal sealed class RequestRetry(ClientSession session)
     private RetryReasons _reason;
     private ErrorFields? _responseError;
     private TransactionStatus _responseStatus;
+    private Resend _resend;
 
     /// <summary>Bytes of the client's input that were sent since the request began.</summary>
     private int _sentBytes;
@@ -69,9 +63,6 @@ internal sealed class RequestRetry(ClientSession session)
 
     /// <summary>The server has prepared the request's statement again.</summary>
     private bool _isReprepared;
-
-    /// <summary>The number of servers that have ended before they began the request.</summary>
-    private int _serverSwitchCount;
 
     /// <summary>The number of times that the transaction or single statement has run again after 40001.</summary>
     private int _retryCount;
@@ -89,14 +80,6 @@ internal sealed class RequestRetry(ClientSession session)
         Retry,
     }
 
-    /// <inheritdoc cref="LivenessProbe.IsPending"/>
-    internal bool AwaitsLivenessProbe => _livenessProbe.IsPending;
-
-    /// <summary>
-    /// The request was only recorded in case its server had ended while idle, and that server has answered the probe.
-    /// </summary>
-    internal bool IsRuledOut => _possibleReasons == RetryReasons.ClosedWhileIdle && !AwaitsLivenessProbe;
-
     /// <summary>
     /// The client has received nothing of the response to the present request, of which there is a copy.
     /// </summary>
@@ -108,13 +91,19 @@ internal sealed class RequestRetry(ClientSession session)
     /// <summary>A pause between two runs. Meanwhile the client keeps the server, which has nothing to do.</summary>
     internal bool IsBackingOff { get; private set; }
 
+    /// <summary>The part of the present request that the server has; empty if it cannot be put back.</summary>
+    internal ReadOnlySpan<byte> SentBytes =>
+        IsBuffering && _sentBytes <= _recordedRequests.Current.Length
+            ? _recordedRequests.Current[.._sentBytes]
+            : default;
+
     /// <summary>Copies the next request, which is about to be sent. False if it cannot run again.</summary>
     internal bool TryBegin(ServerConnection server, ClientRequest request)
     {
         var possibleReasons = RetryEligibility.GetPossibleReasons(session, server, request);
-        // A requeued request keeps these reasons, even if more requests have arrived behind it.
+        // A requeued request keeps this reason, even if more requests have arrived behind it.
         if (_isRequeued)
-            possibleReasons |= _possibleReasons & (RetryReasons.NodeDraining | RetryReasons.StatementConflict);
+            possibleReasons |= _possibleReasons & RetryReasons.StatementConflict;
         else if (server.Replies.Status == TransactionStatus.Idle)
             Reset();
         if (_isReprepared)
@@ -130,7 +119,7 @@ internal sealed class RequestRetry(ClientSession session)
 
         (_sentBytes, IsBuffering) = (0, true);
         IsRecording = IsReasonPossible(RetryReasons.TransactionConflict);
-        _livenessProbe.Begin(server, IsReasonPossible(RetryReasons.ClosedWhileIdle));
+
         return true;
     }
 
@@ -148,38 +137,12 @@ internal sealed class RequestRetry(ClientSession session)
     /// <summary>Counts bytes of the client's input that went to the server.</summary>
     internal void OnBytesSent(int count) => _sentBytes += count;
 
-    /// <summary>Checks the reply to the liveness probe, if one was sent.</summary>
-    internal Decision CheckLiveness(ServerConnection server) =>
-        AwaitsLivenessProbe ? CheckServerClosed(server, RetryReasons.ClosedWhileIdle) : Decision.Forward;
-
     /// <summary>Looks at the part of the response that has arrived, without consuming it.</summary>
     internal Decision InspectResponse(ServerConnection server)
     {
-        if (AwaitsLivenessProbe)
-        {
-            var decision = CheckServerClosed(server, RetryReasons.ClosedWhileIdle);
-            if (AwaitsLivenessProbe || decision != Decision.Forward)
-                return decision;
-        }
-
-        // In a batch without its Sync, the server has only answered dcp's own queries.
-        if (server.Replies.IsBatchOpen)
-            return Decision.Forward;
-        if (
-            IsReasonPossible(RetryReasons.ClosedWhileIdle)
-            && CheckServerClosed(server, RetryReasons.ClosedWhileIdle) is var idleDecision and not Decision.Forward
-        )
-            return idleDecision;
-        if (
-            IsReasonPossible(RetryReasons.NodeDraining)
-            && CheckServerClosed(server, RetryReasons.NodeDraining) is var drainDecision and not Decision.Forward
-        )
-            return drainDecision;
-        if ((_possibleReasons & ~(RetryReasons.ClosedWhileIdle | RetryReasons.NodeDraining)) == 0)
-            return Decision.Forward;
-
-        // ServerLoss handles a lost server, and needs the recorded requests.
-        if (!IsReasonPossible(RetryReasons.StandbyRejected) && FinalMessages.IsServerLost(server))
+        // In a batch without its Sync, the server has only answered dcp's own queries. ServerLoss handles a lost
+        // server, and needs the recorded requests.
+        if (server.Replies.IsBatchOpen || FinalMessages.IsServerLost(server))
             return Decision.Forward;
         var hash = IsReasonPossible(RetryReasons.TransactionConflict)
             ? _responseHasher ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256)
@@ -194,8 +157,9 @@ internal sealed class RequestRetry(ClientSession session)
         );
         if (response.IsPartial && (canSwitchServer || IsUndecided(response)))
             return Decision.Wait;
+        _resend = ResendRule.Decide(session, ClassifyFailure(response));
         (_reason, _responseError, _responseStatus) = (
-            FindReason(server, response, canSwitchServer),
+            _resend == Resend.Never ? RetryReasons.None : FindReason(response, canSwitchServer),
             response.Error,
             response.Status
         );
@@ -211,23 +175,15 @@ internal sealed class RequestRetry(ClientSession session)
     /// </summary>
     internal async Task<RelayResult> RunAsync(ServerConnection server)
     {
-        switch (_reason)
-        {
-            case RetryReasons.ClosedWhileIdle:
-                return RetryUnstarted(server, CloseReason.ClosedWhileIdle);
-            case RetryReasons.NodeDraining:
-                server.OnError(isShutdown: true);
-                return RetryUnstarted(server, CloseReason.NodeDraining);
-            case RetryReasons.StandbyRejected:
-                return RetryOnPrimary(server);
-        }
+        if (_reason == RetryReasons.StandbyRejected)
+            return RetryOnPrimary(server);
 
         session.StateTracker?.OnEvents(RelayEvents.Failed);
         var isDiscarded = BufferedResponse.TryDiscard(server);
         if ((_reason & ConflictReasons) != 0)
             return isDiscarded && await RetryConflictAsync(server) is { } result ? result : await GiveUpAsync(server);
         Reprepare(server);
-        Requeue();
+        Requeue(server);
         return RelayResult.NextRequest;
     }
 
@@ -240,17 +196,8 @@ internal sealed class RequestRetry(ClientSession session)
         return true;
     }
 
-    /// <summary>Puts the request of a lost server back into the input. False if it cannot run again.</summary>
-    internal bool TryRequeueAfterLoss()
-    {
-        if (!IsBuffering || _sentBytes > _recordedRequests.Current.Length || !TryCountReplay())
-            return false;
-        session.Counters.RequestRetries += _recordedRequests.CompletedCount == 0 ? 1 : 0;
-        RepeatedRequest.ForgetPrepared(session, null, _recordedRequests.Current[.._sentBytes]);
-        _livenessProbe.End();
-        Requeue();
-        return true;
-    }
+    /// <summary>Records that the present request is back in the input.</summary>
+    internal void OnRequeued() => (_isRequeued, IsBuffering) = (IsBuffering, false);
 
     /// <inheritdoc cref="TransactionReplay.RunAsync"/>
     internal Task<TransactionReplay.Outcome> ReplayAsync(ServerConnection server) =>
@@ -259,7 +206,6 @@ internal sealed class RequestRetry(ClientSession session)
     /// <summary>Ends buffering, so that the response goes to the client.</summary>
     internal void End()
     {
-        _livenessProbe.End();
         _isRequeued = IsBuffering = false;
         if (!IsRecording)
             _recordedRequests.Clear();
@@ -292,17 +238,7 @@ internal sealed class RequestRetry(ClientSession session)
     private void Reset()
     {
         _recordedRequests.Clear();
-        (_retryCount, _serverSwitchCount, _isReprepared) = (0, 0, false);
-    }
-
-    /// <summary>Checks whether the server has ended without beginning the request.</summary>
-    private Decision CheckServerClosed(ServerConnection server, RetryReasons reason)
-    {
-        _reason = reason;
-        var decision = _livenessProbe.Check(server, reason);
-        // Data of a COPY behind the request cannot be put back.
-        var canSwitchServer = _serverSwitchCount < MaxServerSwitches && _sentBytes <= _recordedRequests.Current.Length;
-        return decision == Decision.Retry && !canSwitchServer ? Decision.Forward : decision;
+        (_retryCount, _isReprepared) = (0, false);
     }
 
     /// <summary>
@@ -311,7 +247,14 @@ internal sealed class RequestRetry(ClientSession session)
     private bool IsUndecided(in BufferedResponse response) =>
         response.Error is not { IsFatal: true } && (IsReasonPossible(ConflictReasons) || !response.HasResults);
 
-    private RetryReasons FindReason(ServerConnection server, in BufferedResponse response, bool canSwitchServer)
+    /// <summary>The meaning of a response, if it has an error.</summary>
+    private Attempt ClassifyFailure(in BufferedResponse response) =>
+        response.HasCommitted ? Attempt.Committed
+        : response is { HasBound: false, HasResults: false } && StatementHeader.AppliesTo(_recordedRequests.Current[0])
+            ? Attempt.NotStarted
+        : Attempt.Failed;
+
+    private RetryReasons FindReason(in BufferedResponse response, bool canSwitchServer)
     {
         var reason = !response.IsComplete
             ? RetryReasons.None
@@ -326,18 +269,23 @@ internal sealed class RequestRetry(ClientSession session)
         if (reason != RetryReasons.None || !IsReasonPossible(RetryReasons.StandbyRejected))
             return reason;
         if (canSwitchServer)
-            return PrimaryFallback.IsRequired(server, response) ? RetryReasons.StandbyRejected : RetryReasons.None;
+            return PrimaryFallback.IsRequired(response) ? RetryReasons.StandbyRejected : RetryReasons.None;
         PrimaryFallback.RecordResponse(session, response);
         return RetryReasons.None;
     }
 
     /// <summary>
-    /// The kind of conflict, if the response is one. None if something may be committed: a part of several statements
-    /// outside of a transaction block, or a transaction before this one.
+    /// The kind of conflict, if the response is one. None for several statements outside of a transaction block, and
+    /// if the client can roll back to a savepoint: after a replay that fails halfway, it would find another one.
     /// </summary>
     private RetryReasons ClassifyConflict(in BufferedResponse response) =>
         IsReasonPossible(RetryReasons.StatementConflict) ? RetryReasons.StatementConflict
-        : response.HasCommitted || (response.Status == TransactionStatus.Idle && _recordedRequests.CompletedCount == 0)
+        : response.HasCommitted
+        || (
+            response.Status == TransactionStatus.Idle
+                ? _recordedRequests.CompletedCount == 0
+                : (session.Lease.PendingCommit.Traits & SqlTraits.UsesSavepoint) != 0
+        )
             ? RetryReasons.None
         : _possibleReasons & RetryReasons.TransactionConflict;
 
@@ -368,43 +316,32 @@ internal sealed class RequestRetry(ClientSession session)
         else if (_retryCount > 0 && response.HasCommitted)
             session.Counters.TransactionsRecovered++;
 
-        // What is committed must not run twice.
+        // A replay may get further than the first attempt, so this response proves nothing about it.
         if (
-            response is
-            { HasReadyForQuery: true, HasCommitted: false, Hash: { } hash, Status: not TransactionStatus.Idle }
+            response is { HasReadyForQuery: true, Hash: { } hash, Status: not TransactionStatus.Idle }
+            && ResendRule.Decide(session, response.HasCommitted ? Attempt.Committed : Attempt.Unconfirmed)
+                == Resend.Unchanged
         )
             _recordedRequests.CompleteCurrent(hash);
         else
             IsRecording = false;
     }
 
-    /// <summary>
-    /// Leaves the server, which has not begun the request. Changes to prepared statements that were expected from the
-    /// request are undone, as after any error.
-    /// </summary>
-    private RelayResult RetryUnstarted(ServerConnection server, CloseReason reason)
-    {
-        server.Replies.OnResponse(BackendCode.ErrorResponse);
-        _serverSwitchCount++;
-        return RetryOnAnotherServer(reason);
-    }
-
     /// <summary>Ends the lease. The request then waits for another server, as if it had just arrived.</summary>
     private RelayResult RetryOnAnotherServer(CloseReason reason)
     {
-        Requeue();
+        Requeue(null);
         session.Counters.RequestRetries++;
         session.DiscardServer(reason);
         return RelayResult.NeedServer;
     }
 
-    /// <summary>Sends the request to the primary, because the standby has not answered it.</summary>
+    /// <summary>Sends the request to the primary, because the standby has failed it.</summary>
     internal RelayResult RetryOnPrimary(ServerConnection server)
     {
         var isReusable = server.Connection!.IsAlive && BufferedResponse.TryDiscard(server) && server.CanRunQuery;
         PrimaryFallback.RouteToPrimary(session, server, _recordedRequests.Current, _responseError);
-        RepeatedRequest.ForgetPrepared(session, null, _recordedRequests.Current);
-        Requeue();
+        Requeue(null);
         if (isReusable)
             session.RollBackAndRelease();
         else
@@ -431,7 +368,6 @@ internal sealed class RequestRetry(ClientSession session)
 
         clientStatement.Statement.IsRetired = true;
         clientStatement.Statement = statements.Scope.Intern(clientStatement.Statement.Body);
-        RepeatedRequest.ForgetPrepared(session, server, _recordedRequests.Current);
     }
 
     /// <summary>
@@ -456,16 +392,12 @@ internal sealed class RequestRetry(ClientSession session)
             if (session.Waiter.IsCancelRequested)
                 return null;
             if (canSwitchServer && ShouldSwitchServer(server))
-            {
-                RepeatedRequest.ForgetPrepared(session, null, _recordedRequests.Current);
                 return RetryOnAnotherServer(server.CloseReason ?? CloseReason.ServerClosed);
-            }
 
             switch (await ReplayAsync(server))
             {
                 case TransactionReplay.Outcome.Same:
-                    RepeatedRequest.ForgetPrepared(session, server, _recordedRequests.Current);
-                    Requeue();
+                    Requeue(server);
                     return RelayResult.NextRequest;
                 case TransactionReplay.Outcome.Different or TransactionReplay.Outcome.ServerLost:
                     return null;
@@ -503,7 +435,7 @@ internal sealed class RequestRetry(ClientSession session)
         CountRetriesExhausted(_reason);
         if (!await TransactionReplay.TrySetStatusAsync(server, _responseStatus))
         {
-            session.Lease.Fail(CloseReason.LostDuringRetry, null);
+            session.Lease.Fail(CloseReason.LostDuringRetry, LossErrors.CreateFatal(server, LossOutcome.RolledBack));
             return RelayResult.SessionEnded;
         }
 
@@ -511,7 +443,7 @@ internal sealed class RequestRetry(ClientSession session)
             BackendMessages.WriteParseComplete(session.Connection);
         BackendMessages.WriteErrorResponse(
             session.Connection,
-            session.Waiter.IsCancelRequested ? ClientSession.CanceledError : _responseError!
+            session.Waiter.IsCancelRequested ? RequestRejection.CanceledError : _responseError!
         );
         session.Waiter.IsCancelRequested = false;
         StopRecording();
@@ -519,9 +451,11 @@ internal sealed class RequestRetry(ClientSession session)
     }
 
     /// <summary>Puts the sent part of the request back into the input.</summary>
-    private void Requeue()
+    /// <param name="server">The server that runs it again; null if that is another one.</param>
+    private void Requeue(ServerConnection? server)
     {
-        session.PrependInput(_recordedRequests.Current[..Math.Min(_sentBytes, _recordedRequests.Current.Length)]);
-        (_isRequeued, IsBuffering) = (true, false);
+        var request = _recordedRequests.Current;
+        ResendRule.Requeue(session, request[..Math.Min(_sentBytes, request.Length)], _resend, server);
+        OnRequeued();
     }
 }

@@ -15,14 +15,14 @@ internal static class RetryEligibility
     /// <summary>There is a reason why the request may have to run again. Cheap if there is none.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static bool MayNeedRetry(ClientSession session, ServerConnection server, ClientRequest request) =>
-        (session.Pool!.CanRetry || session.Lease.NeedsLivenessProbe || !request.IsSingleStatement)
+        (session.Pool!.CanRetry || !request.IsSingleStatement)
         && GetPossibleReasons(session, server, request) != RetryReasons.None;
 
     /// <summary>
     /// The only possible retry of this standby read is on the primary, so a copy suffices, without interception.
     /// </summary>
     internal static bool NeedsOnlyCopy(ClientSession session, ServerConnection server, ClientRequest request) =>
-        (GetPossibleReasons(session, server, request) & ~RetryReasons.ClosedWhileIdle) == RetryReasons.StandbyRejected
+        GetPossibleReasons(session, server, request) == RetryReasons.StandbyRejected
         && request.Length is > 0 and <= RecordedRequests.MaxLength;
 
     /// <summary>The reasons that may apply to the request.</summary>
@@ -40,17 +40,8 @@ internal static class RetryEligibility
             return reasons;
         if (MayHitStalePlan(session, server, request))
             reasons |= RetryReasons.StalePlan;
-        var mayBeClosed = session.Lease.NeedsLivenessProbe && settings.RetriesUnstarted;
-        if (!mayBeClosed && !settings.HasRetries)
+        if (!settings.HasRetries || request.Length is 0 or > MaxRequestLength || !request.IsOnlyInput)
             return reasons;
-        if (request.Length is 0 or > MaxRequestLength)
-            return reasons;
-        if (mayBeClosed)
-            reasons |= RetryReasons.ClosedWhileIdle;
-        if (!request.IsOnlyInput)
-            return reasons;
-        if (settings.RetriesDrained && server.Dialect.DrainsNodes && !session.RetainsServer)
-            reasons |= RetryReasons.NodeDraining;
         if (server.Dialect.EvictsStatements && request.FirstMessageType is FrontendCode.Bind or FrontendCode.Describe)
             reasons |= RetryReasons.StatementEvicted;
         if (settings.MaxSerializationRetries > 0 && IsRetriableStatement(request))

@@ -6,9 +6,9 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Handles the loss of a client's server. The first of these that is safe applies: the request or its transaction runs
-/// again on another server, the client gets an error and stays connected, or the session ends. Nothing runs again that
-/// may have committed, that the database has terminated, or that may have crashed its host.
+/// Handles the loss of a client's server. Either the request or its transaction runs again on another server, or the
+/// session ends, as it would on a direct connection. Nothing runs again that may have committed, that the database has
+/// terminated, or that may have crashed its host.
 /// </summary>
 internal sealed class ServerLoss
 {
@@ -24,19 +24,33 @@ internal sealed class ServerLoss
     private readonly ClientSession _session;
     private readonly ServerConnection _server;
     private readonly PendingCommit _pendingCommit;
-    private readonly LossOutcome _outcome;
-    private readonly TransactionStatus _transactionStatus;
+    private readonly TransactionStatus _status;
     private readonly bool _wasBusy;
+    private readonly Resend _resend;
+    private readonly LossOutcome _outcome;
 
     private ServerLoss(ClientSession session)
     {
-        (_session, _server, _pendingCommit) = (session, session.Lease.Server!, session.Lease.PendingCommit);
-        (_transactionStatus, _wasBusy) = (_server.Replies.Status, _server.Replies.IsBusy);
+        var lease = session.Lease;
+        (_session, _server, _pendingCommit) = (session, lease.Server!, lease.PendingCommit);
+        (_status, _wasBusy) = (lease.LostTransaction?.Status ?? lease.ClientStatus, _server.Replies.IsBusy);
+
+        // Only requests that cannot commit are replayed.
+        _resend = lease.LostTransaction is null ? ResendRule.Decide(session, Attempt.Unconfirmed) : Resend.Unchanged;
         _outcome = FindOutcome();
     }
 
     /// <summary>The reason in the log and in SHOW CLOSES.</summary>
     private CloseReason Reason => _server.AbortReason ?? CloseReason.ServerLost;
+
+    /// <summary>One of the client's statements was running, and may be the reason for the loss.</summary>
+    private bool WasRunningStatement => _wasBusy && !_pendingCommit.IsOnlyBlockControl(_session.Lease.ClientStatus);
+
+    /// <summary>The present request; empty if the client has received a part of its response.</summary>
+    private ReadOnlySpan<byte> SentBytes =>
+        !_wasBusy || !_session.ToServer.IsBetweenMessages ? default
+        : _session.Retry is { IsBuffering: true } retry ? retry.SentBytes
+        : _session.Lease.RequestCopy.GetSentBytes(_session, _server);
 
     /// <summary>The client's session does not depend on one server, and dcp sees all its statements.</summary>
     internal static bool CanSwitchServer(ClientSession session) =>
@@ -52,29 +66,67 @@ internal sealed class ServerLoss
     internal static async Task<RelayResult> HandleAsync(ClientSession session)
     {
         ServerLoss loss = new(session);
+        if (loss._server.AbortReason == CloseReason.RepeatFailed)
+            return loss.EndSession(LossErrors.CreateLost(loss._server, LossOutcome.Unknown));
         if (session.Lease.IsUnused && loss._outcome == LossOutcome.NoWork && session.Lease.TryCountLostServer())
-            return loss.DiscardServer();
-        if (!loss.CanKeepSession())
+            return loss.DiscardServer(loss.Reason);
+        if (
+            loss._status == TransactionStatus.Idle
+            && !loss.SentBytes.IsEmpty
+            && FinalMessages.ShowsUnstarted(loss._server)
+        )
+            return loss.MoveUnstarted();
+        if (loss.CanFallBack())
+            return await loss.FallBackAsync();
+        if (!loss.CanKeepSession() || (loss._server.FinalMessage is null && !loss.MayRecover()))
             return loss.EndSession();
 
-        var cause = await LossInvestigator.FindCauseAsync(loss._server);
+        var cause = await LossInvestigator.FindCauseAsync(session, loss.WasRunningStatement);
         return session.TryFinish() || cause == LossCause.Terminated ? loss.EndSession() : loss.Recover(cause);
     }
 
     private LossOutcome FindOutcome()
     {
-        var isInBlock = _transactionStatus != TransactionStatus.Idle;
-        if (_session.Lease.LostTransaction is not null)
-            return LossOutcome.RolledBack;
-        if (!_wasBusy && !isInBlock)
+        if (!_wasBusy && _status == TransactionStatus.Idle)
             return LossOutcome.NoWork;
+        if (_session is not { StateTracker: not null, TrackedStatements: not null })
+            return _wasBusy || _server.Dialect.CommitsWithinBlocks ? LossOutcome.Unknown : LossOutcome.RolledBack;
+        return _resend switch
+        {
+            Resend.Unchanged => LossOutcome.RolledBack,
+            Resend.ReadOnly when !_pendingCommit.IsPossible(_status) => LossOutcome.ReadInterrupted,
+            _ => LossOutcome.Unknown,
+        };
+    }
 
-        // A Bind can name a statement that was prepared by SQL, and so has no analysis.
-        var mayHaveCommitted = _session is { StateTracker: { } tracker, TrackedStatements: not null }
-            ? _pendingCommit.MayHaveCommitted(_transactionStatus, _server.Dialect)
-                || (!isInBlock && (tracker.PendingEffects & StateEffects.Executes) != 0)
-            : _wasBusy || _server.Dialect.CommitsWithinBlocks;
-        return mayHaveCommitted ? LossOutcome.Unknown : LossOutcome.RolledBack;
+    /// <summary>Moves a request that the database has not begun, unless the server had more of the client.</summary>
+    private RelayResult MoveUnstarted()
+    {
+        if (
+            !_session.Pool!.Settings.RetriesUnstarted
+            || (_session.RetainsServer && !_session.Lease.IsFirstRequest)
+            || !_session.Lease.TryCountLostServer()
+        )
+            return EndSession(LossErrors.CreateFatal(_server, LossOutcome.NoWork));
+        Requeue(ResendRule.Decide(_session, Attempt.NotStarted));
+        _session.Counters.RequestRetries++;
+        return DiscardServer(_server.HasSentShutdown ? CloseReason.NodeDraining : CloseReason.ClosedWhileIdle);
+    }
+
+    private bool CanFallBack() =>
+        _session is { ReadRouter: { IsOnStandby: true, CanFallBack: true }, Retry.IsBuffering: true }
+        && _resend != Resend.Never
+        && !SentBytes.IsEmpty;
+
+    /// <summary>A standby also ends sessions that delay its replay, so a terminated request moves too.</summary>
+    private async Task<RelayResult> FallBackAsync()
+    {
+        var cause = await LossInvestigator.FindCauseAsync(_session, WasRunningStatement);
+        if (_session.TryFinish() || (cause == LossCause.Crash && WasRunningStatement))
+            return EndSession();
+        PrimaryFallback.RouteToPrimary(_session, _server, SentBytes, _server.FinalMessage);
+        Requeue(_resend);
+        return DiscardServer(CloseReason.StandbyReadFailed);
     }
 
     /// <summary>No message is incomplete, the client has no error yet, and its session state is known.</summary>
@@ -91,10 +143,31 @@ internal sealed class ServerLoss
         return _session.StateTracker is not { NeedsCapture: true } tracker
             || (
                 _session.Retry is { IsRecording: true }
-                && _outcome == LossOutcome.RolledBack
+                && _resend != Resend.Never
                 && _server.Dialect.HasTransactionalSet
                 && (tracker.PendingEffects & LastingEffects) == 0
             );
+    }
+
+    /// <summary>The loss can be hidden, unless its cause or a limit prevents that.</summary>
+    private bool MayRecover()
+    {
+        var (lease, settings) = (_session.Lease, _session.Pool!.Settings);
+        if (_outcome == LossOutcome.NoWork)
+            return true;
+        if (
+            _resend == Resend.Never
+            || _server.PendingCancelCount > 0
+            || _server.CloseReason == CloseReason.CancelUnconfirmed
+        )
+            return false;
+        if (_status == TransactionStatus.Idle)
+            return !SentBytes.IsEmpty && (settings.RetriesUnstarted || settings.MaxTransactionRetries > 0);
+
+        // The holder of an advisory lock may be working outside of the database, and must learn of the loss.
+        return _session.Retry is { IsRecording: true }
+            && (_pendingCommit.Traits & SqlTraits.UsesAdvisoryLock) == 0
+            && (!_wasBusy || lease.LostTransaction is not null || !SentBytes.IsEmpty);
     }
 
     private RelayResult Recover(LossCause cause)
@@ -103,88 +176,77 @@ internal sealed class ServerLoss
         if (_server is { FinalMessage: not null, Dialect.DrainsNodes: false, TargetState: { } host })
             _server.Pool.DrainTarget(host, CloseReason.ServerLost, abortsBusy: false);
         if (_outcome == LossOutcome.NoWork)
-            return _session.Lease.TryCountLostServer() ? DiscardServer() : EndSession();
+            return _session.Lease.TryCountLostServer() ? DiscardServer(Reason) : EndSession();
 
         // A proxy in front of the database can hide a crash, so a statement gets one chance after a network failure.
-        var isFirstLoss = _session.Lease.TryRecordFirstLoss();
+        var lossCount = _session.Lease.CountLoss();
         var mayHaveCausedLoss =
-            _wasBusy
-            && !_pendingCommit.IsOnlyBlockControl(_transactionStatus)
-            && (cause == LossCause.Crash || (cause == LossCause.Network && !isFirstLoss));
-        var isCanceled = _server.PendingCancelCount > 0 || _server.CloseReason == CloseReason.CancelUnconfirmed;
-        var mayRepeat = _outcome == LossOutcome.RolledBack && !mayHaveCausedLoss && !isCanceled;
-        var isInBlock = _transactionStatus != TransactionStatus.Idle || _session.Lease.LostTransaction is not null;
-        var error = LossErrors.CreateError(
-            _server,
-            _outcome,
-            invitesRetry: mayRepeat && isInBlock && _session.Pool!.Settings.MaxTransactionRetries > 0
+            WasRunningStatement && (cause == LossCause.Crash || (cause == LossCause.Network && lossCount > 1));
+        var isInBlock = _status != TransactionStatus.Idle;
+        if (
+            mayHaveCausedLoss
+            || !MayRecover()
+            || !(
+                isInBlock
+                    ? _session.Retry!.TryCountReplay()
+                    : lossCount <= Math.Max(1, _session.Pool!.Settings.MaxTransactionRetries)
+            )
+        )
+            return EndSession(LossErrors.CreateLost(_server, _outcome));
+
+        // During a replay, the client's request has not been sent.
+        if (_wasBusy && _session.Lease.LostTransaction is null)
+            Requeue(_resend);
+        _session.Counters.RequestRetries += isInBlock ? 0 : 1;
+        return DiscardServer(
+            Reason,
+            isInBlock ? new(_status, LossErrors.CreateReplayFailure(_server), CanReplay: true) : null
         );
-        if (!_wasBusy || _session.Lease.LostTransaction is not null)
-        {
-            var canReplay = mayRepeat && _session.Retry?.TryCountReplay() == true;
-            return DiscardServer(new(_session.Lease.LostTransaction?.Status ?? _transactionStatus, error, canReplay));
-        }
+    }
+
+    private void Requeue(Resend resend)
+    {
+        var sentBytes = SentBytes;
 
         // This undoes the request's changes to the client's prepared statements.
         _server.Replies.OnResponse(BackendCode.ErrorResponse);
-        if (mayRepeat && _session.Retry?.TryRequeueAfterLoss() == true)
-            return DiscardServer(isInBlock ? new(_transactionStatus, error, CanReplay: true) : null);
-
-        _session.Retry?.StopRecording();
-        return mayRepeat && isFirstLoss && TryRequeueCopy() ? DiscardServer() : FailRequest(error);
+        ResendRule.Requeue(_session, sentBytes, resend);
+        _session.Retry?.OnRequeued();
     }
 
-    private bool TryRequeueCopy()
-    {
-        var sentBytes = _session.Lease.RequestCopy.GetSentBytes(_session, _server);
-        if (sentBytes.IsEmpty || !_session.Pool!.Settings.RetriesUnstarted)
-            return false;
-        RepeatedRequest.ForgetPrepared(_session, null, sentBytes);
-        _session.PrependInput(sentBytes);
-        _session.Counters.RequestRetries++;
-        return true;
-    }
-
-    /// <summary>
-    /// Answers the request with the error. A FATAL error would not reach every application: psycopg drops it when it
-    /// finds the connection closed. The session still ends unless one ReadyForQuery is due, with a known status.
-    /// </summary>
-    private RelayResult FailRequest(ErrorFields error)
-    {
-        if (
-            _server.Replies
-                is not { Count: 1, OldestKind: RequestKind.Query or RequestKind.Sync, OldestRequest.IsInternal: false }
-            || _pendingCommit.GetStatusAfterError(_transactionStatus) is not { } status
-        )
-            return EndSession();
-
-        _session.Host.Log.ClientError(_session.LogName, error.Message);
-        _session.Counters.TransactionRetriesExhausted += error.SqlState == SqlState.SerializationFailure ? 1 : 0;
-        BackendMessages.WriteErrorResponse(_session.Connection, error);
-        BackendMessages.WriteReadyForQuery(_session.Connection, status);
-        _session.Connection.Flush();
-        _session.Lease.OnQueryLost();
-        return DiscardServer(status == TransactionStatus.Idle ? null : LostTransaction.Failed);
-    }
-
-    private RelayResult DiscardServer(LostTransaction? transaction = null)
+    private RelayResult DiscardServer(CloseReason reason, LostTransaction? transaction = null)
     {
         _session.ToClient.OnServerLost();
         _session.ActiveStatements?.OnTransactionEnded();
         _session.Lease.SetLostTransaction(transaction);
-        _session.DiscardServer(Reason);
+        _session.DiscardServer(reason);
         return RelayResult.NeedServer;
     }
 
-    private RelayResult EndSession()
+    /// <param name="error">Null for the database's own error, if there is one.</param>
+    private RelayResult EndSession(ErrorFields? error = null)
     {
         var reason = CloseReason.FromError(_server.ConnectionLostError);
+        ForwardWithheldResponse();
         if (_session.ToClient.EndedWithError && _server.FinalMessage is null && _outcome != LossOutcome.Unknown)
             _session.Finish(reason);
         else
-            _session.Fail(LossErrors.CreateFatal(_server, _outcome), reason);
+            _session.Fail(error ?? LossErrors.CreateFatal(_server, _outcome), reason);
         _session.Lease.OnQueryLost();
         _session.Lease.Discard(Reason);
         return RelayResult.SessionEnded;
+    }
+
+    /// <summary>Passes on the messages before the server's final one, which were held back for a retry.</summary>
+    private void ForwardWithheldResponse()
+    {
+        var isWithheld = _session.Lease.RequestCopy.IsValid || _session.Retry is { IsBuffering: true };
+        if (
+            isWithheld
+            && _session.Lease.LostTransaction is null
+            && _server.PendingPrependedResponses == 0
+            && FinalMessages.IsUnread(_server) == true
+        )
+            _session.ToClient.Run(_server, _session.Connection, _session.Statements, isIntercepted: false);
     }
 }

@@ -6,10 +6,16 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// Continues a <see cref="LostTransaction"/> at its client's next request. The transaction is replayed on another
-/// server, or the request gets an error and the block has failed, as after any other error.
+/// server. If that fails, so does every request but a rollback, because applications ignore some errors, and many
+/// drivers report success if a COMMIT gets the tag ROLLBACK.
 /// </summary>
 internal static class TransactionRecovery
 {
+    private static readonly ErrorFields s_abortedError = ErrorFields.Error(
+        SqlState.InFailedTransaction,
+        "current transaction is aborted, commands ignored until end of transaction block"
+    );
+
     /// <summary>
     /// A request has arrived, and the replay must start before any part of it is consumed, because the recorded
     /// requests are put in front of it.
@@ -19,20 +25,28 @@ internal static class TransactionRecovery
         && session.PeekRequest() is { CanPlan: true, FirstMessageType: not FrontendCode.Sync };
 
     /// <summary>
-    /// Answers the next request with the error that is due, which needs no server. False if the request needs one.
+    /// Answers the next request with the error that is due, or disconnects. False if the request needs a server.
     /// </summary>
     internal static bool TryReject(ClientSession session)
     {
-        if (session.PeekRequest().IsRollback)
-            session.Lease.SetLostTransaction(LostTransaction.Failed);
-        else if (!session.ToServer.IsBetweenMessages)
-            session.Lease.SetLostTransaction(session.Lease.LostTransaction! with { CanReplay = false });
-        if (session.Lease.LostTransaction is not { Error: { } error, CanReplay: false })
+        var (lost, request) = (session.Lease.LostTransaction!, session.PeekRequest());
+        if (request is { IsRollback: true, RunsFirstStatement: true })
+        {
+            session.Lease.SetLostTransaction(lost.AsFailed());
             return false;
+        }
 
+        if (lost.CanReplay && session.ToServer.IsBetweenMessages)
+            return false;
+        var isFirstError = lost.Status != TransactionStatus.Failed;
+        var error =
+            isFirstError || request.IsCommit || !RequestRejection.CanKeepConnection(session)
+                ? lost.Error
+                : s_abortedError;
+        session.Counters.TransactionRetriesExhausted +=
+            isFirstError && error.SqlState == SqlState.SerializationFailure ? 1 : 0;
         session.Host.Log.ClientError(session.LogName, error.Message);
-        session.Counters.TransactionRetriesExhausted += error.SqlState == SqlState.SerializationFailure ? 1 : 0;
-        session.RejectRequest(error);
+        RequestRejection.Reject(session, error);
         return true;
     }
 
@@ -105,6 +119,6 @@ internal static class TransactionRecovery
     {
         var isCanceled = session.Waiter.IsCancelRequested;
         session.Waiter.IsCancelRequested = false;
-        return isCanceled ? ClientSession.CanceledError : null;
+        return isCanceled ? RequestRejection.CanceledError : null;
     }
 }

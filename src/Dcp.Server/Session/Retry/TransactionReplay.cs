@@ -33,20 +33,20 @@ internal static class TransactionReplay
     {
         if (!await TrySetStatusAsync(server, TransactionStatus.Idle))
             return FinalMessages.IsServerLost(server) ? Outcome.ServerLost : Outcome.Different;
+        session.Lease.PendingCommit = default;
         for (var i = 0; i < recordedRequests.CompletedCount; i++)
         {
             var request = recordedRequests.Get(i, out var expectedHash);
             var isQuery = request[0] == (byte)FrontendCode.Query;
-            RepeatedRequest.ForgetPrepared(session, server, request);
             var requestEndPosition = session.ConsumedBytes;
-            session.PrependInput(request);
+            ResendRule.Requeue(session, request, Resend.Unchanged, server);
             session.ToServer.BeginIntercepted(QueryRewriter.TrySend(session, server));
             if (await SendAndReadAsync(session, server, isQuery, hash) is not { } response)
                 return Outcome.SessionEnded;
             if (!response.HasReadyForQuery)
             {
                 // The part that was not sent must not be taken for the client's next request.
-                session.ConsumeInput(Math.Max(0, requestEndPosition - session.ConsumedBytes));
+                session.ConsumeInput((int)Math.Max(0, requestEndPosition - session.ConsumedBytes));
                 return await AbandonAsync(session, server);
             }
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
@@ -29,6 +30,9 @@ internal sealed class PrependedSync
     private byte[]? _requestCopy;
     private int _requestLength;
     private bool _isCanceled;
+
+    /// <summary>The error of one of the statements, until ReadyForQuery confirms that it is the database's.</summary>
+    private ErrorFields? _error;
 
     internal PrependedSync(ClientSession session)
     {
@@ -79,7 +83,7 @@ internal sealed class PrependedSync
 
         var input = request.Input;
         input.CopyTo(_requestCopy = ArrayPool<byte>.Shared.Rent(input.Length));
-        (_requestLength, SentRequestBytes, _isCanceled) = (input.Length, 0, false);
+        (_requestLength, SentRequestBytes, _isCanceled, _error) = (input.Length, 0, false, null);
         var (desired, previousOverrides) = (_session.Overrides, server.Overrides);
         var steps = s_reusableSteps ??= [];
         PlanSteps(server, steps);
@@ -142,10 +146,13 @@ internal sealed class PrependedSync
         {
             var code = (BackendCode)scanner.Type;
             var body = connection.Input.Slice(MessageScanner.HeaderSize, scanner.BodyLength);
-            if (code == BackendCode.ErrorResponse)
-                return Fail(server, ErrorFields.TryParse(body, out var error) ? error : null);
-
-            if (code == BackendCode.ParameterStatus && ParameterStatusMessage.TryParse(body, out var status))
+            if (code == BackendCode.ReadyForQuery && _error is not null)
+                return Fail(server, _error);
+            if (code == BackendCode.ErrorResponse && FinalMessages.TryRecord(server, code, body))
+                server.Connection!.MarkBroken();
+            else if (code == BackendCode.ErrorResponse && ErrorFields.TryParse(body, out _error))
+                RequestReadyForQuery(connection);
+            else if (code == BackendCode.ParameterStatus && ParameterStatusMessage.TryParse(body, out var status))
                 server.OnParameterStatus(Encoding.UTF8.GetString(status.Name), Encoding.UTF8.GetString(status.Value));
             else if (!server.TrySkipPrependedResponse(code))
                 server.Abort(CloseReason.UnexpectedResponse);
@@ -252,20 +259,26 @@ internal sealed class PrependedSync
         server.OnStatementPrepended();
     }
 
+    /// <summary>After an error, the database skips even a query until it gets a Sync.</summary>
+    private static void RequestReadyForQuery(Connection connection)
+    {
+        FrontendMessages.WriteSync(connection);
+        connection.Flush();
+    }
+
     /// <summary>Gives the server up, and puts the request back into the input.</summary>
-    private RelayResult Fail(ServerConnection server, ErrorFields? error)
+    private RelayResult Fail(ServerConnection server, ErrorFields error)
     {
         var request = _requestCopy.AsSpan(0, Math.Min(SentRequestBytes, _requestLength));
         server.Replies.OnResponse(BackendCode.ErrorResponse);
-        RepeatedRequest.ForgetPrepared(_session, null, request);
         _session.Retry?.StopRecording();
-        _session.PrependInput(request);
+        ResendRule.Requeue(_session, request, ResendRule.Decide(_session, Attempt.NotStarted));
         _ = _session.Lease.TryCountLostServer();
-        _session.DiscardServer(CloseReason.SettingsRestoreFailed.WithDetail(error?.Message));
+        _session.DiscardServer(CloseReason.SettingsRestoreFailed.WithDetail(error.Message));
 
         // The cancel request was meant for the client's own request, which no server has begun.
-        if (_isCanceled && error?.SqlState == SqlState.QueryCanceled)
-            _session.RejectRequest();
+        if (_isCanceled && error.SqlState == SqlState.QueryCanceled)
+            RequestRejection.Reject(_session);
 
         return RelayResult.NeedServer;
     }

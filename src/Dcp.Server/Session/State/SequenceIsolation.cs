@@ -180,7 +180,7 @@ internal struct SequenceIsolation
             return RelayResult.NextRequest;
         }
 
-        if (session.Lease.NeedsLivenessProbe && !server.Connection!.IsAlive)
+        if (session.Lease.IsUnused && !server.Connection!.IsAlive && session.Lease.TryCountLostServer())
         {
             session.DiscardServer(CloseReason.FromError(error));
             return RelayResult.NeedServer;

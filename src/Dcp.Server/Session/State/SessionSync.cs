@@ -219,8 +219,9 @@ internal static class SessionSync
         if (error?.SqlState == SqlState.QueryCanceled && canSwitchServer && !session.Waiter.IsInLogin)
         {
             // The cancel request was meant for the client's own request, which no server has begun.
-            lease.Discard(CloseReason.InvalidParameter);
-            session.RejectRequest();
+            session.DiscardServer(CloseReason.InvalidParameter);
+
+            RequestRejection.Reject(session);
             return true;
         }
 

@@ -18,7 +18,7 @@ internal enum NameContext : byte
     /// <summary>Parentheses hold options and columns.</summary>
     NoCalls = 1 << 3,
 
-    /// <summary>A SELECT, within which no statement can write.</summary>
+    /// <summary>A SELECT, within which only a statement in square brackets can write.</summary>
     Select = 1 << 4,
 
     /// <summary>The head of a loop in PL/pgSQL: reading also stops in front of LOOP.</summary>
@@ -115,12 +115,23 @@ internal struct NameReader
 
         _depth += lexer.NestingDelta;
 
+        // CockroachDB can select from any statement in square brackets.
+        if (lexer.IsSymbol('[') && MayBeginWrite(lexer))
+            _context &= ~NameContext.Select;
+
         // A type follows two colons, and an alias follows a closing parenthesis.
         var isBeforeName = lexer.IsSymbol(':') ? _isAfterColon : lexer.IsSymbol(')') && !_hasPrefixKeyword;
         _previousKeyword = isBeforeName ? Keyword.BeforeName : Keyword.None;
         _isAfterColon = lexer.IsSymbol(':') && lexer.Remaining is [(byte)':', ..];
         _isInTempSchema = false;
     }
+
+    private static bool MayBeginWrite(SqlLexer lexer) =>
+        lexer.Read()
+        && lexer.Kind == SqlTokenKind.Word
+        && (
+            lexer.Is("with"u8) || lexer.Is("explain"u8) || Keywords.Classify(NameKey.From(lexer.Token)) == Keyword.Write
+        );
 
     private bool VisitKeyword(scoped in SqlLexer lexer, Keyword keyword, ref SqlAnalyzer analyzer)
     {

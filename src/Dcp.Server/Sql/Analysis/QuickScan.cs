@@ -103,6 +103,7 @@ internal static class QuickScan
             {
                 (byte)';' => IsAtEnd(rest),
                 _ when rest is [(byte)'(', ..] => IsHarmlessCall(sql[..(at + 1)], schema),
+                (byte)'[' => !MayBeginStatement(rest),
                 (byte)'&' => rest is not [(byte)'"', ..],
                 (byte)'n' or (byte)'N' => at == 0 || !SqlLexer.StartsWithIgnoreCase(sql[(at - 1)..], "into"u8),
                 (byte)'p' or (byte)'P' => !SqlLexer.StartsWithIgnoreCase(rest, "g_"u8),
@@ -181,6 +182,10 @@ internal static class QuickScan
         return ReferenceEquals(schema.Find(NameKey.From(precedingText[start..end])), NameEffect.None)
             && !precedingText[start..end].Contains((byte)'$');
     }
+
+    /// <summary>The text after a square bracket may be a comment, or one of CockroachDB's writing statements.</summary>
+    private static bool MayBeginStatement(ReadOnlySpan<byte> rest) =>
+        rest is [var first, ..] && (first <= ' ' || "/-deimuw"u8.Contains((byte)(first | 0x20)));
 
     private static ReadOnlySpan<byte> LastLine(ReadOnlySpan<byte> text) =>
         text[(text.LastIndexOfAny((byte)'\n', (byte)'\r') + 1)..];

@@ -6,10 +6,10 @@ using System.Runtime.Intrinsics;
 namespace Dcp.Server.Sql;
 
 /// <summary>
-/// Finds the places in a statement's text that need a closer look: each <c>;</c> and <c>&amp;</c>, the <c>n</c> of INTO
-/// and the <c>p</c> of <c>pg_</c> in either case, whatever the next letter; the byte before a <c>(</c>, unless it is a
-/// comma, or before a <c>.</c> that follows no name; and the last but one byte of a parameter before a <c>.</c>. It
-/// reads sixteen bytes at a time, because every statement of every client is searched.
+/// Finds the places in a statement's text that need a closer look: each <c>;</c>, <c>[</c> and <c>&amp;</c>, the
+/// <c>n</c> of INTO and the <c>p</c> of <c>pg_</c> in either case, whatever the next letter; the byte before a
+/// <c>(</c>, unless it is a comma, or before a <c>.</c> that follows no name; and the last but one byte of a parameter
+/// before a <c>.</c>. It reads sixteen bytes at a time, because every statement of every client is searched.
 /// </summary>
 internal ref struct StateHintScanner(ReadOnlySpan<byte> sql)
 {
@@ -66,7 +66,7 @@ internal ref struct StateHintScanner(ReadOnlySpan<byte> sql)
     private static bool IsHint(ReadOnlySpan<byte> rest) =>
         rest switch
         {
-            [(byte)';' or (byte)'&', ..] or [not (byte)',', (byte)'(', ..] => true,
+            [(byte)';' or (byte)'[' or (byte)'&', ..] or [not (byte)',', (byte)'(', ..] => true,
             [(byte)')' or (byte)']' or (byte)'/' or <= (byte)' ', (byte)'.', ..] => true,
             [var byte1, var byte2, (byte)'.', ..] => char.IsAsciiDigit((char)byte2)
                 && (byte1 == '$' || char.IsAsciiDigit((char)byte1)),
@@ -85,7 +85,7 @@ internal ref struct StateHintScanner(ReadOnlySpan<byte> sql)
         var intoHints = Is(lower1, 'n') & Is(lower3, 'o');
         var pgPrefix = Is(lower1, 'p') & Is(lower3, (char)('_' | CaseBit));
         var beforeParenthesis = Vector128.AndNot(Is(byte2, '('), Is(byte1, ','));
-        var hints = Is(byte1, ';') | Is(byte1, '&') | intoHints | pgPrefix | beforeParenthesis;
+        var hints = Is(byte1, ';') | Is(byte1, '[') | Is(byte1, '&') | intoHints | pgPrefix | beforeParenthesis;
         if ((Is(byte2, '.') | Is(byte3, '.')) != Vector128<byte>.Zero)
         {
             hints |= Is(byte2, '.') & (Is(byte1, ')') | Is(byte1, ']') | Is(byte1, '/') | IsBetween(byte1, '\0', ' '));

@@ -43,6 +43,8 @@ internal static class StatementReader
             analyzer.AddEffects(StateEffects.Unknown, DynamicSqlTemplate.UnknownReason);
 
         var word = GetLowerWord(lexer, stackalloc char[MaxKeywordLength]);
+        if (analyzer.Depth == 0)
+            analyzer.Traits |= GetTransactionTraits(word, lexer);
         switch (word)
         {
             case "select" when analyzer.IsTopLevel && SettingReader.TryReadSelect(ref lexer, ref analyzer):
@@ -88,6 +90,21 @@ internal static class StatementReader
 
         return SqlTraits.None;
     }
+
+    /// <summary>Any statement that is not listed may commit by itself.</summary>
+    private static SqlTraits GetTransactionTraits(ReadOnlySpan<char> word, scoped in SqlLexer lexer) =>
+        word switch
+        {
+            "select" or "with" or "values" or "table" or "insert" or "update" or "delete" or "merge" or "upsert" =>
+                default,
+            "begin" or "start" or "commit" or "end" or "abort" or "rollback" => default,
+            "set" or "reset" or "declare" or "fetch" or "move" or "close" or "deallocate" => default,
+            "savepoint" => SqlTraits.UsesSavepoint,
+            // CockroachDB commits at the RELEASE of its retry savepoint, and at SHOW COMMIT TIMESTAMP.
+            "release" => SqlTraits.UsesSavepoint | SqlTraits.CommitsByItself,
+            "show" when !lexer.IsFollowedBy("commit"u8) => default,
+            _ => SqlTraits.CommitsByItself,
+        };
 
     private static void ReadOtherStatement(
         scoped ReadOnlySpan<char> word,
@@ -147,6 +164,7 @@ internal static class StatementReader
                 break;
             case "notify" or "lock":
                 analyzer.Traits |= analyzer.RoutesReads ? HostDependentNames.Traits : SqlTraits.None;
+                analyzer.Traits |= analyzer.Depth > 0 && word is "notify" ? SqlTraits.CalledCodeWrites : SqlTraits.None;
                 goto default;
             default:
                 // The others only run what they name, and so do the statements of PL/pgSQL and CockroachDB.

@@ -115,6 +115,7 @@ internal sealed partial class BuiltIns
     {
         var traits =
             GetTraits(name, isVolatile)
+            | (isVolatile && WritePattern().IsMatch(name) ? SqlTraits.CalledCodeWrites : 0)
             | (HostDependentNames.Contains(Encoding.UTF8.GetBytes(name)) ? HostDependentNames.Traits : 0);
 
         // A C support function for a trigger, type or index has no other effect, and no client calls it.
@@ -150,7 +151,7 @@ internal sealed partial class BuiltIns
         Add("pg_advisory_xact_lock", new(StateEffects.None, AdvisoryTraits | SqlTraits.WaitsForAdvisoryLock));
         Add("pg_try_advisory_xact_lock", new(StateEffects.None, AdvisoryTraits));
         Add("pg_advisory_unlock pg_advisory_unlock_all", new(StateEffects.ReleasesState, AdvisoryTraits));
-        Add("nextval setval", new(StateEffects.None, VolatileTraits));
+        Add("nextval setval", new(StateEffects.None, VolatileTraits | SqlTraits.CalledCodeWrites));
         Add("currval lastval", new(StateEffects.ReadsCurrval, SqlTraits.RequiresPrimary));
         Add("setseed", new(StateEffects.NotObservable, SqlTraits.RequiresPrimary, "sets the seed of random()"));
         Add(
@@ -181,6 +182,10 @@ internal sealed partial class BuiltIns
             + "|pg_(xact|is|stat|ls|read|control|buffercache|current|last|get|lock|blocking|partition|sequence)_.*)$"
     )]
     private static partial Regex HarmlessPattern();
+
+    /// <summary>The functions of <see cref="HarmlessPattern"/> that change something outside of the session.</summary>
+    [GeneratedRegex("^(lo_.*|lowrite|pg_(notify|logical_emit_message)|pg_stat_.*reset.*|brin_.*|binary_upgrade_.*)$")]
+    private static partial Regex WritePattern();
 
     /// <summary>
     /// Volatile functions that a standby can run, because they only return a number, a time or a key.

@@ -17,6 +17,9 @@ internal sealed class SchemaGraph
 
     private static readonly NameEffect s_hostDependentEffect = new(StateEffects.None, HostDependentNames.Traits);
 
+    /// <summary>A read runs any code on the other server, where a read-only transaction does not reach.</summary>
+    private static readonly NameEffect s_foreignTableEffect = new(StateEffects.None, SqlTraits.CalledCodeWrites);
+
     private readonly Dictionary<ulong, List<ulong>> _dependents = [];
     private readonly Dictionary<ulong, string> _namesByKey = [];
     private readonly HashSet<ulong> _harmlessFunctions;
@@ -52,6 +55,8 @@ internal sealed class SchemaGraph
         foreach (var relation in _routesReads ? rows.Relations.Where(relation => relation.IsHostDependent) : [])
             Merge(Effects, NameKey.WithUse(relation.Key, NameUse.Read), s_hostDependentEffect, null);
 
+        foreach (var relation in rows.Relations.Where(relation => relation.IsForeign))
+            Merge(Effects, NameKey.WithUse(relation.Key, NameUse.Read), s_foreignTableEffect, null);
         foreach (var link in rows.Links)
             AddDependency(rows, builtIns, link);
 
@@ -197,8 +202,13 @@ internal sealed class SchemaGraph
     private NameEffect RestrictEffect(ulong key, NameEffect effect)
     {
         var (effects, traits) = (effect.Effects & ~StateEffects.ReadsCurrval, effect.Traits & SqlTraits.Inherited);
+        if ((traits & SqlTraits.ChangesSchema) != 0)
+            traits |= SqlTraits.CalledCodeWrites;
         if (key is NameKey.EveryStatement or NameKey.SchemaChange)
-            (effects, traits) = (effects & ~StateEffects.ChangesScope, SqlTraits.None);
+            (effects, traits) = (
+                effects & ~StateEffects.ChangesScope,
+                key == NameKey.EveryStatement ? traits & SqlTraits.CalledCodeWrites : SqlTraits.None
+            );
 
         if (
             key is NameKey.EveryStatement or NameKey.SchemaChange

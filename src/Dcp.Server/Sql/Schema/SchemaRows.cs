@@ -74,7 +74,8 @@ internal sealed class SchemaRows
                     name,
                     NameKey.From(name),
                     relationKind == "m",
-                    relationKind == "S"
+                    relationKind == "S",
+                    relationKind == "f"
                 ),
                 [_, _, { } owner, [var role], var dependencyIds] => new Link(
                     ParseId(owner),
@@ -133,10 +134,10 @@ internal sealed class SchemaRows
         (NameEffect DirectEffect, ulong[] ObjectIds)? body
     )
     {
-        var directEffect = body?.DirectEffect.Merge(
-            new NameEffect(StateEffects.None, BuiltIns.GetTraits(name, isVolatile)),
-            null
-        )
+        // A BEGIN ATOMIC body has no text, so only its volatility tells whether it may write.
+        var mayWriteUnseen = isVolatile && body is { ObjectIds: [] } && language == "sql";
+        var traits = BuiltIns.GetTraits(name, isVolatile) | (mayWriteUnseen ? SqlTraits.CalledCodeWrites : 0);
+        var directEffect = body?.DirectEffect.Merge(new NameEffect(StateEffects.None, traits), null)
             ?? BuiltIns.InferEffect(name, isVolatile, flags, extension);
         return new Function(
             name,
@@ -183,7 +184,8 @@ internal sealed class SchemaRows
 
     /// <summary>A table, a view or a sequence.</summary>
     /// <param name="IsHostDependent">A sequence or an unlogged table, whose rows a standby does not have.</param>
-    internal sealed record Relation(string Name, ulong Key, bool IsMaterialized, bool IsHostDependent) : Row;
+    internal sealed record Relation(string Name, ulong Key, bool IsMaterialized, bool IsHostDependent, bool IsForeign)
+        : Row;
 
     /// <summary>Something that runs when its owner is used, such as a trigger.</summary>
     /// <param name="Role">

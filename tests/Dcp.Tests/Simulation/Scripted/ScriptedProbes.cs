@@ -50,15 +50,11 @@ internal static class ScriptedProbes
             [
                 [wal.LsnText],
             ],
-            "select" when probe.Text.Contains("follower_read_timestamp()", StringComparison.Ordinal) =>
-            [
-                ["4.8"],
-            ],
+            "select" when probe.Text.Contains("follower_read_timestamp()", StringComparison.Ordinal) => OneRow("4.8"),
             "select" when probe.Text.Contains("gossip_nodes", StringComparison.Ordinal) => schema.Nodes.Chunk(1),
-            "select" when probe.Text == CheckConfig.None.Query =>
-            [
-                ["1"],
-            ],
+            "select" when probe.Text == CheckConfig.None.Query => OneRow("1"),
+            // A scripted host crashes only by refusing logins.
+            "select" when probe.Text.Contains("pg_stat_bgwriter", StringComparison.Ordinal) => OneRow("f", "f"),
             "tick" =>
             [
                 [(++schema.TickCount).ToString(CultureInfo.InvariantCulture)],
@@ -77,6 +73,8 @@ internal static class ScriptedProbes
             _ => null,
         };
     }
+
+    private static string[][] OneRow(params string[] values) => [values];
 
     /// <summary>Builds the row. Without an explicit snapshot, each WAL byte counts as one transaction.</summary>
     private static string[] GetWalPositionRow(ScriptedSchema schema, WalPosition wal, bool isFullPoll)

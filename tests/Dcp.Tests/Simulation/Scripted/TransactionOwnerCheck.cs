@@ -12,7 +12,7 @@ internal sealed class TransactionOwnerCheck
     internal void Check(ScriptedStatement statement, TransactionStatus status)
     {
         if (statement.Verb == "begin")
-            _ownerName = statement.Arguments is [not "ISOLATION" and var name, ..] ? name : null;
+            _ownerName = statement.Arguments is [not ("ISOLATION" or "READ") and var name, ..] ? name : null;
         if (
             status == TransactionStatus.Idle
             || _ownerName is null

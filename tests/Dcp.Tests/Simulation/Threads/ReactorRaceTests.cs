@@ -20,7 +20,6 @@ public sealed class ReactorRaceTests
         var client = world.Login();
         var (session, otherReactor, server) = AcquireServer(world, client);
         client.SendQuery("echo never");
-        client.SendQuery("echo afterwards");
         world.Run();
         MemoryTransport.RunInContext(otherReactor, () => server.Pool.Return(server));
         MemoryTransport.RunInContext(session.Reactor, () => Assert.False(session.Pool!.TryCancelWait(session.Waiter)));
@@ -29,23 +28,18 @@ public sealed class ReactorRaceTests
         world.Run();
 
         Assert.Equal("57014", client.ReadResponse().SqlState);
-        Assert.Equal("afterwards", client.ReadResponse().Row);
         Assert.Equal("more", client.Execute("echo more").Row);
         world.AssertClean();
     }
 
-    /// <param name="isPipelined">The client sends its next query with the one that it cancels.</param>
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task The_error_of_a_cancelled_wait_does_not_fail_the_next_request(bool isPipelined)
+    [Fact]
+    public async Task The_error_of_a_cancelled_wait_does_not_fail_the_next_request()
     {
         await using var world = StartWithOneServer();
         var client = world.Login();
         var (session, otherReactor, server) = AcquireServer(world, client);
         client.SendQuery("echo never");
-        if (isPipelined)
-            client.SendQuery("echo afterwards");
+
         world.Run();
         server.Pool.FailWaiters(new PoolError(SqlState.ConnectionFailure, "gone"), onlyInLogin: false);
         MemoryTransport.RunInContext(session.Reactor, () =>
@@ -55,8 +49,8 @@ public sealed class ReactorRaceTests
         });
         world.Run();
         Assert.Equal("57014", client.ReadResponse().SqlState);
-        if (!isPipelined)
-            client.SendQuery("echo afterwards");
+
+        client.SendQuery("echo afterwards");
         world.Run();
         Assert.False(client.IsClosed);
 

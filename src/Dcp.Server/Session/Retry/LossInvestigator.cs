@@ -3,16 +3,34 @@ using System.Runtime.CompilerServices;
 using Dcp.Client;
 using Dcp.Net;
 using Dcp.Net.Tls;
+using Dcp.Server.Pools;
 using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
-namespace Dcp.Server.Pools;
+namespace Dcp.Server.Session;
+
+/// <summary>The reason why a server was lost, as far as it decides whether its work may run again.</summary>
+internal enum LossCause : byte
+{
+    /// <summary>The host was shut down, has become silent, or was replaced. No statement has caused that.</summary>
+    HostStopped,
+
+    /// <summary>The connection broke, and no statement has crashed the host.</summary>
+    Network,
+
+    /// <summary>The host may have crashed. Any statement that was running may be the reason.</summary>
+    Crash,
+
+    /// <summary>The database has ended this session on purpose: pg_terminate_backend, or one of its timeouts.</summary>
+    Terminated,
+}
 
 /// <summary>
 /// Finds the <see cref="LossCause"/> of a server. PostgreSQL sends the same error for a shutdown as for
-/// pg_terminate_backend, and a crash looks like a broken connection. So dcp asks the host whether it accepts
-/// connections, as pg_isready does. Each host has one instance, whose evidence its servers share. Any thread.
+/// pg_terminate_backend, so dcp asks the host whether it accepts connections, as pg_isready does. A crash looks like a
+/// broken connection, and takes a <see cref="CrashCheck"/>. Each host has one instance, whose evidence its servers
+/// share. Any thread.
 /// </summary>
 internal sealed class LossInvestigator
 {
@@ -28,16 +46,18 @@ internal sealed class LossInvestigator
     private long _shutdownAt = long.MinValue;
 
     /// <summary>On the server's reactor. Takes at most a probe's time.</summary>
-    internal static Task<LossCause> FindCauseAsync(ServerConnection server) =>
-        (server.TargetState is { } host ? s_investigatorsByHost.GetOrCreateValue(host) : new()).InvestigateAsync(
-            server
-        );
-
-    private async Task<LossCause> InvestigateAsync(ServerConnection server)
+    /// <param name="wasRunning">One of the client's statements was running.</param>
+    internal static Task<LossCause> FindCauseAsync(ClientSession session, bool wasRunning)
     {
-        if (server.FinalMessage is not { } message)
-            return await InvestigateSilentLossAsync(server);
+        var server = session.Lease.Server!;
+        var investigator = server.TargetState is { } host ? s_investigatorsByHost.GetOrCreateValue(host) : new();
+        return server.FinalMessage is { } message
+            ? investigator.InvestigateMessageAsync(server, message)
+            : investigator.InvestigateSilentLossAsync(server, wasRunning);
+    }
 
+    private async Task<LossCause> InvestigateMessageAsync(ServerConnection server, ErrorFields message)
+    {
         // The leader of a parallel query gets this too, after its worker has crashed.
         if (message.SqlState == SqlState.CrashShutdown)
             return LossCause.Crash;
@@ -51,21 +71,20 @@ internal sealed class LossInvestigator
         return LossCause.HostStopped;
     }
 
-    private async Task<LossCause> InvestigateSilentLossAsync(ServerConnection server)
+    private async Task<LossCause> InvestigateSilentLossAsync(ServerConnection server, bool wasRunning)
     {
         if (server.AbortReason is { } reason)
             return reason == CloseReason.UnexpectedResponse ? LossCause.Terminated : LossCause.HostStopped;
         if (server.Connection!.Error == SocketError.TimedOut)
             return LossCause.HostStopped;
 
-        var isUp = await IsHostUpAsync(server);
-        if (isUp != false && !server.Dialect.ReportsTermination)
+        if (!server.Dialect.ReportsTermination && await IsHostUpAsync(server) != false)
             return LossCause.Terminated;
+        if (server.Dialect.HasActivityViews && (!wasRunning || await CrashCheck.HasSurvivedAsync(server)))
+            return LossCause.Network;
 
         // A process that is interrupted while it sends has no final message.
-        return isUp == true ? LossCause.Network
-            : IsEvidenceFresh(server, Volatile.Read(ref _shutdownAt)) ? LossCause.HostStopped
-            : LossCause.Crash;
+        return IsEvidenceFresh(server, Volatile.Read(ref _shutdownAt)) ? LossCause.HostStopped : LossCause.Crash;
     }
 
     private static bool IsEvidenceFresh(ServerConnection server, long evidenceAt) =>

@@ -1,0 +1,84 @@
+using Dcp.Server.Telemetry;
+using Dcp.Wire;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Fails a request that no server has begun, but only where PostgreSQL could. Drivers count transactions and savepoints
+/// without looking at the result, because those statements fail only together with the connection. Requests behind a
+/// failed one would run without it, perhaps outside of their transaction.
+/// </summary>
+internal static class RequestRejection
+{
+    internal static ErrorFields CanceledError { get; } =
+        ErrorFields.Error(SqlState.QueryCanceled, "canceling statement due to user request");
+
+    /// <summary>Answers the next request of a client without a server with an error, or disconnects.</summary>
+    /// <param name="error">Null if the request was canceled.</param>
+    internal static void Reject(ClientSession session, ErrorFields? error = null)
+    {
+        var (lease, client) = (session.Lease, session.Connection);
+
+        // The first attempt of a repeated read has reached the database.
+        var isRepeat = session.ConsumedBytes < lease.ReadOnlyRepeatEnd;
+        if (isRepeat || !CanKeepConnection(session))
+        {
+            error = isRepeat ? ErrorFields.Error(SqlState.ConnectionFailure, CloseReason.ServerLost.Text) : error;
+            session.Stop(StopRequest.FromError(error ?? CanceledError));
+            session.BecomeIdle();
+            return;
+        }
+
+        session.Retry?.StopRecording();
+        if (lease.LostTransaction is { } lost)
+            lease.SetLostTransaction(session.PeekRequest().IsCommit ? null : lost.AsFailed());
+        session.ReadRouter?.CancelRequest();
+        var isQuery = session.ToServer.Reject(client);
+        BackendMessages.WriteErrorResponse(client, error ?? CanceledError);
+        if (isQuery)
+            BackendMessages.WriteReadyForQuery(client, lease.StatusWithoutServer);
+        client.Flush();
+        session.BecomeIdle();
+    }
+
+    internal static bool CanKeepConnection(ClientSession session)
+    {
+        // The error would report a status other than that of the transaction on its way to another host.
+        if (session.ReadRouter is { MovedTransaction: not null })
+            return false;
+        if (!session.ToServer.IsBetweenMessages)
+            return session.ToServer.IsHoldingStatementMessage;
+
+        // A COMMIT can fail, and ends its transaction even then.
+        var request = session.PeekRequest();
+        if (request.IsCommit)
+            return session.Lease.LostTransaction is not null
+                && request.RunsFirstStatement
+                && request.CountPipelined() == 1;
+
+        var messages = request.Messages;
+        ReadOnlySpan<byte> parsedName = default;
+        var hasParse = false;
+        while (messages.TryRead(out var type, out var body))
+        {
+            var hasName = StatementHeader.TryRead(type, body, out var header);
+            var analysis = type switch
+            {
+                FrontendCode.Query or FrontendCode.Parse => session.Analyze(RequestSql.Get(session, type, body)),
+                FrontendCode.Bind when hasName && !(hasParse && header.Name.SequenceEqual(parsedName)) =>
+                    request.AnalyzeBind(body),
+                _ => default,
+            };
+            if (analysis.ControlsTransaction)
+                return false;
+            if (ClientRequest.EndsRequest(type))
+                return messages.Remaining.IsEmpty || !ClientRequest.CanBeginWith(messages.Remaining[0]);
+            if (type == FrontendCode.Parse)
+                parsedName = header.Name;
+            hasParse |= type == FrontendCode.Parse;
+        }
+
+        // A query that has not arrived whole may contain anything.
+        return messages.Remaining is not [(byte)FrontendCode.Query, ..];
+    }
+}

@@ -1,0 +1,66 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using Dcp.Server.Pools;
+using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Session;
+
+/// <summary>
+/// Runs a read that has lost its server in a read-only transaction. Its first attempt may have committed, and only
+/// dcp's analysis says that it wrote nothing. If that is wrong, the database refuses the second write. Any other error
+/// may come from the first attempt's work too, so <see cref="ServerRelay"/> gives the server up after each. The client
+/// does not see the transaction.
+/// </summary>
+internal static class ReadOnlyRepeat
+{
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    internal static bool IsDue(ClientSession session, ClientRequest request) =>
+        session.ConsumedBytes < session.Lease.ReadOnlyRepeatEnd && MayHaveCommitted(session, request);
+
+    /// <summary>Null if the request may be sent now. Otherwise NeedServer or SessionEnded.</summary>
+    internal static async Task<RelayResult?> BeginAsync(ClientSession session, ServerConnection server)
+    {
+        // A replay would end the transaction, and run the request without it.
+        session.Retry?.StopRecording();
+        if (ReadsAccessMode(session.PeekRequest()))
+        {
+            session.Fail(server.ConnectionLostError);
+            return RelayResult.SessionEnded;
+        }
+
+        if (await ServerQuery.RunAsync(server, "BEGIN READ ONLY") is { } error)
+            return
+                (
+                    !session.RetainsServer
+                    && SessionSync.TryAnotherServer(session, CloseReason.BeginFailed, isTainted: false)
+                ) || session.Lease.Fail(CloseReason.BeginFailed, error)
+                ? RelayResult.NeedServer
+                : RelayResult.SessionEnded;
+        session.Lease.IsInReadOnlyRepeat = true;
+        return null;
+    }
+
+    /// <summary>Ends the transaction after the request's response. False if the session has ended.</summary>
+    internal static async Task<bool> EndAsync(ClientSession session, ServerConnection server)
+    {
+        if (await ServerQuery.RunAsync(server, "COMMIT") is { } error)
+            return session.Lease.Fail(CloseReason.LostDuringRetry, error);
+        session.StateTracker?.PendingSettings?.MarkUnconfirmed();
+        session.Lease.OnReadOnlyRepeatEnded();
+        return true;
+    }
+
+    /// <summary>A batch commits only at its end. Some statements without data cannot run in a transaction.</summary>
+    private static bool MayHaveCommitted(ClientSession session, ClientRequest request) =>
+        request.Length > 0
+        && session.ConsumedBytes + request.Length <= session.Lease.ReadOnlyRepeatEnd
+        && (!request.IsSingleStatement || request.Analysis.HasAny(PendingCommit.DataTraits));
+
+    /// <summary>The answer would make a driver take the primary for a standby.</summary>
+    private static bool ReadsAccessMode(ClientRequest request) =>
+        (Encoding.Latin1.GetString(request.Sql) + Encoding.Latin1.GetString(request.Input[..request.Length])).Contains(
+            Encoding.ASCII.GetString(HostDependentNames.ReadOnlySetting),
+            StringComparison.OrdinalIgnoreCase
+        );
+}
