@@ -368,8 +368,7 @@ internal sealed class Lease(ClientSession session)
     private void OnTransactionEnded()
     {
         session.ActiveStatements?.OnTransactionEnded();
-
-        PendingCommit = default;
+        PendingCommit.OnTransactionEnded(Server!.Replies.Status);
     }
 
     private ServerConnection End()

@@ -88,6 +88,10 @@ internal struct PendingCommit
         (_lastStatement, _hasNonControlStatement) = (LastStatement.Other, true);
     }
 
+    /// <param name="status">Not idle if a pipeline has begun the next block, whose statements still count.</param>
+    internal void OnTransactionEnded(TransactionStatus status) =>
+        this = new() { Traits = status == TransactionStatus.Idle ? SqlTraits.None : Traits };
+
     /// <summary>Records that the last statement is a ROLLBACK, which has the same analysis as a COMMIT.</summary>
     internal void OnRollback() =>
         _lastStatement = _lastStatement == LastStatement.OnlyEnd ? LastStatement.OnlyRollback : _lastStatement;

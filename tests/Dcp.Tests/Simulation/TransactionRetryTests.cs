@@ -226,6 +226,22 @@ public sealed class TransactionRetryTests
         world.AssertClean();
     }
 
+    [Theory]
+    [InlineData("reset search_path")]
+    [InlineData("SELECT pg_catalog.lastval()")]
+    public async Task A_transaction_that_needed_dcp_s_own_statements_is_not_replayed(string sql)
+    {
+        await using var world = Start(ThreeRetriesEntry);
+        var client = world.Login(parameters: ("search_path", "acme"));
+        Execute(world, client, "begin");
+        Assert.Null(Execute(world, client, sql).Error);
+
+        Assert.Equal(SqlState.SerializationFailure, Execute(world, client, "update one 1").SqlState);
+
+        Assert.Equal((0, 0, 0), GetRetryCounts(world));
+        world.AssertClean();
+    }
+
     private static World Start(string databases) => World.Start(new WorldOptions { Databases = databases });
 
     private static SimResponse Execute(World world, SimClient client, string sql, bool isExtended = false)

@@ -55,6 +55,10 @@ internal static class RetryEligibility
     private static bool IsTransactionRecorded(ClientSession session, ServerConnection server, ClientRequest request) =>
         (server.Replies.Status == TransactionStatus.Idle || session.Retry is { IsRecording: true })
         && session.Subscription is null
+        && (
+            (request.Analysis.AllEffects & StateEffects.ReadsCurrval) == 0
+            || session.StateTracker is not { UsedSequence: false }
+        )
         && !BackendPidRewriter.IsNeeded(server, request.Analysis);
 
     /// <summary>

@@ -205,10 +205,7 @@ internal sealed class SchemaGraph
         if ((traits & SqlTraits.ChangesSchema) != 0)
             traits |= SqlTraits.CalledCodeWrites;
         if (key is NameKey.EveryStatement or NameKey.SchemaChange)
-            (effects, traits) = (
-                effects & ~StateEffects.ChangesScope,
-                key == NameKey.EveryStatement ? traits & SqlTraits.CalledCodeWrites : SqlTraits.None
-            );
+            effects &= ~StateEffects.ChangesScope;
 
         if (
             key is NameKey.EveryStatement or NameKey.SchemaChange
@@ -218,11 +215,12 @@ internal sealed class SchemaGraph
 
         // Without effects, a table matters only to standbys, or if reading it writes or sets. Otherwise every statement
         // would be searched for it.
-        if (NameKey.GetUse(key) != NameUse.Call && (NameKey.GetUse(key) != NameUse.Read || !_routesReads))
-            traits &=
-                NameKey.GetUse(key) == NameUse.Read
-                    ? SqlTraits.CalledCodeWrites | SqlTraits.CalledCodeSetsLocal
-                    : SqlTraits.None;
+        traits &= NameKey.GetUse(key) switch
+        {
+            NameUse.Call => traits,
+            NameUse.Read => _routesReads ? traits : SqlTraits.CalledCodeWrites | SqlTraits.CalledCodeSetsLocal,
+            _ => key == NameKey.EveryStatement ? SqlTraits.CalledCodeWrites : SqlTraits.None,
+        };
 
         if (_harmlessFunctions.Contains(key))
             effects &= StateEffects.ChangesScope;
