@@ -6,8 +6,8 @@ namespace Dcp.Tests.Simulation;
 
 /// <summary>
 /// Cuts the server connection at every byte of a read, a single write and a transaction. No write may be applied twice,
-/// and every response must match what was committed. In the scripted database, <c>notify</c> is a write whose commits
-/// are counted.
+/// every response must match what was committed, and a loss that dcp cannot hide must disconnect the client. In the
+/// scripted database, <c>notify</c> is a write whose commits are counted.
 /// </summary>
 public sealed class CutAtEveryByteTests
 {
@@ -33,15 +33,7 @@ public sealed class CutAtEveryByteTests
         );
 
     [Theory]
-    [Trait("Category", "Slow")]
     [MemberData(nameof(Cases))]
-    public Task No_write_is_applied_twice_with_any_protocol(Protocol protocol, int retries, int? seed) =>
-        No_write_is_applied_twice(protocol, retries, seed);
-
-    [Theory]
-    [InlineData(Protocol.Unnamed, 0, 1)]
-    [InlineData(Protocol.Batched, 3, 2)]
-    [InlineData(Protocol.Pipelined, 3, null)]
     public async Task No_write_is_applied_twice(Protocol protocol, int retries, int? seed)
     {
         var (nextPlan, connectionCount) = (FaultPlan.None, 0);
@@ -53,6 +45,7 @@ public sealed class CutAtEveryByteTests
                 WrapTransport = network => new FaultTransport(network, ChooseFaultPlan),
             }
         );
+        world.Database.ChecksTransactionOwners = false;
         Application application = new(world, protocol, expectsReplay: retries > 0);
         Func<int, FaultPlan>[] cutPlanFactories =
         [
@@ -103,14 +96,15 @@ public sealed class CutAtEveryByteTests
             _faultDescription = fault;
             world.Database.Notifications.Clear();
             AssertOutcome(Execute(ReadSql), mayCommit: false);
+
+            Connect();
             AssertOutcome(Execute("notify log, 'single'"), mayCommit: true, "single");
 
+            Connect();
             var error = Execute("begin", "notify log, 'first'")
                 ?? Execute("show app.tenant")
                 ?? Execute("notify log, 'second'");
             AssertOutcome(error ?? Execute("commit"), mayCommit: error is null, "first", "second");
-            if (error is not null)
-                Execute("rollback");
         }
 
         private void AssertOutcome(ErrorFields? error, bool mayCommit, params string[] writes)
@@ -128,6 +122,7 @@ public sealed class CutAtEveryByteTests
                 !expectsReplay || error is null || (mayCommit && isOutcomeUnknown),
                 $"{_faultDescription}: avoidable {error}"
             );
+            Assert.True(error is null || _client!.IsClosed, $"{_faultDescription}: still connected after {error}");
             InDoubtCommitCount += isOutcomeUnknown && committedWrites.Length > 0 ? 1 : 0;
         }
 
@@ -137,7 +132,6 @@ public sealed class CutAtEveryByteTests
             if (protocol is Protocol.Simple or Protocol.Unnamed && statements.Length > 1)
                 return Execute(statements[0]) ?? Execute(statements[1]);
 
-            Connect();
             var client = _client!;
             client.Send(output => Write(output, statements));
             var responseCount = protocol == Protocol.Pipelined ? statements.Length : 1;
