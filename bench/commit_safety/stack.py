@@ -1,0 +1,121 @@
+"""The servers of one run: dcp, perhaps a proxy, and the database."""
+
+import asyncio
+import signal
+from dataclasses import dataclass
+from pathlib import Path
+
+from suites import USER, Server, account, postgres_program, run
+
+from .database import Database, choose_port
+from .relay import Relay
+
+PROXIES = {"none": "", "haproxy": "/usr/sbin/haproxy", "pgbouncer": "/usr/sbin/pgbouncer"}
+SETTINGS = {"default": "", "retry": "retry_transactions=10"}
+POOL_SIZE = 16
+HEALTH_CHECK = "check=query check_user=postgres inter=200ms check_timeout=5s fall=2 rise=1"
+
+
+@dataclass(frozen=True)
+class Setup:
+    settings: str
+    proxy: str
+    has_tls: bool
+
+    def __str__(self) -> str:
+        return f"{self.settings}-{self.proxy}-{'tls' if self.has_tls else 'plain'}"
+
+
+class Stack:
+    def __init__(self, setup: Setup, directory: Path) -> None:
+        self.setup, self.directory = setup, directory
+        self.sslmode = "require" if setup.has_tls else "disable"
+        self.key, self.certificate = f"{directory}/key.pem", f"{directory}/certificate.pem"
+        tls = {"ssl": "on", "ssl_key_file": self.key, "ssl_cert_file": self.certificate}
+        self.database = Database(directory, tls if setup.has_tls else {})
+        self.relay = Relay(self.database)
+        self.proxy_port = choose_port()
+
+    async def start(self, dcp: str | None) -> None:
+        """Starts the servers. Clients then connect to `port`."""
+        key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-keyout", self.key]
+        run(["openssl", "req", "-x509", "-subj", "/CN=localhost", *key, "-out", self.certificate], **account())
+        self.write("users", f'"{USER}" "{USER}"\n"postgres" ""\n')
+        self.database.start()
+        self.port = self.relay_port = await self.relay.start()
+        if self.setup.proxy != "none":
+            self.start_proxy()
+            self.port = self.proxy_port
+        if dcp:
+            self.port = choose_port()
+            entry = f"{self.describe_hosts()} {SETTINGS[self.setup.settings]}"
+            file = self.write_ini("dcp.ini", self.port, entry, "transaction", POOL_SIZE)
+            Server([dcp, "serve", file], self.port, self.directory / "dcp.log", as_postgres=False)
+
+    def describe_hosts(self) -> str:
+        """A proxy hides a failover behind one address. Without a proxy, dcp has to find the primary."""
+        if self.setup.proxy != "none":
+            return f"host=127.0.0.1 port={self.proxy_port}"
+        ports = f"{self.database.primary.port},{self.database.standby.port}"
+        return f"host=127.0.0.1,127.0.0.1 port={ports} target_session_attrs=read-write {HEALTH_CHECK}"
+
+    def start_proxy(self) -> None:
+        if self.setup.proxy == "haproxy":
+            arguments = ["-db", "-f", self.write_haproxy_configuration()]
+        else:
+            entry = f"host=127.0.0.1 port={self.relay_port}"
+            arguments = [self.write_ini("pgbouncer.ini", self.proxy_port, entry, "session", 80)]
+        self.proxy = Server([PROXIES[self.setup.proxy], *arguments], self.proxy_port, self.directory / "proxy.log")
+
+    async def restart_proxy(self) -> None:
+        # Depending on its version, PgBouncer waits for its clients after SIGTERM.
+        await asyncio.to_thread(self.proxy.stop, signal.SIGTERM if self.setup.proxy == "haproxy" else signal.SIGKILL)
+        await asyncio.to_thread(self.start_proxy)
+
+    def write_haproxy_configuration(self) -> str:
+        return self.write(
+            "haproxy.cfg",
+            f"""
+            global
+                maxconn 200
+            listen database
+                mode tcp
+                bind 127.0.0.1:{self.proxy_port}
+                timeout connect 5s
+                timeout client 1h
+                timeout server 1h
+                server primary 127.0.0.1:{self.relay_port}
+            """,
+        )
+
+    def write_ini(self, name: str, port: int, entry: str, pool_mode: str, pool_size: int) -> str:
+        return self.write(
+            name,
+            f"""
+            [databases]
+            postgres = {entry}
+            [pgbouncer]
+            listen_addr = 127.0.0.1
+            listen_port = {port}
+            unix_socket_dir =
+            auth_file = {self.directory}/users
+            pool_mode = {pool_mode}
+            default_pool_size = {pool_size}
+            server_login_retry = 0.1
+            server_tls_sslmode = {self.sslmode}
+            client_tls_sslmode = {self.sslmode}
+            client_tls_key_file = {self.key}
+            client_tls_cert_file = {self.certificate}
+            """,
+        )
+
+    def write(self, name: str, text: str) -> str:
+        file = self.directory / name
+        file.write_text("".join(f"{line.strip()}\n" for line in text.strip().splitlines()))
+        return str(file)
+
+
+def stop_servers() -> None:
+    for server in Server.running[::-1]:
+        # A killed PostgreSQL would leave its shared memory behind.
+        server.stop(signal.SIGQUIT if server.process.args[0] == postgres_program("postgres") else signal.SIGKILL)

@@ -1,0 +1,85 @@
+"""The requests that the drivers run, and the protocol of their workers.
+
+A worker is a program in the folder "workers". It gets its login from libpq's environment variables, and the size of its
+pool from POOL_SIZE. It prints its driver's version, and then answers each line of its input. Tabs separate the fields.
+
+    request:  TOKEN  ENDING  TIMEOUT  STEP...
+    response: TOKEN  OUTCOME  ERRORS
+
+ENDING is autocommit, commit or rollback. TIMEOUT is in milliseconds, and 0 means none. A STEP is one of these:
+
+    run SQL      runs a statement, whose only parameter is the token
+    try SQL      does the same in a savepoint, and catches its error
+    pause MS     waits, as an application does between statements
+
+ERRORS has every error that the worker saw, each after its SQLSTATE in square brackets.
+"""
+
+import enum
+from dataclasses import dataclass
+
+SCHEMA = (
+    # A unique index would hide a doubled write.
+    "create table writes (token text not null, part int not null)",
+    "create index on writes (token)",
+    "create function write(text) returns void language sql as 'insert into writes values ($1, 1)'",
+)
+
+
+class Outcome(enum.StrEnum):
+    COMMITTED = "committed"
+    ROLLED_BACK = "rolled-back"  # as planned
+    FAILED = "failed"  # before the worker sent anything that commits
+    UNKNOWN = "unknown"
+
+
+@dataclass(frozen=True)
+class Program:
+    """The steps of a request. They insert the rows 1 to `parts`, in that order. {} stands for the parameter."""
+
+    name: str
+    ending: str
+    parts: int
+    steps: tuple[str, ...]
+
+    @property
+    def has_optional_step(self) -> bool:
+        return any(step.startswith("try ") for step in self.steps)
+
+    @property
+    def planned_outcome(self) -> Outcome:
+        return Outcome.ROLLED_BACK if self.ending == "rollback" else Outcome.COMMITTED
+
+
+@dataclass
+class Request:
+    token: str
+    driver: str
+    program: Program
+    outcome: Outcome = Outcome.UNKNOWN
+    errors: str = "no response"
+    fault: str = ""  # the latest one when the request ended
+
+
+FIRST, SECOND = "run insert into writes values ({}, 1)", "run insert into writes values ({}, 2)"
+# Pauses and slow statements give a fault time to hit.
+SLOW_FIRST = "run insert into writes select {}, 1 from pg_sleep(0.05)"
+READ = "select count(*) from writes where token = {}"
+SLOW_READ = "select cast({} as text) from pg_sleep(0.05)"
+FAILING_READ = "select 1 / count(*) from writes where token = {} and part = 0"
+
+WRITES_AND_READS = (
+    Program("insert", "autocommit", 1, (FIRST,)),
+    Program("slow insert", "autocommit", 1, (SLOW_FIRST,)),
+    Program("writing function", "autocommit", 1, ("run select write({})",)),
+    Program("read", "autocommit", 0, (f"run {READ}",)),
+    Program("transaction", "commit", 2, (FIRST, "pause 20", SECOND, "pause 60")),
+    Program("transaction that reads", "commit", 2, (f"run {READ}", SLOW_FIRST, SECOND)),
+    Program("rollback", "rollback", 2, (FIRST, "pause 20", SECOND)),
+)
+WITH_SAVEPOINTS = (
+    *WRITES_AND_READS,
+    Program("slow optional step", "commit", 2, (FIRST, SECOND, "pause 20", f"try {SLOW_READ}")),
+    Program("failing optional step", "commit", 2, (FIRST, "pause 20", f"try {FAILING_READ}", SECOND)),
+)
+SCRIPTS = (*WRITES_AND_READS, *[Program("dependent statements", "autocommit", 2, (SLOW_FIRST, SECOND))] * 5)
