@@ -30,6 +30,9 @@ internal struct BufferedResponse
     /// <summary>The response contains more than confirmations and an error.</summary>
     internal bool HasResults { get; private set; }
 
+    /// <summary>A statement of the request has succeeded.</summary>
+    internal bool HasCompletedStatement { get; private set; }
+
     /// <summary>The response contains a committed transaction, even if an error follows it.</summary>
     internal bool HasCommitted { get; private set; }
 
@@ -189,6 +192,7 @@ internal struct BufferedResponse
             or BackendCode.PortalSuspended
             or BackendCode.FunctionCallResponse:
                 HasResults = true;
+                HasCompletedStatement |= code != BackendCode.DataRow;
                 HasCommitted |= code == BackendCode.CommandComplete && CommandTag.IsCommit(body);
                 break;
             default:

@@ -51,8 +51,7 @@ internal sealed class RequestRetry(ClientSession session)
     /// <summary>The reasons that may apply to the present request, and the one that does.</summary>
     private RetryReasons _possibleReasons;
     private RetryReasons _reason;
-    private ErrorFields? _responseError;
-    private TransactionStatus _responseStatus;
+    private BufferedResponse _response;
     private Resend _resend;
 
     /// <summary>Bytes of the client's input that were sent since the request began.</summary>
@@ -158,11 +157,8 @@ internal sealed class RequestRetry(ClientSession session)
         if (response.IsPartial && (canSwitchServer || IsUndecided(response)))
             return Decision.Wait;
         _resend = ResendRule.Decide(session, ClassifyFailure(response));
-        (_reason, _responseError, _responseStatus) = (
-            _resend == Resend.Never ? RetryReasons.None : FindReason(response, canSwitchServer),
-            response.Error,
-            response.Status
-        );
+        _reason = _resend == Resend.Never ? RetryReasons.None : FindReason(response, canSwitchServer);
+        _response = response;
         if (_reason != RetryReasons.None)
             return Decision.Retry;
         RecordOutcome(response);
@@ -262,6 +258,8 @@ internal sealed class RequestRetry(ClientSession session)
             {
                 SqlState.SerializationFailure when _retryCount < GetMaxRetries(ClassifyConflict(response)) =>
                     ClassifyConflict(response),
+                // A request that has begun a block has left it failed.
+                _ when response.Status != TransactionStatus.Idle => RetryReasons.None,
                 SqlState.FeatureNotSupported => _possibleReasons & RetryReasons.StalePlan,
                 SqlState.InvalidStatementName => _possibleReasons & RetryReasons.StatementEvicted,
                 _ => RetryReasons.None,
@@ -340,7 +338,7 @@ internal sealed class RequestRetry(ClientSession session)
     internal RelayResult RetryOnPrimary(ServerConnection server)
     {
         var isReusable = server.Connection!.IsAlive && BufferedResponse.TryDiscard(server) && server.CanRunQuery;
-        PrimaryFallback.RouteToPrimary(session, server, _recordedRequests.Current, _responseError);
+        PrimaryFallback.RouteToPrimary(session, server, _recordedRequests.Current, _response.Error);
         Requeue(null);
         if (isReusable)
             session.RollBackAndRelease();
@@ -433,7 +431,19 @@ internal sealed class RequestRetry(ClientSession session)
     private async Task<RelayResult> GiveUpAsync(ServerConnection server)
     {
         CountRetriesExhausted(_reason);
-        if (!await TransactionReplay.TrySetStatusAsync(server, _responseStatus))
+        var error = session.Waiter.IsCancelRequested ? RequestRejection.CanceledError : _response.Error!;
+
+        // The results before the error are gone. Without them, the error would blame another statement, such as a BEGIN.
+        if (_response.HasCompletedStatement)
+        {
+            session.Lease.Fail(
+                CloseReason.LostDuringRetry,
+                ErrorFields.Create("FATAL", error.SqlState, error.Message, error.Detail, error.Hint)
+            );
+            return RelayResult.SessionEnded;
+        }
+
+        if (!await TransactionReplay.TrySetStatusAsync(server, _response.Status))
         {
             session.Lease.Fail(CloseReason.LostDuringRetry, LossErrors.CreateFatal(server, LossOutcome.RolledBack));
             return RelayResult.SessionEnded;
@@ -441,10 +451,7 @@ internal sealed class RequestRetry(ClientSession session)
 
         if (_recordedRequests.Current[0] == (byte)FrontendCode.Parse)
             BackendMessages.WriteParseComplete(session.Connection);
-        BackendMessages.WriteErrorResponse(
-            session.Connection,
-            session.Waiter.IsCancelRequested ? RequestRejection.CanceledError : _responseError!
-        );
+        BackendMessages.WriteErrorResponse(session.Connection, error);
         session.Waiter.IsCancelRequested = false;
         StopRecording();
         return RelayResult.ResponseComplete;
