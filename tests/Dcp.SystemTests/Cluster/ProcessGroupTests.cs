@@ -128,7 +128,7 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
                 await node.DisposeAsync();
         }
 
-        Assert.InRange(await monitor.GetPeakAsync(), 8, ClusterLimit);
+        Assert.InRange(await monitor.GetPeakAsync(atLeast: 8), 8, ClusterLimit);
     }
 
     [Fact]
@@ -167,7 +167,7 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
             budget.Contains("|ha2|12|3|3|6|5|12|shared", StringComparison.Ordinal)
         );
 
-        Assert.InRange(await monitor.GetPeakAsync(), 8, ClusterLimit);
+        Assert.InRange(await monitor.GetPeakAsync(atLeast: 8), 8, ClusterLimit);
     }
 
     [Fact]
@@ -208,8 +208,12 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
             node3
         );
         await WaitForShareAsync(9);
+
+        // Each node applies its new list on the cluster's own thread, after RELOAD has returned.
         foreach (var node in (ClusterPooler[])[node1, node3])
-            Assert.DoesNotContain("ha2", (await node.ConsoleAsync("SHOW NODES")).Output, StringComparison.Ordinal);
+            await node.WaitForConsoleAsync("SHOW NODES", nodes =>
+                nodes.Contains("ha3", StringComparison.Ordinal) && !nodes.Contains("ha2", StringComparison.Ordinal)
+            );
 
         async Task ReloadAsync(string section, params ClusterPooler[] nodes)
         {
@@ -313,6 +317,7 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
         private readonly NpgsqlConnection _connection;
         private readonly string _databaseList;
         private readonly Task<int> _peakCountTask;
+        private int _peak;
 
         private ConnectionMonitor(NpgsqlConnection connection, string databases)
         {
@@ -323,8 +328,10 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
         internal static async Task<ConnectionMonitor> StartAsync(PostgresFixture postgres, params string[] databases) =>
             new(await postgres.ConnectAsync("postgres", Users.Admin), string.Join(',', databases));
 
-        internal async Task<int> GetPeakAsync()
+        /// <summary>Waits for the lower bound, because a pool counts a server before the database lists it.</summary>
+        internal async Task<int> GetPeakAsync(int atLeast)
         {
+            await Eventually.TrueAsync(() => Volatile.Read(ref _peak) >= atLeast, () => $"The peak is {_peak}.");
             await _stopSource.CancelAsync();
             return await _peakCountTask;
         }
@@ -339,15 +346,14 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
 
         private async Task<int> TrackPeakAsync()
         {
-            var max = 0;
             while (true)
             {
                 // The last count starts after the stop request, so it includes all connections open at that moment.
                 var isLast = _stopSource.IsCancellationRequested;
                 // PostgreSQL still lists an exiting backend that dcp has closed, so the lower of two counts is used.
-                max = Math.Max(max, Math.Min(await CountOnceAsync(), await CountOnceAsync()));
+                _peak = Math.Max(_peak, Math.Min(await CountOnceAsync(), await CountOnceAsync()));
                 if (isLast)
-                    return max;
+                    return _peak;
             }
         }
 

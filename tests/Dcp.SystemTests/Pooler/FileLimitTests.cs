@@ -40,10 +40,11 @@ public sealed class FileLimitTests(PostgresFixture postgres)
             // The console on the Unix socket reports the problem; other clients get an error.
             var conninfoPrefix = $"host={pooler.Directory} port={pooler.Port} user={Users.Admin} dbname=";
             var expectedProblem = $"|close to the limit of {openFiles} open files";
-            var problems = "";
-            for (var i = 0; i < 100 && !problems.Contains(expectedProblem, StringComparison.Ordinal); i++)
-                problems = (await Tool.PsqlAsync($"{conninfoPrefix}pgbouncer", "SHOW PROBLEMS")).EnsureSuccess().Output;
-            Assert.Contains(expectedProblem, problems, StringComparison.Ordinal);
+            await Eventually.MatchAsync(
+                async () =>
+                    (await Tool.PsqlAsync($"{conninfoPrefix}pgbouncer", "SHOW PROBLEMS")).EnsureSuccess().Output,
+                problems => problems.Contains(expectedProblem, StringComparison.Ordinal)
+            );
 
             var rejectedLogin = await Tool.PsqlAsync($"{conninfoPrefix}{database}", "select 1");
             Assert.Contains("no more connections allowed (open files)", rejectedLogin.Error, StringComparison.Ordinal);
