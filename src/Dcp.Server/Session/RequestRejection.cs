@@ -1,3 +1,4 @@
+using Dcp.Server.Sql;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
@@ -13,11 +14,26 @@ internal static class RequestRejection
     internal static ErrorFields CanceledError { get; } =
         ErrorFields.Error(SqlState.QueryCanceled, "canceling statement due to user request");
 
+    /// <summary>
+    /// A BEGIN by itself ignores a cancel request, as it nearly always does in PostgreSQL. Some drivers wait for the
+    /// response after a cancel request, and do not notice a disconnect.
+    /// </summary>
+    internal static bool IgnoresCancel(ClientSession session) =>
+        session.PeekRequest()
+            is {
+                IsSingleStatement: true,
+                IsOnlyInput: true,
+                Analysis: { Steps: [{ Kind: StepKind.Begin }, ..] } analysis
+            }
+        && analysis.HasAny(SqlTraits.Ordinary);
+
     /// <summary>Answers the next request of a client without a server with an error, or disconnects.</summary>
     /// <param name="error">Null if the request was canceled.</param>
     internal static void Reject(ClientSession session, ErrorFields? error = null)
     {
         var (lease, client) = (session.Lease, session.Connection);
+        if (error is null && IgnoresCancel(session))
+            return;
 
         // The first attempt of a repeated read has reached the database.
         var isRepeat = session.ConsumedBytes < lease.ReadOnlyRepeatEnd;

@@ -6,12 +6,19 @@ namespace Dcp.Tests.Simulation;
 /// <summary>dcp fails a request only where PostgreSQL could. Otherwise it disconnects the client.</summary>
 public sealed class RequestRejectionTests
 {
-    private static readonly Dictionary<string, Action<IBufferWriter<byte>>> s_singleRequests = new()
+    private static readonly Dictionary<string, Action<IBufferWriter<byte>>> s_loneBegins = new()
     {
         ["BEGIN"] = output => FrontendMessages.WriteQuery(output, "begin"),
         ["START TRANSACTION"] = output => FrontendMessages.WriteQuery(output, "/* job */ START TRANSACTION"),
-        ["BEGIN within a query"] = output => FrontendMessages.WriteQuery(output, "echo never; begin"),
+        ["BEGIN with modes"] = output =>
+            FrontendMessages.WriteQuery(output, "BEGIN ISOLATION LEVEL SERIALIZABLE READ ONLY;"),
         ["an unnamed BEGIN"] = output => WriteBatch(output, "", "begin"),
+    };
+
+    private static readonly Dictionary<string, Action<IBufferWriter<byte>>> s_singleRequests = new()
+    {
+        ["BEGIN within a query"] = output => FrontendMessages.WriteQuery(output, "echo never; begin"),
+        ["a query that starts with BEGIN"] = output => FrontendMessages.WriteQuery(output, "begin; echo never"),
         ["a named BEGIN"] = output => WriteBatch(output, "first", "begin", "echo never"),
         ["BEGIN within a batch"] = output => WriteBatch(output, "", "echo never", "begin"),
         ["a prepared BEGIN"] = output =>
@@ -25,6 +32,38 @@ public sealed class RequestRejectionTests
 
     public static TheoryData<string, bool> Cases =>
         new MatrixTheoryData<string, bool>(s_singleRequests.Keys, [true, false]);
+
+    public static TheoryData<string, bool> LoneBeginCases =>
+        new MatrixTheoryData<string, bool>(s_loneBegins.Keys, [true, false]);
+
+    [Theory]
+    [MemberData(nameof(LoneBeginCases))]
+    public async Task A_queued_BEGIN_ignores_a_cancel_request_and_is_disconnected_by_queue_timeout(
+        string request,
+        bool isCanceled
+    )
+    {
+        await using var world = World.Start("default_pool_size = 1\nqueue_timeout = 1");
+        var (client, holder) = (world.Login(), world.Login());
+        holder.Execute("begin");
+        client.Send(s_loneBegins[request]);
+        world.Run();
+
+        if (!isCanceled)
+        {
+            world.AdvanceSeconds(2);
+            AssertDisconnected(world, client, SqlState.QueryCanceled);
+            return;
+        }
+
+        world.Cancel(client);
+        world.AdvanceSeconds(0.1);
+        holder.Execute("commit");
+        Assert.Equal((null, false), (client.ReadResponse().Error, client.IsClosed));
+        Assert.Null(client.Execute("echo next").Error);
+        client.Execute("commit");
+        world.AssertClean();
+    }
 
     [Theory]
     [MemberData(nameof(Cases))]

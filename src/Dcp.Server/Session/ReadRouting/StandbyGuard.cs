@@ -94,7 +94,9 @@ internal static class StandbyGuard
 
     /// <summary>A request that has not arrived whole cannot be dropped, so the server gets it.</summary>
     private static bool IsCanceled(ClientSession session) =>
-        session.Waiter.IsCancelRequested && session.PeekRequest().Length > 0;
+        session.Waiter.IsCancelRequested
+        && session.PeekRequest().Length > 0
+        && !RequestRejection.IgnoresCancel(session);
 
     /// <summary>Drops the request, and lets its transaction fail as if the server had canceled it.</summary>
     private static async Task<RelayResult> CancelAsync(ClientSession session, ServerConnection server)

@@ -21,6 +21,8 @@ internal static partial class ClientLoop
     {
         var waiter = session.Waiter;
 
+        if (waiter.IsCancelRequested && RequestRejection.IgnoresCancel(session))
+            waiter.IsCancelRequested = false;
         if (waiter.IsCancelRequested && TryLeaveQueue(session))
         {
             waiter.IsCancelRequested = false;

@@ -433,7 +433,7 @@ internal sealed class RequestRetry(ClientSession session)
         CountRetriesExhausted(_reason);
         var error = session.Waiter.IsCancelRequested ? RequestRejection.CanceledError : _response.Error!;
 
-        // The results before the error are gone. Without them, the error would blame another statement, such as a BEGIN.
+        // The results before the error are gone. Without them, it would blame another statement, such as a BEGIN.
         if (_response.HasCompletedStatement)
         {
             session.Lease.Fail(

@@ -100,7 +100,7 @@ internal sealed partial class ScriptedBackend
             case "commit" when Status == TransactionStatus.InTransaction && _database.ConsumeCommitFailure():
                 Status = TransactionStatus.Idle;
                 return Fail("40001", "could not serialize access");
-            case "begin" or "commit" or "rollback":
+            case "begin" or "start" or "commit" or "rollback":
                 return ExecuteTransactionControl(statement.Verb);
             case "set_config" or "set" or "reset" or "show" or "discard" or "create":
                 return ExecuteSetting(statement);
@@ -201,7 +201,7 @@ internal sealed partial class ScriptedBackend
 
     private bool ExecuteTransactionControl(string verb)
     {
-        if (verb == "begin")
+        if (verb is "begin" or "start")
         {
             if (Status == TransactionStatus.Idle)
                 _parameters.BeginTransaction();
