@@ -366,7 +366,7 @@ internal sealed partial class PoolScheduler
     {
         if (server.State != ServerState.Active)
             SetState(server, ServerState.Active);
-        server.OnLeased(now);
+        server.OnLeased(client.HasGivenUp ? null : now);
         client.IsAssigned = true;
         return new PoolDecision(PoolAction.Assign, PoolReason.ServerAvailable, server, client);
     }

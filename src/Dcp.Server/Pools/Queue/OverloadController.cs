@@ -36,6 +36,9 @@ internal sealed class OverloadController(WaitQueue queue, PoolTime time)
     /// <summary>Records that a client has given up a request that was still in the queue.</summary>
     internal void OnLeftQueue(Waiter client, long now)
     {
+        if (client.HasGivenUp)
+            return;
+        client.HasGivenUp = true;
         RecordAbandoned(client, now);
         _evaluator?.AddUnserved();
     }

@@ -71,9 +71,11 @@ internal sealed class OverloadOrder(
     /// <param name="serverCount">The number of the pool's servers.</param>
     internal Waiter Choose(WaitQueue waitQueue, int reactorIndex, int serverCount, long now)
     {
+        var oldest = waitQueue.First(ServerKind.Shared)!;
+        if (oldest.HasGivenUp)
+            return oldest;
         MeasureServiceRate(serverCount, now);
         var timeout = timeoutEstimate.Value;
-        var oldest = waitQueue.First(ServerKind.Shared)!;
         if (oldest.IsFinishingLogin || now - oldest.WaitingSince > timeoutEstimate.LongWaitThreshold)
             return oldest;
 

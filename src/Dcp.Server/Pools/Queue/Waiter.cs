@@ -96,6 +96,12 @@ internal sealed class Waiter(Signal signal) : IntrusiveNode<Waiter>
     /// <summary>A cancel request came while the client waited.</summary>
     internal bool IsCancelRequested { get; set; }
 
+    /// <summary>
+    /// The client has canceled a request that cannot be refused. It will roll back at once, so its turn says nothing
+    /// about the pool's speed.
+    /// </summary>
+    internal bool HasGivenUp { get; set; }
+
     /// <summary>The client has waited longer than queue_timeout.</summary>
     internal bool HasQueueTimedOut { get; set; }
 
@@ -116,6 +122,6 @@ internal sealed class Waiter(Signal signal) : IntrusiveNode<Waiter>
     {
         WaitingSince = now;
         Failure = null;
-        IsAbandoned = IsCancelRequested = HasQueueTimedOut = false;
+        IsAbandoned = HasGivenUp = IsCancelRequested = HasQueueTimedOut = false;
     }
 }

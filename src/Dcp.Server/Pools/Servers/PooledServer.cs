@@ -90,7 +90,7 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
         State = to;
     }
 
-    internal void OnLeased(long now) => LeasedAt = now;
+    internal void OnLeased(long? now) => LeasedAt = now;
 
     internal void MarkServed() => HasServed = true;
 
