@@ -41,7 +41,7 @@ internal sealed class Lease(ClientSession session)
 
     internal PendingProbes Probes;
 
-    internal RequestCopy RequestCopy;
+    internal RequestJournal Journal;
 
     /// <summary>The client's server; null between leases.</summary>
     internal ServerConnection? Server { get; private set; }
@@ -103,7 +103,7 @@ internal sealed class Lease(ClientSession session)
     /// The client's next request has to wait until the present one and dcp's statements around it are answered.
     /// </summary>
     internal bool BlocksNextRequest =>
-        PrependedSync is { IsSent: true, SentRequestBytes: > 0 }
+        PrependedSync is { HasSentRequest: true }
         || Probes.HasAny
         || ParametersBeforeSync is not null
         || Server!.Replies.IsResynchronizing;
@@ -143,7 +143,7 @@ internal sealed class Lease(ClientSession session)
 
         (Server, CanMigrate) = (server, true);
         PendingCommit = default;
-        RequestCopy.Invalidate();
+        Journal.OnAnswered();
         StartedAt = session.Reactor.Now;
         server.Connection!.Owner = session.Signal;
         if (server.Residue.SequenceOwnerId == session.Id)
@@ -318,7 +318,7 @@ internal sealed class Lease(ClientSession session)
     {
         (LostServerCount, IsFirstRequest) = (0, false);
         RequestNumber++;
-        RequestCopy.Invalidate();
+        Journal.OnAnswered();
         var counters = session.Counters;
         var now = session.Reactor.Now;
         var isBusy = _isQueryRunning = Server!.Replies.IsBusy;
@@ -397,7 +397,7 @@ internal sealed class Lease(ClientSession session)
     {
         PrependedSync?.End();
         if (Probes.TakePipelined() is not null)
-            ServerQuery.ExpectBindExecuteSync(server);
+            server.Replies.ExpectAppended();
     }
 
     private void ReturnToPool(ServerConnection server, bool isDisconnecting)

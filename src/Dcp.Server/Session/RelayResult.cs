@@ -21,6 +21,9 @@ internal enum RelayResult : byte
     /// <summary>The input begins with a request that has not been sent, and the client has a server.</summary>
     NextRequest,
 
+    /// <summary>The response to the intercepted request is unread, and the request has to run again.</summary>
+    RetryDue,
+
     /// <summary>The intercepted request is answered, but the client has not been told of its end.</summary>
     ResponseComplete,
 

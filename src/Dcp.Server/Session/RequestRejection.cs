@@ -49,7 +49,7 @@ internal static class RequestRejection
         if (lease.LostTransaction is { } lost)
             lease.SetLostTransaction(session.PeekRequest().IsCommit ? null : lost.AsFailed());
         session.ReadRouter?.CancelRequest();
-        var isQuery = session.ToServer.Reject(client);
+        var isQuery = session.ToServer.DropRequest(client);
         BackendMessages.WriteErrorResponse(client, error ?? CanceledError);
         if (isQuery)
             BackendMessages.WriteReadyForQuery(client, lease.StatusWithoutServer);
@@ -72,29 +72,15 @@ internal static class RequestRejection
                 && request.RunsFirstStatement
                 && request.CountPipelined() == 1;
 
-        var messages = request.Messages;
-        ReadOnlySpan<byte> parsedName = default;
-        var hasParse = false;
-        while (messages.TryRead(out var type, out var body))
+        var statement = request.Statements;
+        while (statement.Read())
         {
-            var hasName = StatementHeader.TryRead(type, body, out var header);
-            var analysis = type switch
-            {
-                FrontendCode.Query or FrontendCode.Parse => session.Analyze(RequestSql.Get(session, type, body)),
-                FrontendCode.Bind when hasName && !(hasParse && header.Name.SequenceEqual(parsedName)) =>
-                    request.AnalyzeBind(body),
-                _ => default,
-            };
-            if (analysis.ControlsTransaction)
+            if (!statement.BindsListed && statement.Analysis.ControlsTransaction)
                 return false;
-            if (ClientRequest.EndsRequest(type))
-                return messages.Remaining.IsEmpty || !ClientRequest.CanBeginWith(messages.Remaining[0]);
-            if (type == FrontendCode.Parse)
-                parsedName = header.Name;
-            hasParse |= type == FrontendCode.Parse;
         }
 
         // A query that has not arrived whole may contain anything.
-        return messages.Remaining is not [(byte)FrontendCode.Query, ..];
+        return statement.Remaining is not [var nextType, ..]
+            || (statement.HasEnded ? !ClientRequest.CanBeginWith(nextType) : nextType != (byte)FrontendCode.Query);
     }
 }

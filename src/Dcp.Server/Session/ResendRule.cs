@@ -63,7 +63,7 @@ internal static class ResendRule
             : Resend.ReadOnly;
     }
 
-    /// <summary>Puts the bytes that a server has received back into the client's input.</summary>
+    /// <summary>Puts messages from the <see cref="RequestJournal"/> back into the client's input.</summary>
     /// <param name="server">The server that runs them again; null if that is another one.</param>
     internal static void Requeue(
         ClientSession session,
@@ -76,7 +76,25 @@ internal static class ResendRule
             throw new InvalidOperationException("A request that may have committed must not run again.");
         if (resend == Resend.ReadOnly)
             session.Lease.RepeatReadOnlyUpTo(session.ConsumedBytes);
-        RepeatedRequest.ForgetPrepared(session, server, sentBytes);
+        ForgetPrepared(session, server, sentBytes);
         session.PrependInput(sentBytes);
+    }
+
+    /// <summary>
+    /// Forgets the statements that the messages prepare by name. They may have survived the first attempt, and
+    /// preparing them again would fail.
+    /// </summary>
+    private static void ForgetPrepared(ClientSession session, ServerConnection? server, ReadOnlySpan<byte> messages)
+    {
+        for (StatementCursor statement = new(session, messages); statement.Read() || statement.TryBeginNextRequest(); )
+        {
+            if (statement.Type != FrontendCode.Parse || statement.Name.IsEmpty)
+                continue;
+            var clientStatements = session.TrackedStatements?.ClientStatements;
+            if (clientStatements?.Find(statement.Name) is { HasDuplicateParse: false } clientStatement)
+                clientStatements.Remove(clientStatement);
+            else if (clientStatements is null && server is not null)
+                StatementAliases.SendClose(server, statement.Name);
+        }
     }
 }

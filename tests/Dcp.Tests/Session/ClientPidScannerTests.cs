@@ -61,7 +61,8 @@ public sealed class ClientPidScannerTests
             FrontendMessages.WriteParse(output, name, sql);
             if (withExecute)
                 FrontendMessages.WriteExecute(output, ""u8);
-            FrontendMessages.WriteSync(output);
+            else
+                FrontendMessages.WriteSync(output);
         });
 
     /// <summary>

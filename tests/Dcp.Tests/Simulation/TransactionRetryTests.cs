@@ -226,15 +226,13 @@ public sealed class TransactionRetryTests
         world.AssertClean();
     }
 
-    [Theory]
-    [InlineData("reset search_path")]
-    [InlineData("SELECT pg_catalog.lastval()")]
-    public async Task A_transaction_that_needed_dcp_s_own_statements_is_not_replayed(string sql)
+    [Fact]
+    public async Task A_transaction_that_reads_an_earlier_sequence_value_is_not_replayed()
     {
         await using var world = Start(ThreeRetriesEntry);
-        var client = world.Login(parameters: ("search_path", "acme"));
+        var client = world.Login();
         Execute(world, client, "begin");
-        Assert.Null(Execute(world, client, sql).Error);
+        Assert.Null(Execute(world, client, "SELECT pg_catalog.lastval()").Error);
 
         Assert.Equal(SqlState.SerializationFailure, Execute(world, client, "update one 1").SqlState);
 

@@ -1,4 +1,3 @@
-using System.Text;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
@@ -61,30 +60,25 @@ internal static class AsyncMessages
             }
 
             var body = input.Slice(MessageScanner.HeaderSize, scanner.BodyLength);
-            switch ((BackendCode)scanner.Type)
-            {
-                case BackendCode.NoticeResponse:
-                    FinalMessages.TryRecord(server, BackendCode.NoticeResponse, body);
-                    break;
-                case BackendCode.NotificationResponse:
-                    server.NotificationReader?.Invoke(body);
-                    break;
-                case BackendCode.ParameterStatus:
-                    if (!ParameterStatusMessage.TryParse(body, out var status))
-                        return CloseReason.MalformedParameter;
-                    server.OnParameterStatus(
-                        Encoding.UTF8.GetString(status.Name),
-                        Encoding.UTF8.GetString(status.Value)
-                    );
-                    break;
-                case BackendCode.ErrorResponse:
-                    if (!ErrorFields.TryParse(body, out var error))
-                        return CloseReason.MalformedError;
-                    server.OnError(isShutdown: error!.SqlState == SqlState.AdminShutdown);
-                    return CloseReason.ServerError.WithDetail(error.Message);
-                default:
-                    return CloseReason.IdleMessage;
-            }
+            var code = (BackendCode)scanner.Type;
+            if (
+                code
+                is not (
+                    BackendCode.NoticeResponse
+                    or BackendCode.NotificationResponse
+                    or BackendCode.ParameterStatus
+                    or BackendCode.ErrorResponse
+                )
+            )
+                return CloseReason.IdleMessage;
+            if (ReplyReader.Receive(server, code, body).Kind == ReplyKind.Unexpected)
+                return CloseReason.MalformedParameter;
+            if (code == BackendCode.ErrorResponse)
+                return ErrorFields.TryParse(body, out var error)
+                    ? CloseReason.ServerError.WithDetail(error!.Message)
+                    : CloseReason.MalformedError;
+            if (code == BackendCode.NotificationResponse)
+                server.NotificationReader?.Invoke(body);
 
             connection.Consume(messageLength);
         }

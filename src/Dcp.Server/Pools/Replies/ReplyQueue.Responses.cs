@@ -14,6 +14,8 @@ internal sealed partial class ReplyQueue
     /// </summary>
     internal bool OnResponse(BackendCode code)
     {
+        if (PrependedCount > 0)
+            return OnPrependedResponse(code);
         SkipRequestsWithoutReply();
         WasReplyInternal = false;
         switch (code)
@@ -73,6 +75,9 @@ internal sealed partial class ReplyQueue
     /// <summary>Handles ReadyForQuery. False if no request expects it.</summary>
     internal bool OnReadyForQuery(TransactionStatus status)
     {
+        // A prepended statement has failed. The server is of no further use, so the queue stays as it is.
+        if (PrependedCount > 0)
+            return WasReplyInternal = _isSkippingUntilSync;
         SkipRequestsWithoutReply();
         WasReplyInternal = false;
         if (OldestKind is not (RequestKind.Query or RequestKind.Sync or RequestKind.FunctionCall))
@@ -105,11 +110,37 @@ internal sealed partial class ReplyQueue
     {
         reply = default;
         SkipRequestsWithoutReply();
-        if (!Oldest.IsSynthetic)
+        if (!Oldest.IsSynthetic || PrependedCount > 0)
             return false;
         reply = Oldest.SyntheticReply;
         Dequeue();
         return true;
+    }
+
+    internal void DropSyntheticReplies()
+    {
+        while (TryDequeueSynthetic(out _)) { }
+    }
+
+    /// <summary>
+    /// Undoes the effects of the oldest batch on prepared statements, because it will never be answered.
+    /// </summary>
+    internal void OnBatchLost() => OnError();
+
+    private bool OnPrependedResponse(BackendCode code)
+    {
+        WasReplyInternal = true;
+        PrependedCount -= code == BackendCode.CommandComplete ? 1 : 0;
+        _isSkippingUntilSync |= code == BackendCode.ErrorResponse;
+        return code
+            is BackendCode.ParseComplete
+                or BackendCode.BindComplete
+                or BackendCode.CloseComplete
+                or BackendCode.DataRow
+                or BackendCode.CommandComplete
+                or BackendCode.ErrorResponse
+                or BackendCode.NoticeResponse
+                or BackendCode.NotificationResponse;
     }
 
     private void BeginCopyIn()

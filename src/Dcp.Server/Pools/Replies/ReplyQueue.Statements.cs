@@ -18,8 +18,7 @@ internal sealed partial class ReplyQueue
 
     private PendingPositions _positions = new();
 
-    /// <summary>The hash of the described parameters, while the description of the columns is still to come.</summary>
-    private long _parameterHash;
+    private DescriptionReader _descriptionReader;
 
     /// <summary>
     /// The server would certainly accept a Parse now. It is not in a failed transaction, and runs nothing that could
@@ -81,41 +80,9 @@ internal sealed partial class ReplyQueue
     internal bool HasPendingUnnamedChange =>
         _positions.LastUnnamedUse >= _firstPosition && _positions.LastSync > _positions.LastUnnamedUse;
 
-    /// <summary>
-    /// Records part of the response to a Describe, which is the oldest request: both client and server now know this
-    /// result.
-    /// </summary>
-    /// <param name="body">Empty if it is too long to be read.</param>
-    internal void OnDescription(BackendCode code, ReadOnlySpan<byte> body, ClientStatements? clientStatements)
-    {
-        if (code == BackendCode.ParameterDescription)
-        {
-            _parameterHash = ResultShape.FromParameters(body);
-            if (Oldest.ServerStatement is { } serverCopy && !body.SequenceEqual(serverCopy.ParameterTypes))
-                serverCopy.ParameterTypes = body.ToArray();
-            else if (Oldest is { ServerStatement: null, ClientStatement: { } statementInView })
-                statementInView.ParameterTypes = body.ToArray();
-            return;
-        }
-
-        // A portal has no parameters, and its description applies to one execution only.
-        if (code is not (BackendCode.RowDescription or BackendCode.NoData) || _parameterHash == ResultShape.Unknown)
-            return;
-        var shape = code == BackendCode.NoData ? _parameterHash : ResultShape.WithColumns(_parameterHash, body);
-        _parameterHash = ResultShape.Unknown;
-        ref readonly var request = ref Oldest;
-        request.ServerStatement?.ShapeHash = shape;
-        if (request.ClientStatement is { } clientStatement)
-            (clientStatement.ShapeHash, clientStatement.ParameterTypes) = (
-                shape,
-                request.ServerStatement?.ParameterTypes ?? clientStatement.ParameterTypes
-            );
-        if (!request.DescribesUnnamed)
-            return;
-        Statements.UnnamedShapeHash = shape;
-        if (!request.IsInternal && clientStatements is not null)
-            clientStatements.UnnamedShapeHash = shape;
-    }
+    /// <inheritdoc cref="DescriptionReader.Read"/>
+    internal void OnDescription(BackendCode code, ReadOnlySpan<byte> body, ClientStatements? clientStatements) =>
+        _descriptionReader.Read(Oldest, code, body, Statements, clientStatements);
 
     /// <summary>
     /// Handles a successful DEALLOCATE ALL or DISCARD ALL, by <paramref name="clientStatements"/> or dcp itself.

@@ -76,6 +76,18 @@ internal sealed partial class ReplyQueue
     /// <summary>No reply is missing and no transaction is open, so the server may be released.</summary>
     internal bool IsInSync => !IsBusy && !NeedsResync && Status == TransactionStatus.Idle;
 
+    /// <summary>
+    /// The number of dcp's unanswered statements in front of a client's first request. They take no position, so that
+    /// the request is tracked as if it were alone.
+    /// </summary>
+    internal int PrependedCount { get; private set; }
+
+    /// <summary>
+    /// dcp has sent Bind, Execute and Sync behind a client's last request. They take their positions with
+    /// <see cref="ExpectAppended"/>, so that the client's response ends first.
+    /// </summary>
+    internal bool HasAppended { get; private set; }
+
     /// <summary>The server ignores all requests until the next Sync, or until the end of a COPY.</summary>
     internal bool IsIgnoringRequests => _isSkippingUntilSync || _isInCopyIn;
 
@@ -140,6 +152,18 @@ internal sealed partial class ReplyQueue
             return;
         _positions.Record(request, _endPosition);
         Enqueue() = request;
+    }
+
+    internal void OnPrepended() => PrependedCount++;
+
+    internal void OnAppended() => HasAppended = true;
+
+    internal void ExpectAppended()
+    {
+        HasAppended = false;
+        OnSent(RequestKind.Bind);
+        OnSent(RequestKind.Execute);
+        OnSent(RequestKind.Sync);
     }
 
     /// <summary>Marks the position of a request. False if the server will not answer it.</summary>

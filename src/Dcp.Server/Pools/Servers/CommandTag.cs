@@ -47,8 +47,4 @@ internal static class CommandTag
     internal static bool IsSet(ReadOnlySpan<byte> body) => body.SequenceEqual("SET\0"u8);
 
     internal static bool IsReset(ReadOnlySpan<byte> body) => body.SequenceEqual("RESET\0"u8);
-
-    /// <summary>Settings may have been reset.</summary>
-    internal static bool ResetsSettings(ReadOnlySpan<byte> body) =>
-        body.SequenceEqual("DISCARD ALL\0"u8) || IsReset(body);
 }

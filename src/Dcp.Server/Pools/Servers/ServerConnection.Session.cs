@@ -154,9 +154,6 @@ internal sealed partial class ServerConnection
 
     internal void ReleaseReports() => AwaitsParameterStatus = false;
 
-    /// <summary>Records one of dcp's statements that is sent before a client's request.</summary>
-    internal void OnStatementPrepended() => PendingPrependedResponses++;
-
     /// <summary>The overrides with the values of these steps in the server's own spelling.</summary>
     internal ParameterValues WithReportedSpelling(ParameterValues overrides, List<RestoreStep> steps) =>
         steps
@@ -195,30 +192,6 @@ internal sealed partial class ServerConnection
 
         if (!ReferenceEquals(previousDefaults, Defaults.Reported) && Pool.LoginParameters.Count > 0)
             Pool.UpdateDefaults(Defaults.Reported);
-    }
-
-    /// <summary>
-    /// Drops the input's first message, a reply to one of <see cref="PendingPrependedResponses"/>. False if that
-    /// statement has failed.
-    /// </summary>
-    internal bool TrySkipPrependedResponse(BackendCode code)
-    {
-        if (code == BackendCode.CommandComplete)
-            PendingPrependedResponses--;
-        if (
-            code == BackendCode.NoticeResponse
-            && new MessageCursor(Connection!.Input).TryReadResponse(out _, out var body)
-        )
-            FinalMessages.TryRecord(this, code, body);
-
-        return code
-            is BackendCode.ParseComplete
-                or BackendCode.BindComplete
-                or BackendCode.CloseComplete
-                or BackendCode.DataRow
-                or BackendCode.CommandComplete
-                or BackendCode.NoticeResponse
-                or BackendCode.NotificationResponse;
     }
 
     internal override bool MatchesParameters(ParameterValues parameters) =>

@@ -66,9 +66,6 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
 
     internal ResidualState Residue;
 
-    /// <summary>The number of dcp's own statements whose replies come before those in <see cref="Replies"/>.</summary>
-    internal int PendingPrependedResponses { get; private set; }
-
     /// <summary>
     /// Prepended statements may have changed parameters, which the server reports with the next ReadyForQuery,
     /// together with the changes by the client's own request.
@@ -116,8 +113,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal override bool IsUsable =>
         Connection is { IsAlive: true } connection
         && connection.Input.IsEmpty
-        && Replies.IsInSync
-        && PendingPrependedResponses == 0;
+        && Replies is { IsInSync: true, PrependedCount: 0, HasAppended: false };
 
     /// <summary>dcp can send a query of its own, whatever the transaction.</summary>
     internal bool CanRunQuery =>

@@ -55,7 +55,7 @@ internal static class ServerQuery
     }
 
     /// <summary>Runs a statement without parameters that stays prepared on the server, and returns its rows.</summary>
-    /// <param name="isSent">The caller has sent it already, with <see cref="WriteBindExecuteSync"/>.</param>
+    /// <param name="isSent">The caller has sent it already, with <see cref="Append"/>.</param>
     internal static Task<ServerQueryResult> QueryAsync(ServerConnection server, Statement statement, bool isSent)
     {
         if (!isSent && !server.Statements.TryTouch(statement))
@@ -65,9 +65,8 @@ internal static class ServerQuery
         }
 
         if (!isSent)
-            WriteBindExecuteSync(server, statement);
-
-        ExpectBindExecuteSync(server);
+            Append(server, statement);
+        server.Replies.ExpectAppended();
         return ReadRowsAsync(server, null);
     }
 
@@ -78,20 +77,33 @@ internal static class ServerQuery
         return SyncAsync(server);
     }
 
-    /// <summary>Sends a statement that the server has prepared. The queue of replies does not know of it yet.</summary>
-    internal static void WriteBindExecuteSync(ServerConnection server, Statement statement)
+    /// <summary>Sends a statement that the server has prepared, behind a client's request.</summary>
+    internal static void Append(ServerConnection server, Statement statement)
     {
         FrontendMessages.WriteBind(server.Connection!, ""u8, statement.ServerName, [0, 0, 0, 0, 0, 0]);
         FrontendMessages.WriteExecute(server.Connection!, ""u8);
         FrontendMessages.WriteSync(server.Connection!);
+        server.Replies.OnAppended();
     }
 
-    /// <summary>Adds the messages of <see cref="WriteBindExecuteSync"/> to the queue of replies.</summary>
-    internal static void ExpectBindExecuteSync(ServerConnection server)
+    /// <summary>
+    /// Ends the server's transaction, or puts the server in a failed one, where it accepts only the end of the block.
+    /// False if the server is lost or does not comply.
+    /// </summary>
+    internal static async Task<bool> TrySetStatusAsync(ServerConnection server, TransactionStatus status)
     {
-        server.Replies.OnSent(RequestKind.Bind);
-        server.Replies.OnSent(RequestKind.Execute);
-        server.Replies.OnSent(RequestKind.Sync);
+        if (server.CanRunQuery && server.Replies.Status != status)
+        {
+            if (status == TransactionStatus.Idle)
+                await RunAsync(server, "ROLLBACK");
+            else if (
+                server.Replies.Status == TransactionStatus.InTransaction
+                || await RunAsync(server, "BEGIN") is null
+            )
+                await RunAsync(server, "ROLLBACK TO SAVEPOINT dcp_none");
+        }
+
+        return server.CanRunQuery && server.Replies.Status == status;
     }
 
     /// <summary>Ends a batch of messages that the caller has written, and waits for their replies.</summary>
@@ -226,25 +238,24 @@ internal static class ServerQuery
     {
         switch (code)
         {
-            case BackendCode.ReadyForQuery:
-                return body.Length == 1 && server.Replies.OnReadyForQuery((TransactionStatus)body[0]);
             case BackendCode.ErrorResponse when error is null && !ErrorFields.TryParse(body, out error):
                 return false;
-            case BackendCode.ParameterStatus when ParameterStatusMessage.TryParse(body, out var status):
-                server.OnParameterStatus(Encoding.UTF8.GetString(status.Name), Encoding.UTF8.GetString(status.Value));
-                break;
-            case BackendCode.RowDescription or BackendCode.DataRow when result?.TryAdd(code, body) == false:
+
+            case BackendCode.RowDescription
+            or BackendCode.DataRow when result?.TryAdd(code, body) == false:
                 return false;
             case BackendCode.NotificationResponse:
                 server.NotificationReader?.Invoke(body);
                 break;
             case BackendCode.CommandComplete:
                 result?.CompletedCount += 1;
-                if (CommandTag.DeallocatesAll(body))
-                    server.Replies.OnDeallocatedAll(null);
+
                 break;
         }
 
-        return server.Replies.OnResponse(code);
+        var kind = ReplyReader.Discard(server, code, body).Kind;
+        if (kind == ReplyKind.Final)
+            server.Connection!.MarkBroken();
+        return kind != ReplyKind.Unexpected;
     }
 }

@@ -11,7 +11,7 @@ namespace Dcp.Server.Session;
 /// client gets that server until the request is answered. A client without a server is given one for this time: the
 /// database checks the caller's permission, and if it terminates that server, dcp disconnects the client.
 /// </summary>
-internal sealed class BackendPidRewriter : IAsyncDisposable
+internal sealed class BackendPidRewriter(ClientSession session) : IAsyncDisposable
 {
     /// <summary>Time to wait for a free server. The calling client may hold the only one.</summary>
     private static readonly TimeSpan s_acquireTimeout = TimeSpan.FromSeconds(2);
@@ -20,30 +20,27 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
     private const int MaxResetPolls = 200;
     private static readonly TimeSpan s_resetPollInterval = TimeSpan.FromMilliseconds(5);
 
-    private readonly ClientSession _session;
     private readonly List<(ClientSession Client, ServerConnection Server, bool IsBorrowed)> _reservations = [];
     private bool _mustCloseUnnamed;
-
-    private BackendPidRewriter(ClientSession session) => _session = session;
 
     /// <summary>The statement may contain process ids of clients.</summary>
     internal static bool IsNeeded(ServerConnection server, in SqlAnalysis analysis) =>
         analysis.HasAny(SqlTraits.SignalsBackend) && server.Dialect.CanSignalBackends;
 
     /// <summary>
-    /// Replaces the process ids of clients in the next request with those of their servers, and holds these
-    /// servers. Dispose of the result when the request is answered.
+    /// Replaces the process ids of clients in the next statement with those of their servers, and holds these
+    /// servers. Dispose of this object when the request is answered.
     /// </summary>
-    internal static async Task<BackendPidRewriter> BeginAsync(ClientSession session)
+    internal async Task RewriteAsync()
     {
-        BackendPidRewriter rewriter = new(session);
+        session.Retry?.ForbidReplay();
         var scanner = ClientPidScanner.Scan(session.PeekRequest().Input);
         var isChanged = false;
         foreach (var clientPid in scanner.Pids)
         {
             if (
                 session.Host.CancelKeys.Find(clientPid) is not { } client
-                || await rewriter.ReserveServerAsync(client) is not { ProcessId: var serverPid }
+                || await ReserveServerAsync(client) is not { ProcessId: var serverPid }
             )
                 continue;
             scanner.Replace(clientPid, serverPid);
@@ -51,11 +48,10 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
         }
 
         if (!isChanged)
-            return rewriter;
-        rewriter._mustCloseUnnamed = scanner.IsInUnnamedStatement;
+            return;
+        _mustCloseUnnamed |= scanner.IsInUnnamedStatement;
         session.ConsumeInput(scanner.Messages.Length);
         session.PrependInput(scanner.Messages);
-        return rewriter;
     }
 
     public async ValueTask DisposeAsync()
@@ -76,19 +72,19 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
             await releaseCompletion.Task;
         }
 
-        if (!_mustCloseUnnamed || _session.Lease.Server is not { CanRunQuery: true } ownServer)
+        if (!_mustCloseUnnamed || session.Lease.Server is not { CanRunQuery: true } ownServer)
             return;
         StatementAliases.SendClose(ownServer, []);
         await ServerQuery.SyncAsync(ownServer);
         ownServer.Statements.ClearUnnamed();
-        _session.Statements?.ClientStatements.ClearUnnamed();
+        session.Statements?.ClientStatements.ClearUnnamed();
     }
 
     /// <summary>Holds the client's server, so that no other client gets it. Null if there is none.</summary>
     private async Task<ServerConnection?> ReserveServerAsync(ClientSession client)
     {
-        if (ReferenceEquals(client, _session))
-            return _session.Lease.Server;
+        if (ReferenceEquals(client, session))
+            return session.Lease.Server;
         TaskCompletionSource<ServerConnection?> completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
         client.Reactor.Post(() =>
         {
@@ -109,7 +105,7 @@ internal sealed class BackendPidRewriter : IAsyncDisposable
     {
         if (client.Pool is not { } pool)
             return null;
-        Signal signal = new(_session.Reactor);
+        Signal signal = new(session.Reactor);
         Waiter waiter = new(signal);
         using Deadline deadline = new(signal, s_acquireTimeout);
         var server = pool.Rent(waiter);

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using Dcp.Server.Sql;
 using Dcp.Wire;
@@ -33,6 +34,11 @@ internal enum RequestShape : byte
 /// </summary>
 internal sealed class ClientRequest(ClientSession session)
 {
+    /// <summary>
+    /// Limit of a query that dcp collects before it sends it, in bytes. A longer one is not analyzed.
+    /// </summary>
+    internal const int MaxAnalyzedLength = 1024 * 1024;
+
     private const int HeaderSize = MessageScanner.HeaderSize;
 
     /// <summary>The input's length, the rules and the schema at the last parse.</summary>
@@ -66,7 +72,7 @@ internal sealed class ClientRequest(ClientSession session)
     /// <summary>The request, and everything that has arrived after it.</summary>
     internal ReadOnlySpan<byte> Input => session.Connection.Input[.._inputLength];
 
-    internal MessageCursor Messages => new(Input);
+    internal StatementCursor Statements => new(session, Input);
 
     /// <summary>The number of bytes in the request; 0 if its end has not arrived.</summary>
     internal int Length => IsSingleStatement ? _requestLength : MeasureBatch();
@@ -88,26 +94,19 @@ internal sealed class ClientRequest(ClientSession session)
     internal bool IsCommit => _analysis.Steps is [{ Kind: StepKind.End }, ..] && TransactionStart.IsCommit(Sql);
 
     /// <summary>The first statement is executed before any other, and not only prepared.</summary>
-    internal bool RunsFirstStatement
+    internal bool RunsFirstStatement => IsSingleStatement || TryReadFirstStatement(out _);
+
+    /// <summary>The request runs its first statement and no other, in whatever form.</summary>
+    internal bool RunsOnlyFirstStatement =>
+        IsSingleStatement || (TryReadFirstStatement(out var rest) && rest.StartsWith(SyncBytes));
+
+    /// <summary>The input prepares, describes or runs its first statement, and ends with the Sync after that.</summary>
+    internal bool HasOnlyFirstStatement
     {
         get
         {
-            if (IsSingleStatement || !StatementHeader.TryRead(FirstMessageType, FirstBody, out var first))
-                return IsSingleStatement;
-            var isBound = false;
-            for (var messages = Messages; messages.TryRead(out var type, out var body); )
-            {
-                if (type is not (FrontendCode.Parse or FrontendCode.Bind or FrontendCode.Describe))
-                    return isBound && type == FrontendCode.Execute;
-                if (
-                    type != FrontendCode.Describe
-                    && !(StatementHeader.TryRead(type, body, out var header) && header.Name.SequenceEqual(first.Name))
-                )
-                    return false;
-                isBound |= type == FrontendCode.Bind;
-            }
-
-            return false;
+            TryReadFirstStatement(out var rest);
+            return rest.SequenceEqual(SyncBytes);
         }
     }
 
@@ -121,6 +120,8 @@ internal sealed class ClientRequest(ClientSession session)
     /// <summary>The name of the statement that a single statement binds.</summary>
     internal ReadOnlySpan<byte> StatementName =>
         _statementNameLength == 0 ? default : BindBody.Slice(1, _statementNameLength);
+
+    private MessageCursor Messages => new(Input);
 
     private static ReadOnlySpan<byte> DescribeBytes =>
         [(byte)FrontendCode.Describe, 0, 0, 0, 6, (byte)ObjectKind.Portal, 0];
@@ -184,6 +185,20 @@ internal sealed class ClientRequest(ClientSession session)
         return messages.Remaining.IsEmpty && session.ToServer.IsBetweenMessages ? count : null;
     }
 
+    /// <summary>
+    /// If a message before this request fails, the server skips all of it, and sends nothing for it before its end.
+    /// </summary>
+    internal bool IsSkippedAfterError()
+    {
+        for (var messages = Messages; messages.TryRead(out var type, out _); )
+        {
+            if (type != FrontendCode.Execute && !StatementHeader.AppliesTo((byte)type))
+                return type is FrontendCode.Sync or FrontendCode.Query;
+        }
+
+        return false;
+    }
+
     internal static bool EndsRequest(FrontendCode type) =>
         type is FrontendCode.Query or FrontendCode.Sync or FrontendCode.FunctionCall;
 
@@ -209,7 +224,7 @@ internal sealed class ClientRequest(ClientSession session)
                 : RequestShape.Batch;
 
         _analysis =
-            FirstMessageType == FrontendCode.Bind ? AnalyzeBind(body)
+            FirstMessageType == FrontendCode.Bind ? AnalyzeBind(session, body)
             : Shape == RequestShape.Query ? SqlAnalysis.Analyze(body, _rules, _schema!)
             : FirstMessageType == FrontendCode.Parse && Sql is [_, ..] sql ? SqlAnalysis.Analyze(sql, _rules, _schema!)
             : default;
@@ -225,10 +240,18 @@ internal sealed class ClientRequest(ClientSession session)
 
         // A Bind names its statement at the beginning, however long it is.
         if (FirstMessageType == FrontendCode.Bind)
-            _analysis = AnalyzeBind(input[HeaderSize..]);
+            _analysis = AnalyzeBind(session, input[HeaderSize..]);
+
+        // dcp never reads the text of such a query, and it must not see another client's sequence values.
+        if (
+            FirstMessageType == FrontendCode.Query
+            && BinaryPrimitives.ReadInt32BigEndian(input[1..]) - 4 > MaxAnalyzedLength
+        )
+            _analysis = new(StateEffects.ReadsCurrval, StateEffects.None, SqlTraits.None);
     }
 
-    internal SqlAnalysis AnalyzeBind(ReadOnlySpan<byte> bindBody) =>
+    /// <summary>The analysis of the statement that a Bind names; the default if that is unknown.</summary>
+    internal static SqlAnalysis AnalyzeBind(ClientSession session, ReadOnlySpan<byte> bindBody) =>
         !StatementHeader.TryRead(FrontendCode.Bind, bindBody, out var header) ? default
         : session.TrackedStatements is { } statements ? statements.GetAnalysis(header.Name)
         : session.UntrackedStatements?.Find(header.Name) ?? default;
@@ -253,6 +276,42 @@ internal sealed class ClientRequest(ClientSession session)
             && rest.Length >= syncOffset
             && rest.StartsWith(ExecutePrefix)
             && rest[syncOffset..].StartsWith(SyncBytes);
+    }
+
+    /// <summary>Reads the messages that concern only the first statement. True if they end with its Execute.</summary>
+    private bool TryReadFirstStatement(out ReadOnlySpan<byte> rest)
+    {
+        rest = Input;
+        if (
+            !StatementHeader.AppliesTo((byte)FirstMessageType)
+            || !StatementHeader.TryRead(FirstMessageType, FirstBody, out var first)
+        )
+            return false;
+        var isBound = false;
+        for (var messages = Messages; messages.TryRead(out var type, out var body); rest = messages.Remaining)
+        {
+            if (type == FrontendCode.Execute && isBound)
+            {
+                rest = messages.Remaining;
+                return true;
+            }
+
+            var isAllowed = type switch
+            {
+                FrontendCode.Parse => rest.Length == _inputLength,
+                FrontendCode.Bind => !isBound,
+                _ => type == FrontendCode.Describe,
+            };
+            if (
+                !isAllowed
+                || !StatementHeader.TryRead(type, body, out var header)
+                || !(header.IsPortal || header.Name.SequenceEqual(first.Name))
+            )
+                return false;
+            isBound |= type == FrontendCode.Bind;
+        }
+
+        return false;
     }
 
     private int MeasureBatch()

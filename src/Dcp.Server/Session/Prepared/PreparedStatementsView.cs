@@ -17,7 +17,7 @@ internal static class PreparedStatementsView
     internal static bool RequiresSetup(ClientSession session, ServerConnection server, in SqlAnalysis analysis) =>
         ReadsView(session, analysis)
         && session.TrackedStatements is { Aliases: not { ViewState: StatementViewState.Ready } } statements
-        && server.Replies.Status != TransactionStatus.Failed
+        && !server.Replies.IsTransactionFailed
         && (statements.ClientStatements.Count > 0 || server.Statements.Count > 0);
 
     /// <summary>Records the beginning of a request. The view is set up for a single request only.</summary>

@@ -43,6 +43,9 @@ internal sealed class StatementRelay(ClientSession session)
         return component;
     }
 
+    /// <summary>Null before the first statement.</summary>
+    internal ClientStatements? ExistingClientStatements => _clientStatements;
+
     internal bool IsUnnamedOnlyOnServer => _clientStatements is { IsUnnamedOnlyOnServer: true };
 
     internal void ClearUnnamed() => _clientStatements?.ClearUnnamed();
@@ -271,18 +274,6 @@ internal sealed class StatementRelay(ClientSession session)
         _unnamedDeallocateTarget = analysis.Details?.DeallocatedName is { } name ? ClientStatements.Find(name) : null;
     }
 
-    /// <summary>Handles a Parse that was collected because it is longer than the client's input buffer.</summary>
-    internal void HandleLongParse(ServerConnection server, ReadOnlySpan<byte> name, ReadOnlySpan<byte> afterName)
-    {
-        var analysis = session.Analyze(afterName);
-        if (TryRejectParse(server, afterName, analysis))
-            return;
-        if (!name.IsEmpty)
-            HandleParse(server, name, afterName);
-        else if (!HandleUnnamedParse(server, afterName, isComplete: true, analysis))
-            StatementHeader.WriteParse(server.Connection!, [], afterName);
-    }
-
     /// <summary>
     /// Prepares the server for a Bind or Describe, and records the request. Returns the name to send instead of the
     /// client's; empty if the message can be sent as it is.
@@ -296,8 +287,7 @@ internal sealed class StatementRelay(ClientSession session)
     )
     {
         var analysis = request == RequestKind.Bind ? GetAnalysis(name) : default;
-        if ((analysis.AllEffects & StateEffects.ReadsPreparedList) != 0)
-            PreparedStatementsView.SetUpMidBatch(session, server);
+
         if (name.IsEmpty)
         {
             HandleUnnamedUse(server, request, analysis, bindBody);

@@ -33,7 +33,7 @@ internal sealed record MovedTransaction(string BeginSql, TransactionStatus Statu
     internal async Task<bool> BeginAsync(ClientSession session, ServerConnection server)
     {
         var error = await ServerQuery.RunAsync(server, BeginSql);
-        if (error is null && await TransactionReplay.TrySetStatusAsync(server, Status))
+        if (error is null && await ServerQuery.TrySetStatusAsync(server, Status))
         {
             session.ReadRouter!.OnTransactionMoved();
             session.Lease.MarkUsed();

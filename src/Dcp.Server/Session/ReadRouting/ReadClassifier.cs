@@ -48,7 +48,7 @@ internal ref struct ReadClassifier
         ReadClassifier classifier = new(session, router);
         if (classifier._config.Mode == ReadsMode.Off)
             return RouteReason.Write;
-        var route = classifier.Classify(session.PeekRequest().Messages);
+        var route = classifier.Classify(session.PeekRequest().Statements);
         // A client that listens must see the changes that a notification is about, and no standby accepts its LISTEN.
         if (!session.Channels.IsEmpty)
             return route == RouteReason.Standby ? RouteReason.Hint : route;
@@ -59,69 +59,36 @@ internal ref struct ReadClassifier
     /// <summary>
     /// Checks all statements of a batch, up to its Sync. Without the Sync, the rest of the batch is unknown.
     /// </summary>
-    private RouteReason Classify(MessageCursor messages)
+    private RouteReason Classify(StatementCursor statement)
     {
-        RouteReason? route = null;
-        ReadOnlySpan<byte> parsedName = default;
-        var hasParse = false;
-        while (messages.TryRead(out var type, out var body))
+        var route = RouteReason.Write;
+        while (statement.Read())
         {
-            switch (type)
-            {
-                case FrontendCode.Query:
-                    return route is null ? ClassifySql(type, body, messages) : RouteReason.Write;
-                case FrontendCode.Sync:
-                    return route ?? RouteReason.Write;
-                case FrontendCode.Bind
-                    when hasParse
-                        && StatementHeader.TryRead(type, body, out var bindHeader)
-                        && bindHeader.Name.SequenceEqual(parsedName):
-                case FrontendCode.Execute or FrontendCode.Close or FrontendCode.Describe or FrontendCode.Flush:
-                    break;
-                case FrontendCode.Parse or FrontendCode.Bind:
-                    hasParse = type == FrontendCode.Parse && body.Contains((byte)0);
-                    parsedName = hasParse ? body[..body.IndexOf((byte)0)] : default;
-                    var statementRoute = ClassifySql(type, RequestSql.Get(_session, type, body), messages);
-                    // The following statements are part of the transaction that begins here.
-                    if (_beginsBlock || statementRoute != RouteReason.Standby)
-                        return statementRoute;
-                    route = statementRoute;
-                    break;
-                default:
-                    return RouteReason.Write;
-            }
+            if (statement.Type == FrontendCode.Query && route == RouteReason.Standby)
+                return RouteReason.Write;
+            route = statement.BindsListed ? route : ClassifySql(statement);
+
+            // The following statements are part of the transaction that begins here.
+            if (_beginsBlock || route != RouteReason.Standby)
+                return route;
         }
 
-        return RouteReason.Write;
+        return statement.HasEnded ? route : RouteReason.Write;
     }
 
     /// <summary>
     /// The next request declares its transaction read-only, by a SET TRANSACTION and nothing else, and in a way that
     /// standbys support.
     /// </summary>
-    /// <param name="rest">A cursor at the start of the request.</param>
-    internal static bool DeclaresReadOnly(ClientSession session, MessageCursor rest) =>
-        rest.TryRead(out var type, out var body)
-        && TransactionStart.ParseSet(RequestSql.Get(session, type, body)) is { IsReadOnly: true, IsSerializable: false }
-        && TrySkipToExecute(type, ref rest);
+    /// <param name="statement">A cursor at the start of the request.</param>
+    internal static bool DeclaresReadOnly(StatementCursor statement) =>
+        statement.Read()
+        && TransactionStart.ParseSet(statement.Sql) is { IsReadOnly: true, IsSerializable: false }
+        && statement.TrySkipExecution();
 
-    /// <summary>
-    /// Skips the further messages for a statement of the extended protocol. False if the client does not run it now.
-    /// </summary>
-    private static bool TrySkipToExecute(FrontendCode type, ref MessageCursor rest)
+    private RouteReason ClassifySql(StatementCursor statement)
     {
-        while (type is FrontendCode.Parse or FrontendCode.Bind or FrontendCode.Describe)
-        {
-            if (!rest.TryRead(out type, out _))
-                return false;
-        }
-
-        return type is FrontendCode.Query or FrontendCode.Execute;
-    }
-
-    /// <param name="rest">The input after the message that has the text.</param>
-    private RouteReason ClassifySql(FrontendCode type, ReadOnlySpan<byte> sql, MessageCursor rest)
-    {
+        var sql = statement.Sql;
         var wantsStandby = _settings.WantsStandby;
         // Most texts begin with SELECT. They have no hint, and begin no transaction.
         var isSelect = ReadRoutingScan.IsSelect(sql);
@@ -141,7 +108,7 @@ internal ref struct ReadClassifier
             return (transactionStart.IsSerializable && !_usesFollowerReads) || _isSerializable || _router.NeedsPrimary
                     ? RouteReason.Transaction
                 : transactionStart.IsReadOnly ?? (_settings.IsReadOnly || wantsStandby == true) ? RouteReason.Standby
-                : ClassifyUndeclared(type, transactionStart, rest);
+                : ClassifyUndeclared(transactionStart, statement);
         }
 
         if (_isSerializable)
@@ -165,21 +132,13 @@ internal ref struct ReadClassifier
     /// <summary>
     /// The route of a transaction that its next statement may declare read-only. That statement may have arrived too.
     /// </summary>
-    private RouteReason ClassifyUndeclared(FrontendCode type, TransactionStart transactionStart, MessageCursor rest)
+    private RouteReason ClassifyUndeclared(TransactionStart transactionStart, StatementCursor statement)
     {
-        if (!TrySkipToExecute(type, ref rest))
+        if (!statement.TrySkipExecution())
             return RouteReason.Transaction;
-        var isWholeRequest = type == FrontendCode.Query;
-        var afterSync = rest;
-        if (!isWholeRequest && afterSync.TryRead(out var nextType, out _) && nextType == FrontendCode.Sync)
-        {
-            isWholeRequest = true;
-            rest = afterSync;
-        }
-
-        if (DeclaresReadOnly(_session, rest))
+        if (DeclaresReadOnly(new(_session, statement.Remaining)))
             return RouteReason.Standby;
-        _undeclaredTransaction = isWholeRequest ? transactionStart : null;
+        _undeclaredTransaction = statement.HasEnded ? transactionStart : null;
         return RouteReason.Transaction;
     }
 }

@@ -51,9 +51,6 @@ internal sealed class ReadRouter
     private int? _selectedRequestNumber;
     private int? _approvedRequestNumber;
 
-    /// <summary>The request that a standby runs in the relay, until its response belongs to the client.</summary>
-    private RequestRetry? _relayedRetry;
-
     private ReadRouter(ClientSession session, bool isNewClient)
     {
         _session = session;
@@ -94,11 +91,6 @@ internal sealed class ReadRouter
 
     /// <summary>The request waits in the <see cref="StandbyGuard"/>.</summary>
     internal bool IsWaitingInGuard { get; set; }
-
-    /// <summary>
-    /// The relay has sent a request to a standby, whose response it must <see cref="InspectResponse"/>.
-    /// </summary>
-    internal bool IsRelaying => _relayedRetry is not null;
 
     /// <summary>The client's standby is down or too far behind, so its response may never come.</summary>
     internal bool IsStandbyUnusable =>
@@ -213,7 +205,7 @@ internal sealed class ReadRouter
 
         if (!_isReadOnPrimary)
             _history.SetWriterSlot(Settings.SessionSlot, Selector.Now);
-        if (IsDeclaredReadOnly(server) && !ReadClassifier.DeclaresReadOnly(_session, request.Messages))
+        if (IsDeclaredReadOnly(server) && !ReadClassifier.DeclaresReadOnly(request.Statements))
             _undeclaredTransaction = null;
     }
 
@@ -236,64 +228,12 @@ internal sealed class ReadRouter
     private bool IsRequestApproved =>
         Selector.UsesFollowerReads || _approvedRequestNumber == _session.Lease.RequestNumber;
 
-    /// <summary>Keeps a copy of a read for the primary, in case the standby does not run it.</summary>
-    internal void CopyReadForFallback(ServerConnection server, ClientRequest request)
-    {
-        ClearRelayedRetry();
-        var retry = _session.EnsureRetry();
-        _relayedRetry = retry.TryBeginRead(server, request) ? retry : null;
-    }
-
     /// <inheritdoc cref="StandbyGuard.GetRejection"/>
     internal ErrorFields? GetRejection(ServerConnection server, ReadOnlySpan<byte> sql, in SqlAnalysis analysis) =>
         StandbyGuard.GetRejection(this, server, sql, analysis);
 
     /// <summary>Records that dcp rejects a statement. The client may then try it again on the primary.</summary>
     internal void OnRejected(ErrorFields rejection) => NeedsPrimary |= StandbyGuard.IsStandbyOnlyRejection(rejection);
-
-    /// <summary>
-    /// Holds the response of a standby until it is clear that it belongs to the client; then null. NeedInput: more of
-    /// it has to arrive. NeedServer: the standby has not run the request, which waits for the primary. ServerLost:
-    /// the response will not arrive.
-    /// </summary>
-    internal RelayResult? InspectResponse(ServerConnection server)
-    {
-        // The response has already taken the fast path.
-        if (!server.Replies.IsBusy)
-        {
-            ClearRelayedRetry();
-            return null;
-        }
-
-        if (FinalMessages.IsServerLost(server))
-            return RelayResult.ServerLost;
-
-        // The response cannot be held until a ReadyForQuery that may never come.
-        if (server.Replies.MaySkipQuery)
-        {
-            _relayedRetry!.StopRecording();
-            _relayedRetry = null;
-            return null;
-        }
-
-        // In a batch without its Sync, the server has only answered dcp's own queries.
-        if (server.Replies.IsBatchOpen)
-            return null;
-        var decision = _relayedRetry!.InspectResponse(server);
-        if (decision == RequestRetry.Decision.Wait)
-            return RelayResult.NeedInput;
-        if (decision == RequestRetry.Decision.Retry)
-            return _relayedRetry.RetryOnPrimary(server);
-        ClearRelayedRetry();
-        return null;
-    }
-
-    /// <summary>Drops the copy of a request that the relay does not send, or whose server is gone.</summary>
-    internal void ClearRelayedRetry()
-    {
-        _relayedRetry?.End();
-        _relayedRetry = null;
-    }
 
     /// <summary>
     /// True if the client's transaction is to leave the primary, because the next request declares it read-only.
@@ -346,7 +286,8 @@ internal sealed class ReadRouter
     /// <summary>Handles the return or the loss of a server.</summary>
     internal void OnLeaseEnded(ServerConnection server)
     {
-        ClearRelayedRetry();
+        if (_session.Retry is { IsBuffering: true } retry)
+            retry.End();
         ReleasePrimarySlot();
         if (MovedTransaction is not null)
         {
@@ -369,7 +310,6 @@ internal sealed class ReadRouter
     /// <summary>Ends the use of standbys, because the client disconnects.</summary>
     internal void End()
     {
-        ClearRelayedRetry();
         CancelRequest();
         _history.SetWriterSlot(-1, Selector.Now);
         LeaveStandby();

@@ -116,7 +116,7 @@ internal static class StandbyGuard
         }
 
         var status = server.Replies.IsInSync ? TransactionStatus.Idle : TransactionStatus.Failed;
-        if (!await TransactionReplay.TrySetStatusAsync(server, status))
+        if (!await ServerQuery.TrySetStatusAsync(server, status))
         {
             session.Lease.Fail(CloseReason.LostDuringCancel, null);
             return RelayResult.SessionEnded;

@@ -102,39 +102,11 @@ internal sealed class StandbyTransaction(ClientSession session)
     /// <summary>False if the rest of the request has not arrived.</summary>
     private bool TryInspectRequest(ClientRequest request)
     {
-        ReadOnlySpan<byte> parsedName = default,
-            parsedSql = default;
-        for (var messages = request.Messages; messages.TryRead(out var type, out var body); )
-        {
-            if (type is FrontendCode.Query or FrontendCode.FunctionCall or FrontendCode.Sync)
-            {
-                if (type != FrontendCode.Sync)
-                    InspectSql(type == FrontendCode.Query ? body : default, isExecuted: true);
-                return true;
-            }
-
-            if (
-                type is not (FrontendCode.Parse or FrontendCode.Bind)
-                || !StatementHeader.TryRead(type, body, out var header)
-            )
-                continue;
-            if (type == FrontendCode.Parse)
-            {
-                parsedName = header.Name;
-                InspectSql(parsedSql = body[header.NameEnd..], isExecuted: false);
-            }
-            else if (!parsedSql.IsEmpty && header.Name.SequenceEqual(parsedName))
-            {
-                InspectSql(parsedSql, isExecuted: true);
-            }
-            else
-            {
-                InspectSql(
-                    parsedSql.IsEmpty || !header.Name.IsEmpty ? RequestSql.Get(session, type, body) : default,
-                    isExecuted: true
-                );
-            }
-        }
+        var statement = request.Statements;
+        while (statement.Read())
+            InspectSql(statement.Sql, isExecuted: statement.Type != FrontendCode.Parse);
+        if (statement.HasEnded)
+            return true;
 
         // A text that is too long to arrive whole is not proven to read.
         NeedsPrimary |=

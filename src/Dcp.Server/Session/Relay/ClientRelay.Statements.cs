@@ -69,13 +69,13 @@ internal partial struct ClientRelay
     private RelayResult WaitForNameOrReject(ReadOnlySpan<byte> body) =>
         body.Length < StatementHeader.MaxLength
             ? RelayResult.NeedInput
-            : Reject(CloseReason.StatementNameTooLong.Format(StatementHeader.MaxLength >> 10));
+            : OnViolation(CloseReason.StatementNameTooLong.Format(StatementHeader.MaxLength >> 10));
 
     /// <summary>Begins to collect a message that is longer than the input holds.</summary>
     private RelayResult BeginLongMessage(FrontendCode type, ReadOnlySpan<byte> body, int length, ref RelayCursor cursor)
     {
         if (length > StatementLimits.MaxLength)
-            return Reject(StatementLimits.TooLongMessage);
+            return OnViolation(StatementLimits.TooLongMessage);
         _longMessage = new LongMessage(type, length - 4);
         _longMessage.Add(body);
         cursor.Drop(cursor.Remaining.Length);
@@ -145,7 +145,7 @@ internal partial struct ClientRelay
         if (type == FrontendCode.Parse && statements.TryRejectParse(server, afterName, analysis))
             return SkipMessage(length, ref cursor);
         if (type == FrontendCode.Parse && !header.Name.IsEmpty && statements.IsFull)
-            return Reject(StatementLimits.MemoryExceededReason);
+            return OnViolation(StatementLimits.MemoryExceededReason);
         if (statements.GetDependencies(server).DeferIfDependent(type, header.Name, afterName))
             return RelayResult.NeedResponses;
         if (statements.GetDependencies(server).HasShapeChanged(type, header.Name))

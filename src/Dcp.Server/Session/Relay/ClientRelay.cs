@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Dcp.Net;
 using Dcp.Server.Pools;
 using Dcp.Server.PreparedStatements;
@@ -14,13 +15,10 @@ namespace Dcp.Server.Session;
 /// </summary>
 /// <remarks>
 /// Of all features, it knows only the reply queue and the names of prepared statements. It stops before each request,
-/// so that the caller can plan it.
+/// and before each later statement that is not plain, so that the caller can plan it.
 /// </remarks>
 internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
 {
-    /// <summary>Limit of a query that is collected as it passes, in bytes. A longer one is not analyzed.</summary>
-    internal const int MaxAnalyzedLength = 1024 * 1024;
-
     private enum DiscardMode : byte
     {
         None,
@@ -37,16 +35,11 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
     private bool _isForwarding;
     private DiscardMode _discardMode;
 
-    /// <summary>The intercepted request has been sent, at least in part.</summary>
-    private bool _hasSentRequest;
+    /// <summary>The next message of the intercepted request has been planned.</summary>
+    private bool _isInterceptPlanned;
 
-    /// <summary>The part of a Parse or Bind that has arrived, if it is longer than the input holds.</summary>
+    /// <summary>The part of a message that has arrived, if it is longer than the input holds.</summary>
     private LongMessage? _longMessage;
-
-    /// <summary>
-    /// The part sent so far of a Query that is longer than the input holds. It is analyzed when it is complete.
-    /// </summary>
-    private MessageBodyBuffer? _longQuery;
 
     internal RequestWait RequestWait;
 
@@ -65,7 +58,8 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
 
     /// <summary>The next request begins with a long message that is partly consumed, and is not a query.</summary>
     internal readonly bool IsHoldingStatementMessage =>
-        _longMessage is not null || (_isHeaderHeld && _scanner.Type != (byte)FrontendCode.Query);
+        _longMessage is { Type: not FrontendCode.Query }
+        || (_isHeaderHeld && _scanner.Type != (byte)FrontendCode.Query);
 
     internal readonly bool RejectsQueries => rejectsQueries;
 
@@ -75,25 +69,20 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
     internal readonly void Free()
     {
         _longMessage?.Free();
-        _longQuery?.Free();
         RequestWait.CancelTimer();
     }
 
     /// <summary>Drops the rest of a message, because its server is gone.</summary>
-    internal void DiscardRemainder()
-    {
-        _longQuery?.Free();
-        (_isForwarding, _longQuery) = (false, null);
-    }
+    internal void DiscardRemainder() => _isForwarding = false;
 
-    /// <summary>Begins to intercept the next request, or one that was sent in another form.</summary>
-    internal void BeginIntercepted(bool isSent) => _hasSentRequest = isSent;
+    /// <param name="isPlanned">False if the planned statement was sent already, perhaps in another form.</param>
+    internal void BeginIntercepted(bool isPlanned) => _isInterceptPlanned = isPlanned;
 
     /// <summary>
     /// Refuses the next request, which has no server yet. True if ReadyForQuery answers it at once. Otherwise its
     /// messages are dropped up to its Sync, which <see cref="RelayResult.Rejected"/> reports.
     /// </summary>
-    internal bool Reject(Connection client)
+    internal bool DropRequest(Connection client)
     {
         var type = (FrontendCode)(
             _isHeaderHeld ? _scanner.Type
@@ -130,7 +119,7 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
             if (_scanner.AtBoundary && _discardMode == DiscardMode.None)
             {
                 var isFirstMessage =
-                    cursor.Position == 0 && (session.Lease.IsIntercepting ? !_hasSentRequest : isPlanned);
+                    cursor.Position == 0 && (isPlanned || (session.Lease.IsIntercepting && _isInterceptPlanned));
                 result =
                     StatementHeader.IsIncomplete(rest, maxLength) ? RelayResult.NeedInput
                     : server is not null && (isFirstMessage || ContinuesRequest(server, rest[0])) ? RelayResult.Accepted
@@ -144,6 +133,14 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
 
                 if (server is not null && (FrontendCode)rest[0] is FrontendCode.Query or FrontendCode.Parse)
                     analysis = Analyze(session, rest, isFirstMessage);
+                if (server is not null && !isFirstMessage && NeedsPlan(session, server, rest, analysis))
+                {
+                    result = RelayResult.NextRequest;
+                    break;
+                }
+
+                if (rest[0] == (byte)FrontendCode.Query && TryCollectQuery(server, ref cursor, out result))
+                    continue;
                 if (statements is not null && TryHandleStatement(server, statements, analysis, ref cursor, out result))
                     continue;
             }
@@ -160,7 +157,7 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
             }
         }
 
-        _hasSentRequest |= cursor.Position > 0;
+        _isInterceptPlanned &= cursor.Position == 0;
         cursor.Flush();
         if (cursor.Position > 0)
             session.ConsumeInput(cursor.Position);
@@ -170,12 +167,11 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
     /// <summary>Resumes a message that an earlier call has partly consumed but not sent.</summary>
     private RelayResult ResumeMessage(ClientSession session)
     {
-        if (_longMessage?.Continue(session) is { } stopResult and not RelayResult.Accepted)
-            return stopResult == RelayResult.ClientViolation
-                ? Reject(StatementLimits.MemoryExceededReason)
-                : stopResult;
-
-        _longMessage = null;
+        var result = _longMessage?.Continue(session) ?? RelayResult.Accepted;
+        if (result is RelayResult.Accepted or RelayResult.NextRequest)
+            _longMessage = null;
+        if (result != RelayResult.Accepted)
+            return result == RelayResult.ClientViolation ? OnViolation(StatementLimits.MemoryExceededReason) : result;
         return _isHeaderHeld ? HandleHeader(session) : RelayResult.Accepted;
     }
 
@@ -192,6 +188,39 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
         !new MessageCursor(input).TryRead(out var type, out var body) ? SqlAnalysis.TooLong
         : isFirstMessage ? session.PeekRequest().Analysis
         : session.Analyze(RequestSql.Get(session, type, body));
+
+    /// <summary>A later statement of a batch may need a step. Nothing is known about a default analysis.</summary>
+    private static bool NeedsPlan(
+        ClientSession session,
+        ServerConnection server,
+        ReadOnlySpan<byte> input,
+        SqlAnalysis analysis
+    )
+    {
+        if (input[0] == (byte)FrontendCode.Bind)
+            analysis = ClientRequest.AnalyzeBind(session, input[MessageScanner.HeaderSize..]);
+        return !analysis.IsPlain && analysis != default && !server.Replies.IsIgnoringRequests;
+    }
+
+    /// <summary>
+    /// Handles a query that is longer than the input holds: it waits for a server, and is then collected. False for any
+    /// other query.
+    /// </summary>
+    private bool TryCollectQuery(ServerConnection? server, ref RelayCursor cursor, out RelayResult result)
+    {
+        var rest = cursor.Remaining;
+        var length = BinaryPrimitives.ReadInt32BigEndian(rest[1..]);
+        result = RelayResult.Accepted;
+        if (length < rest.Length || length > maxLength || rejectsQueries)
+            return false;
+        if (server is null)
+            result = RelayResult.NeedServer;
+        else if (length - 4 <= ClientRequest.MaxAnalyzedLength)
+            result = BeginLongMessage(FrontendCode.Query, rest[MessageScanner.HeaderSize..], length, ref cursor);
+        else
+            return false;
+        return true;
+    }
 
     private readonly void Advance(ref RelayCursor cursor, int count)
     {
@@ -217,8 +246,7 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
                 cursor.Drop(consumed);
                 return HandleHeader(session);
             default:
-                if (_isForwarding && _longQuery is not null)
-                    CollectLongQuery(session, cursor.Remaining[..consumed]);
+
                 Advance(ref cursor, consumed);
                 return RelayResult.Accepted;
         }
@@ -232,22 +260,6 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
         if (!_isHeaderHeld && _isForwarding)
             session.Lease.Server!.Connection!.Write(_scanner.Header);
         return result;
-    }
-
-    private void CollectLongQuery(ClientSession session, ReadOnlySpan<byte> part)
-    {
-        _longQuery!.Add(part);
-        if (!_longQuery.IsComplete)
-            return;
-
-        StatementRecorder.OnStatementSent(
-            session,
-            session.Lease.Server!,
-            session.Analyze(_longQuery.Body),
-            _longQuery.Body
-        );
-        _longQuery.Free();
-        _longQuery = null;
     }
 
     private RelayResult DiscardMessage(FrontendCode type)
@@ -290,9 +302,9 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
             _ => RequestKind.None,
         };
         if (requestKind == RequestKind.None)
-            return Reject($"invalid frontend message type {_scanner.Type}");
+            return OnViolation($"invalid frontend message type {_scanner.Type}");
         if (requestKind == RequestKind.Query && rejectsQueries)
-            return Reject("PQexec disallowed");
+            return OnViolation("PQexec disallowed");
 
         if (server is null)
         {
@@ -310,23 +322,15 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
         return RelayResult.Accepted;
     }
 
-    private void RecordQuery(
+    private readonly void RecordQuery(
         ClientSession session,
         ServerConnection server,
         ReadOnlySpan<byte> body,
         in SqlAnalysis analysis
     )
     {
-        if (body.IsEmpty && _scanner.BodyLength is > 0 and <= MaxAnalyzedLength)
-        {
-            _longQuery = new MessageBodyBuffer(_scanner.BodyLength);
-            StatementRecorder.EndUnnamedStatement(session, server);
-            server.Replies.OnSent(RequestKind.Query);
-            return;
-        }
-
         // A query that is too long to be analyzed may deallocate statements without a command tag.
-        if (_scanner.BodyLength > MaxAnalyzedLength)
+        if (_scanner.BodyLength > ClientRequest.MaxAnalyzedLength)
             server.Statements.Invalidate();
         StatementRecorder.OnQuerySent(session, server, analysis, body);
     }
@@ -364,9 +368,9 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
         server.Replies.OnSent(requestKind);
     }
 
-    private RelayResult Reject(string message) => Reject(CloseReason.FromMessage(message));
+    private RelayResult OnViolation(string message) => OnViolation(CloseReason.FromMessage(message));
 
-    private RelayResult Reject(CloseReason violation)
+    private RelayResult OnViolation(CloseReason violation)
     {
         ViolationReason = violation;
         return RelayResult.ClientViolation;

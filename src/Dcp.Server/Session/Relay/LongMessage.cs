@@ -1,10 +1,12 @@
+using System.Buffers.Binary;
 using Dcp.Server.Pools;
 using Dcp.Server.PreparedStatements;
+using Dcp.Server.Sql;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
 
-/// <summary>A Parse or Bind that dcp needs whole, and that is longer than a client's input holds.</summary>
+/// <summary>A Query, Parse or Bind that dcp needs whole, and that is longer than a client's input holds.</summary>
 /// <param name="length">The length of the body.</param>
 internal sealed class LongMessage(FrontendCode type, int length)
 {
@@ -42,8 +44,8 @@ internal sealed class LongMessage(FrontendCode type, int length)
     internal void Free() => _buffer.Free();
 
     /// <summary>
-    /// Collects the part that has arrived, and sends the message once it is complete.
-    /// ClientViolation: the client has too many statements.
+    /// Collects the part that has arrived, and sends the message once it is complete. A text that is not plain goes
+    /// back into the input instead, so that it is planned like a short one.
     /// </summary>
     internal RelayResult Continue(ClientSession session)
     {
@@ -58,7 +60,25 @@ internal sealed class LongMessage(FrontendCode type, int length)
             return RelayResult.NeedServer;
         var body = _buffer.Body;
         StatementHeader.TryRead(type, body, out var header);
-        if (statements is null || server.Replies.IsIgnoringRequests)
+        var analysis =
+            type == FrontendCode.Bind || server.Replies.IsIgnoringRequests
+                ? default
+                : session.Analyze(RequestSql.Get(session, type, body));
+        if (!analysis.IsPlain && analysis != default)
+        {
+            session.PrependInput(body);
+            session.PrependInput(GetHeader());
+            Free();
+            return RelayResult.NextRequest;
+        }
+
+        if (type == FrontendCode.Query)
+        {
+            server.Connection!.Write(GetHeader());
+            server.Connection.Write(body);
+            StatementRecorder.OnQuerySent(session, server, analysis, body);
+        }
+        else if (statements is null || server.Replies.IsIgnoringRequests)
         {
             server.Replies.OnSent(type == FrontendCode.Parse ? RequestKind.Parse : RequestKind.Bind);
             header.Write(server.Connection!, type, body, header.Name);
@@ -73,7 +93,7 @@ internal sealed class LongMessage(FrontendCode type, int length)
         }
         else if (type == FrontendCode.Parse)
         {
-            statements.HandleLongParse(server, header.Name, body[header.NameEnd..]);
+            SendParse(server, statements, header.Name, body[header.NameEnd..], analysis);
         }
         else if (statements.GetDependencies(server).HasShapeChanged(type, header.Name))
         {
@@ -87,5 +107,28 @@ internal sealed class LongMessage(FrontendCode type, int length)
 
         Free();
         return RelayResult.Accepted;
+    }
+
+    private static void SendParse(
+        ServerConnection server,
+        StatementRelay statements,
+        ReadOnlySpan<byte> name,
+        ReadOnlySpan<byte> afterName,
+        in SqlAnalysis analysis
+    )
+    {
+        if (statements.TryRejectParse(server, afterName, analysis))
+            return;
+        if (!name.IsEmpty)
+            statements.HandleParse(server, name, afterName);
+        else if (!statements.HandleUnnamedParse(server, afterName, isComplete: true, analysis))
+            StatementHeader.WriteParse(server.Connection!, [], afterName);
+    }
+
+    private byte[] GetHeader()
+    {
+        byte[] header = [(byte)type, 0, 0, 0, 0];
+        BinaryPrimitives.WriteInt32BigEndian(header.AsSpan(1), 4 + length);
+        return header;
     }
 }

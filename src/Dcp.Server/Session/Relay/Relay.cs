@@ -11,17 +11,13 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class Relay
 {
-    /// <summary>Passes the request that is being intercepted to its server. Later requests wait.</summary>
-    internal static RelayResult SendIntercepted(ClientSession session) =>
-        ForwardToServer(session, isPlanned: false, null);
-
     /// <summary>Passes the client's input to its server.</summary>
     /// <param name="isPlanned">The first request has been planned, and takes this path.</param>
-    /// <param name="tryPlanNext">Plans each further request. False if it has to wait.</param>
+    /// <param name="tryPlanNext">Plans each further request or statement. False if it cannot be sent now.</param>
     internal static RelayResult ForwardToServer(
         ClientSession session,
         bool isPlanned,
-        Func<ClientSession, bool>? tryPlanNext
+        Func<ClientSession, bool> tryPlanNext
     )
     {
         var server = session.Lease.Server!;
@@ -34,19 +30,15 @@ internal static class Relay
         var timer = session.Lease.StatementTimer;
         timer?.OnClientInput(client.Input, isServerIdle: !wasBusy);
         var result = session.ToServer.Run(session, isPlanned);
-        while (result == RelayResult.NextRequest && tryPlanNext!(session))
+        while (result == RelayResult.NextRequest && tryPlanNext(session))
             result = session.ToServer.Run(session, isPlanned: true);
 
         session.Counters.BytesReceived += inputLengthBefore - client.Input.Length;
         timer?.OnBytesSent(inputLengthBefore - client.Input.Length);
-        if (session.Lease.PrependedSync is { } prependedSync && inputLengthBefore != client.Input.Length)
-        {
-            // Nothing has been flushed, and the error closes the server.
-            if (!prependedSync.IsSent)
-                throw new InvalidOperationException("A request must not run without its client's settings.");
 
-            prependedSync.OnBytesSent(inputLengthBefore - client.Input.Length);
-        }
+        // Nothing has been flushed, and the error closes the server.
+        if (session.Lease.PrependedSync is { IsSent: false } && inputLengthBefore != client.Input.Length)
+            throw new InvalidOperationException("A request must not run without its client's settings.");
 
         if (!session.Lease.IsIntercepting && inputLengthBefore != client.Input.Length)
             session.Retry?.OnUnrecordedInput();
@@ -101,26 +93,31 @@ internal static class Relay
         var lease = session.Lease;
         var (server, isIntercepted) = (lease.Server!, lease.IsIntercepting);
         session.InvalidateRequest();
-        if (session.ReadRouter is { IsRelaying: true } router && router.InspectResponse(server) is { } routerResult)
-            return routerResult;
+        if (session.Retry is { IsBuffering: true } retry && retry.InspectResponse(server) is { } retryResult)
+            return retryResult;
 
         // Forwarding part of a response from a lost server would prevent a retry.
-        var hasRequestCopy = lease.RequestCopy.IsValid;
-        if (hasRequestCopy && relay.IsBetweenMessages && FinalMessages.IsServerLost(server))
+        var isUnanswered = lease.Journal.HasUnanswered;
+        if (isUnanswered && relay.IsBetweenMessages && FinalMessages.IsServerLost(server))
             return RelayResult.ServerLost;
         var result = RelayResult.InSync;
         if (!lease.AwaitsNotification || server.Replies.IsBusy)
         {
             var inputLengthBefore = server.Connection!.Input.Length;
-            var unsentBefore = hasRequestCopy ? client.UnsentBytes : 0;
+            var unsentBefore = isUnanswered ? client.UnsentBytes : 0;
             result = relay.Run(server, client, session.Statements, isIntercepted);
-            if (hasRequestCopy && client.UnsentBytes != unsentBefore)
-                lease.RequestCopy.Invalidate();
+            if (isUnanswered && client.UnsentBytes != unsentBefore)
+            {
+                lease.Journal.OnAnswered();
+                if (session.Retry is { IsBuffering: true })
+                    session.Retry.StopRecording();
+            }
+
             session.Counters.BytesSent += inputLengthBefore - server.Connection.Input.Length;
             if (relay.QueryCount > 0)
                 lease.OnQueriesCompleted(relay.QueryCount, relay.TransactionCount);
             if (!isIntercepted)
-                ApplyEvents(session, server);
+                ApplyEvents(session, relay.TakeEvents());
         }
 
         result = ForwardNotifications(session, result);
@@ -152,15 +149,13 @@ internal static class Relay
     }
 
     /// <summary>Passes on the changes that the server has reported to the types that track them.</summary>
-    internal static RelayEvents ApplyEvents(ClientSession session, ServerConnection server)
+    internal static void ApplyEvents(ClientSession session, RelayEvents events)
     {
-        var events = session.ToClient.TakeEvents();
         if (events == RelayEvents.None)
-            return events;
+            return;
         if ((events & RelayEvents.Failed) != 0)
             session.Lease.OnRequestFailed();
         session.StateTracker?.OnEvents(events);
         session.StartupDefaults?.OnEvents(events);
-        return events;
     }
 }

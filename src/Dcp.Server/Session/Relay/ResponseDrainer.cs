@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Text;
 using Dcp.Server.Pools;
 using Dcp.Wire;
 
@@ -40,7 +39,8 @@ internal sealed class ResponseDrainer(ServerConnection server)
         var (connection, replies) = (server.Connection!, server.Replies);
         while (true)
         {
-            while (!IsOutOfSync && server.PendingPrependedResponses == 0 && replies.TryDequeueSynthetic(out _)) { }
+            if (!IsOutOfSync)
+                replies.DropSyntheticReplies();
             // In these states the server waits for more input from its client. A Sync from dcp would commit a batch
             // that the client has not ended.
             IsOutOfSync |= replies.IsBatchOpen || replies.IsIgnoringRequests || replies.NeedsResync;
@@ -82,36 +82,19 @@ internal sealed class ResponseDrainer(ServerConnection server)
     /// <param name="body">Empty if it is too long to be read.</param>
     private bool HandleMessage(BackendCode code, ReadOnlySpan<byte> body)
     {
-        if (server.PendingPrependedResponses > 0 && code != BackendCode.ParameterStatus)
-            return server.TrySkipPrependedResponse(code);
-
-        switch (code)
-        {
-            case BackendCode.ReadyForQuery:
-                FinishedRequestCount++;
-                return body.Length == 1 && server.Replies.OnReadyForQuery((TransactionStatus)body[0]);
-            // Only the last request is known to be empty: see AbandonedServer.SendEndMarker.
-            case BackendCode.EmptyQueryResponse when server.Replies.Count > 1:
-                return false;
-            case BackendCode.ParameterStatus:
-                if (!ParameterStatusMessage.TryParse(body, out var status))
-                    return false;
-                server.OnParameterStatus(Encoding.UTF8.GetString(status.Name), Encoding.UTF8.GetString(status.Value));
-                break;
-            case BackendCode.ErrorResponse:
-                server.OnError(isShutdown: ShutdownError.Matches(body));
-                break;
-            case BackendCode.CommandComplete when CommandTag.ChangesSchema(body):
-                IsTainted = true;
-                server.Pool.Database.Schema.ScheduleRefresh();
-                break;
-            case BackendCode.CommandComplete:
-                IsTainted |= CommandTag.DeallocatesAll(body) || CommandTag.IsDeallocate(body);
-                break;
-        }
-
-        if (server.Replies.OldestKind == RequestKind.Describe)
-            server.Replies.OnDescription(code, body, null);
-        return server.Replies.OnResponse(code);
+        // Only the last request is known to be empty: see AbandonedServer.SendEndMarker.
+        if (code == BackendCode.EmptyQueryResponse && server.Replies.Count > 1)
+            return false;
+        var reply = ReplyReader.Receive(server, code, body);
+        FinishedRequestCount += code == BackendCode.ReadyForQuery ? 1 : 0;
+        if (reply.Events == RelayEvents.SchemaChanged)
+            server.Pool.Database.Schema.ScheduleRefresh();
+        IsTainted |=
+            reply.Events == RelayEvents.SchemaChanged
+            || (
+                code == BackendCode.CommandComplete
+                && (CommandTag.DeallocatesAll(body) || CommandTag.IsDeallocate(body))
+            );
+        return reply.Kind is ReplyKind.Ordinary or ReplyKind.Internal;
     }
 }

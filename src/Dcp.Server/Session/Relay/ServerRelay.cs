@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Text;
 using Dcp.Net;
 using Dcp.Server.Notifications;
 using Dcp.Server.Pools;
@@ -271,65 +270,75 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
 
     private RelayResult HandleMessage(ServerConnection server, BackendCode code, ReadOnlySpan<byte> body)
     {
-        _shouldForward = true;
-        switch (code)
+        if (code == BackendCode.ParameterStatus)
         {
-            case BackendCode.ReadyForQuery:
-                return HandleReadyForQuery(server, body);
-            case BackendCode.ParameterStatus:
-                HandleParameterStatus(server, body);
-                return RelayResult.Accepted;
-            case BackendCode.NotificationResponse when !body.IsEmpty:
-                _shouldForward = false;
-                return RelayResult.Accepted;
-            case BackendCode.ErrorResponse
-            or BackendCode.NoticeResponse when FinalMessages.TryRecord(server, code, body):
-                StatementTimer?.OnError(body);
-                (_shouldForward, _failedRequest) = (false, default);
-                return RelayResult.ServerLost;
-            case BackendCode.ErrorResponse when session.Lease.IsInReadOnlyRepeat:
-                if (ErrorFields.TryParse(body, out var error))
-                    server.OnFinalMessage(error!);
-                server.Abort(CloseReason.RepeatFailed);
-                (_shouldForward, _failedRequest) = (false, default);
-                return RelayResult.ServerLost;
-            case BackendCode.CommandComplete when body.Length is > 0 and <= CommandTag.MaxLength:
-                HandleCommandComplete(server, body);
-                goto default;
-            default:
-                return HandleResponse(server, code, body);
+            HandleParameterStatus(server, body);
+            return RelayResult.Accepted;
         }
-    }
 
-    private RelayResult HandleResponse(ServerConnection server, BackendCode code, ReadOnlySpan<byte> body)
-    {
-        EndedWithError = code == BackendCode.ErrorResponse;
-        if (EndedWithError)
+        if (code == BackendCode.ErrorResponse)
         {
-            _events |= RelayEvents.Failed;
-            StatementTimer?.OnError(body);
             _failedRequest = server.Replies.OldestRequest;
-            server.OnError(isShutdown: ShutdownError.Matches(body));
-            SawPrimaryDemoted |=
-                server.InRecovery == true && !IsReportedStandby && Demotion.IsIndicatedBy(server, body);
+            StatementTimer?.OnError(body);
         }
         else if (_failedRequest.Kind != RequestKind.None)
         {
             _failedRequest = default;
         }
 
-        if (server.Replies.OldestKind == RequestKind.Describe)
-            server.Replies.OnDescription(code, body, _statements?.ClientStatements);
-        if (!server.Replies.OnResponse(code))
+        // After an error in a repeated read, the outcome of its first attempt is unknown.
+        if (
+            code == BackendCode.ErrorResponse
+            && session.Lease.IsInReadOnlyRepeat
+            && !FinalMessages.TryRecord(server, code, body)
+        )
         {
-            ViolationMessage = code is >= (BackendCode)'!' and <= (BackendCode)'~'
-                ? $"unexpected message '{(char)code}' from server"
-                : $"unexpected message of type {(byte)code} from server";
-            return RelayResult.ServerViolation;
+            if (ErrorFields.TryParse(body, out var error))
+                server.OnFinalMessage(error!);
+            server.Abort(CloseReason.RepeatFailed);
+            return StopAtFinalMessage();
         }
 
-        _shouldForward =
-            !server.Replies.WasReplyInternal && (!EndedWithError || !NeedsErrorRewrite(_failedRequest) || body.IsEmpty);
+        var reply = ReplyReader.Receive(server, code, body, _statements?.ExistingClientStatements);
+        (_shouldForward, _events) = (reply.Kind == ReplyKind.Ordinary, _events | reply.Events);
+        switch (reply.Kind, code)
+        {
+            case (ReplyKind.Unexpected, _):
+                ViolationMessage =
+                    code == BackendCode.ReadyForQuery ? "unexpected ReadyForQuery from server"
+                    : code is >= (BackendCode)'!' and <= (BackendCode)'~'
+                        ? $"unexpected message '{(char)code}' from server"
+                    : $"unexpected message of type {(byte)code} from server";
+                return RelayResult.ServerViolation;
+            case (ReplyKind.Final, _):
+                if (code == BackendCode.NoticeResponse)
+                    StatementTimer?.OnError(body);
+                return StopAtFinalMessage();
+            case (_, BackendCode.ReadyForQuery):
+                return HandleReadyForQuery(server);
+            case (_, BackendCode.NotificationResponse) when !body.IsEmpty:
+                _shouldForward = false;
+                return RelayResult.Accepted;
+            case (_, BackendCode.CommandComplete) when body.Length is > 0 and <= CommandTag.MaxLength:
+                HandleCommandComplete(server, body, reply.Events);
+                break;
+        }
+
+        return HandleResponse(server, code, body);
+    }
+
+    private RelayResult StopAtFinalMessage()
+    {
+        (_shouldForward, _failedRequest) = (false, default);
+        return RelayResult.ServerLost;
+    }
+
+    private RelayResult HandleResponse(ServerConnection server, BackendCode code, ReadOnlySpan<byte> body)
+    {
+        EndedWithError = code == BackendCode.ErrorResponse;
+        if (EndedWithError && server.InRecovery == true && !IsReportedStandby)
+            SawPrimaryDemoted |= Demotion.IsIndicatedBy(server, body);
+        _shouldForward &= !EndedWithError || !NeedsErrorRewrite(_failedRequest) || body.IsEmpty;
         if (!server.Replies.HasRewrittenReply || server.Replies.OldestRewriter is not { } rewriter)
             return RelayResult.Accepted;
 
@@ -340,7 +349,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         return RelayResult.Accepted;
     }
 
-    private void HandleCommandComplete(ServerConnection server, ReadOnlySpan<byte> tag)
+    private void HandleCommandComplete(ServerConnection server, ReadOnlySpan<byte> tag, RelayEvents events)
     {
         if (CommandTag.IsRowCount(tag))
         {
@@ -348,38 +357,15 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
             return;
         }
 
-        if (CommandTag.IsDeallocate(tag))
-            server.Replies.OnDeallocatedOne();
-        if (CommandTag.IsDiscardAll(tag))
-            _events |= RelayEvents.DiscardedAll;
-        else if (CommandTag.IsReset(tag))
-            _events |= RelayEvents.Reset;
-        else if (CommandTag.IsSet(tag))
-            _events |= RelayEvents.Set;
-        else if (CommandTag.IsCommit(tag))
-            _events |= RelayEvents.Committed;
-        else if (CommandTag.IsRollback(tag))
-            _events |= RelayEvents.RolledBack;
-        else if (tag.SequenceEqual("LOAD\0"u8))
-            _events |= RelayEvents.LibraryLoaded;
         // Where settings are tracked, they are captured before another client gets the server.
-        if (session.StateTracker is null && CommandTag.ResetsSettings(tag))
+        if (session.StateTracker is null && events is RelayEvents.Reset or RelayEvents.DiscardedAll)
             server.InvalidateUnreportedOverrides();
         if (CommandTag.DeallocatesAll(tag))
-        {
-            server.Replies.OnDeallocatedAll(_statements?.ClientStatements);
             _statements?.Aliases?.OnDeallocateAll(server);
-        }
-
-        if (CommandTag.ChangesSchema(tag))
-        {
-            _events |= RelayEvents.SchemaChanged;
-
-            _hasChangedSchema = true;
-        }
+        _hasChangedSchema |= events == RelayEvents.SchemaChanged;
 
         // Statements prepared since then may refer to a table or type that was rolled back.
-        if (CommandTag.MayChangeResultTypes(tag) || (_hasChangedSchema && CommandTag.IsRollback(tag)))
+        if (CommandTag.MayChangeResultTypes(tag) || (_hasChangedSchema && events == RelayEvents.RolledBack))
             _statements?.OnSchemaChanged();
     }
 
@@ -447,18 +433,11 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         client.Write(renamedBody);
     }
 
-    private RelayResult HandleReadyForQuery(ServerConnection server, ReadOnlySpan<byte> body)
+    private RelayResult HandleReadyForQuery(ServerConnection server)
     {
-        if (body.Length != 1 || !server.Replies.OnReadyForQuery((TransactionStatus)body[0]))
-        {
-            ViolationMessage = "unexpected ReadyForQuery from server";
-            return RelayResult.ServerViolation;
-        }
-
         var isIdle = server.Replies.Status == TransactionStatus.Idle;
         _hasChangedSchema &= !isIdle;
         var isLastResponse = !server.Replies.IsBusy;
-        _shouldForward = !server.Replies.WasReplyInternal;
         if (_shouldForward)
         {
             (HasLastRequestFailed, EndedWithError) = (EndedWithError, false);
@@ -486,12 +465,9 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
     private void HandleParameterStatus(ServerConnection server, ReadOnlySpan<byte> body)
     {
         _shouldForward = !_isIntercepted && !server.AwaitsParameterStatus;
-        if (!ParameterStatusMessage.TryParse(body, out var status))
-            return;
-        var name = Encoding.UTF8.GetString(status.Name);
-        var value = Encoding.UTF8.GetString(status.Value);
         var sharesReported = ReferenceEquals(session.Reported, server.Reported);
-        server.OnParameterStatus(name, value);
+        if (ReplyReader.ReceiveParameter(server, body) is not var (name, value))
+            return;
         if (_shouldForward && name == ParameterValues.SuperuserParameter)
             ReportedSuperuser = value;
         if (_shouldForward && name == TargetRole.HotStandbyParameter)

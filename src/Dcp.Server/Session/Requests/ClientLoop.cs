@@ -18,7 +18,7 @@ internal static partial class ClientLoop
         Wait,
         SyncSession,
         Intercept,
-        JoinRequest,
+        InterceptRest,
         HandleLoss,
         CaptureState,
         Migrate,
@@ -99,7 +99,7 @@ internal static partial class ClientLoop
                         session,
                         await InterceptedRequest.RunAsync(session, session.Lease.PlannedSteps)
                     ),
-                    NextAction.JoinRequest => GetNextAction(
+                    NextAction.InterceptRest => GetNextAction(
                         session,
                         await InterceptedRequest.InterceptRestAsync(session)
                     ),
@@ -316,18 +316,27 @@ internal static partial class ClientLoop
 
         PreparedStatementsView.OnRequest(session, request.Analysis);
         if ((plan.Steps & RequestSteps.CopyRead) != 0)
-            session.ReadRouter!.CopyReadForFallback(server, request);
+        {
+            // If the server has ended unnoticed, the request runs on the primary.
+            session.Lease.MarkUsed();
+            session.EnsureRetry().TryBegin(server, request);
+        }
         else if (plan is { Steps: RequestSteps.CopyRequest, Path: RequestPath.Relay })
-            session.Lease.RequestCopy.Save(session, server, request.Input);
+        {
+            session.Lease.Journal.Add(session, server, request.Input);
+        }
+
         return plan;
     }
 
     /// <summary>
-    /// Plans a request in a pipeline. False if it has to wait until its server has answered the others.
+    /// Plans a request in a pipeline, or a statement in a batch. False if it has to be intercepted.
     /// </summary>
     private static bool TryPlanPipelined(ClientSession session)
     {
         var (server, request) = (session.Lease.Server!, session.PeekRequest());
+        if (server.Replies.IsBatchOpen)
+            return InterceptedRequest.NeedsNoStep(session);
         if (PlanRequest(session, server, request).Path == RequestPath.Intercept)
             return false;
 
@@ -348,8 +357,10 @@ internal static partial class ClientLoop
             : Relay.ForwardToServer(session, isPlanned, TryPlanPipelined);
         if (requestResult == RelayResult.SessionEnded)
             return NextAction.End;
-        if (InterceptedRequest.MustInterceptRest(session, server))
-            return NextAction.JoinRequest;
+
+        // A request waits until the earlier ones are answered, but within a batch no answer would come.
+        if (requestResult == RelayResult.NextRequest && server.Replies.IsBatchOpen)
+            return NextAction.InterceptRest;
         if ((requestResult == RelayResult.NextRequest && server.CanRunQuery) || IsResyncDue(session, server))
             return NextAction.Continue;
         if (NeedsStateCapture(session) && server.IsUsable && IsBetweenMessages(session))

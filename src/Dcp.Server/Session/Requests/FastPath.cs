@@ -54,7 +54,7 @@ internal static class FastPath
         var input = request.Input;
         var (lease, length) = (session.Lease, input.Length);
         if (steps == RequestSteps.CopyRequest)
-            lease.RequestCopy.Save(session, server, input);
+            lease.Journal.Add(session, server, input);
         ref readonly var analysis = ref request.Analysis;
         session.Retry?.OnUnrecordedInput();
         if (request.Shape == RequestShape.Query)
@@ -79,7 +79,7 @@ internal static class FastPath
 
         server.Connection!.Flush();
         session.Counters.BytesReceived += length;
-        lease.PrependedSync?.OnBytesSent(length);
+
         session.ConsumeInput(length);
         lease.OnQueryStarted();
     }

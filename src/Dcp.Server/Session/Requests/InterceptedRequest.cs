@@ -9,7 +9,6 @@ namespace Dcp.Server.Session;
 /// This type defines their order.
 /// </summary>
 /// <remarks>
-/// The request is copied for a second run before its text is changed, because it is the client's text that runs again.
 /// Parameters that a RESET removed are set again before notifications are sent, which must be readable in the client's
 /// encoding. The client learns of the end of its request last. <see cref="ClientLoop"/> then does the steps at the end
 /// of a lease: aliases, session state, reset. dcp asks the server nothing while a COPY runs, and later requests wait
@@ -26,21 +25,98 @@ internal static class InterceptedRequest
         | RequestSteps.Rewrite
         | RequestSteps.RepeatReadOnly;
 
-    /// <summary>
-    /// Runs the next request, or one of the steps before it. InSync, InTransaction: the request is answered.
-    /// NeedServer, NextRequest: it is still in the input, and has to be planned again. Otherwise ServerLost or
-    /// SessionEnded.
-    /// </summary>
+    /// <summary>The steps that choose a server or a transaction for a request, which is only done once.</summary>
+    private const RequestSteps PlacementSteps =
+        RequestSteps.ReplaceServer
+        | RequestSteps.GuardStandby
+        | RequestSteps.LeavePrimary
+        | RequestSteps.RepeatReadOnly;
+
+    /// <summary>Runs the next request, or one of the steps before it.</summary>
     internal static async Task<RelayResult> RunAsync(ClientSession session, RequestSteps steps)
     {
-        var lease = session.Lease;
-        var server = lease.Server!;
+        var (lease, server) = (session.Lease, session.Lease.Server!);
+        if (await PrepareAsync(session, server, steps) is { } stepResult)
+            return stepResult;
+        lease.ChangePath(RequestPath.Intercept);
+        while (true)
+        {
+            PreparedStatementsView.OnRequest(session, session.PeekRequest().Analysis);
+
+            // The journal gets the client's own text, before any step changes it.
+            if (
+                !session.EnsureRetry().TryBegin(server, session.PeekRequest())
+                && HasAny(steps, RequestSteps.CopyRequest)
+            )
+                lease.Journal.Add(session, server, session.PeekRequest().Input);
+            var result = await SendAsync(session, server, steps);
+            if (result == RelayResult.RetryDue)
+                result = await session.Retry!.RunAsync(server);
+            if (result != RelayResult.NextRequest)
+                return await FinishAsync(session, server, result);
+            if (await PlanInPlaceAsync(session, server) is not { } nextSteps)
+                return RelayResult.SessionEnded;
+            steps = nextSteps;
+        }
+    }
+
+    /// <summary>Runs the rest of a batch, because the relay has stopped before a statement that needs a step.</summary>
+    internal static async Task<RelayResult> InterceptRestAsync(ClientSession session)
+    {
+        var server = session.Lease.Server!;
+        session.Lease.ChangePath(RequestPath.Intercept);
+        var result = await SendAsync(session, server, steps: null);
+        return await FinishAsync(session, server, result);
+    }
+
+    /// <summary>Runs the next request as a part of a replay. False if the session has ended.</summary>
+    internal static async Task<bool> ReplayAsync(
+        ClientSession session,
+        ServerConnection server,
+        TransactionReplay replay
+    )
+    {
+        if (await PlanInPlaceAsync(session, server) is not { } steps)
+            return false;
+        PreparedStatementsView.OnRequest(session, session.PeekRequest().Analysis);
+        if (await SendAsync(session, server, steps, replay) == RelayResult.SessionEnded)
+            return false;
+        session.StartupDefaults?.HasPendingReset = false;
+        return session.StartupDefaults is not { } defaults
+            || !defaults.CanRestoreNow(server)
+            || await defaults.RestoreAsync(session);
+    }
+
+    /// <summary>The next statement of a request that has begun can be sent as it is.</summary>
+    internal static bool NeedsNoStep(ClientSession session) =>
+        RequestPlanner.PlanWithinRequest(session, session.Lease.Server!, session.PeekRequest()) == RequestSteps.None;
+
+    /// <summary>
+    /// Runs the steps before a statement. Null if it can be sent now. After a step with a round trip, it is still in
+    /// the input, and has to be planned again.
+    /// </summary>
+    private static async ValueTask<RelayResult?> PrepareAsync(
+        ClientSession session,
+        ServerConnection server,
+        RequestSteps steps
+    )
+    {
+        // Within a batch, dcp's statements become part of it.
+        if (server.Replies.IsBusy)
+        {
+            if (HasAny(steps, RequestSteps.IsolateSequences))
+                SequenceIsolation.DiscardWithinBatch(server);
+            if (HasAny(steps, RequestSteps.PrepareStatementsView))
+                PreparedStatementsView.SetUpMidBatch(session, server);
+            return null;
+        }
+
         if (
             HasAny(steps, RequestSteps.ReplaceServer)
             && SessionSync.TryAnotherServer(session, CloseReason.TempBuffersFixed, isTainted: true)
         )
             return RelayResult.NeedServer;
-        if (HasAny(steps, StepsWithInternalQueries) && lease.PrependedSync is not null)
+        if (HasAny(steps, StepsWithInternalQueries) && session.Lease.PrependedSync is not null)
             return ToResult(await SessionSync.RunAsync(session));
         if (HasAny(steps, RequestSteps.RestoreDefaults))
             return ToResult(await session.StartupDefaults!.RestoreAsync(session));
@@ -54,58 +130,76 @@ internal static class InterceptedRequest
             return await SequenceIsolation.PrepareForCurrvalAsync(session, server);
         if (HasAny(steps, RequestSteps.PrepareStatementsView))
             return ToResult(await PreparedStatementsView.SetUpAsync(session, server));
-
-        if (
-            HasAny(steps, RequestSteps.RepeatReadOnly)
-            && await ReadOnlyRepeat.BeginAsync(session, server) is { } failure
-        )
-            return failure;
-
-        lease.ChangePath(RequestPath.Intercept);
-        session.ReadRouter?.ClearRelayedRetry();
-        PreparedStatementsView.OnRequest(session, session.PeekRequest().Analysis);
-        RelayResult result;
-        do
-        {
-            var retry = session.EnsureRetry().TryBegin(server, session.PeekRequest()) ? session.Retry : null;
-            if (HasAny(steps, RequestSteps.CopyRequest))
-                lease.RequestCopy.Save(session, server, session.PeekRequest().Input);
-            await using var pidRewriter = HasAny(steps, RequestSteps.RewritePids)
-                ? await BackendPidRewriter.BeginAsync(session)
-                : null;
-            var inputLengthBefore = session.Connection.Input.Length;
-            lease.PrependedSync?.Send(server, session.PeekRequest());
-            session.ToServer.BeginIntercepted(
-                isSent: HasAny(steps, RequestSteps.Rewrite) && QueryRewriter.TrySend(session, server)
-            );
-            retry?.OnBytesSent(inputLengthBefore - session.Connection.Input.Length);
-            result = await RelayAsync(session, server, retry);
-        } while (result == RelayResult.NextRequest);
-
-        return await FinishAsync(session, server, result);
+        return HasAny(steps, RequestSteps.RepeatReadOnly) ? await ReadOnlyRepeat.BeginAsync(session, server) : null;
     }
 
-    private static bool HasAny(RequestSteps steps, RequestSteps mask) => (steps & mask) != 0;
+    /// <summary>
+    /// Plans a statement that has to stay on its server, and runs the steps before it. Null if the session has ended.
+    /// </summary>
+    private static async ValueTask<RequestSteps?> PlanInPlaceAsync(ClientSession session, ServerConnection server)
+    {
+        session.Lease.MarkUsed();
+        while (ReferenceEquals(session.Lease.Server, server))
+        {
+            var request = session.PeekRequest();
+            var steps =
+                ~PlacementSteps
+                & (
+                    server.Replies.IsBusy
+                        ? RequestPlanner.PlanWithinRequest(session, server, request)
+                        : RequestPlanner.Plan(session, server, request).Steps
+                );
+            var result = await PrepareAsync(session, server, steps);
+            if (result is null)
+                return steps;
+            if (result == RelayResult.SessionEnded)
+                return null;
+        }
+
+        session.Fail(server.ConnectionLostError);
+        return null;
+    }
+
+    /// <summary>Sends a request, with the steps for each of its statements, and reads its response.</summary>
+    /// <param name="steps">Those of the first statement; null if the request has begun.</param>
+    /// <param name="replay">Reads the response instead of the client.</param>
+    private static async Task<RelayResult> SendAsync(
+        ClientSession session,
+        ServerConnection server,
+        RequestSteps? steps,
+        TransactionReplay? replay = null
+    )
+    {
+        BackendPidRewriter? pidRewriter = null;
+        try
+        {
+            while (true)
+            {
+                if (HasAny(steps, RequestSteps.RewritePids))
+                    await (pidRewriter ??= new(session)).RewriteAsync();
+                session.Lease.PrependedSync?.Send(server, session.PeekRequest());
+                session.ToServer.BeginIntercepted(
+                    isPlanned: steps is not null
+                        && !(HasAny(steps, RequestSteps.Rewrite) && QueryRewriter.TrySend(session, server))
+                );
+                var result = await RelayAsync(session, server, replay);
+                if (result != RelayResult.NextRequest)
+                    return result;
+                if ((steps = await PlanInPlaceAsync(session, server)) is null)
+                    return RelayResult.SessionEnded;
+            }
+        }
+        finally
+        {
+            if (pidRewriter is not null)
+                await pidRewriter.DisposeAsync();
+        }
+    }
+
+    private static bool HasAny(RequestSteps? steps, RequestSteps mask) => (steps.GetValueOrDefault() & mask) != 0;
 
     private static RelayResult ToResult(bool isSessionAlive) =>
         isSessionAlive ? RelayResult.NextRequest : RelayResult.SessionEnded;
-
-    /// <summary>
-    /// The relay has sent a RESET that planning did not see, so the rest of the request must be intercepted.
-    /// </summary>
-    internal static bool MustInterceptRest(ClientSession session, ServerConnection server) =>
-        session.StartupDefaults is { HasPendingReset: true }
-        && server.Replies.IsBusy
-        && session.Lease is { Probes.HasAny: false, ParametersBeforeSync: null }
-        && session.ReadRouter is not { IsRelaying: true };
-
-    internal static async Task<RelayResult> InterceptRestAsync(ClientSession session)
-    {
-        var server = session.Lease.Server!;
-        session.Lease.ChangePath(RequestPath.Intercept);
-        session.ToServer.BeginIntercepted(isSent: true);
-        return await FinishAsync(session, server, await RelayAsync(session, server, retry: null));
-    }
 
     /// <summary>Runs the steps after the request, and tells the client of its end.</summary>
     private static async ValueTask<RelayResult> FinishAsync(
@@ -118,7 +212,9 @@ internal static class InterceptedRequest
         session.StartupDefaults?.HasPendingReset = false;
         if (result != RelayResult.ResponseComplete)
             return result;
-        var hasCommitted = (Relay.ApplyEvents(session, server) & RelayEvents.Committed) != 0;
+        var events = session.ToClient.TakeEvents();
+        Relay.ApplyEvents(session, events);
+        var hasCommitted = (events & RelayEvents.Committed) != 0;
         if (session.ToClient.HasLastRequestFailed && !hasCommitted && server.Dialect.HasTransactionalSet)
             session.StartupDefaults?.OnRolledBack(session.Overrides, server);
 
@@ -167,87 +263,52 @@ internal static class InterceptedRequest
     }
 
     /// <summary>
-    /// Relays one request up to its end, of which the client is not told yet. NextRequest: the request has failed, and
-    /// is back in the input.
+    /// Relays a request up to its end, of which the client is not told yet, or up to a statement that needs a step.
     /// </summary>
     private static async Task<RelayResult> RelayAsync(
         ClientSession session,
         ServerConnection server,
-        RequestRetry? retry
+        TransactionReplay? replay
     )
     {
+        var isFlushed = false;
         while (true)
         {
-            var inputLengthBefore = session.Connection.Input.Length;
-            if (Relay.SendIntercepted(session) == RelayResult.SessionEnded)
-                return RelayResult.SessionEnded;
-            retry?.OnBytesSent(inputLengthBefore - session.Connection.Input.Length);
-            var decision = RequestRetry.Decision.Forward;
-            if (session.Lease.PrependedSync is { } prependedSync)
+            var sendResult = Relay.ForwardToServer(session, isPlanned: false, NeedsNoStep);
+            var (prependedSync, pendingCount) = (session.Lease.PrependedSync, server.Replies.Count);
+            if (
+                sendResult == RelayResult.SessionEnded
+                || (sendResult == RelayResult.NextRequest && prependedSync is null)
+            )
+                return sendResult;
+
+            // The rest of the batch waits for the prepended statements, whose responses the server still buffers.
+            if (prependedSync is not null && server.Replies.IsBatchOpen && !isFlushed)
             {
-                if (prependedSync.DrainResponses(server) is not { } prependedResult)
-                    continue;
-
-                if (prependedResult == RelayResult.NeedServer)
-                    return prependedResult;
-
-                decision = RequestRetry.Decision.Wait;
+                isFlushed = true;
+                FrontendMessages.WriteFlush(server.Connection!);
+                server.Connection!.Flush();
             }
 
-            // The response cannot be held until a ReadyForQuery that may never come.
-            if (decision == RequestRetry.Decision.Forward && server.Replies.MaySkipQuery)
-            {
-                retry?.StopRecording();
-                retry = null;
-            }
+            var result = prependedSync is not null
+                ? prependedSync.DrainResponses(server)
+                : replay?.ReadResponse(server) ?? Relay.ForwardToClient(session);
+            if (
+                result
+                is RelayResult.ResponseComplete
+                    or RelayResult.RetryDue
+                    or RelayResult.NeedServer
+                    or RelayResult.ServerLost
+                    or RelayResult.SessionEnded
+            )
+                return result.Value;
 
-            if (decision == RequestRetry.Decision.Forward)
-                decision = retry?.InspectResponse(server) ?? decision;
-
-            if (decision == RequestRetry.Decision.Retry)
-                return await retry!.RunAsync(server);
-            if (decision == RequestRetry.Decision.Forward)
-            {
-                var pendingCount = server.Replies.Count;
-                if (ForwardResponse(session, server, ref retry) is { } result)
-                    return result;
-                // Messages that waited for a response can now be sent.
-                if (server.Replies.Count != pendingCount)
-                    continue;
-            }
-
+            // Messages that waited for a response can now be sent.
+            if (result is null || server.Replies.Count != pendingCount)
+                continue;
             if (session.TryFinish())
                 return RelayResult.SessionEnded;
             await session.Signal.WaitAsync();
         }
-    }
-
-    /// <summary>Passes on the part of the response that has arrived. Null if more is to come.</summary>
-    /// <param name="retry">Becomes null once the request cannot run again.</param>
-    private static RelayResult? ForwardResponse(ClientSession session, ServerConnection server, ref RequestRetry? retry)
-    {
-        // Forwarding part of a response from a lost server would prevent a retry.
-        if (retry is not null && FinalMessages.IsServerLost(server))
-            return RelayResult.ServerLost;
-
-        // The rest of a batch without its Sync waits for the responses to dcp's own queries.
-        if (!server.Replies.IsBatchOpen)
-        {
-            retry?.End();
-            retry = null;
-        }
-
-        var unsentBefore = session.Connection.UnsentBytes;
-        var result = Relay.ForwardToClient(session);
-        if (retry is not null && session.Connection.UnsentBytes != unsentBefore)
-        {
-            // Responses to the batch's earlier statements have reached the client, so no retry is possible.
-            retry.StopRecording();
-            retry = null;
-        }
-
-        return result is RelayResult.SessionEnded or RelayResult.ServerLost or RelayResult.ResponseComplete
-            ? result
-            : null;
     }
 }

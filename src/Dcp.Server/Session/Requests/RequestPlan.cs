@@ -52,7 +52,7 @@ internal enum RequestSteps : ushort
     /// <summary>A read for a standby is copied, in case the primary has to run it.</summary>
     CopyRead = 1 << 13,
 
-    /// <summary>A transaction's first request is kept for another server (<see cref="RequestCopy"/>).</summary>
+    /// <summary>A transaction's first request is kept for another server (<see cref="RequestJournal"/>).</summary>
     CopyRequest = 1 << 14,
 
     /// <summary>The request is a read that has lost its server before (<see cref="ReadOnlyRepeat"/>).</summary>

@@ -16,8 +16,8 @@ internal static class RequestPlanner
     internal static RequestPlan Plan(ClientSession session, ServerConnection server, ClientRequest request)
     {
         var steps = PlanForSession(session, server, request);
-        if (!request.Analysis.IsPlain)
-            steps |= PlanForStatement(session, server, request);
+        if (!request.Analysis.IsPlain || request.Shape == RequestShape.Batch)
+            steps |= PlanForStatements(session, server, request);
         if (server.Replies.IsInSync)
             steps |= RequestSteps.CopyRequest;
 
@@ -36,6 +36,17 @@ internal static class RequestPlanner
             steps
         );
     }
+
+    /// <summary>Plans a later statement of a request that has begun, so that only its own text matters.</summary>
+    /// <param name="rest">The rest of the request, from that statement on.</param>
+    internal static RequestSteps PlanWithinRequest(
+        ClientSession session,
+        ServerConnection server,
+        ClientRequest rest
+    ) =>
+        rest.Shape == RequestShape.Query && QueryRewriter.IsNeeded(session, server, rest)
+            ? PlanForStatement(session, server, rest.Analysis) | RequestSteps.Rewrite
+            : PlanForStatement(session, server, rest.Analysis);
 
     /// <summary>The features that the state of the session calls for, even for a plain statement.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -98,10 +109,36 @@ internal static class RequestPlanner
             : RequestSteps.Retry;
     }
 
-    /// <summary>The features that the request's first statement calls for.</summary>
-    private static RequestSteps PlanForStatement(ClientSession session, ServerConnection server, ClientRequest request)
+    /// <summary>
+    /// The features that the request's first statement calls for. The relay stops before each later one that is not
+    /// plain. By then the server cannot change any more, so a later statement's reasons for that count here too.
+    /// </summary>
+    private static RequestSteps PlanForStatements(ClientSession session, ServerConnection server, ClientRequest request)
     {
-        ref readonly var analysis = ref request.Analysis;
+        var steps = request.Analysis.IsPlain ? RequestSteps.None : PlanForStatement(session, server, request.Analysis);
+        if (
+            request.Shape != RequestShape.Batch
+            || !session.Lease.IsUnused
+            || !(server.Residue.HasUsedTempTables || session.Lease.Sequences.CanReturnToLastServer(session, server))
+        )
+            return steps;
+        for (var statement = request.Statements; statement.Read(); )
+        {
+            var analysis = statement.Analysis;
+            steps |=
+                PlanForStatement(session, server, analysis)
+                & (RequestSteps.ReplaceServer | RequestSteps.IsolateSequences);
+        }
+
+        return steps;
+    }
+
+    private static RequestSteps PlanForStatement(
+        ClientSession session,
+        ServerConnection server,
+        in SqlAnalysis analysis
+    )
+    {
         var steps = RequestSteps.None;
         if (
             server is { Residue.HasUsedTempTables: true, Replies.IsInSync: true }
@@ -109,7 +146,7 @@ internal static class RequestPlanner
             && SetsTempBuffers(analysis)
         )
             steps |= RequestSteps.ReplaceServer;
-        if (session.Lease.Sequences.NeedsIsolation(session, server, analysis.AllEffects))
+        if (session.Lease.Sequences.NeedsIsolation(session, server, analysis))
             steps |= RequestSteps.IsolateSequences;
         if (PreparedStatementsView.RequiresSetup(session, server, analysis))
             steps |= RequestSteps.PrepareStatementsView;

@@ -1,8 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
-using System.Text;
 using Dcp.Server.Pools;
-using Dcp.Server.PreparedStatements;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -40,6 +38,9 @@ internal struct BufferedResponse
     internal bool HasBound { get; private set; }
 
     internal ErrorFields? Error { get; private set; }
+
+    /// <summary>The changes that a consumed response has reported.</summary>
+    internal RelayEvents Events { get; private set; }
 
     /// <summary>The status after a complete response.</summary>
     internal TransactionStatus Status { get; private set; }
@@ -104,7 +105,7 @@ internal struct BufferedResponse
         var input = server.Connection!.Input;
         for (MessageCursor messages = new(input); messages.TryReadResponse(out var code, out var body); )
         {
-            if (!TryRecordReply(server, code, body, clientStatements: null))
+            if (ReplyReader.Discard(server, code, body).Kind == ReplyKind.Unexpected)
                 break;
         }
 
@@ -125,43 +126,18 @@ internal struct BufferedResponse
         {
             var code = (BackendCode)scanner.Type;
             var body = connection.Input.Slice(MessageScanner.HeaderSize, scanner.BodyLength);
+            var reply = ReplyReader.Discard(server, code, body, session.Statements?.ClientStatements);
+            Events |= reply.Events;
             canBuffer =
-                !FinalMessages.TryRecord(server, code, body)
-                && TryRecordReply(server, code, body, session.Statements?.ClientStatements);
-            var isInternal =
-                code == BackendCode.ParameterStatus
-                    ? server.AwaitsParameterStatus
-                    : server.Replies.WasReplyInternal && code != BackendCode.ErrorResponse;
-            canBuffer = canBuffer && (isInternal || TryAddMessage(code, body, isQuery, hash));
+                reply.Kind == ReplyKind.Internal
+                || (code == BackendCode.ParameterStatus && server.AwaitsParameterStatus)
+                || (reply.Kind == ReplyKind.Ordinary && TryAddMessage(code, body, isQuery, hash));
             HasReadyForQuery = canBuffer && code == BackendCode.ReadyForQuery && !server.Replies.IsBusy;
             connection.Consume(length);
         }
 
         IsPartial = canBuffer && !HasReadyForQuery && connection.IsAlive && connection.Input.Length <= MaxLength;
         Hash = IsPartial ? null : hash?.GetHashAndReset();
-    }
-
-    /// <summary>Tracks a message that the client does not get. False if it matches no request.</summary>
-    private static bool TryRecordReply(
-        ServerConnection server,
-        BackendCode code,
-        ReadOnlySpan<byte> body,
-        ClientStatements? clientStatements
-    )
-    {
-        while (server.Replies.TryDequeueSynthetic(out _)) { }
-
-        if (code == BackendCode.ParameterStatus && ParameterStatusMessage.TryParse(body, out var parameterStatus))
-            server.OnParameterStatus(
-                Encoding.UTF8.GetString(parameterStatus.Name),
-                Encoding.UTF8.GetString(parameterStatus.Value)
-            );
-        if (server.Replies.OldestKind == RequestKind.Describe && clientStatements is not null)
-            server.Replies.OnDescription(code, body, clientStatements);
-
-        return code == BackendCode.ReadyForQuery
-            ? body is [var statusByte] && server.Replies.OnReadyForQuery((TransactionStatus)statusByte)
-            : server.Replies.OnResponse(code);
     }
 
     /// <summary>False if the response cannot be held.</summary>

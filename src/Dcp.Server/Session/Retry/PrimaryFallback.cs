@@ -56,17 +56,14 @@ internal static class PrimaryFallback
     )
     {
         var router = session.ReadRouter!;
+        StatementCursor statement = new(session, request);
         var reason =
             error is null && router.IsStandbyUnusable ? RouteReason.Lag : GetRouteReason(error) ?? RouteReason.Conflict;
         // The client's role is serializable by default, so standbys refuse all its statements.
         if (error?[ErrorFieldCode.Routine] == "GetSerializableTransactionSnapshot")
             router.RequirePrimary();
-        else if (
-            reason == RouteReason.Rejected
-            && server.Replies.Status == TransactionStatus.Idle
-            && new MessageCursor(request).TryRead(out var type, out var body)
-        )
-            router.Standbys.RejectedReads.Add(RequestSql.Get(session, type, body));
+        else if (reason == RouteReason.Rejected && server.Replies.Status == TransactionStatus.Idle && statement.Read())
+            router.Standbys.RejectedReads.Add(statement.Sql);
         router.SendToPrimary(reason, router.Transaction.TransactionToRestart);
     }
 

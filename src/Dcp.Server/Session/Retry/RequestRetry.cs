@@ -37,14 +37,12 @@ internal enum RetryReasons : byte
 /// <summary>
 /// Runs a client's request again, if its response has one of the <see cref="RetryReasons"/>. The response stays unread
 /// until all are ruled out, so the client has received nothing of it. A single statement is a transaction with one
-/// request: for a longer one, the record also has the earlier requests. Created per client on first use; on its
+/// request: for a longer one, the journal also has the earlier requests. Created per client on first use; on its
 /// reactor.
 /// </summary>
 internal sealed class RequestRetry(ClientSession session)
 {
     private const RetryReasons ConflictReasons = RetryReasons.StatementConflict | RetryReasons.TransactionConflict;
-
-    private readonly RecordedRequests _recordedRequests = new();
 
     private IncrementalHash? _responseHasher;
 
@@ -54,8 +52,7 @@ internal sealed class RequestRetry(ClientSession session)
     private BufferedResponse _response;
     private Resend _resend;
 
-    /// <summary>Bytes of the client's input that were sent since the request began.</summary>
-    private int _sentBytes;
+    private FrontendCode _firstMessageType;
 
     /// <summary>The request is back in the input.</summary>
     private bool _isRequeued;
@@ -66,21 +63,8 @@ internal sealed class RequestRetry(ClientSession session)
     /// <summary>The number of times that the transaction or single statement has run again after 40001.</summary>
     private int _retryCount;
 
-    /// <summary>The verdict on the part of a response that has arrived.</summary>
-    internal enum Decision : byte
-    {
-        /// <summary>The response is for the client.</summary>
-        Forward,
-
-        /// <summary>More of the response is needed to decide.</summary>
-        Wait,
-
-        /// <summary>The request has to run again.</summary>
-        Retry,
-    }
-
     /// <summary>
-    /// The client has received nothing of the response to the present request, of which there is a copy.
+    /// The response to the present request is held until it is clear that the request does not run again.
     /// </summary>
     internal bool IsBuffering { get; private set; }
 
@@ -90,13 +74,7 @@ internal sealed class RequestRetry(ClientSession session)
     /// <summary>A pause between two runs. Meanwhile the client keeps the server, which has nothing to do.</summary>
     internal bool IsBackingOff { get; private set; }
 
-    /// <summary>The part of the present request that the server has; empty if it cannot be put back.</summary>
-    internal ReadOnlySpan<byte> SentBytes =>
-        IsBuffering && _sentBytes <= _recordedRequests.Current.Length
-            ? _recordedRequests.Current[.._sentBytes]
-            : default;
-
-    /// <summary>Copies the next request, which is about to be sent. False if it cannot run again.</summary>
+    /// <summary>Adds the next request to the journal, before it is sent. False if it cannot run again.</summary>
     internal bool TryBegin(ServerConnection server, ClientRequest request)
     {
         var possibleReasons = RetryEligibility.GetPossibleReasons(session, server, request);
@@ -110,43 +88,39 @@ internal sealed class RequestRetry(ClientSession session)
         _isRequeued = false;
         _possibleReasons = possibleReasons;
         var length = possibleReasons == RetryReasons.None ? 0 : request.Length;
-        if (length == 0 || !_recordedRequests.TryBegin(request.Input[..length]))
+        if (length == 0 || session.Lease.Journal.AnsweredLength + length > RequestJournal.MaxLength)
         {
             StopRecording();
             return false;
         }
 
-        (_sentBytes, IsBuffering) = (0, true);
+        session.Lease.Journal.Add(session, server, request.Input[..length]);
+        (_firstMessageType, IsBuffering) = (request.FirstMessageType, true);
         IsRecording = IsReasonPossible(RetryReasons.TransactionConflict);
 
         return true;
     }
 
-    /// <summary>Copies a read that is not intercepted. See <see cref="RetryEligibility.NeedsOnlyCopy"/>.</summary>
-    internal bool TryBeginRead(ServerConnection server, ClientRequest request)
+    /// <summary>
+    /// Looks at the part of the response that has arrived, without consuming it. Null if it may go to the client.
+    /// </summary>
+    internal RelayResult? InspectResponse(ServerConnection server)
     {
-        // If the server has ended unnoticed, the copy runs on the primary.
-        session.Lease.MarkUsed();
-        if (!TryBegin(server, request))
-            return false;
-        _sentBytes = request.Length;
-        return true;
-    }
+        // The client has a part of the response, or ReadyForQuery may never come.
+        if (!session.Lease.Journal.HasUnanswered || server.Replies.MaySkipQuery)
+        {
+            StopRecording();
+            return null;
+        }
 
-    /// <summary>Counts bytes of the client's input that went to the server.</summary>
-    internal void OnBytesSent(int count) => _sentBytes += count;
-
-    /// <summary>Looks at the part of the response that has arrived, without consuming it.</summary>
-    internal Decision InspectResponse(ServerConnection server)
-    {
         // In a batch without its Sync, the server has only answered dcp's own queries. ServerLoss handles a lost
-        // server, and needs the recorded requests.
+        // server, and needs the journal.
         if (server.Replies.IsBatchOpen || FinalMessages.IsServerLost(server))
-            return Decision.Forward;
+            return null;
         var hash = IsReasonPossible(RetryReasons.TransactionConflict)
             ? _responseHasher ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256)
             : null;
-        var isQuery = _recordedRequests.Current[0] == (byte)FrontendCode.Query;
+        var isQuery = _firstMessageType == FrontendCode.Query;
         var canSwitchServer = IsReasonPossible(RetryReasons.StandbyRejected) && session.ReadRouter!.CanFallBack;
         var response = BufferedResponse.Peek(
             server,
@@ -155,14 +129,15 @@ internal sealed class RequestRetry(ClientSession session)
             includeResults: canSwitchServer || IsReasonPossible(ConflictReasons)
         );
         if (response.IsPartial && (canSwitchServer || IsUndecided(response)))
-            return Decision.Wait;
+            return RelayResult.NeedInput;
         _resend = ResendRule.Decide(session, ClassifyFailure(response));
         _reason = _resend == Resend.Never ? RetryReasons.None : FindReason(response, canSwitchServer);
         _response = response;
         if (_reason != RetryReasons.None)
-            return Decision.Retry;
-        RecordOutcome(response);
-        return Decision.Forward;
+            return _reason == RetryReasons.StandbyRejected ? RetryOnPrimary(server) : RelayResult.RetryDue;
+        RecordOutcome(server, response);
+        End();
+        return null;
     }
 
     /// <summary>
@@ -171,9 +146,6 @@ internal sealed class RequestRetry(ClientSession session)
     /// </summary>
     internal async Task<RelayResult> RunAsync(ServerConnection server)
     {
-        if (_reason == RetryReasons.StandbyRejected)
-            return RetryOnPrimary(server);
-
         session.StateTracker?.OnEvents(RelayEvents.Failed);
         var isDiscarded = BufferedResponse.TryDiscard(server);
         if ((_reason & ConflictReasons) != 0)
@@ -195,16 +167,16 @@ internal sealed class RequestRetry(ClientSession session)
     /// <summary>Records that the present request is back in the input.</summary>
     internal void OnRequeued() => (_isRequeued, IsBuffering) = (IsBuffering, false);
 
-    /// <inheritdoc cref="TransactionReplay.RunAsync"/>
-    internal Task<TransactionReplay.Outcome> ReplayAsync(ServerConnection server) =>
-        TransactionReplay.RunAsync(session, server, _recordedRequests, _responseHasher);
+    /// <summary>Records that a statement of the transaction would not mean the same if it ran again.</summary>
+    internal void ForbidReplay() =>
+        (IsRecording, _possibleReasons) = (false, _possibleReasons & ~RetryReasons.TransactionConflict);
 
     /// <summary>Ends buffering, so that the response goes to the client.</summary>
     internal void End()
     {
         _isRequeued = IsBuffering = false;
         if (!IsRecording)
-            _recordedRequests.Clear();
+            session.Lease.Journal.ClearAnswered();
     }
 
     /// <summary>Drops the record, because the server received something that is not in it.</summary>
@@ -233,7 +205,7 @@ internal sealed class RequestRetry(ClientSession session)
 
     private void Reset()
     {
-        _recordedRequests.Clear();
+        session.Lease.Journal.ClearAnswered();
         (_retryCount, _isReprepared) = (0, false);
     }
 
@@ -246,7 +218,7 @@ internal sealed class RequestRetry(ClientSession session)
     /// <summary>The meaning of a response, if it has an error.</summary>
     private Attempt ClassifyFailure(in BufferedResponse response) =>
         response.HasCommitted ? Attempt.Committed
-        : response is { HasBound: false, HasResults: false } && StatementHeader.AppliesTo(_recordedRequests.Current[0])
+        : response is { HasBound: false, HasResults: false } && StatementHeader.AppliesTo((byte)_firstMessageType)
             ? Attempt.NotStarted
         : Attempt.Failed;
 
@@ -281,7 +253,7 @@ internal sealed class RequestRetry(ClientSession session)
         : response.HasCommitted
         || (
             response.Status == TransactionStatus.Idle
-                ? _recordedRequests.CompletedCount == 0
+                ? session.Lease.Journal.Answered.Count == 0
                 : (session.Lease.PendingCommit.Traits & SqlTraits.UsesSavepoint) != 0
         )
             ? RetryReasons.None
@@ -305,7 +277,7 @@ internal sealed class RequestRetry(ClientSession session)
     }
 
     /// <summary>Counts the outcome, and keeps the response's hash if the transaction continues.</summary>
-    private void RecordOutcome(in BufferedResponse response)
+    private void RecordOutcome(ServerConnection server, in BufferedResponse response)
     {
         if (response.Error?.SqlState == SqlState.SerializationFailure)
             CountRetriesExhausted(ClassifyConflict(response));
@@ -320,7 +292,7 @@ internal sealed class RequestRetry(ClientSession session)
             && ResendRule.Decide(session, response.HasCommitted ? Attempt.Committed : Attempt.Unconfirmed)
                 == Resend.Unchanged
         )
-            _recordedRequests.CompleteCurrent(hash);
+            session.Lease.Journal.KeepForReplay(server, hash);
         else
             IsRecording = false;
     }
@@ -335,10 +307,10 @@ internal sealed class RequestRetry(ClientSession session)
     }
 
     /// <summary>Sends the request to the primary, because the standby has failed it.</summary>
-    internal RelayResult RetryOnPrimary(ServerConnection server)
+    private RelayResult RetryOnPrimary(ServerConnection server)
     {
         var isReusable = server.Connection!.IsAlive && BufferedResponse.TryDiscard(server) && server.CanRunQuery;
-        PrimaryFallback.RouteToPrimary(session, server, _recordedRequests.Current, _response.Error);
+        PrimaryFallback.RouteToPrimary(session, server, session.Lease.Journal.GetUnanswered(server), _response.Error);
         Requeue(null);
         if (isReusable)
             session.RollBackAndRelease();
@@ -351,8 +323,11 @@ internal sealed class RequestRetry(ClientSession session)
     private void Reprepare(ServerConnection server)
     {
         _isReprepared = true;
-        new MessageCursor(_recordedRequests.Current).TryRead(out var type, out var body);
-        StatementHeader.TryRead(type, body, out var header);
+        StatementHeader.TryRead(
+            _firstMessageType,
+            session.Lease.Journal.GetUnanswered(server)[MessageScanner.HeaderSize..],
+            out var header
+        );
         if (
             session.TrackedStatements is not { } statements
             || statements.ClientStatements.Find(header.Name) is not { } clientStatement
@@ -392,7 +367,7 @@ internal sealed class RequestRetry(ClientSession session)
             if (canSwitchServer && ShouldSwitchServer(server))
                 return RetryOnAnotherServer(server.CloseReason ?? CloseReason.ServerClosed);
 
-            switch (await ReplayAsync(server))
+            switch (await TransactionReplay.RunAsync(session, server))
             {
                 case TransactionReplay.Outcome.Same:
                     Requeue(server);
@@ -443,13 +418,13 @@ internal sealed class RequestRetry(ClientSession session)
             return RelayResult.SessionEnded;
         }
 
-        if (!await TransactionReplay.TrySetStatusAsync(server, _response.Status))
+        if (!await ServerQuery.TrySetStatusAsync(server, _response.Status))
         {
             session.Lease.Fail(CloseReason.LostDuringRetry, LossErrors.CreateFatal(server, LossOutcome.RolledBack));
             return RelayResult.SessionEnded;
         }
 
-        if (_recordedRequests.Current[0] == (byte)FrontendCode.Parse)
+        if (_firstMessageType == FrontendCode.Parse)
             BackendMessages.WriteParseComplete(session.Connection);
         BackendMessages.WriteErrorResponse(session.Connection, error);
         session.Waiter.IsCancelRequested = false;
@@ -461,8 +436,7 @@ internal sealed class RequestRetry(ClientSession session)
     /// <param name="server">The server that runs it again; null if that is another one.</param>
     private void Requeue(ServerConnection? server)
     {
-        var request = _recordedRequests.Current;
-        ResendRule.Requeue(session, request[..Math.Min(_sentBytes, request.Length)], _resend, server);
+        ResendRule.Requeue(session, session.Lease.Journal.GetSent(session, session.Lease.Server!), _resend, server);
         OnRequeued();
     }
 }

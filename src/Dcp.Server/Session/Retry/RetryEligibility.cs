@@ -23,7 +23,7 @@ internal static class RetryEligibility
     /// </summary>
     internal static bool NeedsOnlyCopy(ClientSession session, ServerConnection server, ClientRequest request) =>
         GetPossibleReasons(session, server, request) == RetryReasons.StandbyRejected
-        && request.Length is > 0 and <= RecordedRequests.MaxLength;
+        && request.Length is > 0 and <= RequestJournal.MaxLength;
 
     /// <summary>The reasons that may apply to the request.</summary>
     internal static RetryReasons GetPossibleReasons(
@@ -34,7 +34,7 @@ internal static class RetryEligibility
     {
         var settings = session.Pool!.Settings;
         var reasons = session.ReadRouter is { IsOnStandby: true } ? RetryReasons.StandbyRejected : RetryReasons.None;
-        if (settings.MaxTransactionRetries > 0 && IsTransactionRecorded(session, server, request))
+        if (settings.MaxTransactionRetries > 0 && IsTransactionRecorded(session, server))
             reasons |= RetryReasons.TransactionConflict;
         if (!server.Replies.IsInSync)
             return reasons;
@@ -49,17 +49,10 @@ internal static class RetryEligibility
         return reasons;
     }
 
-    /// <summary>
-    /// The record of the transaction is complete up to this request, which depends on nothing but its text.
-    /// </summary>
-    private static bool IsTransactionRecorded(ClientSession session, ServerConnection server, ClientRequest request) =>
+    /// <summary>The journal has all earlier requests of the transaction.</summary>
+    private static bool IsTransactionRecorded(ClientSession session, ServerConnection server) =>
         (server.Replies.Status == TransactionStatus.Idle || session.Retry is { IsRecording: true })
-        && session.Subscription is null
-        && (
-            (request.Analysis.AllEffects & StateEffects.ReadsCurrval) == 0
-            || session.StateTracker is not { UsedSequence: false }
-        )
-        && !BackendPidRewriter.IsNeeded(server, request.Analysis);
+        && session.Subscription is null;
 
     /// <summary>
     /// The client prepares a statement that the server already has, or asks for its columns for the first time. If the
@@ -67,66 +60,29 @@ internal static class RetryEligibility
     /// </summary>
     private static bool MayHitStalePlan(ClientSession session, ServerConnection server, ClientRequest request)
     {
-        var messages = request.Messages;
+        var type = request.FirstMessageType;
         if (
-            request.FirstMessageType is not (FrontendCode.Parse or FrontendCode.Describe)
+            type is not (FrontendCode.Parse or FrontendCode.Describe)
             || request.Input.Length > MaxRequestLength
             || session.TrackedStatements is not { } statements
-            || !messages.TryRead(out var type, out var body)
-            || !StatementHeader.TryRead(type, body, out var header)
+            || !StatementHeader.TryRead(type, request.FirstBody, out var header)
             || header.IsPortal
             || header.Name.IsEmpty
         )
             return false;
         var isOnServer =
             type == FrontendCode.Parse
-                ? statements.WouldReuseCopy(server, body[header.NameEnd..])
+                ? statements.WouldReuseCopy(server, request.FirstBody[header.NameEnd..])
                 : statements.ClientStatements.Find(header.Name) is { ShapeHash: ResultShape.Unknown } clientStatement
                     && server.Statements.Has(clientStatement.Statement);
-        var executeCount = 0;
-        while (isOnServer && messages.TryRead(out type, out _))
-        {
-            if (type == FrontendCode.Sync)
-                return messages.Remaining.IsEmpty;
-            if (type is not (FrontendCode.Bind or FrontendCode.Describe or FrontendCode.Execute) || executeCount > 1)
-                return false;
-            executeCount += type == FrontendCode.Execute ? 1 : 0;
-        }
-
-        return false;
+        return isOnServer && request.HasOnlyFirstStatement;
     }
 
     /// <summary>
     /// The request is a query, or Parse, Bind, Describe, Execute and Sync, for one statement that can run again after
     /// it has failed as a whole. Unlike a procedure, it cannot end a transaction itself.
     /// </summary>
-    private static bool IsRetriableStatement(ClientRequest request)
-    {
-        var isDml = (request.IsSingleStatement ? request.Analysis : request.Analyze(request.Sql)).HasAny(SqlTraits.Dml);
-        if (request.IsSingleStatement || !isDml)
-            return isDml;
-
-        StatementHeader.TryRead(request.FirstMessageType, request.FirstBody, out var firstHeader);
-        var messages = request.Messages;
-        var isBound = false;
-        for (FrontendCode previousType = default; messages.TryRead(out var type, out var body); previousType = type)
-        {
-            if (previousType == FrontendCode.Execute)
-                return type == FrontendCode.Sync;
-
-            var isExpected = type switch
-            {
-                FrontendCode.Parse => previousType == default,
-                FrontendCode.Bind or FrontendCode.Describe => !(isBound && type == FrontendCode.Bind)
-                    && StatementHeader.TryRead(type, body, out var header)
-                    && (header.IsPortal || header.Name.SequenceEqual(firstHeader.Name)),
-                _ => type == FrontendCode.Execute && isBound,
-            };
-            if (!isExpected)
-                return false;
-            isBound |= type == FrontendCode.Bind;
-        }
-
-        return false;
-    }
+    private static bool IsRetriableStatement(ClientRequest request) =>
+        (request.IsSingleStatement ? request.Analysis : request.Analyze(request.Sql)).HasAny(SqlTraits.Dml)
+        && request.RunsOnlyFirstStatement;
 }

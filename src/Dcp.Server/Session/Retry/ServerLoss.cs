@@ -48,9 +48,7 @@ internal sealed class ServerLoss
 
     /// <summary>The present request; empty if the client has received a part of its response.</summary>
     private ReadOnlySpan<byte> SentBytes =>
-        !_wasBusy || !_session.ToServer.IsBetweenMessages ? default
-        : _session.Retry is { IsBuffering: true } retry ? retry.SentBytes
-        : _session.Lease.RequestCopy.GetSentBytes(_session, _server);
+        !_wasBusy || !_session.ToServer.IsBetweenMessages ? default : _session.Lease.Journal.GetSent(_session, _server);
 
     /// <summary>The client's session does not depend on one server, and dcp sees all its statements.</summary>
     internal static bool CanSwitchServer(ClientSession session) =>
@@ -208,8 +206,7 @@ internal sealed class ServerLoss
     {
         var sentBytes = SentBytes;
 
-        // This undoes the request's changes to the client's prepared statements.
-        _server.Replies.OnResponse(BackendCode.ErrorResponse);
+        _server.Replies.OnBatchLost();
         ResendRule.Requeue(_session, sentBytes, resend);
         _session.Retry?.OnRequeued();
     }
@@ -240,11 +237,10 @@ internal sealed class ServerLoss
     /// <summary>Passes on the messages before the server's final one, which were held back for a retry.</summary>
     private void ForwardWithheldResponse()
     {
-        var isWithheld = _session.Lease.RequestCopy.IsValid || _session.Retry is { IsBuffering: true };
         if (
-            isWithheld
+            _session.Lease.Journal.HasUnanswered
             && _session.Lease.LostTransaction is null
-            && _server.PendingPrependedResponses == 0
+            && _server.Replies.PrependedCount == 0
             && FinalMessages.IsUnread(_server) == true
         )
             _session.ToClient.Run(_server, _session.Connection, _session.Statements, isIntercepted: false);

@@ -67,7 +67,7 @@ internal static class TransactionRecovery
 
     private static async Task<RelayResult> EnterFailedTransactionAsync(ClientSession session, ServerConnection server)
     {
-        if (await TransactionReplay.TrySetStatusAsync(server, TransactionStatus.Failed))
+        if (await ServerQuery.TrySetStatusAsync(server, TransactionStatus.Failed))
         {
             session.Lease.MarkUsed();
             return RelayResult.NextRequest;
@@ -88,7 +88,7 @@ internal static class TransactionRecovery
     {
         session.Counters.TransactionRetries++;
         session.Lease.ChangePath(RequestPath.Intercept);
-        var outcome = await session.Retry!.ReplayAsync(server);
+        var outcome = await TransactionReplay.RunAsync(session, server);
         session.Lease.ChangePath(RequestPath.Relay);
         switch (outcome)
         {
@@ -97,8 +97,7 @@ internal static class TransactionRecovery
             case TransactionReplay.Outcome.ServerLost:
                 return RelayResult.ServerLost;
             case TransactionReplay.Outcome.Same:
-                // No command tag of the replay has confirmed its SET statements.
-                session.StateTracker?.PendingSettings?.MarkUnconfirmed();
+
                 return RelayResult.NextRequest;
         }
 

@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.Text;
 using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
@@ -26,9 +24,8 @@ internal sealed class PrependedSync
 
     private readonly ClientSession _session;
 
-    /// <summary>A copy of the request, in case it has to run on another server.</summary>
-    private byte[]? _requestCopy;
-    private int _requestLength;
+    /// <summary>The client's <see cref="ClientSession.ConsumedBytes"/> before the request.</summary>
+    private long _requestPosition;
     private bool _isCanceled;
 
     /// <summary>The error of one of the statements, until ReadyForQuery confirms that it is the database's.</summary>
@@ -41,12 +38,10 @@ internal sealed class PrependedSync
     }
 
     /// <summary>The statements are written, and not all are answered.</summary>
-    internal bool IsSent => _requestCopy is not null;
+    internal bool IsSent { get; private set; }
 
-    /// <summary>
-    /// The number of request bytes sent after the prepended statements. The rest waits for their responses.
-    /// </summary>
-    internal int SentRequestBytes { get; private set; }
+    /// <summary>Messages of the request have followed the statements. The rest waits for their responses.</summary>
+    internal bool HasSentRequest => IsSent && _session.ConsumedBytes > _requestPosition;
 
     /// <summary>A prepended sync can do all that this server needs before the client's next request.</summary>
     internal static bool CanHandle(ClientSession session, ServerConnection server)
@@ -81,9 +76,7 @@ internal sealed class PrependedSync
         if (IsSent)
             return;
 
-        var input = request.Input;
-        input.CopyTo(_requestCopy = ArrayPool<byte>.Shared.Rent(input.Length));
-        (_requestLength, SentRequestBytes, _isCanceled, _error) = (input.Length, 0, false, null);
+        (IsSent, _requestPosition, _isCanceled, _error) = (true, _session.ConsumedBytes, false, null);
         var (desired, previousOverrides) = (_session.Overrides, server.Overrides);
         var steps = s_reusableSteps ??= [];
         PlanSteps(server, steps);
@@ -115,7 +108,7 @@ internal sealed class PrependedSync
         if (SignedIdentity.GetOrCreate(_session, server) is { } identity)
         {
             identity.WriteSetConfig(server);
-            server.OnStatementPrepended();
+            server.Replies.OnPrepended();
         }
 
         if (!sharesTransaction)
@@ -131,9 +124,6 @@ internal sealed class PrependedSync
         steps.Clear();
     }
 
-    /// <summary>Records bytes of the request that were sent.</summary>
-    internal void OnBytesSent(int count) => SentRequestBytes += count;
-
     /// <summary>
     /// Drops the responses that have arrived. Null if the prepended sync is over, so that the rest is for the client.
     /// NeedInput: more have to arrive. NeedServer: the prepended sync has failed, and the lease is over.
@@ -142,71 +132,45 @@ internal sealed class PrependedSync
     {
         var connection = server.Connection!;
         MessageScanner scanner = new(MaxReplyLength);
-        while (server.PendingPrependedResponses > 0 && scanner.TryReadComplete(connection.Input, out var length))
+        while (server.Replies.PrependedCount > 0 && scanner.TryReadComplete(connection.Input, out var length))
         {
             var code = (BackendCode)scanner.Type;
             var body = connection.Input.Slice(MessageScanner.HeaderSize, scanner.BodyLength);
-            if (code == BackendCode.ReadyForQuery && _error is not null)
-                return Fail(server, _error);
-            if (code == BackendCode.ErrorResponse && FinalMessages.TryRecord(server, code, body))
-                server.Connection!.MarkBroken();
+            var kind = ReplyReader.Receive(server, code, body).Kind;
+            if (kind == ReplyKind.Unexpected)
+                server.Abort(CloseReason.UnexpectedResponse);
+            else if (kind == ReplyKind.Final)
+                connection.MarkBroken();
             else if (code == BackendCode.ErrorResponse && ErrorFields.TryParse(body, out _error))
                 RequestReadyForQuery(connection);
-            else if (code == BackendCode.ParameterStatus && ParameterStatusMessage.TryParse(body, out var status))
-                server.OnParameterStatus(Encoding.UTF8.GetString(status.Name), Encoding.UTF8.GetString(status.Value));
-            else if (!server.TrySkipPrependedResponse(code))
-                server.Abort(CloseReason.UnexpectedResponse);
-
+            else if (code == BackendCode.ReadyForQuery && _error is not null)
+                return Fail(server, _error);
             connection.Consume(length);
         }
 
-        if (server.PendingPrependedResponses > 0 && connection.Input.Length > MaxReplyLength)
+        if (server.Replies.PrependedCount > 0 && connection.Input.Length > MaxReplyLength)
             server.Abort(CloseReason.UnexpectedResponse);
 
-        if (server.PendingPrependedResponses > 0 && connection.IsAlive)
+        if (server.Replies.PrependedCount > 0 && connection.IsAlive)
             return RelayResult.NeedInput;
 
         // It is unknown whether a lost server has run the request.
-        if (server.PendingPrependedResponses > 0)
+        if (server.Replies.PrependedCount > 0)
             connection.Consume(connection.Input.Length);
 
         End();
         return null;
     }
 
-    /// <summary>Frees the copy of the request.</summary>
-    internal void End()
-    {
-        if (_requestCopy is not null)
-        {
-            _requestCopy.AsSpan(0, _requestLength).Clear();
-            ArrayPool<byte>.Shared.Return(_requestCopy);
-        }
-
-        _requestCopy = null;
-        _session.Lease.PrependedSync = null;
-    }
+    internal void End() => (IsSent, _session.Lease.PrependedSync) = (false, null);
 
     /// <summary>
     /// After an error, the database skips all messages up to the next Sync. So the input must hold only one request,
     /// and must end with a message after which the database sends its responses.
     /// </summary>
-    private static bool IsFullySkippedOnError(ClientRequest request)
-    {
-        if (request is { IsSingleStatement: true, IsOnlyInput: true })
-            return true;
-
-        for (var messages = request.Messages; messages.TryRead(out var type, out _); )
-        {
-            if (type == FrontendCode.Sync || (type == FrontendCode.Query && messages.Remaining.IsEmpty))
-                return messages.Remaining.IsEmpty;
-
-            if (type is not (FrontendCode.Query or FrontendCode.Execute) && !StatementHeader.AppliesTo((byte)type))
-                return false;
-        }
-
-        return false;
-    }
+    private static bool IsFullySkippedOnError(ClientRequest request) =>
+        request is { IsOnlyInput: true, Length: > 0 and <= RequestJournal.MaxLength }
+        && (request.IsSingleStatement || request.IsSkippedAfterError());
 
     /// <summary>
     /// A server has rejected one of these values before. A failed prepended sync loses its server, whereas <see
@@ -256,7 +220,7 @@ internal sealed class PrependedSync
     private static void WriteStep(ServerConnection server, in RestoreStep step, bool canCacheStatement = false)
     {
         SettingsRestore.WriteStep(server, step, canCacheStatement);
-        server.OnStatementPrepended();
+        server.Replies.OnPrepended();
     }
 
     /// <summary>After an error, the database skips even a query until it gets a Sync.</summary>
@@ -269,8 +233,14 @@ internal sealed class PrependedSync
     /// <summary>Gives the server up, and puts the request back into the input.</summary>
     private RelayResult Fail(ServerConnection server, ErrorFields error)
     {
-        var request = _requestCopy.AsSpan(0, Math.Min(SentRequestBytes, _requestLength));
-        server.Replies.OnResponse(BackendCode.ErrorResponse);
+        var request = _session.Lease.Journal.GetSent(_session, server);
+        if (request.IsEmpty && HasSentRequest)
+        {
+            _session.Lease.Fail(CloseReason.SettingsRestoreFailed, error);
+            return RelayResult.SessionEnded;
+        }
+
+        server.Replies.OnBatchLost();
         _session.Retry?.StopRecording();
         ResendRule.Requeue(_session, request, ResendRule.Decide(_session, Attempt.NotStarted));
         _ = _session.Lease.TryCountLostServer();

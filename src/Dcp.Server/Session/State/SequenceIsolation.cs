@@ -1,3 +1,4 @@
+using System.Text;
 using Dcp.Net;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
@@ -14,6 +15,8 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal struct SequenceIsolation
 {
+    private const string DiscardSql = "DISCARD SEQUENCES";
+
     /// <summary>The server on which the client may last have called nextval; null if there is none.</summary>
     private ServerConnection? _lastWriteServer;
 
@@ -65,6 +68,9 @@ internal struct SequenceIsolation
     /// <param name="usedSequence">The present lease may have called nextval itself.</param>
     internal readonly void OnCurrval(ClientSession session, bool usedSequence)
     {
+        // A replay would read another value: that of the first attempt, or none.
+        if (!usedSequence)
+            session.Retry?.ForbidReplay();
         if (!usedSequence && _lastWriteServer is not null)
             session.Pool!.SequenceReadPredictor ??= new SequenceReadPredictor();
 
@@ -147,12 +153,12 @@ internal struct SequenceIsolation
     }
 
     /// <summary>This statement reads a sequence value, and the server may not have the client's own.</summary>
-    internal readonly bool NeedsIsolation(ClientSession session, ServerConnection server, StateEffects effects) =>
+    internal readonly bool NeedsIsolation(ClientSession session, ServerConnection server, in SqlAnalysis analysis) =>
         // A value that the client has taken in this lease hides the others.
         session.StateTracker
             is { UsedSequence: false } tracker
-        && (tracker.AddPreparedEffects(effects) & StateEffects.ReadsCurrval) != 0
-        && server.Replies.Status != TransactionStatus.Failed
+        && (tracker.AddPreparedEffects(analysis.AllEffects) & StateEffects.ReadsCurrval) != 0
+        && (!server.Replies.IsTransactionFailed || analysis.ControlsTransaction)
         && !(server == _lastWriteServer && IsLastWriter(session))
         && (server.Residue.SequenceOwnerId != session.Id || CanReturnToLastServer(session, server));
 
@@ -172,7 +178,12 @@ internal struct SequenceIsolation
             return RelayResult.NeedServer;
         }
 
-        if (await ServerQuery.RunAsync(server, "DISCARD SEQUENCES") is not { } error)
+        // A failed transaction accepts no statement. If the request first ends it, another failed one serves as well.
+        var status = server.Replies.Status;
+        if (status == TransactionStatus.Failed && session.PeekRequest().Analysis.Steps is [{ Kind: StepKind.End }, ..])
+            await ServerQuery.TrySetStatusAsync(server, TransactionStatus.Idle);
+        var error = await ServerQuery.RunAsync(server, DiscardSql);
+        if (error is null && await ServerQuery.TrySetStatusAsync(server, status))
         {
             session.Lease.MarkUsed();
             server.Residue.OnSequencesDiscarded(session.Id);
@@ -188,6 +199,24 @@ internal struct SequenceIsolation
 
         session.Lease.Fail(CloseReason.SequenceResetFailed, error);
         return RelayResult.SessionEnded;
+    }
+
+    /// <summary>
+    /// Makes the server forget all sequence values at this point of a batch. An earlier error would skip that, so the
+    /// server still counts as having them. The client's unnamed statement and portal stay.
+    /// </summary>
+    internal static void DiscardWithinBatch(ServerConnection server)
+    {
+        var output = server.Connection!;
+        var name = "PGBOUNCER_discard"u8;
+        FrontendMessages.WriteClose(output, ObjectKind.Statement, name);
+        FrontendMessages.WriteParse(output, name, [.. Encoding.ASCII.GetBytes(DiscardSql), 0, 0, 0]);
+        FrontendMessages.WriteBind(output, name, name, [0, 0, 0, 0, 0, 0]);
+        FrontendMessages.WriteExecute(output, name);
+        FrontendMessages.WriteClose(output, ObjectKind.Portal, name);
+        FrontendMessages.WriteClose(output, ObjectKind.Statement, name);
+        foreach (var kind in "CPBECC"u8)
+            server.Replies.OnSent(new PendingRequest { Kind = (RequestKind)kind, IsInternal = true });
     }
 
     private static bool TryHold(ClientSession session, ServerConnection server, ServerHold hold)
@@ -215,7 +244,7 @@ internal struct SequenceIsolation
     /// <summary>
     /// The client can swap this server for the one with its sequence values. It tries once for each write.
     /// </summary>
-    private readonly bool CanReturnToLastServer(ClientSession session, ServerConnection server) =>
+    internal readonly bool CanReturnToLastServer(ClientSession session, ServerConnection server) =>
         server != _lastWriteServer
         && IsLastWriter(session)
         && _lastWriteServer!.State is ServerState.Idle or ServerState.Tested

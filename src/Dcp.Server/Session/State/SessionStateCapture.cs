@@ -40,7 +40,7 @@ internal static class SessionStateCapture
         var plan = CreatePlan(session, server);
         if (plan is { Probe: { } probe, IsProbePrepared: true } && server.Statements.TryTouch(probe.Statement))
         {
-            ServerQuery.WriteBindExecuteSync(server, probe.Statement);
+            ServerQuery.Append(server, probe.Statement);
             session.Lease.Probes.OnPipelined(probe);
         }
     }

@@ -190,8 +190,6 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
     /// </summary>
     internal async Task<bool> RestoreAsync(ClientSession session)
     {
-        // A replay would lack these statements, and run the rest of the transaction with other settings.
-        session.Retry?.StopRecording();
         var server = session.Lease.Server!;
         if (!canQueryServer)
         {

@@ -1,4 +1,4 @@
-namespace Dcp.Server.Session;
+namespace Dcp.Server.Pools;
 
 /// <summary>Changes reported by a server that matter beyond the client's request.</summary>
 [Flags]

@@ -32,12 +32,16 @@ internal sealed class ClientPidScanner
     /// <summary>The request, with the replaced ids.</summary>
     internal ReadOnlySpan<byte> Messages => _messages;
 
-    /// <summary>Finds the ids in the next request: a query, or the part of a batch that has arrived.</summary>
+    /// <summary>Finds the ids in the next statement: a query, or the messages of a batch up to an Execute.</summary>
     internal static ClientPidScanner Scan(ReadOnlySpan<byte> request)
     {
         MessageCursor messages = new(request);
         var hasExecute = false;
-        while (messages.TryRead(out var type, out _) && type is not (FrontendCode.Query or FrontendCode.Sync))
+        while (
+            !hasExecute
+            && messages.TryRead(out var type, out _)
+            && type is not (FrontendCode.Query or FrontendCode.Sync)
+        )
             hasExecute |= type == FrontendCode.Execute;
 
         ClientPidScanner scanner = new(request[..^messages.Remaining.Length].ToArray());

@@ -1,0 +1,113 @@
+using System.Text;
+using Dcp.Server.PreparedStatements;
+using Dcp.Wire;
+
+namespace Dcp.Server.Pools;
+
+internal enum ReplyKind : byte
+{
+    /// <summary>The message answers no request, or cannot be read. The server must be closed.</summary>
+    Unexpected,
+
+    /// <summary>The message is for the sender of the request.</summary>
+    Ordinary,
+
+    /// <summary>The message answers a request that dcp has put among those of a client.</summary>
+    Internal,
+
+    /// <summary>The server ends its session with this message. See <see cref="FinalMessages"/>.</summary>
+    Final,
+}
+
+/// <summary>The meaning of a server's message.</summary>
+internal readonly record struct Reply(ReplyKind Kind, RelayEvents Events = RelayEvents.None);
+
+/// <summary>
+/// Keeps dcp's record of a server current: its reply queue, its prepared statements, its parameters and its last error.
+/// Each message passes here once, and the caller then forwards, collects, hashes or drops it. Only the fast path goes
+/// around, for responses that change nothing but the queue.
+/// </summary>
+internal static class ReplyReader
+{
+    /// <param name="body">Empty if it is too long to matter.</param>
+    /// <param name="statements">Those of the client that has sent the request; null for dcp itself.</param>
+    internal static Reply Receive(
+        ServerConnection server,
+        BackendCode code,
+        ReadOnlySpan<byte> body,
+        ClientStatements? statements = null
+    )
+    {
+        var (replies, events) = (server.Replies, RelayEvents.None);
+        switch (code)
+        {
+            case BackendCode.ReadyForQuery:
+                return Classify(replies, body is [var status] && replies.OnReadyForQuery((TransactionStatus)status));
+            case BackendCode.ParameterStatus:
+                return new(ReceiveParameter(server, body) is null ? ReplyKind.Unexpected : ReplyKind.Ordinary);
+            case BackendCode.ErrorResponse
+            or BackendCode.NoticeResponse when FinalMessages.TryRecord(server, code, body):
+                return new(ReplyKind.Final);
+            case BackendCode.ErrorResponse:
+                server.OnError(isShutdown: ShutdownError.Matches(body));
+                events = RelayEvents.Failed;
+                break;
+            case BackendCode.CommandComplete when !CommandTag.IsRowCount(body):
+                events = ReceiveTag(replies, body, statements);
+                break;
+        }
+
+        if (replies.OldestKind == RequestKind.Describe)
+            replies.OnDescription(code, body, statements);
+        return Classify(replies, replies.OnResponse(code), events);
+    }
+
+    /// <summary>
+    /// Receives a message of a response that no client gets, so dcp's own replies are not due either.
+    /// </summary>
+    /// <inheritdoc cref="Receive"/>
+    internal static Reply Discard(
+        ServerConnection server,
+        BackendCode code,
+        ReadOnlySpan<byte> body,
+        ClientStatements? statements = null
+    )
+    {
+        server.Replies.DropSyntheticReplies();
+        return Receive(server, code, body, statements);
+    }
+
+    /// <summary>Receives a ParameterStatus, and returns its content. Null if it cannot be read.</summary>
+    internal static KeyValuePair<string, string>? ReceiveParameter(ServerConnection server, ReadOnlySpan<byte> body)
+    {
+        if (!ParameterStatusMessage.TryParse(body, out var status))
+            return null;
+        var (name, value) = (Encoding.UTF8.GetString(status.Name), Encoding.UTF8.GetString(status.Value));
+        server.OnParameterStatus(name, value);
+        return new(name, value);
+    }
+
+    private static Reply Classify(ReplyQueue replies, bool isExpected, RelayEvents events = RelayEvents.None) =>
+        new(
+            !isExpected ? ReplyKind.Unexpected
+                : replies.WasReplyInternal ? ReplyKind.Internal
+                : ReplyKind.Ordinary,
+            events
+        );
+
+    private static RelayEvents ReceiveTag(ReplyQueue replies, ReadOnlySpan<byte> tag, ClientStatements? statements)
+    {
+        if (CommandTag.IsDeallocate(tag))
+            replies.OnDeallocatedOne();
+        if (CommandTag.DeallocatesAll(tag))
+            replies.OnDeallocatedAll(statements);
+        return CommandTag.IsDiscardAll(tag) ? RelayEvents.DiscardedAll
+            : CommandTag.IsReset(tag) ? RelayEvents.Reset
+            : CommandTag.IsSet(tag) ? RelayEvents.Set
+            : CommandTag.IsCommit(tag) ? RelayEvents.Committed
+            : CommandTag.IsRollback(tag) ? RelayEvents.RolledBack
+            : CommandTag.ChangesSchema(tag) ? RelayEvents.SchemaChanged
+            : tag.SequenceEqual("LOAD\0"u8) ? RelayEvents.LibraryLoaded
+            : RelayEvents.None;
+    }
+}
