@@ -23,7 +23,7 @@ internal sealed class TransactionLoad : IAsyncDisposable
     internal long CompletedCount => Volatile.Read(ref _completedCount);
 
     /// <summary>The SQLSTATE and message of each failed transaction.</summary>
-    internal ConcurrentQueue<(string State, string Text)> Errors { get; } = new();
+    internal ConcurrentQueue<(string State, string Text, bool IsSingleRead)> Errors { get; } = new();
 
     internal static async Task<TransactionLoad> StartAsync(
         PoolerProcess pooler,
@@ -82,7 +82,7 @@ internal sealed class TransactionLoad : IAsyncDisposable
             }
             catch (NpgsqlException error)
             {
-                Errors.Enqueue(((error as PostgresException)?.SqlState ?? "none", error.Message));
+                Errors.Enqueue(((error as PostgresException)?.SqlState ?? "none", error.Message, clientNumber % 2 == 0));
                 if (connection is not null)
                     await connection.DisposeAsync();
                 connection = null;
