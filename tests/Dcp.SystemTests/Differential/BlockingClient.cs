@@ -55,9 +55,19 @@ internal sealed partial class BlockingClient : IDisposable
     /// <summary>The latest values of the reported parameters, without those that describe the pooler.</summary>
     internal SortedDictionary<string, string> Parameters { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The process ID from the login.</summary>
+    internal int ProcessId { get; private set; }
+
     internal bool IsOpen { get; private set; } = true;
 
     internal bool IsInTransaction { get; private set; }
+
+    internal static bool IsError(string line, string sqlState) =>
+        line[0] == 'E' && line.Contains($"|C{sqlState}|", StringComparison.Ordinal);
+
+    /// <summary>The name of a RowDescription's first column. Null for any other message.</summary>
+    internal static string? GetFirstColumn(string? line) =>
+        line is ['T', _, _, _, .. var rest] ? rest.Split('|')[0] : null;
 
     internal void ShortenTimeout() => _socket.ReceiveTimeout = 2000;
 
@@ -146,7 +156,10 @@ internal sealed partial class BlockingClient : IDisposable
     {
         switch (code)
         {
-            case BackendCode.Authentication or BackendCode.BackendKeyData:
+            case BackendCode.Authentication:
+                return null;
+            case BackendCode.BackendKeyData when BackendKeyDataMessage.TryParse(body, out var key):
+                ProcessId = key.ProcessId;
                 return null;
             case BackendCode.ParameterStatus when ParameterStatusMessage.TryParse(body, out var parameter):
                 if (!parameter.Name.StartsWith("pgbouncer."u8))

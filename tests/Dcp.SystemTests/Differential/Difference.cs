@@ -24,6 +24,8 @@ internal sealed record Difference(Step[] Steps, string StateQuery, List<string> 
         {
             null => "nothing",
             ['E' or 'N', ..] line => Array.Find(line.Split('|'), field => field is ['C', ..]) ?? line,
+            ['D', ..] =>
+                $"D {BlockingClient.GetFirstColumn(response.ElementAtOrDefault(EqualPrefixLength - 1))}".TrimEnd(),
             var line => line.Split(' ')[0],
         };
 

@@ -50,6 +50,7 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
     [Theory]
     [InlineData("moves")]
     [InlineData("reads")]
+    [InlineData("retries")]
     [InlineData("session")]
     public async Task Regression_sequences_get_the_responses_of_direct_connections(string profile)
     {
@@ -58,11 +59,20 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
             Profile.All.Single(candidate => candidate.Name == profile)
         );
         await environment.StartAsync();
-        Assert.All(RegressionSequences.For(profile), sequence =>
+        List<Difference> differences = [];
+        foreach (var sequence in RegressionSequences.For(profile))
         {
-            if (environment.Run(sequence) is { } difference)
-                Assert.Fail(difference.ToString());
-        });
+            if (environment.Run(sequence) is not { } difference)
+                continue;
+
+            differences.Add(difference);
+            await environment.SwitchToNewEntryAsync();
+        }
+
+        Assert.True(
+            differences.Count == 0,
+            $"{differences.Count} sequences differ:\n\n{string.Join("\n\n", differences)}\n"
+        );
     }
 
     private async Task RunAsync(PostgresServer server, Profile profile)
@@ -100,7 +110,7 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
         }
 
         var summary = $"{failureKinds.Count} of {s_sequenceCount} sequences differ";
-        output.WriteLine($"{profile.Name}: {summary}");
+        output.WriteLine($"{profile.Name}: {summary}, and retries hid {environment.HiddenConflictCount} conflicts");
         reports.AddRange(
             environment
                 .Log.Split('\n')

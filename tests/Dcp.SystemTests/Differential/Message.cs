@@ -78,6 +78,19 @@ internal abstract record Message
         public override string ToString() => $"Parse+Execute({Name}) {Statement}";
     }
 
+    /// <summary>Parse, Describe and Flush, and then Bind, Describe and Execute, as postgres.js sends them.</summary>
+    internal sealed record DescribeAndRun(Statement Statement) : Message
+    {
+        internal override IEnumerable<Statement> Statements => [Statement];
+
+        internal override IEnumerable<Action<IBufferWriter<byte>>> Writers =>
+            [Send.Parse("", Statement.Sql), Send.Describe(""), Send.Flush, .. new Execute("", Statement).Writers];
+
+        internal override IEnumerable<Message> Simplifications => [new Run("", Statement)];
+
+        public override string ToString() => $"Parse+Describe+Flush+Execute() {Statement}";
+    }
+
     internal sealed record Parse(string Name, Statement Statement) : Message
     {
         internal override IEnumerable<Action<IBufferWriter<byte>>> Writers => [Send.Parse(Name, Statement.Sql)];

@@ -1,4 +1,7 @@
 using System.Buffers;
+using System.Buffers.Binary;
+using System.Text;
+using Dcp.Wire;
 
 namespace Dcp.SystemTests.Differential;
 
@@ -8,8 +11,15 @@ internal sealed record Pipeline(params Message[] Messages)
     /// <summary>Positions at which the bytes are split on their way to dcp, modulo their length.</summary>
     public int[] SplitPoints { get; init; } = [];
 
-    /// <summary>A SQLSTATE that the manual allows in place of the database's response.</summary>
-    public string? AllowedSqlState { get; init; }
+    /// <summary>dcp reads the bytes up to each Flush before it gets the rest.</summary>
+    public bool SplitsAtFlush { get; init; }
+
+    /// <summary>The client must not see the conflict, because the manual promises a retry.</summary>
+    public bool MustBeRetried { get; init; }
+
+    internal IEnumerable<Statement> Statements => Messages.SelectMany(message => message.Statements);
+
+    internal bool MeetsConflict => Statements.Any(statement => statement.MeetsConflict);
 
     /// <summary>
     /// The number of ReadyForQuery messages in the response. Null if it depends on errors: the database ignores a Sync
@@ -38,6 +48,12 @@ internal sealed record Pipeline(params Message[] Messages)
     {
         get
         {
+            if (SplitsAtFlush)
+                yield return this with
+                {
+                    SplitsAtFlush = false,
+                };
+
             foreach (var splitPoints in Shrinker.WithoutOne(SplitPoints))
                 yield return this with
                 {
@@ -60,28 +76,36 @@ internal sealed record Pipeline(params Message[] Messages)
 
     internal static Pipeline Query(string sql) => new(new Message.Query(sql));
 
-    internal byte[] ToBytes()
+    /// <param name="targetPid">Replaces <see cref="Statement.TargetPid"/>.</param>
+    internal byte[] ToBytes(int targetPid = 0)
     {
         ArrayBufferWriter<byte> output = new();
         foreach (var write in WithRequiredMessages().SelectMany(message => message.Writers))
             write(output);
 
-        return output.WrittenSpan.ToArray();
+        var bytes = output.WrittenSpan.ToArray();
+        var placeholder = Encoding.ASCII.GetBytes(Statement.TargetPid);
+        while (bytes.AsSpan().IndexOf(placeholder) is >= 0 and var offset)
+            Encoding.ASCII.GetBytes($"{targetPid}".PadLeft(placeholder.Length), bytes.AsSpan(offset));
+
+        return bytes;
     }
 
-    internal int[] GetSplitOffsets(int length) =>
-        [.. SplitPoints.Select(splitPoint => 1 + (splitPoint % (length - 1))).Distinct().Order()];
+    internal int[] GetSplitOffsets(byte[] bytes) =>
+        [
+            .. SplitPoints
+                .Select(splitPoint => 1 + (splitPoint % (bytes.Length - 1)))
+                .Union(SplitsAtFlush ? GetFlushEnds(bytes) : [])
+                .Order(),
+        ];
 
     public override string ToString() =>
         string.Join("  »  ", WithRequiredMessages())
-        + (
-            SplitPoints.Length == 0
-                ? ""
-                : $"  (split after byte {string.Join(", ", GetSplitOffsets(ToBytes().Length))})"
-        );
+        + (GetSplitOffsets(ToBytes()) is [_, ..] offsets ? $"  (split after byte {string.Join(", ", offsets)})" : "")
+        + (MeetsConflict ? "  (with one conflict)" : "");
 
     /// <summary>Adds the messages that must be there, so that shrinking cannot remove them.</summary>
-    private IEnumerable<Message> WithRequiredMessages()
+    internal IEnumerable<Message> WithRequiredMessages()
     {
         var (isInBatch, hasDescribe) = (false, false);
         foreach (var message in Messages)
@@ -97,7 +121,7 @@ internal sealed record Pipeline(params Message[] Messages)
                 isInBatch = false;
             }
 
-            hasDescribe = message is Message.Describe || (hasDescribe && isInBatch);
+            hasDescribe = message is Message.Describe or Message.DescribeAndRun || (hasDescribe && isInBatch);
             yield return message;
             if (message is Message.Query { MayDeallocateSilently: true })
             {
@@ -118,5 +142,16 @@ internal sealed record Pipeline(params Message[] Messages)
 
         if (isInBatch)
             yield return new Message.Sync();
+    }
+
+    private static IEnumerable<int> GetFlushEnds(byte[] bytes)
+    {
+        for (var offset = 0; offset < bytes.Length; )
+        {
+            var isFlush = bytes[offset] == (byte)FrontendCode.Flush;
+            offset += 1 + BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(offset + 1));
+            if (isFlush)
+                yield return offset;
+        }
     }
 }

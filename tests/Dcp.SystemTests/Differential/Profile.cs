@@ -58,6 +58,8 @@ internal sealed record Profile(string Name)
 
     internal bool HasLoginTrigger => SetupSql == Schema.LoginTriggerSql;
 
+    internal bool RetriesTransactions => EntryOptions.Contains("retry_transactions", StringComparison.Ordinal);
+
     internal bool IsSessionPooling => Settings.Contains(("pool_mode", "session"));
 
     internal IEnumerable<(string Name, string Value)> AllSettings =>

@@ -1,4 +1,5 @@
 using static Dcp.SystemTests.Differential.Message;
+using static Dcp.SystemTests.Differential.StatementGrammar;
 
 namespace Dcp.SystemTests.Differential;
 
@@ -17,8 +18,16 @@ internal static class RegressionSequences
         from steps in profile switch
         {
             "reads" => ReadRoutingSequences(),
+            "retries" => ReplaySequences(),
             "session" => SessionPoolingSequences(),
-            _ => [.. ResetSequences(), .. PreparedSequences(), .. NameSequences(), .. AcceptedValueSequences()],
+            _ =>
+            [
+                .. ResetSequences(),
+                .. PreparedSequences(),
+                .. NameSequences(),
+                .. AcceptedValueSequences(),
+                .. PositionSequences(),
+            ],
         }
         select new Sequence(steps, StateSql, NeedsNewSessions: false);
 
@@ -146,6 +155,51 @@ internal static class RegressionSequences
         ];
     }
 
+    /// <summary>Statements that dcp must prepare for, although they are not the first of their request.</summary>
+    private static IEnumerable<Step[]> PositionSequences()
+    {
+        var (begin, selectOne) = (new Run("", "begin"), new Run("", "select 1"));
+        yield return AfterForeignOrders(Send(begin, new Run("", CurrVal)));
+        yield return AfterForeignOrders(Send(selectOne, new Run("", LastVal)));
+        yield return [Send(begin, new Run("", Terminate))];
+        yield return
+        [
+            new Step.SendPipelines('A', new Pipeline(new DescribeAndRun(Terminate)) { SplitsAtFlush = true }),
+        ];
+    }
+
+    /// <summary>A replay must commit the same rows as a transaction without a conflict.</summary>
+    private static IEnumerable<Step[]> ReplaySequences()
+    {
+        var (conflict, commit) = (new Query(ConflictOnce), Send("commit"));
+        foreach (var setting in (Setting[])[Setting.SearchPath, Setting.Role, Setting.Tenant])
+        {
+            var (set, insert) = (
+                Send($"set {setting.Name} = '{setting.Values[1]}'"),
+                Send(new Query(InsertTrail(setting)))
+            );
+            yield return [Connect(setting), Send("begin"), insert, set, insert, SendRetried(conflict), commit];
+            yield return
+            [
+                Connect(setting),
+                Send("begin"),
+                set,
+                Send($"reset {setting.Name}"),
+                insert,
+                Send(conflict),
+                commit,
+            ];
+        }
+
+        yield return [SendRetried(conflict)];
+        yield return
+        [
+            Send("begin"),
+            Send(InsertContested.Sql),
+            SendRetried(new Query(new Statement("commit") { MeetsConflict = true })),
+        ];
+    }
+
     /// <summary>The standby skips the Query, and sends no ReadyForQuery for it.</summary>
     private static IEnumerable<Step[]> ReadRoutingSequences() =>
         [
@@ -164,6 +218,17 @@ internal static class RegressionSequences
                 Send("show temp_buffers"),
             ],
         ];
+
+    /// <summary>The client inserts an order, and then another client inserts one on every server connection.</summary>
+    private static Step[] AfterForeignOrders(Step step) =>
+        [
+            Send(new Query(InsertOrder)),
+            .. Sequence.ClientLetters.Select(_ => new Step.SendPipelines('B', new Pipeline(new Query(InsertOrder)))),
+            step,
+        ];
+
+    private static Step.SendPipelines SendRetried(Message message) =>
+        new('A', new Pipeline(message) { MustBeRetried = true });
 
     private static Step.Connect Connect(Setting startup) => new('A', startup.AsParameter);
 

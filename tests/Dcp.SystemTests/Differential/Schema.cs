@@ -17,14 +17,23 @@ internal static class Schema
         grant set on parameter log_parameter_max_length to {Users.Trust};
         """;
 
-    internal const string RestartSequenceSql = "select setval('public.orders_id_seq', 1);";
+    /// <summary>The message of the error that <c>conflict_once()</c> raises.</summary>
+    internal const string ConflictOnceMessage = "conflicts once";
+
+    /// <summary>Lists the committed rows of the tables named <c>trail</c>, each with its schema.</summary>
+    internal const string TrailSql = """
+        select 'a' as trail, state from a.trail union all select 'b', state from b.trail
+        union all select 'public', state from public.trail order by 1, 2
+        """;
+
+    internal const string ClearTrailSql = "delete from a.trail; delete from b.trail; delete from public.trail;";
 
     /// <summary>Undoes the setup of any profile, which is much quicker than creating the databases again.</summary>
     internal const string ResetSql = $$"""
         alter database {0} reset all;
         alter role {{Users.Trust}} in database {0} reset all;
         drop event trigger if exists at_login;
-        {{RestartSequenceSql}}
+        delete from public.orders;
         """;
 
     internal const string DefaultsSql = $$"""
@@ -44,13 +53,17 @@ internal static class Schema
         create event trigger at_login on login execute function public.at_login();
         """;
 
-    private const string ObjectsSql = """
+    private const string ObjectsSql = $"""
         create schema a; create schema b;
         create table a.item as select 'in a' as place;
         create table b.item as select 'in b' as place, 2 as more;
         create table public.item as select 'in public' as place;
         create table log(n int);
-        create table orders(id serial);
+        create table orders(id serial, label int);
+        create table a.trail(state text);
+        create table b.trail(state text);
+        create table public.trail(state text);
+        create table contested(n int);
         create table doomed(n int);
         create table stamped(n int);
 
@@ -61,6 +74,21 @@ internal static class Schema
             as $$ begin perform set_config('app.tenant', 'at commit', false); return null; end $$;
         create constraint trigger stamp after insert on stamped initially deferred
             for each row execute function stamp();
+
+        -- The sequence is 1 while a conflict is due. Unlike a row, it keeps its change after the rollback.
+        create sequence conflict_due minvalue 0 start 0;
+        create function conflict_once() returns int language plpgsql as $$ begin
+            if (select last_value from public.conflict_due) = 1 and current_setting('transaction_read_only') = 'off'
+            then
+                perform setval('public.conflict_due', 0, false);
+                raise serialization_failure using message = '{ConflictOnceMessage}';
+            end if;
+            return 0;
+        end $$;
+        create function contest() returns trigger language plpgsql
+            as $$ begin perform public.conflict_once(); return null; end $$;
+        create constraint trigger contest after insert on contested initially deferred
+            for each row execute function contest();
 
         create function conflict() returns int language plpgsql as $$ begin raise serialization_failure; end $$;
         create function set_any(name text, value text) returns text language sql

@@ -17,9 +17,13 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
     private PoolerProcess _pooler = null!;
     private BlockingClient _console = null!;
     private int _entryCount;
+    private int _firstOrderId;
     private bool _hasTimedOut;
 
     internal DirectConnections DirectPool { get; private set; } = null!;
+
+    /// <summary>The number of conflicts that dcp has hidden from a client by a retry.</summary>
+    internal int HiddenConflictCount { get; set; }
 
     internal string Log => _pooler.Log;
 
@@ -41,6 +45,7 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
             _adminClients[^1].Execute(SubstituteDatabase(Schema.ResetSql + profile.SetupSql, database));
         }
 
+        AlignDatabases();
         if (profile.HasStandby)
         {
             _standby = await server.StartStandbyAsync();
@@ -87,7 +92,6 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
         AddEntry();
         await _pooler.RewriteAsync(_config);
         _console.Execute("RELOAD");
-        _adminClients.ForEach(admin => admin.Execute(Schema.RestartSequenceSql));
         FillPool();
     }
 
@@ -106,6 +110,29 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
     internal void WaitForPoolerRead() => _console.Execute("SHOW VERSION");
 
     internal void Reconnect() => _console.Execute("RECONNECT");
+
+    /// <summary>Makes both databases equal again after a retry or an allowed error has used other order IDs.</summary>
+    internal void AlignDatabases()
+    {
+        _firstOrderId += 1000;
+        var sql = $"{Schema.ClearTrailSql} select setval('public.orders_id_seq', {_firstOrderId})";
+        _adminClients.ForEach(admin => admin.Execute(sql));
+    }
+
+    internal List<string> ReadTrail(string database) => GetAdmin(database).Execute(Schema.TrailSql);
+
+    /// <summary>Runs an action, during which the database's first call of <c>conflict_once()</c> fails.</summary>
+    /// <param name="hasConflicted">There was such a call.</param>
+    internal List<string> WithOneConflict(string database, Func<List<string>> action, out bool hasConflicted)
+    {
+        var admin = GetAdmin(database);
+        admin.Execute("select setval('public.conflict_due', 1, false)");
+        var response = action();
+        hasConflicted =
+            admin.Execute("select last_value from public.conflict_due; select setval('public.conflict_due', 0, false)")
+                is [_, "D |0|", ..];
+        return response;
+    }
 
     internal void RunAdminSql(string sql, bool affectsLogin)
     {
@@ -134,6 +161,8 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
 
     private static string SubstituteDatabase(string sql, string database) =>
         sql.Replace("{0}", database, StringComparison.Ordinal);
+
+    private BlockingClient GetAdmin(string database) => _adminClients[database == PooledDatabase ? 0 : 1];
 
     private void AddEntry()
     {

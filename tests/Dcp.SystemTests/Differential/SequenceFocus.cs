@@ -27,6 +27,11 @@ internal enum Features
     Administration = 1 << 17,
     SharedNames = 1 << 18,
     LoginTrigger = 1 << 19,
+    LongMessages = 1 << 20,
+    Signals = 1 << 21,
+
+    /// <summary>Conflicts that happen only once, and rows that show the state in which they were written.</summary>
+    Replays = 1 << 22,
 }
 
 /// <summary>
@@ -75,6 +80,7 @@ internal sealed record SequenceFocus(Setting[] Settings, Features Features)
         var features = s_commonFeatures
             .Where(_ => random.Next(2) == 0)
             .Aggregate(Features.None, (combined, feature) => combined | feature);
+        features |= random.Next(5) == 0 ? Features.LongMessages : Features.None;
         Setting[] candidates =
         [
             .. Setting.Common.Where(setting => profile.CockroachVersion is null || setting.ExistsInCockroach),
@@ -89,6 +95,9 @@ internal sealed record SequenceFocus(Setting[] Settings, Features Features)
             settings,
             profile.HasLoginTrigger ? (features & ~Features.Resets) | Features.LoginTrigger : features
         );
+        if (profile.RetriesTransactions && random.Next(5) < 2)
+            return focus.ForReplays(random, profile);
+
         return profile.CockroachVersion is null ? focus.ForPostgres(random, profile) : focus.ForCockroach(random);
     }
 
@@ -118,19 +127,31 @@ internal sealed record SequenceFocus(Setting[] Settings, Features Features)
             < 37 => new([Setting.TimeZone, Setting.DateStyle], Features | Features.Constants | Features.SqlPrepare),
 
             // These settings never make an INSERT fail, after which lastval may fail too.
-            < 43 => new([Setting.Tenant, Setting.TimeZone], Features | Features.Sequences),
-            < 46 => this with
-            {
-                // SQL can name a protocol-level statement only in a request of its own.
-                Features =
-                    (Features & ~Features.Pipelines)
-                    | Features.SharedNames
-                    | Features.SqlPrepare
-                    | Features.NamedStatements,
-            },
+            < 43 or (>= 60 and < 68) => new([Setting.Tenant, Setting.TimeZone], Features | Features.Sequences),
+            < 46 => With(Features.SharedNames | Features.SqlPrepare | Features.NamedStatements),
+            >= 68 and < 74 => With(Features.Signals),
             < 60 when profile.User == Users.Admin => this with { Settings = [.. Settings, Setting.SessionUser] },
             _ => this,
         };
+
+    /// <summary>Prefers settings that the server does not report, because a report prevents the retry.</summary>
+    private SequenceFocus ForReplays(Random random, Profile profile)
+    {
+        Setting[] unreported = [Setting.SearchPath, Setting.Role, Setting.Tenant];
+        SequenceFocus focus = new(
+            random.Next(4) == 0 ? Settings : [.. random.GetItems(unreported, random.Next(1, 3)).Distinct()],
+            Features | Features.Replays | Features.Startup
+        );
+        if (profile.CockroachVersion is not null)
+            return focus with { Features = focus.Features & ~(Features.Copy | Features.Procedures) };
+
+        return random.Next(5) switch
+        {
+            0 => focus.With(Features.Sequences),
+            1 when !profile.HasStandby => focus.With(Features.Pinning),
+            _ => focus,
+        };
+    }
 
     /// <summary>The fake imitates neither COPY nor procedures.</summary>
     private SequenceFocus ForCockroach(Random random)

@@ -14,10 +14,14 @@ internal sealed partial class SequenceGrammar
     /// </summary>
     private const string UtilityStatementName = "u";
 
-    /// <summary>Lists the statements of dcp and of other clients, which no client may see.</summary>
-    private const string ForeignStatementsSql = "select name from pg_prepared_statements where length(name) > 2";
-
-    internal static readonly string[] StatementNames = ["s1", "s2", ResetStatementName, UtilityStatementName];
+    internal static readonly string[] StatementNames =
+    [
+        "s1",
+        "s2",
+        ResetStatementName,
+        UtilityStatementName,
+        .. StatementGrammar.OwnNames,
+    ];
 
     private static readonly Step.AdminChange[] s_revocations =
     [
@@ -47,8 +51,8 @@ internal sealed partial class SequenceGrammar
     /// <summary>The clients that have prepared a statement on the table that a temporary one would hide.</summary>
     private readonly HashSet<char> _clientsWithItemStatement = [];
 
-    /// <summary>The clients that may have written or called a function since their last INSERT of an order.</summary>
-    private readonly HashSet<char> _clientsThatMayHaveWritten = [];
+    /// <summary>The present pipeline has no Query messages.</summary>
+    private bool _isExtendedOnly;
 
     private SequenceGrammar(int seed, Profile profile)
     {
@@ -62,7 +66,9 @@ internal sealed partial class SequenceGrammar
 
     private Sequence Generate()
     {
-        var clients = Sequence.ClientLetters[.._random.Next(2, Sequence.ClientLetters.Length + 1)];
+        // The target of a signal needs the last server connection.
+        var maxClients = Sequence.ClientLetters.Length - (_focus.HasAny(Features.Signals) ? 1 : 0);
+        var clients = Sequence.ClientLetters[.._random.Next(2, maxClients + 1)];
         List<Step> steps = [.. GenerateSteps(clients)];
         if (_focus.HasAny(Features.Administration))
         {
@@ -88,18 +94,30 @@ internal sealed partial class SequenceGrammar
         for (var stepsLeft = _random.Next(8, 24); stepsLeft > 0; stepsLeft--)
         {
             client = _random.Next(3) == 0 ? clients[_random.Next(clients.Length)] : client;
+            if (_focus.HasAny(Features.Replays) && _random.Next(3) == 0)
+            {
+                foreach (var pipeline in NextReplayedTransaction(client))
+                    yield return new Step.SendPipelines(client, pipeline);
+
+                stepsLeft -= 2;
+                continue;
+            }
+
             yield return _random.Next(40) switch
             {
                 0 => NextConnect(client),
                 < 5 when _focus.HasAny(Features.Reconnects) => new Step.Reconnect(),
-                < 14 when _focus.HasAny(Features.Sequences) => NextLastValueStep(client),
-                38 => new Step.SendPipelines(client, Pipeline.Query(ForeignStatementsSql)),
+                < 10 when _focus.HasAny(Features.Sequences) => new Step.SendPipelines(
+                    client,
+                    new Pipeline(AsSingleMessage(client, _statementGrammar.NextOrder())),
+                    new Pipeline(AsSingleMessage(client, _statementGrammar.NextSequenceRead()))
+                ),
                 39 when _statementGrammar.NextRead() is var read => new Step.SendPipelines(
                     client,
                     new Pipeline(new Message.Parse("", read), new Message.Describe("")),
                     new Pipeline(new Message.Execute("", read))
                 ),
-                _ => new Step.SendPipelines(client, NextPipeline(client)),
+                _ => new Step.SendPipelines(client, NextPipeline(client, _statementGrammar.Next)),
             };
         }
     }
@@ -128,29 +146,38 @@ internal sealed partial class SequenceGrammar
         };
     }
 
-    /// <summary>
-    /// Reads lastval or currval. The manual guarantees the value only directly after the INSERT: later it allows an
-    /// error, and after another write a wrong value.
-    /// </summary>
-    private Step.SendPipelines NextLastValueStep(char client)
+    /// <summary>A transaction that changes the session and writes, meets a conflict, and tries to commit.</summary>
+    private IEnumerable<Pipeline> NextReplayedTransaction(char client)
     {
-        Statement read = Pick("select lastval()", "SELECT LASTVAL()", "select currval('public.orders_id_seq')");
-        return !_clientsThatMayHaveWritten.Remove(client) && _random.Next(3) == 0
-            ? new(client, new Pipeline(AsSingleMessage(read)) { AllowedSqlState = "55000" })
-            : new(
-                client,
-                new Pipeline(AsSingleMessage("insert into public.orders default values")),
-                new Pipeline(AsSingleMessage(read))
-            );
+        var insertTrail = StatementGrammar.InsertTrail(_focus.Settings);
+        yield return Alone("begin");
+        for (var count = _random.Next(1, 4); count > 0; count--)
+        {
+            yield return _random.Next(3) == 0
+                ? NextPipeline(client, _statementGrammar.NextInReplay)
+                : new Pipeline(TrackOrReplace(client, AsSingleMessage(client, _statementGrammar.NextInReplay())));
+            yield return Alone(insertTrail);
+        }
+
+        var conflict = Pick(StatementGrammar.ConflictOnce, StatementGrammar.InsertContested);
+        yield return Alone(conflict);
+        if (_random.Next(2) == 0)
+            yield return NextPipeline(client, () => Pick(insertTrail, _statementGrammar.Next()));
+
+        yield return Alone(new("commit") { MeetsConflict = true });
+
+        Pipeline Alone(Statement statement) => new(AsSingleMessage(client, statement));
     }
 
-    private Pipeline NextPipeline(char client)
+    private Pipeline NextPipeline(char client, Func<Statement> nextStatement)
     {
+        _statementGrammar.BeginPipeline();
+        _isExtendedOnly = _random.Next(3) == 0;
         var count = _focus.HasAny(Features.Pipelines) && _random.Next(2) == 0 ? _random.Next(2, 5) : 1;
         List<Message> messages = [];
         for (var i = 0; i < count; i++)
         {
-            var message = TrackOrReplace(client, NextMessage(client));
+            var message = TrackOrReplace(client, NextMessage(client, nextStatement));
             if (i > 0 && _random.Next(3) == 0)
                 messages.Add(_random.Next(4) > 0 ? new Message.Sync() : new Message.Flush());
 
@@ -161,11 +188,24 @@ internal sealed partial class SequenceGrammar
             );
         }
 
+        // Without autocommit, pgjdbc sends BEGIN in the batch of a transaction's first statement.
+        if (_isExtendedOnly && _focus.HasAny(Features.Transactions) && _random.Next(3) == 0)
+            messages.Insert(0, new Message.Run("", "begin"));
+
+        if (_isExtendedOnly && _focus.HasAny(Features.LongMessages) && _random.Next(3) == 0)
+            messages.Insert(_random.Next(messages.Count + 1), new Message.Run("", _statementGrammar.NextPadding()));
+
+        // SQL cannot name a protocol-level statement in an unfinished batch (a documented limit).
+        if (_focus.HasAny(Features.SharedNames))
+            messages = [.. messages.SelectMany(message => (Message[])[message, new Message.Sync()])];
+
+        _isExtendedOnly = false;
         var splitCount = _focus.HasAny(Features.SplitMessages) ? _random.Next(3) : 0;
         return new([.. messages])
         {
             // Many positions near the start, where the headers and names are.
             SplitPoints = [.. Enumerable.Range(0, splitCount).Select(_ => _random.Next(Pick(12, 100_000)))],
+            SplitsAtFlush = _random.Next(2) == 0,
         };
     }
 
@@ -176,9 +216,6 @@ internal sealed partial class SequenceGrammar
     private Message TrackOrReplace(char client, Message message)
     {
         string[] sqlTexts = [.. message.Statements.Select(one => one.Sql)];
-        if (sqlTexts.Any(sql => MayWriteRegex().IsMatch(sql)))
-            _clientsThatMayHaveWritten.Add(client);
-
         var preparesItem = message switch
         {
             Message.Parse parse => parse.Statement.Sql.EndsWith(" item", StringComparison.Ordinal),
@@ -190,12 +227,9 @@ internal sealed partial class SequenceGrammar
 
         var createsTempTable = sqlTexts.Any(sql => sql.StartsWith("create temp", StringComparison.Ordinal));
         return createsTempTable && _clientsWithItemStatement.Contains(client)
-            ? AsSingleMessage(_statementGrammar.NextRead())
+            ? AsSingleMessage(client, _statementGrammar.NextRead())
             : message;
     }
-
-    [GeneratedRegex(@"^(call|do|copy|insert|execute|select public)\b")]
-    private static partial Regex MayWriteRegex();
 
     [GeneratedRegex("^prepare .* item$")]
     private static partial Regex PreparesItemRegex();
@@ -212,19 +246,26 @@ internal sealed partial class SequenceGrammar
             _ => query,
         };
 
-    private Message NextMessage(char client)
+    private Message NextMessage(char client, Func<Statement> nextStatement)
     {
         if (_focus.HasAny(Features.NamedStatements) && _random.Next(5) < 2)
-            return NextNamedMessage(client);
+            return NextNamedMessage(client, nextStatement);
 
-        if (!_focus.HasAny(Features.Pipelines) || _random.Next(4) > 0)
-            return AsSingleMessage(_statementGrammar.Next());
+        var isLong = _focus.HasAny(Features.LongMessages) && _random.Next(4) == 0;
+        if (_isExtendedOnly || !(isLong || (_focus.HasAny(Features.Pipelines) && _random.Next(3) == 0)))
+            return AsSingleMessage(client, nextStatement());
 
-        var statements = Enumerable.Range(0, _random.Next(2, 5)).Select(_ => _statementGrammar.Next());
-        Statement[] queryStatements =
+        List<Statement> statements =
         [
-            .. statements.Select(one => one.ParameterValues.Length == 0 ? one : _statementGrammar.NextRead()),
+            .. Enumerable
+                .Range(0, _random.Next(isLong ? 1 : 2, 5))
+                .Select(_ => nextStatement())
+                .Select(one => CanShareQuery(one) ? one : _statementGrammar.NextRead()),
         ];
+        if (isLong)
+            statements.Insert(_random.Next(statements.Count + 1), _statementGrammar.NextPadding());
+
+        Statement[] queryStatements = [.. statements];
 
         // The rest of the Query would see the database's value in place of a startup parameter.
         var isPrivileged = _focus.Settings.Contains(Setting.Revocable) || _focus.Settings.Contains(Setting.Privileged);
@@ -234,12 +275,31 @@ internal sealed partial class SequenceGrammar
         return new Message.Query(resetIndex < 0 ? queryStatements : queryStatements[..(resetIndex + 1)]);
     }
 
-    private Message AsSingleMessage(Statement statement) =>
-        statement.ParameterValues.Length > 0 || _random.Next(3) == 0
-            ? new Message.Run("", statement)
-            : new Message.Query(statement);
+    /// <summary>For a protocol-level statement, DEALLOCATE must be a query by itself (a documented limit).</summary>
+    private bool CanShareQuery(Statement statement) =>
+        statement.ParameterValues.Length == 0 && !DeallocatesShared(statement);
 
-    private Message NextNamedMessage(char client)
+    private bool DeallocatesShared(Statement statement) =>
+        _focus.HasAny(Features.SharedNames) && statement.Sql.Split(' ')[0] == "deallocate";
+
+    private Message AsSingleMessage(char client, Statement statement)
+    {
+        if (!_isExtendedOnly && statement.ParameterValues.Length == 0 && _random.Next(3) > 0)
+            return new Message.Query(statement);
+
+        if (statement.OwnName is { Length: > 0 } name && _focus.HasAny(Features.NamedStatements) && _random.Next(3) > 0)
+        {
+            return _parsedStatements.TryAdd((client, name), statement) || _random.Next(8) == 0
+                ? new Message.Run(name, statement)
+                : new Message.Execute(name, statement);
+        }
+
+        return statement.Sql.StartsWith("select ", StringComparison.Ordinal) && _random.Next(6) == 0
+            ? new Message.DescribeAndRun(statement)
+            : new Message.Run("", statement);
+    }
+
+    private Message NextNamedMessage(char client, Func<Statement> nextStatement)
     {
         var name = _statementGrammar.NextStatementName();
         if (
@@ -262,9 +322,11 @@ internal sealed partial class SequenceGrammar
                 : new Message.Describe(name);
         }
 
-        var statement = _random.Next(2) == 0 ? _statementGrammar.NextRead() : _statementGrammar.Next();
-        var deallocatesShared = _focus.HasAny(Features.SharedNames) && statement.Sql.Split(' ')[0] == "deallocate";
-        if (statement.CopyData is not null || deallocatesShared)
+        var statement = _random.Next(2) == 0 ? _statementGrammar.NextRead() : nextStatement();
+        if (statement.OwnName is not null)
+            return AsSingleMessage(client, statement);
+
+        if (statement.CopyData is not null || DeallocatesShared(statement))
             return new Message.Run("", statement);
 
         name =

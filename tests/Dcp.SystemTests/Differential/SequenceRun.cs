@@ -1,21 +1,30 @@
 using Dcp.SystemTests.Cockroach.Fake;
+using static Dcp.SystemTests.Differential.BlockingClient;
 
 namespace Dcp.SystemTests.Differential;
 
 /// <summary>Runs one sequence. Each client has two connections, one direct and one through dcp.</summary>
 internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequence) : IDisposable
 {
+    /// <summary>The idle client whose process ID statements use.</summary>
+    private const char TargetLetter = 'T';
+
     private readonly Dictionary<char, ConnectionPair> _clients = [];
     private readonly List<Step> _completedSteps = [];
     private readonly Stack<Step.AdminChange> _adminChanges = [];
+    private bool _hasInserted;
 
     /// <summary>Returns the first difference, or null.</summary>
     internal Difference? Run() =>
-        sequence.Steps.Concat(GetFinalSteps()).Select(RunStep).FirstOrDefault(one => one is not null);
+        sequence.Steps.Concat(GetFinalSteps()).Select(RunStep).FirstOrDefault(one => one is not null)
+        ?? CompareTrails();
 
     public void Dispose()
     {
         DisconnectAll();
+        if (_hasInserted)
+            environment.AlignDatabases();
+
         foreach (var change in _adminChanges)
             environment.RunAdminSql(change.UndoSql, change.AffectsLogin);
     }
@@ -25,6 +34,7 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
     /// </summary>
     private IEnumerable<Step> GetFinalSteps()
     {
+        Disconnect(TargetLetter);
         var stateQuery = Pipeline.Query(sequence.StateQuery);
         foreach (var (client, pair) in _clients.OrderBy(entry => entry.Key).ToArray())
         {
@@ -50,6 +60,12 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
     private Difference? RunStep(Step step)
     {
         _completedSteps.Add(step);
+        foreach (var (client, pair) in _clients)
+        {
+            if (client != (step as Step.SendPipelines)?.Client)
+                pair.SequenceValues.OnOtherActivity();
+        }
+
         switch (step)
         {
             case Step.Connect connect:
@@ -94,16 +110,98 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
         if (!_clients.TryGetValue(client, out var pair))
             return null;
 
-        var bytes = pipeline.ToBytes();
-        pair.Direct.Send(bytes);
-        var expected = pipeline.ResponseCount is { } responseCount
-            ? pair.Direct.Receive(responseCount)
-            : pair.Direct.ReceiveAll();
-        if (!pair.Direct.IsOpen)
-            Assert.Fail($"The direct connection has ended:\n{CreateDifference(expected, [])}");
+        var signalsTarget = pipeline.Statements.Any(statement => statement.SignalsTarget);
+        if (signalsTarget && !_clients.ContainsKey(TargetLetter) && Connect(TargetLetter, []) is { } rejection)
+            return rejection;
 
+        _hasInserted |= pipeline.Statements.Any(one => one.Sql.StartsWith("insert", StringComparison.Ordinal));
+        var wasInTransaction = pair.Direct.IsInTransaction;
+        var (expected, actual) = pipeline.MeetsConflict
+            ? ExchangeWithConflict(pair, pipeline)
+            : Exchange(pair, pipeline);
+
+        // When a retry is given up, the client gets the error without the messages that led up to it.
+        if (expected.Exists(line => IsError(line, "40001")))
+        {
+            expected.RemoveAll(IsConfirmation);
+            actual.RemoveAll(IsConfirmation);
+        }
+
+        var allowedErrorIndex = pair.SequenceValues.ApplyLimits(pipeline, wasInTransaction, expected, actual);
+        if (allowedErrorIndex is not { } index)
+            return Compare(pair, expected, actual) ?? (signalsTarget ? CompareTarget() : null);
+
+        if (!AreEquivalent(expected[..index], actual[..index]))
+            return CreateDifference(expected, actual);
+
+        // The error has aborted a transaction on one side only.
+        if (pair.Direct.IsInTransaction || pipeline.Messages.Length > 1 || pipeline.Statements.Count() > 1)
+        {
+            Disconnect(client);
+            environment.AlignDatabases();
+        }
+
+        return null;
+
+        static bool IsConfirmation(string line) => line[0] is '1' or '2' or 'T' && !SequenceValues.DescribesRead(line);
+    }
+
+    private (List<string> Expected, List<string> Actual) Exchange(ConnectionPair pair, Pipeline pipeline)
+    {
+        var expected = SendDirect(pair, pipeline);
+
+        // An error on one side only may change the number of responses.
+        var mayFail = pipeline.Statements.Any(statement => statement.ReadsSequence);
+        var responseCount = mayFail ? pipeline.ResponseCount : expected.Count(line => line[0] == 'Z');
+        return (expected, SendPooled(pair, pipeline, responseCount));
+    }
+
+    /// <summary>
+    /// The conflict always happens behind dcp. It happens on the direct connection only if dcp has passed it on. So a
+    /// retry must look like a transaction without a conflict, and no retry like a transaction with one.
+    /// </summary>
+    private (List<string> Expected, List<string> Actual) ExchangeWithConflict(ConnectionPair pair, Pipeline pipeline)
+    {
+        var actual = environment.WithOneConflict(
+            SequenceEnvironment.PooledDatabase,
+            () => SendPooled(pair, pipeline, pipeline.ResponseCount),
+            out var hasConflicted
+        );
+        var isVisible = actual.Exists(line =>
+            line.Contains(Schema.ConflictOnceMessage, StringComparison.Ordinal) || line == "E SFATAL|C40001"
+        );
+        environment.HiddenConflictCount += hasConflicted && !isVisible ? 1 : 0;
+        Assert.True(
+            hasConflicted || !pipeline.MustBeRetried,
+            $"There was no conflict:\n{CreateDifference([], actual)}"
+        );
+        var expected =
+            isVisible && !pipeline.MustBeRetried
+                ? environment.WithOneConflict(
+                    SequenceEnvironment.DirectDatabase,
+                    () => SendDirect(pair, pipeline),
+                    out _
+                )
+                : SendDirect(pair, pipeline);
+        return (expected, actual);
+    }
+
+    private List<string> SendDirect(ConnectionPair pair, Pipeline pipeline)
+    {
+        pair.Direct.Send(pipeline.ToBytes(_clients.GetValueOrDefault(TargetLetter)?.Direct.ProcessId ?? 0));
+        var response = pipeline.ResponseCount is { } count ? pair.Direct.Receive(count) : pair.Direct.ReceiveAll();
+        if (!pair.Direct.IsOpen)
+            Assert.Fail($"The direct connection has ended:\n{CreateDifference(response, [])}");
+
+        return response;
+    }
+
+    /// <param name="responseCount">The number of ReadyForQuery messages to wait for. Null if it is unknown.</param>
+    private List<string> SendPooled(ConnectionPair pair, Pipeline pipeline, int? responseCount)
+    {
+        var bytes = pipeline.ToBytes(_clients.GetValueOrDefault(TargetLetter)?.Pooled.ProcessId ?? 0);
         var sentLength = 0;
-        foreach (var splitOffset in pipeline.GetSplitOffsets(bytes.Length))
+        foreach (var splitOffset in pipeline.GetSplitOffsets(bytes))
         {
             pair.Pooled.Send(bytes.AsSpan(sentLength..splitOffset));
             environment.WaitForPoolerRead();
@@ -111,31 +209,39 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
         }
 
         pair.Pooled.Send(bytes.AsSpan(sentLength));
-        var actual = pair.Pooled.Receive(expected.Count(line => line[0] == 'Z'));
-        var isAllowed = pipeline.AllowedSqlState is { } sqlState && actual.Exists(line => IsError(line, sqlState));
-        if (!isAllowed)
-            return Compare(pair, expected, actual);
+        return responseCount is { } count ? pair.Pooled.Receive(count) : pair.Pooled.ReceiveAll();
+    }
 
-        // The error has aborted a transaction on one side only.
-        if (pair.Direct.IsInTransaction)
-            Disconnect(client);
+    /// <summary>Checks that the target of a signal is connected on both sides or on neither.</summary>
+    private Difference? CompareTarget()
+    {
+        // A backend handles a signal before its next query. dcp may disconnect its client a moment later.
+        var target = _clients[TargetLetter];
+        target.Direct.ReceiveAll();
+        var actual = target.Direct.IsOpen ? target.Pooled.ReceiveAll() : target.Pooled.Receive(1);
+        List<string> expected = target.Direct.IsOpen ? [] : ["E SFATAL|C57P01", "disconnected"];
+        if (!target.Direct.IsOpen)
+            Disconnect(TargetLetter);
 
-        return null;
+        return actual.SequenceEqual(expected)
+            ? null
+            : CreateDifference(["target:", .. expected], ["target:", .. actual]);
+    }
+
+    /// <summary>Compares the committed rows, which show the schema, role and settings of each INSERT.</summary>
+    private Difference? CompareTrails()
+    {
+        if (!_hasInserted)
+            return null;
+
+        var expected = environment.ReadTrail(SequenceEnvironment.DirectDatabase);
+        var actual = environment.ReadTrail(SequenceEnvironment.PooledDatabase);
+        return expected.SequenceEqual(actual) ? null : CreateDifference(expected, actual);
     }
 
     private Difference? Compare(ConnectionPair pair, List<string> expected, List<string> actual)
     {
-        // When a retry is given up, the client gets the error without the messages that led up to it.
-        if (expected.Exists(line => IsError(line, "40001")))
-        {
-            expected.RemoveAll(line => line[0] is '1' or '2' or 'T');
-            actual.RemoveAll(line => line[0] is '1' or '2' or 'T');
-        }
-
-        if (
-            expected.Count != actual.Count
-            || !expected.Zip(actual).All(lines => IsEquivalent(lines.First, lines.Second))
-        )
+        if (!AreEquivalent(expected, actual))
             return CreateDifference(expected, actual);
 
         var (direct, pooled) = (GetReportedParameters(pair.Direct), GetReportedParameters(pair.Pooled));
@@ -150,6 +256,9 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
     /// <summary>CockroachDB 26.3 reports further parameters at login, but perhaps not their changes.</summary>
     private IEnumerable<KeyValuePair<string, string>> GetReportedParameters(BlockingClient client) =>
         client.Parameters.Where(one => !environment.IsCockroach || FakeParameters.IsReportedOnChange(one.Key));
+
+    private bool AreEquivalent(List<string> expected, List<string> actual) =>
+        expected.Count == actual.Count && expected.Zip(actual).All(lines => IsEquivalent(lines.First, lines.Second));
 
     /// <summary>
     /// A custom setting that an earlier client used is empty instead of undefined. The manual lists that for dcp, and
@@ -188,15 +297,12 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
                 );
     }
 
-    private static bool IsError(string line, string sqlState) =>
-        line[0] == 'E' && line.Contains($"|C{sqlState}|", StringComparison.Ordinal);
-
     private Difference CreateDifference(List<string> expected, List<string> actual) =>
         new([.. _completedSteps], sequence.StateQuery, expected, actual);
 
     private void DisconnectAll()
     {
-        foreach (var client in Sequence.ClientLetters)
+        foreach (var client in Sequence.ClientLetters + TargetLetter)
             Disconnect(client);
     }
 
@@ -206,7 +312,9 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
             return;
 
         pair.Pooled.Dispose();
-        if (sequence.NeedsNewSessions)
+
+        // The target may have been terminated.
+        if (sequence.NeedsNewSessions || client == TargetLetter)
             pair.Direct.Dispose();
         else
             environment.DirectPool.Return(pair.Direct, pair.Startup);
@@ -216,5 +324,8 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
         BlockingClient Direct,
         BlockingClient Pooled,
         KeyValuePair<string, string>[] Startup
-    );
+    )
+    {
+        internal SequenceValues SequenceValues { get; } = new();
+    }
 }

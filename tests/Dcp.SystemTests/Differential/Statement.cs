@@ -3,6 +3,9 @@ namespace Dcp.SystemTests.Differential;
 /// <summary>One SQL statement, with the data that must accompany it.</summary>
 internal sealed record Statement(string Sql)
 {
+    /// <summary>Stands for the process ID of an idle client. It is as long as the longest ID.</summary>
+    internal const string TargetPid = "TARGET_PID";
+
     /// <summary>Values for its parameters. A statement that has any needs the extended protocol.</summary>
     public string[] ParameterValues { get; init; } = [];
 
@@ -15,6 +18,24 @@ internal sealed record Statement(string Sql)
     /// </summary>
     public bool MayReset { get; init; }
 
+    /// <summary>
+    /// The only name that it is prepared under, for a statement that <see cref="SequenceRun"/> must recognize in an
+    /// Execute. Empty for the unnamed statement, and null if it shares names with others.
+    /// </summary>
+    public string? OwnName { get; init; }
+
+    /// <summary>In this statement's pipeline, the first call of <c>conflict_once()</c> fails.</summary>
+    public bool MeetsConflict { get; init; }
+
+    public bool SignalsTarget =>
+        Sql.Contains(TargetPid, StringComparison.Ordinal) || ParameterValues.Contains(TargetPid);
+
+    public bool InsertsOrder => Sql.StartsWith("insert into public.orders", StringComparison.Ordinal);
+
+    public bool ReadsSequence =>
+        Sql.Contains("lastval()", StringComparison.OrdinalIgnoreCase)
+        || Sql.Contains("currval(", StringComparison.Ordinal);
+
     public bool ResetsInFunction => MayReset && Sql.StartsWith("select", StringComparison.Ordinal);
 
     /// <summary>May give another response after an earlier statement of its batch.</summary>
@@ -24,6 +45,9 @@ internal sealed record Statement(string Sql)
                 or ["set", "local", ..];
 
     public static implicit operator Statement(string sql) => new(sql);
+
+    /// <summary>A query that only makes its request longer.</summary>
+    internal static Statement Padding(int length) => $"select 1 /* {new string('x', length)} */";
 
     public override string ToString() =>
         Text.Shorten(Sql)

@@ -3,11 +3,64 @@ namespace Dcp.SystemTests.Differential;
 /// <summary>Generates random statements for a sequence's settings and features.</summary>
 internal sealed class StatementGrammar(Random random, SequenceFocus focus, Profile profile)
 {
+    /// <summary>Lists the statements of dcp and of other clients, which no client may see.</summary>
+    internal const string ForeignStatementsSql = "select name from pg_prepared_statements where length(name) > 2";
+
+    /// <summary>Every value of <see cref="Statement.OwnName"/>.</summary>
+    internal static readonly string[] OwnNames = ["o", "v1", "v2", "k", "t", "w", "x"];
+
+    internal static readonly Statement InsertOrder = new("insert into public.orders default values") { OwnName = "o" };
+    internal static readonly Statement LastVal = new("select lastval()") { OwnName = "v1" };
+    internal static readonly Statement CurrVal = new("select currval('public.orders_id_seq')") { OwnName = "v2" };
+
+    internal static readonly Statement Cancel = new("select pg_cancel_backend($1)")
+    {
+        ParameterValues = [Statement.TargetPid],
+        OwnName = "k",
+    };
+
+    internal static readonly Statement Terminate = Cancel with
+    {
+        Sql = "select pg_terminate_backend($1)",
+        OwnName = "t",
+    };
+
+    internal static readonly Statement ConflictOnce = new("select public.conflict_once()")
+    {
+        MeetsConflict = true,
+        OwnName = "x",
+    };
+
+    /// <summary>Meets the conflict when its transaction commits.</summary>
+    internal static readonly Statement InsertContested = new("insert into public.contested values (1)")
+    {
+        MeetsConflict = true,
+    };
+
+    /// <summary>The pipeline terminates the target. The result of another signal would depend on timing.</summary>
+    private bool _hasTerminated;
+
+    /// <summary>Records the schema, role and settings in a row, and not in the response, which a retry compares.</summary>
+    internal static Statement InsertTrail(params Setting[] settings) =>
+        new(
+            "insert into trail values (concat(current_user"
+                + string.Concat(settings.Select(setting => $", '/', left({setting.ReadSql}, 20)"))
+                + "))"
+        )
+        {
+            OwnName = "w",
+        };
+
+    internal void BeginPipeline() => _hasTerminated = false;
+
     /// <summary>A name for a protocol-level statement.</summary>
     internal string NextStatementName() => Pick("s1", "s2");
 
     internal Statement Next()
     {
+        if (random.Next(30) == 0)
+            return ForeignStatementsSql;
+
         (Features Needs, int Weight, Func<Statement> Make)[] families =
         [
             (Features.None, 6, NextSettingChange),
@@ -22,6 +75,11 @@ internal sealed class StatementGrammar(Random random, SequenceFocus focus, Profi
             (Features.Pinning, 5, NextPinning),
             (Features.SchemaChanges, 2, NextSchemaChange),
             (Features.Conflicts, 1, () => "select public.conflict()"),
+            (Features.Sequences, 5, NextOrder),
+            (Features.Sequences, 7, NextSequenceRead),
+            (Features.Signals, 6, NextSignal),
+            (Features.Replays, 3, () => InsertTrail(focus.Settings)),
+            (Features.Replays, 2, () => Pick(ConflictOnce, ConflictOnce, InsertContested)),
         ];
         var enabledFamilies = Array.FindAll(families, family =>
             family.Needs == Features.None || focus.HasAny(family.Needs)
@@ -43,6 +101,54 @@ internal sealed class StatementGrammar(Random random, SequenceFocus focus, Profi
             1 => $"select {Pick(focus.Settings).ReadSql}",
             _ => focus.StateQuery,
         };
+
+    /// <summary>A statement for a transaction that is to be replayed. Most change the session without failing.</summary>
+    internal Statement NextInReplay() =>
+        random.Next(8) switch
+        {
+            < 2 => AsReset($"reset {Pick(focus.Settings).Name}"),
+            < 4 => NextSettingChange(),
+            4 when focus.HasAny(Features.Sequences) => NextOrder(),
+            _ => Next(),
+        };
+
+    /// <summary>A replay takes new IDs, so its orders are told apart by a label.</summary>
+    internal Statement NextOrder() =>
+        focus.HasAny(Features.Replays)
+            ? new($"insert into public.orders(label) values ({random.Next(1000)})") { OwnName = "" }
+            : InsertOrder;
+
+    internal Statement NextSequenceRead()
+    {
+        var read = Pick(LastVal, CurrVal, new("SELECT LASTVAL()") { OwnName = "" });
+        return focus.HasAny(Features.Replays)
+            ? read with
+            {
+                Sql = $"select (select label from public.orders where id = n) as lastval from ({read.Sql}) as own(n)",
+            }
+            : read;
+    }
+
+    /// <summary>
+    /// Makes a request longer than dcp's receive buffer, than its record of a transaction, or than the longest query
+    /// that it analyzes.
+    /// </summary>
+    internal Statement NextPadding() =>
+        Statement.Padding(random.Next(12) == 0 ? 1_100_000 : Pick(20_000, 40_000, 70_000));
+
+    private Statement NextSignal()
+    {
+        if (_hasTerminated || random.Next(8) == 0)
+            return "select count(*) from pg_stat_activity where pid = pg_backend_pid()";
+
+        _hasTerminated = random.Next(5) == 0;
+        var signal = _hasTerminated ? Terminate : Cancel;
+
+        // dcp does not translate a literal in a named statement (a documented limit).
+        return random.Next(2) == 0
+            ? signal
+            : new(signal.Sql.Replace("$1", Statement.TargetPid, StringComparison.Ordinal)) { OwnName = "" };
+    }
 
     private Statement NextSettingChange()
     {
