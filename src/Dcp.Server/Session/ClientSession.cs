@@ -150,8 +150,7 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     internal StatementRelay? Statements { get; private set; }
 
     /// <summary>
-    /// The same object as <see cref="Statements"/>, but null until the client has prepared a statement, or changed a
-    /// setting within a transaction.
+    /// The same object as <see cref="Statements"/>, but null until the client has prepared a statement.
     /// </summary>
     internal StatementRelay? ActiveStatements { get; private set; }
 

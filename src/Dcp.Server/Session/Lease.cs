@@ -331,6 +331,8 @@ internal sealed class Lease(ClientSession session)
         session.BeginActivity(isBusy ? Activity.Query : Activity.None);
         if (transactionCount == 0)
         {
+            if (!isBusy && session.SettingLog.AwaitsScopeValues)
+                session.SettingLog.OnScopeValuesReported(Server);
             counters.Latencies.Record(LatencyKind.Server, serverTime, queryCount);
             return;
         }
@@ -367,7 +369,7 @@ internal sealed class Lease(ClientSession session)
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void OnTransactionEnded()
     {
-        session.ActiveStatements?.OnTransactionEnded();
+        session.SettingLog.OnTransactionEnded();
         PendingCommit.OnTransactionEnded(Server!.Replies.Status);
     }
 

@@ -11,6 +11,9 @@ internal abstract class SessionVariables
     /// </summary>
     internal ParameterValues Overrides { get; private set; } = ParameterValues.Empty;
 
+    /// <summary>The changes that the client has sent since <see cref="Overrides"/> were captured.</summary>
+    internal SettingLog SettingLog { get; } = new();
+
     /// <summary>The values that the client was last told, whether it chose them or not.</summary>
     internal ParameterValues Reported { get; private set; } = ParameterValues.Empty;
 
@@ -43,7 +46,8 @@ internal abstract class SessionVariables
     internal void OnLoggedIn(LoginValues values)
     {
         LoginValues = values;
-        StartupDefaults = values.Overrides.Count == 0 ? null : new StartupDefaults(values.Overrides, IsStateKnown);
+        StartupDefaults =
+            values.Overrides.Count == 0 ? null : new StartupDefaults(values.Overrides, SettingLog, IsStateKnown);
     }
 
     /// <summary>Records the client's own settings.</summary>

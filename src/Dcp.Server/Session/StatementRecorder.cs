@@ -21,27 +21,51 @@ internal static class StatementRecorder
     )
     {
         var hasEffects = analysis.Details is not null || analysis.AllEffects != StateEffects.None;
-        if (hasEffects)
-            session.StartupDefaults?.OnStatement(
-                analysis,
-                isOnlyRequest: !isBound && session.Lease.IsIntercepting,
-                server.Dialect
-            );
-
-        // This comes second, because only the tracker sees that a set_config with a bound NULL is a RESET.
         if (session.StateTracker is { } tracker)
+        {
             tracker.Record(analysis, sql, bind, isBound);
+        }
         else
+        {
             session.Lease.PendingCommit.Add(analysis, server.Replies);
+            if (hasEffects)
+                RecordSettings(session, analysis, bind, isBound, session.Reported.Rules);
+        }
+
         if (!hasEffects || server.Replies.IsIgnoringRequests)
             return;
 
         if (analysis.Steps is [{ Kind: StepKind.End }] && TransactionStart.IsRollback(sql))
             session.Lease.PendingCommit.OnRollback();
 
-        // A set_config(…, true) is plain, but changes the meaning of statements that are prepared after it.
-        var isTransactionControl = analysis.IsPlain && !analysis.HasAny(SqlTraits.Dml);
-        (isTransactionControl ? session.ActiveStatements : session.TrackedStatements)?.RecordEffects(analysis, bind);
+        if (!analysis.IsPlain)
+            session.TrackedStatements?.RecordEffects(analysis);
+    }
+
+    /// <summary>Adds a statement to the session's <see cref="SettingLog"/>, and returns its changes.</summary>
+    /// <inheritdoc cref="OnStatementSent"/>
+    internal static ReadOnlySpan<SettingChange> RecordSettings(
+        ClientSession session,
+        in SqlAnalysis analysis,
+        ReadOnlySpan<byte> bind,
+        bool isBound,
+        LexerRules rules
+    )
+    {
+        var (log, replies) = (session.SettingLog, session.Lease.Server!.Replies);
+
+        // A client that keeps its server may have no capture or end of a lease that clears its log.
+        if (
+            log.HasOnlyEndedChanges
+            && replies.Status == TransactionStatus.Idle
+            && session is { StateTracker: not { NeedsCapture: true }, StartupDefaults: not { NeedsRestore: true } }
+        )
+            log.Clear();
+
+        var changes = log.Record(analysis, bind, isBound, rules, replies);
+        if (!changes.IsEmpty || analysis.CodeMayReset)
+            session.StartupDefaults?.OnStatement(analysis, changes, !isBound && session.Lease.IsIntercepting);
+        return changes;
     }
 
     /// <summary>Records a simple query, and the reply that the server owes for it.</summary>
@@ -118,8 +142,8 @@ internal static class StatementRecorder
     {
         var hasName = StatementHeader.TryRead(FrontendCode.Bind, body, out var header);
         var analysis = hasName ? session.UntrackedStatements?.Find(header.Name) : null;
-        if (analysis is not null)
-            session.StartupDefaults?.OnStatement(analysis.Value, isOnlyRequest: false, server.Dialect);
+        if (analysis is not null && session.StartupDefaults is not null)
+            RecordSettings(session, analysis.Value, bind: default, isBound: true, session.Reported.Rules);
 
         // An unnamed statement of this batch was recorded at its Parse.
         if (!hasName || !header.Name.IsEmpty || !server.Replies.IsBatchOpen)

@@ -8,6 +8,7 @@ internal static class SettingNames
         SessionAuthorization = "session_authorization",
         ClientEncoding = "client_encoding",
         StandardStrings = "standard_conforming_strings",
+        Seed = "seed",
         TempBuffers = "temp_buffers",
         Tracing = "tracing";
 
@@ -71,6 +72,10 @@ internal static class SettingNames
 
     /// <summary>The setting changes the meaning of the texts that follow.</summary>
     internal static bool AffectsScope(string name) => s_scopeSettings.Contains(name);
+
+    /// <summary>The setting decides which objects a text names.</summary>
+    internal static bool AffectsNameLookup(string name) =>
+        AreEqual(name, SearchPath) || AreEqual(name, Role) || AreEqual(name, SessionAuthorization);
 
     /// <summary>The setting ends with the transaction, even without LOCAL.</summary>
     internal static bool IsTransactionScoped(string name) =>

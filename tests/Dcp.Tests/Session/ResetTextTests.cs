@@ -34,16 +34,12 @@ public sealed class ResetTextTests
     [InlineData("", false)]
     public void The_last_role_change_decides_whether_the_role_was_reset(string sql, bool isRoleReset)
     {
-        StartupDefaults startupDefaults = new(ParameterValues.Empty.With("role", "clerk"), canQueryServer: true);
+        SettingLog log = new();
+        var analysis = SqlAnalysis.Analyze(Encoding.UTF8.GetBytes(sql), LexerRules.Standard, SchemaEffects.Untracked);
 
-        startupDefaults.OnStatement(
-            SqlAnalysis.Analyze(Encoding.UTF8.GetBytes(sql), LexerRules.Standard, SchemaEffects.Untracked),
-            isOnlyRequest: true,
-            Dialect.PostgreSql
-        );
-        startupDefaults.OnEvents(RelayEvents.Reset);
+        log.Record(analysis, bind: default, isBound: false, LexerRules.Standard, new ReplyQueue());
 
-        Assert.Equal(isRoleReset, startupDefaults.MayHaveReset("role"));
+        Assert.Equal(isRoleReset, log.MayHaveReset("role", Dialect.PostgreSql, includeLocal: true));
     }
 
     [Theory]

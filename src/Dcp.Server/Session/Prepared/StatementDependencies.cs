@@ -40,12 +40,16 @@ internal readonly struct StatementDependencies(
             && statements.GetReferences(name).Length > 0
         )
             return true;
-        if (statements.AwaitsSettings(server, isParse: type == FrontendCode.Parse && !name.IsEmpty))
+        if (replies.HasEarlierBatch && AwaitsSettings(isNamedParse: type == FrontendCode.Parse && !name.IsEmpty))
             return true;
         if (DependsOnPendingRequest(type, name, afterName))
             return true;
         return NeedsShapeCheck(type, name) && DescribeIfUnknown(type, name);
     }
+
+    /// <summary>An earlier request changes how constants are read, and only its response tells what remains.</summary>
+    private bool AwaitsSettings(bool isNamedParse) =>
+        session.SettingLog.AwaitsScopeValues || (isNamedParse && session.StateTracker is { MayHaveChangedScope: true });
 
     private bool DependsOnPendingRequest(FrontendCode type, ReadOnlySpan<byte> name, ReadOnlySpan<byte> afterName)
     {

@@ -29,18 +29,17 @@ internal sealed class StatementRelay(ClientSession session)
     private ClientStatement? _portalDeallocateTarget;
 
     private ClientStatements? _clientStatements;
-    private StatementScope? _scope;
 
     /// <summary>Created for the first statement, as many clients prepare none.</summary>
-    internal ClientStatements ClientStatements => _clientStatements ??= Activate(new ClientStatements(session.Id));
+    internal ClientStatements ClientStatements => _clientStatements ?? Activate();
 
     /// <summary>The settings by which the client's session reads the texts that it prepares.</summary>
-    internal StatementScope Scope => _scope ??= Activate(new StatementScope(session));
+    internal StatementScope Scope => field ??= new StatementScope(session);
 
-    private T Activate<T>(T component)
+    private ClientStatements Activate()
     {
         session.ActivateStatements();
-        return component;
+        return _clientStatements = new ClientStatements(session.Id);
     }
 
     /// <summary>Null before the first statement.</summary>
@@ -51,12 +50,12 @@ internal sealed class StatementRelay(ClientSession session)
     internal void ClearUnnamed() => _clientStatements?.ClearUnnamed();
 
     /// <summary>Records a statement's effects on current and future prepared statements.</summary>
-    internal void RecordEffects(in SqlAnalysis analysis, ReadOnlySpan<byte> bindBody)
+    internal void RecordEffects(in SqlAnalysis analysis)
     {
-        (analysis.HasAny(SqlTraits.Ordinary) && !analysis.HasAny(SqlTraits.Dml) ? _scope : Scope)?.OnStatement(
-            analysis,
-            bindBody
-        );
+        // Any CREATE has the indirect effect, but it rarely creates a temporary object.
+        var effects = analysis.HasAny(SqlTraits.Dml | SqlTraits.CallsRoutine) ? analysis.AllEffects : analysis.Effects;
+        if ((effects & StateEffects.TempObjects) != 0)
+            Scope.OnTempObject();
 
         // No command tag confirms a DEALLOCATE ALL in a function, or one that ends a query whose commit fails.
         var mayDeallocate =
@@ -75,12 +74,6 @@ internal sealed class StatementRelay(ClientSession session)
     internal StatementPreparer GetPreparer(ServerConnection server) => new(session, Scope, server);
 
     internal StatementDependencies GetDependencies(ServerConnection server) => new(session, this, server);
-
-    /// <inheritdoc cref="StatementScope.AwaitsSettings"/>
-    internal bool AwaitsSettings(ServerConnection server, bool isParse) =>
-        _scope?.AwaitsSettings(server, isParse) == true;
-
-    internal void OnTransactionEnded() => _scope?.OnTransactionEnded();
 
     /// <summary>
     /// The client's statements that the server has under the client's own names at present; null before the first.
@@ -380,7 +373,7 @@ internal sealed class StatementRelay(ClientSession session)
     /// <summary>Records an Execute, and its reply.</summary>
     internal void HandleExecute(ServerConnection server, bool isUnnamedPortal)
     {
-        session.StateTracker?.OnExecute(isUnnamedPortal);
+        session.SettingLog.OnExecute(isUnnamedPortal);
         if ((!_portalDeallocatesAll && _portalDeallocateTarget is null) || server.Replies.IsIgnoringRequests)
         {
             server.Replies.OnSent(RequestKind.Execute);

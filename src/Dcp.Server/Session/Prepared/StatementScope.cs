@@ -13,17 +13,8 @@ internal sealed class StatementScope(ClientSession session)
 {
     private ParseSettings _currentSettings = ParseSettings.Defaults;
 
-    /// <summary>The parameters from which <see cref="_currentSettings"/> was made; null if it is out of date.</summary>
-    private ParameterValues? _sourceParameters;
-
-    /// <summary>The settings that the present transaction has changed.</summary>
-    private ParameterValues _localSettings = ParameterValues.Empty;
-
-    /// <summary>A changed setting affects how literals are read, and its SET may not have run yet.</summary>
-    private bool _hasPendingLiteralSetting;
-
-    /// <summary>Unknown settings hold until the end of the transaction.</summary>
-    private bool _hasUnknownSettings;
+    /// <summary>The values from which <see cref="_currentSettings"/> was made.</summary>
+    private (ParameterValues? Session, ParameterValues? Transaction) _sources;
 
     /// <summary>The <see cref="LogicalClock"/> of the client's first temporary object; 0 before it.</summary>
     private long _firstTempObjectAt;
@@ -35,38 +26,25 @@ internal sealed class StatementScope(ClientSession session)
     {
         get
         {
-            if (_hasPendingLiteralSetting && session.Lease.Server is { Replies.IsBusy: false } server)
-                ApplyReportedValues(server);
-            if (!ReferenceEquals(_sourceParameters, session.Parameters))
-                _currentSettings = _currentSettings.WithSessionValues(this, static (scope, name) =>
-                    scope.GetSettingValue(name)
-                );
-            _sourceParameters = session.Parameters;
+            var (parameters, scopeValues) = (session.Parameters, session.SettingLog.ScopeValues);
+            if (!ReferenceEquals(_sources.Session, parameters) || !ReferenceEquals(_sources.Transaction, scopeValues))
+            {
+                _currentSettings = _currentSettings.WithSessionValues(session, GetSettingValue);
+                _sources = (parameters, scopeValues);
+            }
+
             return _currentSettings;
         }
     }
 
     /// <summary>False if a function or an unconfirmed SET may have changed <see cref="CurrentSettings"/>.</summary>
     internal bool AreSettingsKnown =>
-        !_hasUnknownSettings && !_hasPendingLiteralSetting && session.StateTracker is not { ScopeVersion: > 0 };
+        session.SettingLog.AreScopeValuesKnown && session.StateTracker is not { MayHaveChangedScope: true };
 
     /// <summary>The client may have temporary objects, which hide others of their name.</summary>
     private bool MayHaveTempObjects =>
         session.StateTracker is { } tracker
         && ((tracker.PendingEffects | tracker.Pins) & StateEffects.TempObjects) != 0;
-
-    /// <summary>
-    /// An earlier request of a pipeline changes how constants are read, and only its response tells what remains.
-    /// </summary>
-    /// <param name="isParse">The next message prepares a named statement.</param>
-    internal bool AwaitsSettings(ServerConnection server, bool isParse)
-    {
-        if (_hasPendingLiteralSetting && !server.Replies.IsBusy)
-            ApplyReportedValues(server);
-
-        return (_hasPendingLiteralSetting || (isParse && session.StateTracker is { ScopeVersion: > 0 }))
-            && server.Replies.HasEarlierBatch;
-    }
 
     /// <summary>Creates the client's record of a statement that it prepares now.</summary>
     /// <param name="body">The part of Parse's body after the name.</param>
@@ -100,19 +78,14 @@ internal sealed class StatementScope(ClientSession session)
     /// schema may have changed until then. PostgreSQL may analyze it again at any Bind, with the settings of that
     /// moment, so all clients that share it must have the same.
     /// </summary>
-    internal bool CanUseCopy(ClientStatement clientStatement, ServerStatement copy)
-    {
-        if (session.StateTracker is { } tracker && (tracker.Pins & StateEffects.TempObjects) != 0)
-            RecordTempObject();
-        return copy.ParsedAt >= Math.Max(clientStatement.MinCopyParsedAt, _firstTempObjectAt)
-            && clientStatement.RunSettings is { } settings
-            && (
-                clientStatement.Dependencies == ParseDependencies.None
-                || clientStatement.Statement.IsPrivate
-                || (settings.GetDifferenceMask(CurrentSettings) & ParseSettings.GetMask(clientStatement.Dependencies))
-                    == 0
-            );
-    }
+    internal bool CanUseCopy(ClientStatement clientStatement, ServerStatement copy) =>
+        copy.ParsedAt >= Math.Max(clientStatement.MinCopyParsedAt, _firstTempObjectAt)
+        && clientStatement.RunSettings is { } settings
+        && (
+            clientStatement.Dependencies == ParseDependencies.None
+            || clientStatement.Statement.IsPrivate
+            || (settings.GetDifferenceMask(CurrentSettings) & ParseSettings.GetMask(clientStatement.Dependencies)) == 0
+        );
 
     /// <summary>Gives the client's name the statement that fits the session now.</summary>
     /// <param name="body">The statement's text and parameter types.</param>
@@ -133,39 +106,14 @@ internal sealed class StatementScope(ClientSession session)
         ) ?? (canReuse ? clientStatement.Statement : Table.CreatePrivate(body));
     }
 
-    /// <summary>Records a text that the client runs.</summary>
-    /// <param name="bindBody">The body of the Bind with its parameters; empty if there is none.</param>
-    internal void OnStatement(in SqlAnalysis analysis, ReadOnlySpan<byte> bindBody)
-    {
-        // Any CREATE has the indirect effect, but it rarely creates a temporary object.
-        if (
-            (
-                (analysis.HasAny(SqlTraits.Dml | SqlTraits.CallsRoutine) ? analysis.AllEffects : analysis.Effects)
-                & StateEffects.TempObjects
-            ) != 0
-        )
-            RecordTempObject();
-
-        foreach (var step in analysis.Steps)
-        {
-            if (step.Kind is StepKind.Set or StepKind.Reset)
-                RecordSet(step, bindBody);
-            else if (
-                step.Kind is StepKind.End or StepKind.RollbackToSavepoint
-                || (step.Kind == StepKind.Begin && _hasPendingLiteralSetting)
-            )
-                ForgetLocalSettings(step.Kind);
-        }
-    }
-
     /// <summary>
-    /// Forgets the settings of a transaction that has ended. No message of the next one may have been sent yet.
+    /// Records that the client may have a temporary object. PostgreSQL analyzes all statements again after a session's
+    /// first one. On a server, another client may already have created one.
     /// </summary>
-    internal void OnTransactionEnded()
+    internal void OnTempObject()
     {
-        if (_localSettings.Count > 0)
-            (_localSettings, _sourceParameters) = (ParameterValues.Empty, null);
-        _hasUnknownSettings = _hasPendingLiteralSetting = false;
+        if (_firstTempObjectAt == 0)
+            _firstTempObjectAt = LogicalClock.Next();
     }
 
     private Statement Intern(ReadOnlySpan<byte> body, ParseDependencies dependencies) =>
@@ -190,55 +138,8 @@ internal sealed class StatementScope(ClientSession session)
         return statement.StatementReferences.Length == 0 ? statement : null;
     }
 
-    /// <summary>
-    /// PostgreSQL analyzes all statements again after a session's first temporary object. On a server, another client
-    /// may already have created one.
-    /// </summary>
-    private void RecordTempObject()
-    {
-        if (_firstTempObjectAt == 0)
-            _firstTempObjectAt = LogicalClock.Next();
-    }
-
-    private void RecordSet(in SessionStep step, ReadOnlySpan<byte> bindBody)
-    {
-        var rules = session.Parameters.Rules;
-        var name = step.Name.GetText(bindBody, rules);
-        if (name is not null && !SettingNames.AffectsScope(name))
-            return;
-
-        if (name is not null && !step.IsUncertain && step.Value.GetText(bindBody, rules) is { } value)
-            (_localSettings, _sourceParameters) = (_localSettings.With(name, value), null);
-        else if (name is null || !AffectsNameLookup(name))
-            _hasUnknownSettings = true;
-        _hasPendingLiteralSetting |= name is not null && !AffectsNameLookup(name);
-    }
-
-    /// <summary>Handles a statement after which the earlier settings may or may not hold.</summary>
-    private void ForgetLocalSettings(StepKind kind)
-    {
-        foreach (var (name, _) in _localSettings.Items)
-            _hasUnknownSettings |= !AffectsNameLookup(name);
-        if (kind != StepKind.Begin)
-            (_localSettings, _sourceParameters) = (ParameterValues.Empty, null);
-    }
-
-    /// <summary>Takes the values that the server has reported, because a SET may give only part of one.</summary>
-    private void ApplyReportedValues(ServerConnection server)
-    {
-        foreach (var (name, _) in _localSettings.Items)
-        {
-            if (server.IsReported(name) && server.Parameters[name] is { } value)
-                _localSettings = _localSettings.With(name, value);
-        }
-
-        (_hasPendingLiteralSetting, _sourceParameters) = (false, null);
-    }
-
     /// <summary>Only some versions report search_path, and a first report must not look like a change.</summary>
-    private string? GetSettingValue(string name) =>
-        _localSettings[name] ?? (AffectsNameLookup(name) ? session.Overrides : session.Parameters)[name];
-
-    private static bool AffectsNameLookup(string name) =>
-        SettingNames.AreEqual(name, SettingNames.SearchPath) || ParameterValues.IsRoleSetting(name);
+    private static string? GetSettingValue(SessionVariables session, string name) =>
+        session.SettingLog.ScopeValues[name]
+        ?? (SettingNames.AffectsNameLookup(name) ? session.Overrides : session.Parameters)[name];
 }

@@ -57,7 +57,6 @@ internal static class QueryRewriter
             FrontendMessages.WriteQuery(server.Connection!, rewrite.Sql);
             StatementRecorder.OnQuerySent(session, server, analysis, sql, rewrite);
             session.StartupDefaults.OnRewrite(rewrite);
-            session.StateTracker?.PendingSettings?.MarkIncomplete();
         }
         else
         {

@@ -71,9 +71,9 @@ internal static class FastPath
 
         if (
             (!analysis.IsPlain || analysis.Details is not null)
-            && session.StateTracker is { NeedsCapture: true } tracker
+            && session.StateTracker is { NeedsCapture: true }
             && lease.Probes.InlineProbe is null
-            && EndsTransaction(server, analysis, tracker)
+            && EndsTransaction(server, analysis, session.SettingLog)
         )
             SessionStateCapture.SendProbeAfterRequest(session, server);
 
@@ -85,14 +85,10 @@ internal static class FastPath
     }
 
     /// <summary>No transaction is open after this request, and the state probe can be chosen in advance.</summary>
-    private static bool EndsTransaction(
-        ServerConnection server,
-        in SqlAnalysis analysis,
-        SessionStateTracker tracker
-    ) =>
+    private static bool EndsTransaction(ServerConnection server, in SqlAnalysis analysis, SettingLog log) =>
         server.Replies.Status == TransactionStatus.Idle
             ? !analysis.IsPlain
-            : analysis.Steps is [{ Kind: StepKind.End }] && tracker.PendingSettings is not { HasDirectChanges: true };
+            : analysis.Steps is [{ Kind: StepKind.End }] && !log.HasDirectChanges;
 
     private static void SendStatement(
         ClientSession session,

@@ -148,43 +148,43 @@ internal static class LocalResponder
 
         foreach (var step in analysis.Steps)
         {
-            overrides = step.Kind switch
-            {
-                StepKind.Set or StepKind.Reset => ApplyStep(session, overrides, step),
-                StepKind.ResetAll => loginOverrides,
-                // With other statements, DISCARD ALL would fail in an implicit transaction block.
-                StepKind.DiscardAll => analysis.Steps.Length == 1 && session.Channels.IsEmpty ? loginOverrides : null,
-                StepKind.UnlistenAll => session.Channels.IsEmpty ? overrides : null,
-                _ => overrides,
-            };
-            if (overrides is null)
+            // With other statements, DISCARD ALL would fail in an implicit transaction block.
+            if (
+                (step.Kind == StepKind.DiscardAll && analysis.Steps.Length > 1)
+                || (step.Kind is StepKind.DiscardAll or StepKind.UnlistenAll && !session.Channels.IsEmpty)
+            )
                 return null;
+
+            if (SettingChange.From(step, bind: default, LexerRules.Standard) is not { } change)
+                continue;
+
+            if (Predict(session.Pool, change) is not { } result)
+                return null;
+
+            overrides = result.ApplyTo(overrides, loginOverrides);
         }
 
         return overrides;
     }
 
-    private static ParameterValues? ApplyStep(ClientSession session, ParameterValues overrides, in SessionStep step)
+    /// <summary>The change with its value in the database's spelling; null if a server might reject it.</summary>
+    private static SettingChange? Predict(Pool pool, in SettingChange change)
     {
-        var (database, name, isSet) = (session.Pool!.Database, step.Name.Text!, step.Kind == StepKind.Set);
-        if (ParameterValues.IsRoleSetting(name))
-            return isSet ? null : overrides;
+        if (change.Name is not { } name || change.IsRoleChange)
+            return change.IsDirectReset ? change : null;
 
-        if (
-            step.Name.Text is null
-            || step.IsLocal.Text != "false"
-            || (isSet && step.Value.Text is null)
-            || database.Schema.Effects.IsCheckedPerSession(name)
-            || !database.AcceptedSettings.TryFind(session.Pool.User.Name, name, step.Value.Text, out var value)
-            || (
-                database.Config.Identity.SettingName is { } identitySetting
-                && SettingNames.AreEqual(name, identitySetting)
-            )
-        )
-            return null;
-
-        value = isSet ? value : session.LoginValues.Overrides[name];
-        return value is null ? overrides.Without(name) : overrides.With(name, value);
+        var database = pool.Database;
+        return
+            change.IsLocal == false
+            && (change.IsDirectReset || change.Value is not null)
+            && !database.Schema.Effects.IsCheckedPerSession(name)
+            && database.AcceptedSettings.TryFind(pool.User.Name, name, change.Value, out var value)
+            && !(database.Config.Identity.SettingName is { } identitySetting && change.Is(identitySetting))
+            ? change with
+            {
+                Value = value,
+            }
+            : null;
     }
 
     /// <summary>The values that a server would report with these overrides.</summary>

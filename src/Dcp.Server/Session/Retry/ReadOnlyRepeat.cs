@@ -46,7 +46,7 @@ internal static class ReadOnlyRepeat
     {
         if (await ServerQuery.RunAsync(server, "COMMIT") is { } error)
             return session.Lease.Fail(CloseReason.LostDuringRetry, error);
-        session.StateTracker?.PendingSettings?.MarkUnconfirmed();
+        session.SettingLog.MarkUnconfirmed();
         session.Lease.OnReadOnlyRepeatEnded();
         return true;
     }

@@ -214,7 +214,7 @@ internal sealed class ServerLoss
     private RelayResult DiscardServer(CloseReason reason, LostTransaction? transaction = null)
     {
         _session.ToClient.OnServerLost();
-        _session.ActiveStatements?.OnTransactionEnded();
+        _session.SettingLog.OnTransactionEnded();
         _session.Lease.SetLostTransaction(transaction);
         _session.DiscardServer(reason);
         return RelayResult.NeedServer;

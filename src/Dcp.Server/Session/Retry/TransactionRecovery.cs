@@ -97,12 +97,11 @@ internal static class TransactionRecovery
             case TransactionReplay.Outcome.ServerLost:
                 return RelayResult.ServerLost;
             case TransactionReplay.Outcome.Same:
-
                 return RelayResult.NextRequest;
         }
 
         // The server may have statements for tables that the rollback removes.
-        session.ActiveStatements?.OnTransactionEnded();
+        session.SettingLog.OnTransactionEnded();
         session.Lease.SetLostTransaction(
             lostTransaction with
             {

@@ -8,7 +8,7 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// Captures the state of a session at the end of a transaction, if its statements may have changed it. Most changes are
-/// known (<see cref="PendingSettings"/>). The server is asked for the rest, and its response is then the state of both
+/// known (<see cref="SettingLog"/>). The server is asked for the rest, and its response is then the state of both
 /// client and server. The client already has its own response; only its next request waits.
 /// </summary>
 internal static class SessionStateCapture
@@ -92,7 +92,7 @@ internal static class SessionStateCapture
         if (error is null && (categories & StateEffects.Prepares) != 0)
             tracker.SqlPrepares.Apply(session, server, result, tracker.PendingEffects, previousOverrides);
 
-        var isReset = plan.NamesToQuery is not null && tracker.PendingSettings is { HasResetAll: true };
+        var isReset = plan.NamesToQuery is not null && session.SettingLog.HasResetAll;
         var effects = tracker.TakePendingEffects();
         var listenPins = StateEffects.None;
         if (
@@ -229,18 +229,13 @@ internal static class SessionStateCapture
         var categories = GetCategories(effects, tracker.Pins);
         var areChangesKnown =
             (effects & (StateEffects.Unknown | StateEffects.AnySetting)) == 0
-            && tracker.Mode == SessionStateMode.Follow
-            && tracker.PendingSettings is not null;
+            && tracker.Mode == SessionStateMode.Follow;
         var namesToQuery =
             (categories & StateEffects.Settings) == 0 ? []
-            : areChangesKnown ? tracker.PendingSettings!.GetNamesToQuery(server, server.Pool.Database.Schema.Effects)
+            : areChangesKnown ? SessionOverrides.GetNamesToQuery(session.SettingLog, server)
             : null;
         var probeParts = namesToQuery is null ? categories : categories & ~StateEffects.Settings;
-        if (
-            namesToQuery is []
-            && (effects & ~DiscardEffects) == 0
-            && tracker.PendingSettings is { EndsWithDiscardAll: true }
-        )
+        if (namesToQuery is [] && (effects & ~DiscardEffects) == 0 && session.SettingLog.EndsWithDiscardAll)
             probeParts = StateEffects.None;
 
         if (probeParts == StateEffects.None && namesToQuery is [])
@@ -392,12 +387,7 @@ internal static class SessionStateCapture
     /// </summary>
     private static void AdoptServerOverrides(ClientSession session, ServerConnection server)
     {
-        var (tracker, overrides, reported, superuser) = (
-            session.StateTracker!,
-            server.Overrides,
-            server.Reported,
-            server.ReportedSuperuser
-        );
+        var (overrides, reported, superuser) = (server.Overrides, server.Reported, server.ReportedSuperuser);
         foreach (var (name, value) in session.LoginValues.Overrides.Items)
         {
             if (overrides[name] is not null)
@@ -411,11 +401,8 @@ internal static class SessionStateCapture
         var isNewRole = !overrides
             .Where(ParameterValues.IsRoleSetting)
             .Matches(session.Overrides.Where(ParameterValues.IsRoleSetting));
-        session.OnOverridesChanged(
-            overrides,
-            choosesRole: isNewRole || tracker.PendingSettings is { ChangesRole: true }
-        );
-        if (isNewRole || tracker.PendingSettings is { HasSetRole: true })
+        session.OnOverridesChanged(overrides, choosesRole: isNewRole || session.SettingLog.ChangesRole);
+        if (isNewRole || session.SettingLog.HasSetRole)
             server.OnRoleVerified();
 
         ReportedParameters.SendChanges(session, reported, superuser);

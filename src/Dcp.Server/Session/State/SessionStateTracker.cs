@@ -34,7 +34,6 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     private const StateEffects StepEffects =
         StateEffects.Settings | StateEffects.Resets | StateEffects.UnknownSettingName;
 
-    private long _scopeVersion;
     private StateEffects _unverifiedEffects;
 
     /// <summary>
@@ -50,15 +49,6 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     private bool _hasUnanalyzedSql;
     private bool _callsUnknownFunction;
     private bool _changesSchema;
-
-    /// <summary>A statement that is not captured yet may have run SET LOCAL … TO DEFAULT.</summary>
-    private bool _mayHaveLocalDefault;
-
-    /// <summary>The last of the lease's steps that begin or end a transaction.</summary>
-    private StepKind? _lastBlockStep;
-
-    /// <summary>The begin or end step of a portal that is bound but not executed yet.</summary>
-    private StepKind? _boundBlockStep;
     private bool _usesAdvisoryLocks;
     private bool _requestsAdvisoryLock;
 
@@ -76,27 +66,19 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     /// <summary>The effects of the present lease that are not captured yet.</summary>
     internal StateEffects PendingEffects { get; private set; }
 
-    /// <summary>The setting changes that are not captured yet; null until the client makes one.</summary>
-    internal PendingSettings? PendingSettings { get; private set; }
-
     /// <summary>The most expensive statement of the lease, and the reason.</summary>
     internal StateCause? Cause { get; private set; }
 
     /// <summary>A statement that is not captured yet may have changed the rules for reading texts.</summary>
     internal bool MayChangeLexerRules { get; private set; }
 
-    /// <summary>A statement that is not captured yet may have run under a role that has ended since.</summary>
-    internal bool MayHaveUsedLocalRole { get; private set; }
-
     /// <summary>
     /// The database has refused a probe about this session, so the client keeps its server for good.
     /// </summary>
     internal bool IsPinnedPermanently { get; private set; }
 
-    /// <summary>
-    /// The version of the latest uncaptured change that may alter name resolution; 0 if there is none.
-    /// </summary>
-    internal long ScopeVersion => (PendingEffects & ScopeEffects) == StateEffects.None ? 0 : _scopeVersion;
+    /// <summary>A statement that is not captured yet may have changed the meaning of later texts.</summary>
+    internal bool MayHaveChangedScope => (PendingEffects & ScopeEffects) != StateEffects.None;
 
     /// <summary>The effects that keep the client on its server.</summary>
     internal StateEffects Pins { get; set; }
@@ -166,26 +148,15 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             || (analysis.AllEffects | _tempObjectEffects | PendingEffects) != 0
             || analysis.HasAny(SqlTraits.ChangesSchema)
         )
-            RecordSteps(analysis, bind, isBound);
+            RecordEffects(analysis, bind, isBound);
     }
 
     /// <summary>Records a statement that may or may not run, and whose parameters are unknown.</summary>
     internal void RecordPossible(in SqlAnalysis analysis, ReadOnlySpan<byte> sql)
     {
-        var hasSteps = analysis.Steps.Length > 0;
-        Record(analysis, sql);
-        if (hasSteps)
-            PendingSettings?.MarkIncomplete();
-    }
-
-    /// <summary>Records an Execute.</summary>
-    internal void OnExecute(bool isUnnamed)
-    {
-        PendingSettings?.OnExecute(isUnnamed);
-        if (_boundBlockStep is { } kind && isUnnamed)
-            RecordBlockStep(kind);
-
-        _boundBlockStep = null;
+        Record(analysis, sql, isBound: true);
+        if (analysis.Steps.Length > 0)
+            session.SettingLog.MarkIncomplete();
     }
 
     /// <summary>
@@ -204,8 +175,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     /// <summary>Records changes that the server has reported.</summary>
     internal void OnEvents(RelayEvents events)
     {
-        PendingSettings?.OnEvents(events);
-
+        session.SettingLog.OnEvents(events);
         if ((events & (RelayEvents.Failed | RelayEvents.RolledBack)) != 0)
             SqlPrepares.OnRollback();
 
@@ -238,9 +208,6 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         if ((effects & StateEffects.Executes) != 0)
             effects = AddPreparedEffects(effects);
 
-        if ((effects & ScopeEffects) != 0)
-            _scopeVersion++;
-
         if ((effects & (StateEffects.Unknown | StateEffects.AnySetting)) != 0)
             MayChangeLexerRules = true;
 
@@ -270,10 +237,9 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     {
         var effects = PendingEffects;
         PendingEffects = _sqlPreparedEffects = StateEffects.None;
-        PendingSettings?.Clear();
-        _lastBlockStep = _boundBlockStep = null;
+        session.SettingLog.Clear();
         SqlPrepares = default;
-        MayChangeLexerRules = MayHaveUsedLocalRole = _mayHaveLocalDefault = false;
+        MayChangeLexerRules = false;
         return effects;
     }
 
@@ -281,6 +247,9 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     internal void SetPins(StateEffects effects, StateEffects pins)
     {
         Pins = pins;
+        if ((pins & StateEffects.TempObjects) != 0)
+            session.TrackedStatements?.Scope.OnTempObject();
+
         const StateEffects inheritedEffects =
             StateEffects.Unknown | StateEffects.NotResettable | StateEffects.ChangesScope;
         _tempObjectEffects =
@@ -346,7 +315,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         if (_changesSchema)
             Schema.ScheduleRefresh();
 
-        (_schemaChanges, _lastBlockStep) = (null, null);
+        _schemaChanges = null;
         _hasUnanalyzedSql = _changesSchema = false;
     }
 
@@ -390,48 +359,27 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         AdvisoryLocks.Add(session, this);
     }
 
-    private void RecordSteps(in SqlAnalysis analysis, ReadOnlySpan<byte> bind, bool isBound)
+    private void RecordEffects(in SqlAnalysis analysis, ReadOnlySpan<byte> bind, bool isBound)
     {
-        PendingSettings?.OnStatement();
-        _boundBlockStep = null;
-
-        // Outside of a block, a procedure can roll back what the batch has done before it, without any error.
-        if (analysis.HasAny(SqlTraits.CallsRoutine) && session.Lease.Server!.Replies.Status == TransactionStatus.Idle)
-            PendingSettings?.MarkUnconfirmed();
-
-        var effects = (analysis.Effects & ~StepEffects) | analysis.IndirectEffects | _tempObjectEffects;
-        if (analysis.HasAny(SqlTraits.CalledCodeSetsLocal) || (effects & StateEffects.Unknown) != 0)
-            MayHaveUsedLocalRole = _mayHaveLocalDefault = true;
+        var withTempObjects = analysis with { IndirectEffects = analysis.IndirectEffects | _tempObjectEffects };
+        var effects = (analysis.Effects & ~StepEffects) | withTempObjects.IndirectEffects;
+        var rules = session.Reported.Rules | (MayChangeLexerRules ? LexerRules.Uncertain : LexerRules.Standard);
+        foreach (
+            ref readonly var change in StatementRecorder.RecordSettings(session, withTempObjects, bind, isBound, rules)
+        )
+            effects |= TrackSetting(change);
 
         _changesSchema |=
             analysis.HasAny(SqlTraits.ChangesSchema) && analysis.Details is not { SchemaChanges.Length: > 0 };
         if (analysis.Details is { } details)
         {
-            var hasPendingSettings = false;
-            foreach (var step in details.Steps)
-            {
-                if (step.Kind == StepKind.Prepare)
-                    SqlPrepares.OnPrepare(analysis);
-                else if (step.Kind == StepKind.Begin && isBound && bind is [0, ..])
-                    _boundBlockStep = StepKind.Begin;
-                else if (step.Kind == StepKind.End || (step.Kind == StepKind.Begin && !isBound))
-                    RecordBlockStep(step.Kind);
-                else
-                    effects |= RecordSteps(step, bind, ref hasPendingSettings);
-            }
-
-            foreach (var name in details.SettingsChangedByCode)
-            {
-                SqlPrepares.OnSettingChanged(name, mayBeLocal: false);
-                effects |= RecordSetting(new(StepKind.Set, name));
-            }
-
-            if (hasPendingSettings && isBound)
-                PendingSettings!.OnBind(isUnnamedPortal: bind is [0, ..]);
-
-            // A statement that was prepared by SQL cannot prepare others.
             if ((analysis.Effects & StateEffects.Prepares) != 0)
+            {
+                SqlPrepares.OnPrepare(analysis);
+
+                // A statement that was prepared by SQL cannot prepare others.
                 _sqlPreparedEffects |= GetDeferredEffects(analysis) & ~StateEffects.Prepares;
+            }
 
             var isCostlier =
                 (effects & ~PendingEffects & StateEffects.Unknown) != 0
@@ -440,9 +388,6 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             _hasUnanalyzedSql |= ReferenceEquals(details, SqlAnalysis.TooLong.Details);
             RecordSchemaChanges(details);
         }
-
-        if (!analysis.HasAny(SqlTraits.LocallyAnswerable))
-            PendingSettings?.OnOtherStatement();
 
         Record(effects);
     }
@@ -456,101 +401,48 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             _callsUnknownFunction |= Schema.RecordUnknownCalls(details.UnknownCallKeys);
     }
 
-    private void RecordBlockStep(StepKind kind) =>
-        _lastBlockStep = _lastBlockStep == StepKind.End ? StepKind.End : kind;
-
-    private StateEffects RecordSteps(in SessionStep step, ReadOnlySpan<byte> bind, ref bool hasPendingSettings)
+    /// <summary>Registers the name of a changed setting, and returns the effects that call for a capture.</summary>
+    private StateEffects TrackSetting(in SettingChange change)
     {
-        if (step.Kind is StepKind.ResetAll or StepKind.DiscardAll)
-        {
-            hasPendingSettings = MayChangeLexerRules = true;
-            SqlPrepares.OnSettingChanged(null, mayBeLocal: false);
-            AddPendingSetting(new(step.Kind, IsDirect: true));
+        MayChangeLexerRules |= change.MayChangeLexerRules;
+        if (change.Name is not { } name)
+            return GetUnnamedEffects(change);
 
-            // RESET ALL skips a setting that has its default at present, so the session's value returns at the commit.
-            if (_mayHaveLocalDefault)
-                PendingSettings!.MarkIncomplete();
-
-            return StateEffects.Resets | StateEffects.ChangesScope;
-        }
-
-        if (step.Kind is not (StepKind.Set or StepKind.Reset))
+        session.RecordSettingUse(name);
+        if (change.IsLocal == true)
             return StateEffects.None;
 
-        var rules = session.Reported.Rules | (MayChangeLexerRules ? LexerRules.Uncertain : LexerRules.Standard);
-        var name = step.Name.GetText(bind, rules);
-        var isLocal = step.IsLocal.GetBoolean(bind);
-        SqlPrepares.OnSettingChanged(name, mayBeLocal: isLocal != false);
-        MayChangeLexerRules |=
-            name is null
-            || SettingNames.AreEqual(name, SettingNames.StandardStrings)
-            || SettingNames.AreEqual(name, SettingNames.ClientEncoding);
-        MayHaveUsedLocalRole |= isLocal != false && (name is null || ParameterValues.IsRoleSetting(name));
-        _mayHaveLocalDefault |=
-            isLocal != false && (step.Kind == StepKind.Reset || step.IsUncertain || step.Value.IsNull(bind));
-        if (name is not null && isLocal == true)
-            session.RecordSettingUse(name);
-
-        if (isLocal == true || (name is not null && SettingNames.IsTransactionScoped(name)))
-            return StateEffects.None;
-
-        if (name is null)
-            return StateEffects.Settings
-                | StateEffects.AnySetting
-                | StateEffects.UnknownSettingName
-                | StateEffects.ChangesScope;
-
-        if (SettingNames.AreEqual(name, "seed"))
+        if (change.Is(SettingNames.Seed))
             return StateEffects.NotObservable;
 
-        if (SettingNames.AreEqual(name, SettingNames.Tracing) && session.Lease.Server!.Dialect.HasSessionTracing)
+        if (change.Is(SettingNames.Tracing) && session.Lease.Server!.Dialect.HasSessionTracing)
+        {
+            session.SettingLog.MarkIncomplete();
             return StateEffects.Settings | StateEffects.NotRestorable | StateEffects.NotResettable;
+        }
 
-        hasPendingSettings = true;
-        var isDirect = !step.IsUncertain && isLocal is not null;
-        var isReset = step.Kind == StepKind.Reset || step.Value.IsNull(bind);
-        if (isReset && step.Kind == StepKind.Set)
-            session.StartupDefaults?.OnSilentReset(name);
+        var effects = change.IsDirectReset ? StateEffects.Resets : StateEffects.Settings;
+        if (SettingNames.AffectsScope(name))
+            effects |= StateEffects.ChangesScope;
 
         // Only the full list of settings shows whether a set_config that may not run has reset a setting.
-        return RecordSetting(
-                new(
-                    isReset && isDirect ? StepKind.Reset : StepKind.Set,
-                    SettingNames.Canonicalize(name),
-                    isDirect ? step.Value.GetText(bind, rules) : null,
-                    isDirect
-                )
-            ) | (isReset && !isDirect && !SettingNames.IsUnlisted(name) ? StateEffects.AnySetting : StateEffects.None);
+        if (change is { Kind: StepKind.Reset, IsDirect: false } && !SettingNames.IsUnlisted(name))
+            effects |= StateEffects.AnySetting;
+
+        return Schema.CustomSettings.TryAdd(name)
+            ? effects
+            : effects | StateEffects.UnknownSettingName | StateEffects.AnySetting;
     }
 
-    private StateEffects RecordSetting(in PendingSettings.Entry entry)
-    {
-        var name = entry.Name!;
-        AddPendingSetting(entry);
-        session.RecordSettingUse(name);
-        MayChangeLexerRules |=
-            SettingNames.AreEqual(name, SettingNames.StandardStrings)
-            || SettingNames.AreEqual(name, SettingNames.ClientEncoding);
-        return (entry.Kind == StepKind.Set ? StateEffects.Settings : StateEffects.Resets)
-            | (SettingNames.AffectsScope(name) ? StateEffects.ChangesScope : StateEffects.None)
-            | (
-                Schema.CustomSettings.TryAdd(name)
-                    ? StateEffects.None
-                    : StateEffects.UnknownSettingName | StateEffects.AnySetting
-            );
-    }
-
-    private void AddPendingSetting(in PendingSettings.Entry entry)
-    {
-        var replies = session.Lease.Server!.Replies;
-        var isInBlock =
-            _lastBlockStep != StepKind.End
-            && !replies.HasEarlierBatch
-            && (_lastBlockStep == StepKind.Begin || replies.Status != TransactionStatus.Idle);
-        (PendingSettings ??= new PendingSettings()).Add(entry, isInBlock);
-
-        // The error that makes the server skip this statement has already been received.
-        if (replies.IsIgnoringRequests)
-            PendingSettings.MarkUnconfirmed();
-    }
+    private static StateEffects GetUnnamedEffects(in SettingChange change) =>
+        change switch
+        {
+            { Kind: StepKind.ResetAll or StepKind.DiscardAll } => StateEffects.Resets | StateEffects.ChangesScope,
+            { IsLocal: true } => StateEffects.None,
+            { Source: ChangeSource.Code } => StateEffects.AnySetting,
+            _ => StateEffects.Settings
+                | StateEffects.AnySetting
+                | StateEffects.UnknownSettingName
+                | StateEffects.ChangesScope,
+        };
 }

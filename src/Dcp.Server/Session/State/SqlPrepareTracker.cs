@@ -12,15 +12,11 @@ namespace Dcp.Server.Session;
 internal struct SqlPrepareTracker
 {
     private List<string>? _preparedNames;
-    private ParseDependencies _changedDependencies;
-    private ParseDependencies _locallyChangedDependencies;
-    private ParseDependencies _uncertainDependencies;
     private bool _hasFailed;
 
     /// <summary>Records a PREPARE in a text with this analysis.</summary>
     internal void OnPrepare(in SqlAnalysis analysis)
     {
-        _uncertainDependencies |= _locallyChangedDependencies;
         _preparedNames ??= [];
         foreach (var reference in analysis.StatementReferences)
         {
@@ -29,21 +25,8 @@ internal struct SqlPrepareTracker
         }
     }
 
-    /// <summary>Records a change of a setting. A null name stands for any setting.</summary>
-    internal void OnSettingChanged(string? name, bool mayBeLocal)
-    {
-        var affected = GetAffectedDependencies(name);
-        _changedDependencies |= affected;
-        _locallyChangedDependencies |= mayBeLocal ? affected : ParseDependencies.None;
-        _uncertainDependencies |= _preparedNames is null ? ParseDependencies.None : affected;
-    }
-
     /// <summary>Records an error or a rollback, which undoes settings but not PREPARE.</summary>
-    internal void OnRollback()
-    {
-        if (_preparedNames is not null)
-            (_uncertainDependencies, _hasFailed) = (_uncertainDependencies | _changedDependencies, true);
-    }
+    internal void OnRollback() => _hasFailed |= _preparedNames is not null;
 
     /// <summary>Applies the server's list of statements to the client and the server.</summary>
     /// <param name="previousOverrides">The client's overrides before the transaction.</param>
@@ -58,7 +41,7 @@ internal struct SqlPrepareTracker
         KeyValuePair<string, string>[] scope = server.Dialect.ListsPrepareVerbatim
             ? [.. session.Overrides.Where(SqlPreparedStatement.IsScopeSetting).Items]
             : [];
-        var uncertain = _uncertainDependencies;
+        var uncertain = GetUncertainDependencies(session.SettingLog);
         if ((effects & (StateEffects.Unknown | StateEffects.AnySetting)) != 0)
         {
             foreach (var name in previousOverrides.Names.Concat(session.Overrides.Names))
@@ -106,6 +89,22 @@ internal struct SqlPrepareTracker
 
         session.OnSqlPrepared(SqlPreparedStatements.From(clientStatements));
         server.OnSqlPrepared(SqlPreparedStatements.From(serverStatements));
+    }
+
+    /// <summary>The parts of SQL that a PREPARE may have read with other settings than those that remain.</summary>
+    private readonly ParseDependencies GetUncertainDependencies(SettingLog log)
+    {
+        var uncertain = ParseDependencies.None;
+        foreach (var change in _preparedNames is null ? [] : log.Changes)
+        {
+            // For code that may change any setting, the caller compares the overrides.
+            if (change is { Source: ChangeSource.Restore } or { Source: ChangeSource.Code, Name: null })
+                continue;
+            if (change.FollowsPrepare || change.IsLocal != false || _hasFailed)
+                uncertain |= GetAffectedDependencies(change.Name);
+        }
+
+        return uncertain;
     }
 
     /// <summary>The parts of SQL whose meaning depends on a setting. A null name stands for any setting.</summary>

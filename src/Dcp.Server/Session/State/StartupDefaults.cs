@@ -1,4 +1,3 @@
-using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Server.Telemetry;
@@ -15,26 +14,15 @@ namespace Dcp.Server.Session;
 /// <param name="values">The client's overrides at the end of its login.</param>
 /// <param name="canQueryServer">The server can be asked which parameters it has lost. Otherwise every parameter that it
 /// may have lost is set again.</param>
-internal sealed class StartupDefaults(ParameterValues values, bool canQueryServer)
+internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bool canQueryServer)
 {
-    /// <summary>The effect of the present request if it changes a single setting.</summary>
-    private SessionStep? _singleChange;
     private bool _requestMayReset;
 
-    /// <summary>The server is known to have lost all the parameters.</summary>
-    private bool _areAllLost;
-    private string? _singleLostName;
+    /// <summary>The parameters that the present request removes if it succeeds; null if that is unknown.</summary>
+    private ParameterValues? _resetByRequest;
 
-    /// <summary>
-    /// The parameters whose last change may be a RESET. Their values alone cannot show that: the client may have set
-    /// one to the database's default, as in SET app.tenant = ''.
-    /// </summary>
-    private HashSet<string>? _resetNames;
-
-    /// <summary>
-    /// The parameters whose last change is a SET LOCAL … TO DEFAULT, which ends with the transaction.
-    /// </summary>
-    private HashSet<string>? _locallyResetNames;
+    /// <summary>The parameters that the server has lost; null if it has to be asked.</summary>
+    private ParameterValues? _lost;
 
     /// <summary>
     /// The server may have lost some of the parameters. They have to be set again before its next request.
@@ -82,101 +70,76 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
     internal void OnRewrite(ResetRewrite rewrite)
     {
         // If a restore is due, a function may have reset them too.
-        if (!NeedsRestore)
-            _resetNames?.ExceptWith(rewrite.RestoredNames);
+        foreach (var name in NeedsRestore ? [] : rewrite.RestoredNames)
+            log.OnRestored(name);
+
+        log.MarkIncomplete();
     }
 
     /// <summary>
     /// Records a request that has failed without a commit. If the client had set a parameter to the database's default
     /// before, that value is its own again, and not the result of a RESET.
     /// </summary>
-    internal void OnRolledBack(ParameterValues overrides, ServerConnection server) =>
-        _resetNames?.RemoveWhere(name => overrides[name] is { } value && server.Defaults.IsDefault(name, value));
-
-    /// <summary>Records a statement that is sent.</summary>
-    /// <param name="isOnlyRequest">The server runs nothing else until it has answered.</param>
-    internal void OnStatement(in SqlAnalysis analysis, bool isOnlyRequest, Dialect dialect)
+    internal void OnRolledBack(ParameterValues overrides, ServerConnection server)
     {
-        if (analysis.Details is null && !analysis.CodeMayReset)
-            return;
-
-        HasPendingReset |= NeedsResetCheck(analysis);
-        foreach (var step in analysis.Steps)
-            RecordStep(step, dialect);
-
-        if (analysis.CodeMayReset)
+        foreach (var (name, _) in values.Items)
         {
-            (NeedsRestore, _singleLostName) = (true, null);
-            foreach (var name in values.Names)
-            {
-                if (!CodeMayReset(analysis, name))
-                    continue;
-
-                // Its RESET outlasts an earlier SET LOCAL … TO DEFAULT.
-                _locallyResetNames?.Remove(name);
-                RecordReset(name);
-            }
+            if (overrides[name] is { } value && server.Defaults.IsDefault(name, value))
+                log.OnRestored(name);
         }
+    }
+
+    /// <summary>Records a statement that is sent, and that changes settings.</summary>
+    /// <param name="isOnlyRequest">The server runs nothing else until it has answered.</param>
+    internal void OnStatement(in SqlAnalysis analysis, ReadOnlySpan<SettingChange> changes, bool isOnlyRequest)
+    {
+        HasPendingReset |= NeedsResetCheck(analysis);
+
+        // No command tag will show these resets.
+        if (analysis.CodeMayReset || HasSilentReset(changes))
+            MarkLost(null);
 
         if (!analysis.MayReset)
             return;
 
-        var isSingleChange =
+        var isOnlyChange =
             isOnlyRequest
             && !_requestMayReset
             && analysis.HasAny(SqlTraits.LocallyAnswerable)
-            && analysis.Steps is [{ Kind: not StepKind.DiscardAll, Name.Text: var settingName }]
-            && (
-                settingName is null
-                || !(
-                    ParameterValues.IsRoleSetting(settingName)
-                    || SettingNames.AreEqual(settingName, SettingNames.ClientEncoding)
-                )
-            );
-        (_singleChange, _requestMayReset) = (isSingleChange ? analysis.Steps[0] : null, true);
-    }
-
-    /// <summary>Records a set_config with NULL, which resets a setting without a command tag that says so.</summary>
-    internal void OnSilentReset(string name)
-    {
-        if (!Has(name))
-            return;
-
-        (NeedsRestore, _singleLostName) = (true, null);
-        RecordReset(name);
+            && analysis.Steps.Length == 1;
+        (_resetByRequest, _requestMayReset) = (isOnlyChange ? GetRemovedBy(changes[0].Name) : null, true);
     }
 
     /// <summary>Records the events of a response, once no reply is pending.</summary>
     internal void OnEvents(RelayEvents events)
     {
-        var (singleChange, mayReset) = (_singleChange, _requestMayReset);
-        (_singleChange, _requestMayReset) = (null, false);
-        var isReset = (events & (RelayEvents.Reset | RelayEvents.DiscardedAll)) != 0;
-        if (!isReset && !(mayReset && (events & RelayEvents.Set) != 0))
-            return;
+        var hasReset = (events & RelayEvents.Reset) != 0 || (_requestMayReset && (events & RelayEvents.Set) != 0);
+        if ((events & RelayEvents.DiscardedAll) != 0)
+            MarkLost(values);
+        else if (hasReset && _resetByRequest is not { Count: 0 })
+            MarkLost(_resetByRequest);
 
-        var name = singleChange?.Name.Text;
-        if (name is not null && !Has(name))
-            return;
-
-        // RESET ALL does not change a role.
-        _areAllLost |=
-            (events & RelayEvents.DiscardedAll) != 0
-            || (singleChange is not null && name is null && !values.HasRoleSetting);
-        (NeedsRestore, _singleLostName) = (true, NeedsRestore ? null : name);
+        (_resetByRequest, _requestMayReset) = (null, false);
     }
 
     internal bool Has(string name) => values[name] is not null;
 
-    /// <summary>The last change of this parameter may be a RESET.</summary>
-    internal bool MayHaveReset(string name) => NeedsRestore && _resetNames?.Contains(name) == true;
+    /// <summary>
+    /// The last change of this parameter may be a RESET. Its value alone cannot show that: the client may have set it
+    /// to the database's default, as in SET app.tenant = ''.
+    /// </summary>
+    internal bool MayHaveReset(ServerConnection server, string name) =>
+        NeedsRestore
+        && Has(name)
+        && log.MayHaveReset(name, server.Dialect, includeLocal: server.Replies.Status != TransactionStatus.Idle);
 
     /// <summary>A parameter that pg_settings does not list has this value because it was reset.</summary>
     internal bool WasReset(ServerConnection server, string name, string value) =>
-        SettingNames.IsUnlisted(name)
-        && MayHaveReset(name)
-        && (server.Replies.Status != TransactionStatus.Idle || _locallyResetNames?.Contains(name) != true)
-        && (server.Defaults[name] ?? value) == value;
+        SettingNames.IsUnlisted(name) && MayHaveReset(server, name) && (server.Defaults[name] ?? value) == value;
+
+    /// <summary>No RESET can have removed this parameter, not even one that the log does not show.</summary>
+    internal bool IsIntact(ServerConnection server, string name) =>
+        !NeedsRestore || (!MayHaveReset(server, name) && (log.HasReset || log.FindLastSet(name) is not null));
 
     /// <summary>The parameters can be set on the server now.</summary>
     internal bool CanRestoreNow(ServerConnection server) =>
@@ -197,11 +160,8 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
             return session.Overrides.Matches(server.Overrides) || await SessionSync.RunAsync(session);
         }
 
-        var (lost, error) = (
-            values.Where(name => _areAllLost || SettingNames.AreEqual(name, _singleLostName ?? "")),
-            (ErrorFields?)null
-        );
-        if (!_areAllLost && _singleLostName is null)
+        var (lost, error) = (_lost, (ErrorFields?)null);
+        if (lost is null)
         {
             (var result, error) = await SessionStateCapture.QuerySettingsAsync(session, server);
             lost = values.Where(name =>
@@ -211,13 +171,14 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
             );
         }
 
-        var isInBlock = server.Replies.Status != TransactionStatus.Idle;
-        error ??= await SettingsRestore.SetAsLoginAsync(server, lost, name =>
-            isInBlock && _locallyResetNames?.Contains(name) == true
+        // After a SET LOCAL … TO DEFAULT, the session's own value has to return at the end of the transaction.
+        error ??= await SettingsRestore.SetAsLoginAsync(server, lost, isLocal: name =>
+            MayHaveReset(server, name) && !log.MayHaveReset(name, server.Dialect, includeLocal: false)
         );
+
         // The server has them now, which no statement of the client shows.
         if (lost.Count > 0)
-            session.StateTracker?.PendingSettings?.MarkIncomplete();
+            log.MarkIncomplete();
         if (error is not null)
             return session.Lease.Fail(CloseReason.StartupRestoreFailed, error);
 
@@ -228,10 +189,9 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
     /// <summary>Records that the client's next server will have all parameters.</summary>
     internal void MarkRestored()
     {
-        NeedsRestore = _areAllLost = false;
-        _singleLostName = null;
-        _resetNames?.Clear();
-        _locallyResetNames?.Clear();
+        NeedsRestore = false;
+        foreach (var (name, _) in values.Items)
+            log.OnRestored(name);
     }
 
     private static bool MayReset(in SqlAnalysis analysis) => analysis.MayReset || analysis.CodeMayReset;
@@ -247,64 +207,26 @@ internal sealed class StartupDefaults(ParameterValues values, bool canQueryServe
         return false;
     }
 
-    /// <summary>
-    /// Called code may reset this setting. The analysis only records the names of settings that pg_settings does not
-    /// list.
-    /// </summary>
-    private static bool CodeMayReset(in SqlAnalysis analysis, string name)
+    private bool HasSilentReset(ReadOnlySpan<SettingChange> changes)
     {
-        var mayChangeAny = (analysis.IndirectEffects & StateEffects.AnySetting) != 0;
-        if (!SettingNames.IsUnlisted(name))
-            return mayChangeAny;
-
-        return (analysis.IndirectEffects & StateEffects.Resets) != 0
-            && (
-                (mayChangeAny && !ParameterValues.IsRoleSetting(name))
-                || analysis.Details?.SettingsChangedByCode.Contains(name, StringComparer.OrdinalIgnoreCase) == true
-            );
-    }
-
-    private void RecordStep(in SessionStep step, Dialect dialect)
-    {
-        // Any change of the session's user changes its role.
-        var name =
-            step.Name.Text is { } stepName && ParameterValues.IsRoleSetting(stepName)
-                ? SettingNames.Role
-                : step.Name.Text;
-        if (
-            name is not null
-            && step is { Kind: StepKind.Reset, IsLocal.Text: "true" }
-            && Has(name)
-            && _resetNames?.Contains(name) != true
-        )
-            (_locallyResetNames ??= new(StringComparer.OrdinalIgnoreCase)).Add(name);
-        else if (step.Kind is StepKind.Reset or StepKind.ResetAll or StepKind.DiscardAll)
-            _locallyResetNames?.RemoveWhere(other => name is null || SettingNames.AreEqual(other, name));
-
-        if (name is not null && step is { Kind: StepKind.Reset, IsUncertain: true })
-            OnSilentReset(name);
-        else if (name is not null && step.Kind == StepKind.Reset)
-            RecordReset(name);
-        else if (name is not null && step is { Kind: StepKind.Set, IsUncertain: false })
-            _resetNames?.Remove(name);
-
-        if (step.Kind is not (StepKind.ResetAll or StepKind.DiscardAll))
-            return;
-
-        foreach (var other in values.Names)
+        foreach (var change in changes)
         {
-            if (
-                step.Kind == StepKind.DiscardAll
-                || dialect.ResetAllMayResetRole
-                || !ParameterValues.IsRoleSetting(other)
-            )
-                RecordReset(other);
+            if (change.IsSilentReset && values.Names.Any(change.Targets))
+                return true;
         }
+
+        return false;
     }
 
-    private void RecordReset(string name)
-    {
-        if (Has(name))
-            (_resetNames ??= new(StringComparer.OrdinalIgnoreCase)).Add(name);
-    }
+    /// <summary>The parameters that a RESET removes; null if only the server can tell.</summary>
+    /// <param name="name">Null for RESET ALL, which does not change a role.</param>
+    private ParameterValues? GetRemovedBy(string? name) =>
+        name is null ? (values.HasRoleSetting ? null : values)
+        : ParameterValues.IsRoleSetting(name) || SettingNames.AreEqual(name, SettingNames.ClientEncoding) ? null
+        : Has(name) ? values.Where(other => SettingNames.AreEqual(other, name))
+        : ParameterValues.Empty;
+
+    /// <param name="lost">Null if the server has to be asked.</param>
+    private void MarkLost(ParameterValues? lost) =>
+        (_lost, NeedsRestore) = (!NeedsRestore || lost?.Count == values.Count ? lost : null, true);
 }

@@ -16,15 +16,12 @@ internal static class UnlistedSettings
         if (server.Dialect.HasSettingSources || session.StartupDefaults is not { } startup)
             return custom;
 
-        var pending = session.StateTracker?.PendingSettings;
         return
         [
             .. custom,
             .. from name in startup.Values.Names
             where !ParameterValues.IsRoleSetting(name) && !SettingNames.IsCustom(name)
-            where
-                !startup.NeedsRestore
-                || pending?.MayHaveReset(name, includesFunctions: startup.MayHaveReset(name)) == false
+            where startup.IsIntact(server, name)
             select name,
         ];
     }

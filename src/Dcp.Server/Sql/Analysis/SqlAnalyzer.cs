@@ -272,7 +272,7 @@ internal struct SqlAnalyzer
             Traits |= SqlTraits.CalledCodeSetsLocal;
 
         // The seed outlasts the transaction, even with LOCAL.
-        var isSeed = name is not null && SettingNames.AreEqual(name, "seed");
+        var isSeed = name is not null && SettingNames.AreEqual(name, SettingNames.Seed);
         if ((isLocal && !isSeed) || (name is not null && SettingNames.IsTransactionScoped(name)))
             return;
 
