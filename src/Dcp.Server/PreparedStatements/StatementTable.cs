@@ -41,33 +41,31 @@ internal sealed class StatementTable
             _schemaVersion++;
     }
 
-    /// <summary>The statement for this text and settings key.</summary>
+    /// <summary>The statement for this text and settings key; null if the table has none.</summary>
+    internal Statement? Find(ReadOnlySpan<byte> body, string? settingsKey)
+    {
+        var hash = ComputeHash(body, settingsKey);
+        lock (_lock)
+            return Find(hash, body, settingsKey);
+    }
+
+    /// <summary>Finds or adds the statement for this text and settings key.</summary>
     internal Statement Intern(ReadOnlySpan<byte> body, string? settingsKey)
     {
         var hash = ComputeHash(body, settingsKey);
         lock (_lock)
         {
-            _slotsByHash.TryGetValue(hash, out var firstSlot);
-            for (var slot = firstSlot; slot is not null; slot = slot.Next)
-            {
-                if (
-                    slot.Statement.TryGetTarget(out var found)
-                    && !found.IsRetired
-                    && found.SchemaVersion == _schemaVersion
-                    && found.SettingsKey == settingsKey
-                    && body.SequenceEqual(found.Body)
-                )
-                    return found;
-            }
+            if (Find(hash, body, settingsKey) is { } found)
+                return found;
 
             if (_count >= _sweepThreshold)
-            {
                 Sweep();
-                _slotsByHash.TryGetValue(hash, out firstSlot);
-            }
 
             Statement statement = new(NextNameSuffix(), settingsKey, _schemaVersion, body);
-            _slotsByHash[hash] = new Slot(new WeakReference<Statement>(statement), firstSlot);
+            _slotsByHash[hash] = new Slot(
+                new WeakReference<Statement>(statement),
+                _slotsByHash.GetValueOrDefault(hash)
+            );
             _count++;
             return statement;
         }
@@ -84,11 +82,7 @@ internal sealed class StatementTable
                 Slot? liveChain = null;
                 for (var slot = _slotsByHash[hash]; slot is not null; slot = slot.Next)
                 {
-                    if (
-                        !slot.Statement.TryGetTarget(out var statement)
-                        || statement.IsRetired
-                        || statement.SchemaVersion != _schemaVersion
-                    )
+                    if (GetCurrent(slot) is null)
                         continue;
                     liveChain = new Slot(slot.Statement, liveChain);
                     liveCount++;
@@ -104,6 +98,24 @@ internal sealed class StatementTable
             _sweepThreshold = Math.Max(InitialSweepThreshold, 2 * liveCount);
         }
     }
+
+    private Statement? Find(int hash, ReadOnlySpan<byte> body, string? settingsKey)
+    {
+        for (_slotsByHash.TryGetValue(hash, out var slot); slot is not null; slot = slot.Next)
+        {
+            if (GetCurrent(slot) is { } found && found.SettingsKey == settingsKey && body.SequenceEqual(found.Body))
+                return found;
+        }
+
+        return null;
+    }
+
+    private Statement? GetCurrent(Slot slot) =>
+        slot.Statement.TryGetTarget(out var statement)
+        && !statement.IsRetired
+        && statement.SchemaVersion == _schemaVersion
+            ? statement
+            : null;
 
     private string NextNameSuffix() =>
         Interlocked.Increment(ref _lastNameNumber).ToString(CultureInfo.InvariantCulture);

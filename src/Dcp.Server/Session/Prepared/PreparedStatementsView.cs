@@ -18,7 +18,7 @@ internal static class PreparedStatementsView
         ReadsView(session, analysis)
         && session.TrackedStatements is { Aliases: not { ViewState: StatementViewState.Ready } } statements
         && !server.Replies.IsTransactionFailed
-        && (statements.ClientStatements.Count > 0 || server.Statements.Count > 0);
+        && (statements.ExistingClientStatements is { Count: > 0 } || server.Statements.Count > 0);
 
     /// <summary>Records the beginning of a request. The view is set up for a single request only.</summary>
     internal static void OnRequest(ClientSession session, in SqlAnalysis analysis)

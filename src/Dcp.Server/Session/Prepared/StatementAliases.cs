@@ -48,12 +48,6 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
         return [.. clientStatements.All];
     }
 
-    /// <summary>One of these names is the client's, or was and is still on the server.</summary>
-    internal bool ContainsAny(StatementReference[] references) =>
-        Array.Exists(references, reference =>
-            clientStatements.Find(reference.Name) is not null || IsAliased(reference.Name)
-        );
-
     /// <summary>
     /// Gives the server the client's statements of these names, and removes those that the client does not have. The
     /// next message may use them.
@@ -164,7 +158,7 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
         server.Replies.OnSent(new PendingRequest { Kind = RequestKind.Sync, IsInternal = true });
     }
 
-    private bool IsAliased(ReadOnlySpan<byte> name) =>
+    internal bool IsAliased(ReadOnlySpan<byte> name) =>
         _positionByAlias.GetAlternateLookup<ReadOnlySpan<byte>>().ContainsKey(name);
 
     /// <summary>Adds the names that these statements mention themselves.</summary>

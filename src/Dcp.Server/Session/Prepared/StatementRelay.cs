@@ -84,12 +84,12 @@ internal sealed class StatementRelay(ClientSession session)
     internal SqlAnalysis GetAnalysis(ReadOnlySpan<byte> name) =>
         !name.IsEmpty
             ? (
-                ClientStatements.Find(name) is { } clientStatement
+                _clientStatements?.Find(name) is { } clientStatement
                     ? clientStatement.GetAnalysis(session.LexerRules, session.SchemaEffects)
                     : default
             )
-        : ClientStatements.HasUnnamedBody && _unnamedDeallocateTarget is null
-            ? _unnamedAnalysis.Get(ClientStatements.UnnamedBody, session.LexerRules, session.SchemaEffects)
+        : _clientStatements is { HasUnnamedBody: true } && _unnamedDeallocateTarget is null
+            ? _unnamedAnalysis.Get(_clientStatements.UnnamedBody, session.LexerRules, session.SchemaEffects)
         : _unnamedAnalysis.LastAnalysis;
 
     /// <summary>The client has reached its limit for prepared statements.</summary>
@@ -106,7 +106,7 @@ internal sealed class StatementRelay(ClientSession session)
     internal bool CanBindDirectly(ServerConnection server, ReadOnlySpan<byte> name) =>
         Aliases is null
         && !name.IsEmpty
-        && ClientStatements.Find(name) is { } clientStatement
+        && _clientStatements?.Find(name) is { } clientStatement
         && GetPreparer(server).FindUsableCopy(clientStatement) is { } copy
         && ResultShape.Matches(clientStatement.ShapeHash, copy.ShapeHash);
 
@@ -119,9 +119,12 @@ internal sealed class StatementRelay(ClientSession session)
             ? type == FrontendCode.Bind && _unnamedDeallocateTarget is not null
             : type == FrontendCode.Parse && ClientStatements.Find(name) is not null;
 
-    /// <summary>The client is about to prepare a statement, and will get a copy that the server already has.</summary>
-    internal bool WouldReuseCopy(ServerConnection server, ReadOnlySpan<byte> afterName) =>
-        session.StateTracker is null && server.Statements.Count > 0 && server.Statements.Has(Scope.Intern(afterName));
+    /// <summary>dcp would answer a Parse of this text itself, because the server already has its statement.</summary>
+    internal bool CanSkipParse(ServerConnection server, ReadOnlySpan<byte> afterName) =>
+        session.StateTracker is null
+        && server.Statements.Count > 0
+        && Scope.FindShared(afterName) is { } statement
+        && server.Statements.Has(statement);
 
     /// <summary>Sends a Parse that fails instead, if dcp rejects the statement.</summary>
     internal bool TryRejectParse(ServerConnection server, ReadOnlySpan<byte> sql, in SqlAnalysis analysis)
@@ -428,16 +431,16 @@ internal sealed class StatementRelay(ClientSession session)
         return false;
     }
 
-    /// <summary>The names in a query's text, if the server may need to know one of them.</summary>
-    internal StatementReference[] GetRelevantReferences(ServerConnection server, in SqlAnalysis analysis)
+    /// <summary>A query with this analysis names a statement that the client has, or that is still aliased.</summary>
+    internal bool NeedsAliases(ServerConnection server, in SqlAnalysis analysis)
     {
-        if (
-            (ClientStatements.Count == 0 && Aliases is not { HasAny: true } && !server.Replies.IsBusy)
-            || server.Replies.IsBatchOpen
-        )
-            return [];
-        EnsureAliases();
-        return analysis.StatementReferences;
+        foreach (var (name, _) in analysis.StatementReferences)
+        {
+            if (_clientStatements?.Find(name) is not null || Aliases?.IsAliased(name) == true)
+                return session.StateTracker is not null && !server.Replies.IsBatchOpen;
+        }
+
+        return false;
     }
 
     /// <summary>The names of other statements that this one mentions.</summary>

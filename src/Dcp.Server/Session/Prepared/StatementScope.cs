@@ -73,6 +73,13 @@ internal sealed class StatementScope(ClientSession session)
     internal Statement Intern(ReadOnlySpan<byte> body) =>
         Intern(body, ParseDependencyScan.Find(body, session.LexerRules));
 
+    /// <summary>The shared statement that a Parse of this text would get now; null if there is none yet.</summary>
+    internal Statement? FindShared(ReadOnlySpan<byte> body) =>
+        !MayHaveTempObjects
+        && TryGetKey(ParseDependencyScan.Find(body, session.LexerRules), CurrentSettings, out var key)
+            ? Table.Find(body, key)
+            : null;
+
     /// <summary>
     /// The client can run this copy. It must have been parsed after the client prepared the statement, because the
     /// schema may have changed until then. PostgreSQL may analyze it again at any Bind, with the settings of that
@@ -99,7 +106,7 @@ internal sealed class StatementScope(ClientSession session)
             clientStatement.RunSettings
         ) ?? clientStatement.RunSettings;
         var canReuse = clientStatement.Statement.IsPrivate && ReferenceEquals(body, clientStatement.Statement.Body);
-        clientStatement.Statement = FindShared(
+        clientStatement.Statement = InternShared(
             body,
             clientStatement.Dependencies,
             clientStatement.SettingsAtLastAnalysis
@@ -117,25 +124,26 @@ internal sealed class StatementScope(ClientSession session)
     }
 
     private Statement Intern(ReadOnlySpan<byte> body, ParseDependencies dependencies) =>
-        (MayHaveTempObjects ? null : FindShared(body, dependencies, CurrentSettings)) ?? Table.CreatePrivate(body);
+        (MayHaveTempObjects ? null : InternShared(body, dependencies, CurrentSettings)) ?? Table.CreatePrivate(body);
 
     /// <summary>The statement for all clients with these settings; null if the client needs one of its own.</summary>
-    private Statement? FindShared(ReadOnlySpan<byte> body, ParseDependencies dependencies, ParseSettings parseSettings)
+    private Statement? InternShared(ReadOnlySpan<byte> body, ParseDependencies dependencies, ParseSettings settings) =>
+        // The names of other statements in a text are the client's own.
+        TryGetKey(dependencies, settings, out var key)
+        && Table.Intern(body, key) is { StatementReferences: [] } statement
+            ? statement
+            : null;
+
+    /// <summary>The settings that identify a shared statement. False if the statement cannot be shared.</summary>
+    private bool TryGetKey(ParseDependencies dependencies, ParseSettings parseSettings, out string? key)
     {
         var (mask, current) = (ParseSettings.GetMask(dependencies), CurrentSettings);
+        key = current.GetKey(mask | current.NameLookupMask);
+        if ((parseSettings.GetDifferenceMask(current) & mask) != 0)
+            key = $"{key} after {parseSettings.GetKey(mask)}";
 
         // An unknown search_path does no harm: PostgreSQL notices another one, and dcp notices other columns.
-        if ((dependencies & ParseDependencies.Clock) != 0 || (mask != 0 && !AreSettingsKnown))
-            return null;
-
-        var key = current.GetKey(mask | current.NameLookupMask);
-        var statement = Table.Intern(
-            body,
-            (parseSettings.GetDifferenceMask(current) & mask) == 0 ? key : $"{key} after {parseSettings.GetKey(mask)}"
-        );
-
-        // The names of other statements in a text are the client's own.
-        return statement.StatementReferences.Length == 0 ? statement : null;
+        return (dependencies & ParseDependencies.Clock) == 0 && (mask == 0 || AreSettingsKnown);
     }
 
     /// <summary>Only some versions report search_path, and a first report must not look like a change.</summary>

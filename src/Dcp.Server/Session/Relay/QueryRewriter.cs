@@ -1,5 +1,4 @@
 using Dcp.Server.Pools;
-using Dcp.Server.Sql;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -13,7 +12,7 @@ internal static class QueryRewriter
     /// <param name="request">A whole query.</param>
     internal static bool IsNeeded(ClientSession session, ServerConnection server, ClientRequest request) =>
         RejectedRequest.GetRejection(session, server, request.FirstBody, request.Analysis) is not null
-        || GetReferences(session, server, request.Analysis) is not null
+        || session.TrackedStatements?.NeedsAliases(server, request.Analysis) == true
         || (session.StartupDefaults is not null && StartupDefaults.MayNeedRewrite(request.Analysis));
 
     /// <summary>
@@ -37,9 +36,10 @@ internal static class QueryRewriter
             if (analysis.ControlsTransaction)
                 session.Stop(StopRequest.FromError(rejection));
         }
-        else if (GetReferences(session, server, analysis) is { } references)
+        else if (session.TrackedStatements?.NeedsAliases(server, analysis) == true)
         {
-            var (aliases, rewriter) = (session.Statements!.Aliases!, new AliasedQuery());
+            var references = analysis.StatementReferences;
+            var (aliases, rewriter) = (session.Statements!.EnsureAliases(), new AliasedQuery());
             aliases.Prepare(server, references, rewriter);
             StatementAliases.SendSync(server);
             server.Connection!.Write(request.Input[..length]);
@@ -69,23 +69,5 @@ internal static class QueryRewriter
         session.Lease.OnQueryStarted();
         server.Connection!.Flush();
         return true;
-    }
-
-    /// <summary>The client's names that the text uses; null if the server need not know any of them.</summary>
-    private static StatementReference[]? GetReferences(
-        ClientSession session,
-        ServerConnection server,
-        in SqlAnalysis analysis
-    )
-    {
-        if (
-            analysis.StatementReferences.Length == 0
-            || session.StateTracker is null
-            || session.TrackedStatements is not { } statements
-        )
-            return null;
-
-        var references = statements.GetRelevantReferences(server, analysis);
-        return references.Length > 0 && statements.Aliases!.ContainsAny(references) ? references : null;
     }
 }

@@ -72,7 +72,7 @@ internal static class RetryEligibility
             return false;
         var isOnServer =
             type == FrontendCode.Parse
-                ? statements.WouldReuseCopy(server, request.FirstBody[header.NameEnd..])
+                ? statements.CanSkipParse(server, request.FirstBody[header.NameEnd..])
                 : statements.ClientStatements.Find(header.Name) is { ShapeHash: ResultShape.Unknown } clientStatement
                     && server.Statements.Has(clientStatement.Statement);
         return isOnServer && request.HasOnlyFirstStatement;
