@@ -38,7 +38,7 @@ internal sealed class TransactionReplay(ClientSession session, bool isQuery, Inc
             TransactionReplay replay = new(session, messages[0] == (byte)FrontendCode.Query, hash);
             if (!await InterceptedRequest.ReplayAsync(session, server, replay))
                 return Outcome.SessionEnded;
-            session.StateTracker?.PendingSettings?.MarkUnconfirmed();
+            session.SettingLog.MarkUnconfirmed();
             var response = replay._response;
             if (!response.HasReadyForQuery)
             {

@@ -40,7 +40,9 @@ internal sealed class StatementGrammar(Random random, SequenceFocus focus, Profi
     /// <summary>The pipeline terminates the target. The result of another signal would depend on timing.</summary>
     private bool _hasTerminated;
 
-    /// <summary>Records the schema, role and settings in a row, and not in the response, which a retry compares.</summary>
+    /// <summary>
+    /// Records the schema, role and settings in a row, and not in the response, which a retry compares.
+    /// </summary>
     internal static Statement InsertTrail(params Setting[] settings) =>
         new(
             "insert into trail values (concat(current_user"
@@ -102,7 +104,9 @@ internal sealed class StatementGrammar(Random random, SequenceFocus focus, Profi
             _ => focus.StateQuery,
         };
 
-    /// <summary>A statement for a transaction that is to be replayed. Most change the session without failing.</summary>
+    /// <summary>
+    /// A statement for a transaction that is to be replayed. Most change the session without failing.
+    /// </summary>
     internal Statement NextInReplay() =>
         random.Next(8) switch
         {

@@ -25,12 +25,8 @@ internal readonly struct StatementDependencies(
     internal bool DeferIfDependent(FrontendCode type, ReadOnlySpan<byte> name, ReadOnlySpan<byte> afterName)
     {
         var replies = server.Replies;
-        if (replies.HasPendingDeallocation)
-        {
-            // The server may hold back its response until it is asked to flush.
-            FrontendMessages.WriteFlush(server.Connection!);
-            return true;
-        }
+        if (DeferIfNamesMayChange(server))
+ return true;
 
         // Names cannot be aliased in a failed transaction, so the transaction's state has to be known.
         if (
@@ -45,6 +41,15 @@ internal readonly struct StatementDependencies(
         if (DependsOnPendingRequest(type, name, afterName))
             return true;
         return NeedsShapeCheck(type, name) && DescribeIfUnknown(type, name);
+    }
+
+    /// <summary>Returns true if only an earlier message's response shows which statements the client has.</summary>
+    internal static bool DeferIfNamesMayChange(ServerConnection server)
+    {
+        // The server may hold back its response until it is asked to flush.
+        if (server.Replies.HasPendingDeallocation)
+            FrontendMessages.WriteFlush(server.Connection!);
+        return server.Replies.HasPendingDeallocation;
     }
 
     /// <summary>An earlier request changes how constants are read, and only its response tells what remains.</summary>

@@ -135,11 +135,11 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
                     analysis = Analyze(session, rest, isFirstMessage);
                 if (server is not null && !isFirstMessage && NeedsPlan(session, server, rest, analysis))
                 {
-                    result = RelayResult.NextRequest;
-                    break;
-                }
+ cursor.Flush();
+ result = StatementDependencies.DeferIfNamesMayChange(server) ? RelayResult.NeedResponses : RelayResult.NextRequest;
+ break; }
 
-                if (rest[0] == (byte)FrontendCode.Query && TryCollectQuery(server, ref cursor, out result))
+ if (rest[0] == (byte)FrontendCode.Query && TryCollectQuery(server, ref cursor, out result))
                     continue;
                 if (statements is not null && TryHandleStatement(server, statements, analysis, ref cursor, out result))
                     continue;
@@ -246,8 +246,7 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
                 cursor.Drop(consumed);
                 return HandleHeader(session);
             default:
-
-                Advance(ref cursor, consumed);
+ Advance(ref cursor, consumed);
                 return RelayResult.Accepted;
         }
     }
