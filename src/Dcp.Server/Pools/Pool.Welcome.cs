@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Dcp.Server.Config;
 using Dcp.Server.Sql;
+using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
@@ -157,4 +158,72 @@ internal sealed partial class Pool
         );
 
     private static bool IsApplicationName(string name) => SettingNames.AreEqual(name, ApplicationNameKey);
+}
+
+/// <summary>
+/// Replaces a pool's servers on a host when a new one there has other defaults, as after ALTER DATABASE … SET.
+/// Otherwise a client would get the old and the new defaults in turn. Any thread.
+/// </summary>
+internal sealed class DefaultsChangeDetector
+{
+    /// <summary>Hosts with different defaults behind one address must not cause a reconnect with each login.</summary>
+    private static readonly TimeSpan s_minReconnectInterval = TimeSpan.FromSeconds(10);
+
+    private ObservedDefaults? _lastObserved;
+
+    /// <summary>Compares a server that has just logged in with the one before it.</summary>
+    internal void Check(ServerConnection server, TargetState target)
+    {
+        var (previous, reactor, defaults) = (_lastObserved, server.Reactor, server.Defaults.Reported);
+        if (previous is null || previous.Target != target || server.Pool.Settings.PoolMode == PoolMode.Session)
+        {
+            _lastObserved = new ObservedDefaults(target, defaults, null);
+            return;
+        }
+
+        if (
+            previous.Defaults.Matches(defaults)
+            || (
+                previous.ReplacedAt is { } replacedAt
+                && reactor.Elapsed(replacedAt, reactor.Now) < s_minReconnectInterval
+            )
+        )
+            return;
+
+        _lastObserved = new ObservedDefaults(target, defaults, reactor.Now);
+        server.Pool.DrainTarget(target, CloseReason.ConfigurationChanged, abortsBusy: false);
+        _ = server.UnmarkForClose(CloseReason.ConfigurationChanged);
+    }
+
+    private sealed record ObservedDefaults(TargetState Target, ParameterValues Defaults, long? ReplacedAt);
+}
+
+/// <summary>The startup parameters of a client other than user and database, and the resulting session.</summary>
+/// <param name="Requested">Names and values as the client sent them.</param>
+/// <param name="Overrides">The settings after the login in the database's spelling, to which RESET returns.</param>
+/// <param name="Defaults">The defaults of the settings that servers report.</param>
+internal sealed record RequestedParameters(
+    IReadOnlyList<KeyValuePair<string, string>> Requested,
+    ParameterValues Overrides,
+    ParameterValues Defaults
+)
+{
+    /// <summary>The values that the client is told.</summary>
+    internal ParameterValues Reported { get; } =
+        Overrides
+            .Names.Where(name => Defaults[name] is not null)
+            .Aggregate(Defaults, (values, name) => values.With(name, Overrides[name]!));
+
+    internal bool Matches(IReadOnlyList<KeyValuePair<string, string>> requested)
+    {
+        if (Requested.Count != requested.Count)
+            return false;
+        for (var i = 0; i < Requested.Count; i++)
+        {
+            if (Requested[i].Key != requested[i].Key || Requested[i].Value != requested[i].Value)
+                return false;
+        }
+
+        return true;
+    }
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using Dcp.Server.Sql;
 
 namespace Dcp.Server.PreparedStatements;
@@ -27,8 +28,10 @@ internal sealed class ClientStatement(
     /// <summary>Length of the text and the parameter types that the client sent, in bytes.</summary>
     internal int Length { get; } = statement.Body.Length;
 
-    /// <summary>The <see cref="LogicalClock"/> value before which a server's copy is too old for this client.</summary>
-    internal long MinCopyParsedAt { get; set; }
+    /// <summary>
+    /// The <see cref="LogicalClock"/> value before which a server statement is too old for this client.
+    /// </summary>
+    internal long MinParseTick { get; set; }
 
     /// <summary>The number of the request that prepared it; null if another process received that.</summary>
     internal int? PreparedInRequest { get; init; }
@@ -58,7 +61,9 @@ internal sealed class ClientStatement(
     /// <inheritdoc cref="ServerStatement.ParameterTypes"/>
     internal byte[] ParameterTypes { get; set; } = [];
 
-    /// <summary>The number of the request for which a copy with another shape was last parsed again.</summary>
+    /// <summary>
+    /// The number of the request for which a server statement with another shape was last parsed again.
+    /// </summary>
     internal int? LastReparseRequestNumber { get; set; }
 
     /// <summary>
@@ -76,4 +81,43 @@ internal sealed class ClientStatement(
     /// DEALLOCATE ALL or DISCARD ALL has removed the statement. It does not come back if later requests are skipped.
     /// </summary>
     internal bool IsDeallocated { get; set; }
+}
+
+/// <summary>
+/// The analysis of a prepared text. It is repeated only when the schema or the lexer rules have changed.
+/// </summary>
+/// <param name="parseRules">The client's rules when it prepared the text.</param>
+internal struct CachedAnalysis(LexerRules parseRules)
+{
+    private SchemaEffects? _schema;
+    private LexerRules _rules;
+    private SqlAnalysis _analysis;
+
+    /// <summary>The most recent analysis.</summary>
+    internal readonly SqlAnalysis LastAnalysis => _analysis;
+
+    /// <param name="rules">The client's rules now. A server may have parsed the text with these or the original
+    /// rules.</param>
+    internal SqlAnalysis Get(ReadOnlySpan<byte> body, LexerRules rules, SchemaEffects schema)
+    {
+        if (!ReferenceEquals(schema, _schema) || rules != _rules)
+            Set(
+                SqlAnalysis.Analyze(
+                    body,
+                    IsAffectedByRules(body, rules ^ parseRules) ? rules | LexerRules.Uncertain : rules,
+                    schema
+                ),
+                rules,
+                schema
+            );
+
+        return _analysis;
+    }
+
+    internal void Set(in SqlAnalysis analysis, LexerRules rules, SchemaEffects schema) =>
+        (_analysis, _rules, _schema) = (analysis, rules, schema);
+
+    private static bool IsAffectedByRules(ReadOnlySpan<byte> body, LexerRules changedRules) =>
+        (changedRules & (LexerRules.BackslashEscapes | LexerRules.Uncertain)) != 0
+        || (changedRules != 0 && !Ascii.IsValid(body));
 }

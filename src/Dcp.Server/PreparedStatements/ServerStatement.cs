@@ -2,13 +2,13 @@ using Dcp.Server.Sql;
 
 namespace Dcp.Server.PreparedStatements;
 
-/// <summary>A server's copy of a statement. Its meaning was fixed when the server parsed it.</summary>
-internal sealed class ServerStatement(Statement statement, long parsedAt, long epoch)
+/// <summary>A statement as one server has prepared it. Its meaning was fixed when the server parsed it.</summary>
+internal sealed class ServerStatement(Statement statement, long parseTick, long epoch)
 {
     internal Statement Statement => statement;
 
     /// <summary>The <see cref="LogicalClock"/> of its Parse.</summary>
-    internal long ParsedAt => parsedAt;
+    internal long ParseTick => parseTick;
 
     /// <summary>The <see cref="ResultShape"/> that the server has described.</summary>
     internal long ShapeHash { get; set; }
@@ -17,7 +17,8 @@ internal sealed class ServerStatement(Statement statement, long parsedAt, long e
     internal byte[] ParameterTypes { get; set; } = [];
 
     /// <summary>
-    /// The copy is invalidated once the epoch of its server's <see cref="ServerStatements"/> differs from this one.
+    /// The server statement is invalidated once the epoch of its server's <see cref="ServerStatements"/> differs from
+    /// this one.
     /// </summary>
     internal long Epoch => epoch;
 }

@@ -15,7 +15,7 @@ internal sealed class ServerStatements
     private readonly Dictionary<Statement, LinkedListNode<ServerStatement>> _nodesByStatement = [];
 
     /// <summary>
-    /// Invalidated copies come first. The server may not have them, so they are closed and never used.
+    /// Invalidated statements come first. The server may not have them, so they are closed and never used.
     /// </summary>
     private readonly LinkedList<ServerStatement> _lru = new();
     private long _epoch;
@@ -41,19 +41,21 @@ internal sealed class ServerStatements
 
     internal bool Has(Statement statement) => Find(statement) is not null;
 
-    /// <summary>The server's copy; null unless it certainly has one.</summary>
+    /// <summary>The server statement; null unless it certainly has one.</summary>
     internal ServerStatement? Find(Statement statement) =>
         _nodesByStatement.TryGetValue(statement, out var node) && !IsInvalidated(node.Value) ? node.Value : null;
 
     /// <summary>The clients' statement that the server parsed first; null if it has none.</summary>
     internal Statement? FirstParsed =>
-        _lru.Where(copy => copy.ParsedAt > 0 && !IsInvalidated(copy)).MinBy(copy => copy.ParsedAt)?.Statement;
+        _lru.Where(prepared => prepared.ParseTick > 0 && !IsInvalidated(prepared))
+            .MinBy(prepared => prepared.ParseTick)
+            ?.Statement;
 
     /// <summary>Records a Parse. The caller first closes the statements that <see cref="TryEvict"/> returns.</summary>
-    internal ServerStatement Add(Statement statement, long parsedAt = 0)
+    internal ServerStatement Add(Statement statement, long parseTick = 0)
     {
         Remove(statement);
-        return (_nodesByStatement[statement] = _lru.AddLast(new ServerStatement(statement, parsedAt, _epoch))).Value;
+        return (_nodesByStatement[statement] = _lru.AddLast(new ServerStatement(statement, parseTick, _epoch))).Value;
     }
 
     /// <summary>The <see cref="ResultShape"/> of the present unnamed statement.</summary>
@@ -79,15 +81,15 @@ internal sealed class ServerStatements
     }
 
     /// <summary>Records that a Close was skipped.</summary>
-    /// <param name="copy">The copy that the server has kept; null if it is not needed any more.</param>
-    internal void Restore(Statement statement, ServerStatement? copy)
+    /// <param name="prepared">The server statement that the server has kept; null if it is not needed any more.</param>
+    internal void Restore(Statement statement, ServerStatement? prepared)
     {
         if (_nodesByStatement.ContainsKey(statement))
             return;
-        if (copy is null || IsInvalidated(copy))
+        if (prepared is null || IsInvalidated(prepared))
             Invalidate(statement);
         else
-            _nodesByStatement[statement] = _lru.AddLast(copy);
+            _nodesByStatement[statement] = _lru.AddLast(prepared);
     }
 
     /// <summary>Records that any statement may be gone. Each is prepared again when it is needed.</summary>
@@ -140,7 +142,7 @@ internal sealed class ServerStatements
             _unnamedOwnerId = Unknown;
     }
 
-    private bool IsInvalidated(ServerStatement copy) => copy.Epoch != _epoch;
+    private bool IsInvalidated(ServerStatement prepared) => prepared.Epoch != _epoch;
 
     private bool HasUnnamedVersion(ClientStatements client, long version) =>
         _unnamedOwnerId == client.Id && _unnamedVersion == version;

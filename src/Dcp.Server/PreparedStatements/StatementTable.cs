@@ -33,7 +33,7 @@ internal sealed class StatementTable
 
     /// <summary>
     /// Records a change of the schema. A client that prepares a text from now on gets a new statement, and leaves the
-    /// servers' old copies to the clients that prepared them.
+    /// old server statements to the clients that prepared them.
     /// </summary>
     internal void OnSchemaChanged()
     {

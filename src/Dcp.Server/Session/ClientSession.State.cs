@@ -3,6 +3,22 @@ using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Session;
 
+/// <summary>The states of a client. The last three are PgBouncer's words in SHOW CLIENTS.</summary>
+internal enum ClientState : byte
+{
+    /// <summary>Connected, but the login is not complete.</summary>
+    Login,
+
+    /// <summary>The client has no server and needs none.</summary>
+    Idle,
+
+    /// <summary>The client is in the queue for a server.</summary>
+    Waiting,
+
+    /// <summary>The client is linked to a server.</summary>
+    Active,
+}
+
 /// <content>
 /// The client's state, and all ways to change it. A client is active exactly while it has a server.
 /// </content>

@@ -8,6 +8,16 @@ using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Session;
 
+/// <summary>The pool of a client that has logged in, and its settings from the configuration.</summary>
+/// <param name="Mode">The pool mode, which decides when the client releases its server.</param>
+/// <param name="StateMode">The treatment of state that the client leaves in its session, outside session
+/// pooling.</param>
+internal sealed record PoolAssignment(Pool? Pool, PoolMode Mode, SessionStateMode StateMode, PoolerSettings? Settings)
+{
+    /// <summary>For a client that has not logged in.</summary>
+    internal static PoolAssignment None { get; } = new(null, default, default, null);
+}
+
 /// <summary>
 /// One client, from accept to close. It lives on one reactor, where all members must be used, except <see cref="Stop"/>
 /// and those that the console reads. This type holds what its <see cref="SessionStages"/> share, changes its state, and
@@ -36,8 +46,8 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
         Lease = new Lease(this);
         Id = host.Pools.ConnectionIds.Next();
         ConnectedAt = RequestedAt = Reactor.Now;
-        ToClient = new ServerRelay(this);
-        ToServer = new ClientRelay(
+        ToClient = new ResponseRelay(this);
+        ToServer = new RequestRelay(
             Math.Min(host.Settings.MaxPacketSize, MaxMessageLength),
             host.Settings.DisablePqExec
         );
@@ -142,7 +152,7 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     /// <summary>The channels of <see cref="Subscription"/>.</summary>
     internal ChannelSet Channels => Subscription is { } subscription ? subscription.Channels : _noChannels;
 
-    internal ClientRelay ToServer;
+    internal RequestRelay ToServer;
 
     /// <summary>
     /// The client's prepared statements; null before its first request, and if they are not tracked.
@@ -181,7 +191,7 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     /// <summary>The client's whole session, on its way to the next server; null if a server has it.</summary>
     internal SessionMigration? Migration { get; private set; }
 
-    internal ServerRelay ToClient { get; }
+    internal ResponseRelay ToClient { get; }
 
     /// <summary>The client's key for cancel requests; its value is 0 before one is issued.</summary>
     internal CancelKey CancelKey { get; private set; } = CancelKey.None;

@@ -6,6 +6,19 @@ using Dcp.Wire;
 
 namespace Dcp.Server.Session;
 
+/// <summary>The three paths by which a request and its response are forwarded.</summary>
+internal enum RequestPath : byte
+{
+    /// <summary>Message by message, pipelined with other requests.</summary>
+    Relay,
+
+    /// <summary>Request and response are each forwarded in one piece.</summary>
+    Fast,
+
+    /// <summary>Alone on its server, with steps of dcp's own before and after it.</summary>
+    Intercept,
+}
+
 /// <summary>
 /// A client's time with a server. It begins with a server from the pool and ends in one of two ways:
 /// <see cref="Return"/> or <see cref="RollBack"/>, after which the server is clean for another client, or

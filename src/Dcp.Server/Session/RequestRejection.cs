@@ -22,7 +22,7 @@ internal static class RequestRejection
         session.PeekRequest()
             is {
                 IsSingleStatement: true,
-                IsOnlyInput: true,
+                EndsInput: true,
                 Analysis: { Steps: [{ Kind: StepKind.Begin }, ..] } analysis
             }
         && analysis.HasAny(SqlTraits.Ordinary);

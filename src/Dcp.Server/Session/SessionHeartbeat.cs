@@ -40,7 +40,7 @@ internal static class SessionHeartbeat
         QueueTimeouts.Check(session);
         NotifyQueued(session, now);
         // The database may have responded to another client meanwhile.
-        if (DriverPing.IsPending(session))
+        if (DriverPing.IsWholeInput(session))
             session.Signal.Set();
     }
 

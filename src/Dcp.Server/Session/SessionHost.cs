@@ -10,6 +10,13 @@ using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Session;
 
+/// <summary>The console database <c>pgbouncer</c>, as seen from a client's session.</summary>
+internal interface IConsole
+{
+    /// <summary>Serves a client that has logged in to the console, until it disconnects. On its reactor.</summary>
+    Task RunAsync(ClientSession session);
+}
+
 /// <summary>
 /// Everything that sessions share: settings, databases, pools, cancel keys, the log, and the list of sessions of each
 /// reactor. Any thread, unless a member says otherwise.
@@ -360,5 +367,36 @@ internal sealed class SessionHost
     {
         foreach (var (reactor, sessionSet) in Reactors.Zip(_sessionSets))
             reactor.Post(() => sessionSet.ForEach(action));
+    }
+}
+
+/// <summary>Hands clients over to another process, without disconnecting them.</summary>
+internal interface ITakeoverSender
+{
+    /// <summary>
+    /// Hands over a client that is ready to leave (<see cref="ClientSession.IsReadyForTransfer"/>), with its server if
+    /// it holds one. The session is over when this completes. On the session's reactor.
+    /// </summary>
+    Task TransferAsync(ClientSession session);
+
+    /// <summary>
+    /// Passes on a cancel request that arrived here for a client that has already been handed over. Any thread.
+    /// </summary>
+    void ForwardCancel(int processId, byte[] secret);
+}
+
+/// <summary>
+/// Applies a changed configuration to connected clients, as PgBouncer does. On the session's reactor.
+/// </summary>
+internal static class SessionReconfiguration
+{
+    internal static void Apply(ClientSession session)
+    {
+        if (session.Pool is not { } pool)
+            return;
+        session.Reconfigure(session.Host.Registry.Config.GetSettings(pool.Database.Config, session.UserName));
+        StatementTimer.Configure(session);
+        if (session.State != ClientState.Login && !session.Waiter.IsInLogin)
+            session.EnsureReadRouter(isNewClient: false);
     }
 }

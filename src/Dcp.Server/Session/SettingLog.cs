@@ -19,7 +19,7 @@ internal sealed class SettingLog
     private List<SettingChange> _changes = [];
 
     /// <summary>The server's events since the first change that affects the overrides.</summary>
-    private RelayEvents _events;
+    private ServerEvents _events;
 
     /// <summary>The last of the steps that begin or end a transaction block.</summary>
     private StepKind? _lastBlockStep;
@@ -57,8 +57,8 @@ internal sealed class SettingLog
 
     /// <summary>The database has run all changes without an error, and has committed them.</summary>
     internal bool HasSucceeded =>
-        (_events & (RelayEvents.Failed | RelayEvents.RolledBack)) == 0
-        && (_hasChangeOutsideBlock || (_events & RelayEvents.Committed) != 0)
+        (_events & (ServerEvents.Failed | ServerEvents.RolledBack)) == 0
+        && (_hasChangeOutsideBlock || (_events & ServerEvents.Committed) != 0)
         && !_hasBoundChange
         && !_isUnconfirmed;
 
@@ -98,7 +98,7 @@ internal sealed class SettingLog
     /// <summary>The changes' block was rolled back, on a database that undoes settings then.</summary>
     internal bool IsRolledBack(Dialect dialect) =>
         !_hasChangeOutsideBlock
-        && (_events & (RelayEvents.Committed | RelayEvents.RolledBack)) == RelayEvents.RolledBack
+        && (_events & (ServerEvents.Committed | ServerEvents.RolledBack)) == ServerEvents.RolledBack
         && dialect.HasTransactionalSet;
 
     /// <summary>The last change that may give this setting a lasting value; null if there is none.</summary>
@@ -182,7 +182,7 @@ internal sealed class SettingLog
     }
 
     /// <summary>Records the command tags and errors of a response.</summary>
-    internal void OnEvents(RelayEvents events) => _events |= AffectsOverrides ? events : RelayEvents.None;
+    internal void OnEvents(ServerEvents events) => _events |= AffectsOverrides ? events : ServerEvents.None;
 
     /// <summary>Adopts the values of a server that has answered, because a SET may give only part of one.</summary>
     internal void OnScopeValuesReported(ServerConnection server)
@@ -229,7 +229,7 @@ internal sealed class SettingLog
             return;
 
         _changes.Clear();
-        _events = RelayEvents.None;
+        _events = ServerEvents.None;
         _hasBoundChange = _hasChangeOutsideBlock = _isUnconfirmed = AffectsOverrides = HasOnlyEndedChanges = false;
         ClearScopeValues();
     }

@@ -1,5 +1,20 @@
 namespace Dcp.Server.Sql;
 
+/// <summary>
+/// The name of a prepared statement in a text: in EXECUTE (by itself, in EXPLAIN, in CREATE TABLE AS), or in PREPARE.
+/// </summary>
+/// <param name="Name">The name as the database reads it, before it is cut to the maximum length.</param>
+/// <param name="IsPrepare">The text prepares the statement, and does not use it.</param>
+internal readonly record struct StatementReference(byte[] Name, bool IsPrepare);
+
+/// <summary>
+/// A CREATE or an ALTER. Its effects count for the names that it touches until the catalog is read again.
+/// </summary>
+/// <param name="TargetKeys">The keys of those names.</param>
+/// <param name="Effects">The effects that they may gain.</param>
+/// <param name="IsFunction">The statement defines or changes a function.</param>
+internal sealed record SchemaChange(ulong[] TargetKeys, StateEffects Effects, bool IsFunction);
+
 /// <summary>The details that only some texts have. Immutable once they are read. Any thread.</summary>
 internal sealed class SqlDetails
 {

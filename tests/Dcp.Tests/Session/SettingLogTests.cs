@@ -48,7 +48,7 @@ public sealed class SettingLogTests
     {
         Record(sql);
 
-        _log.OnEvents(Enum.Parse<RelayEvents>(events));
+        _log.OnEvents(Enum.Parse<ServerEvents>(events));
 
         Assert.Equal((hasSucceeded, isRolledBack), (_log.HasSucceeded, _log.IsRolledBack(Dialect.PostgreSql)));
     }

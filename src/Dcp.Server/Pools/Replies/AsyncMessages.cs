@@ -3,6 +3,9 @@ using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
 
+/// <summary>Reads the body of a NotificationResponse, which is only valid during the call.</summary>
+internal delegate void NotificationReader(ReadOnlySpan<byte> body);
+
 /// <summary>
 /// Messages that an idle server sends by itself: notices, changed parameters after a reload of its configuration,
 /// notifications without a listening client, and the error before it closes the connection.

@@ -26,7 +26,7 @@ internal record struct PendingRequest
     /// <summary>The server's statement that the request is about.</summary>
     internal Statement? Statement { get; init; }
 
-    /// <summary>The server's copy that a Describe or Close is about.</summary>
+    /// <summary>The server statement that a Describe or Close is about.</summary>
     internal ServerStatement? ServerStatement { get; init; }
 
     /// <summary>

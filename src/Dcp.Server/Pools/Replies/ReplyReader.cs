@@ -20,7 +20,7 @@ internal enum ReplyKind : byte
 }
 
 /// <summary>The meaning of a server's message.</summary>
-internal readonly record struct Reply(ReplyKind Kind, RelayEvents Events = RelayEvents.None);
+internal readonly record struct Reply(ReplyKind Kind, ServerEvents Events = ServerEvents.None);
 
 /// <summary>
 /// Keeps dcp's record of a server current: its reply queue, its prepared statements, its parameters and its last error.
@@ -38,7 +38,7 @@ internal static class ReplyReader
         ClientStatements? statements = null
     )
     {
-        var (replies, events) = (server.Replies, RelayEvents.None);
+        var (replies, events) = (server.Replies, ServerEvents.None);
         switch (code)
         {
             case BackendCode.ReadyForQuery:
@@ -50,7 +50,7 @@ internal static class ReplyReader
                 return new(ReplyKind.Final);
             case BackendCode.ErrorResponse:
                 server.OnError(isShutdown: ShutdownError.Matches(body));
-                events = RelayEvents.Failed;
+                events = ServerEvents.Failed;
                 break;
             case BackendCode.CommandComplete when !CommandTag.IsRowCount(body):
                 events = ReceiveTag(replies, body, statements);
@@ -87,7 +87,7 @@ internal static class ReplyReader
         return new(name, value);
     }
 
-    private static Reply Classify(ReplyQueue replies, bool isExpected, RelayEvents events = RelayEvents.None) =>
+    private static Reply Classify(ReplyQueue replies, bool isExpected, ServerEvents events = ServerEvents.None) =>
         new(
             !isExpected ? ReplyKind.Unexpected
                 : replies.WasReplyInternal ? ReplyKind.Internal
@@ -95,19 +95,19 @@ internal static class ReplyReader
             events
         );
 
-    private static RelayEvents ReceiveTag(ReplyQueue replies, ReadOnlySpan<byte> tag, ClientStatements? statements)
+    private static ServerEvents ReceiveTag(ReplyQueue replies, ReadOnlySpan<byte> tag, ClientStatements? statements)
     {
         if (CommandTag.IsDeallocate(tag))
             replies.OnDeallocatedOne();
         if (CommandTag.DeallocatesAll(tag))
             replies.OnDeallocatedAll(statements);
-        return CommandTag.IsDiscardAll(tag) ? RelayEvents.DiscardedAll
-            : CommandTag.IsReset(tag) ? RelayEvents.Reset
-            : CommandTag.IsSet(tag) ? RelayEvents.Set
-            : CommandTag.IsCommit(tag) ? RelayEvents.Committed
-            : CommandTag.IsRollback(tag) ? RelayEvents.RolledBack
-            : CommandTag.ChangesSchema(tag) ? RelayEvents.SchemaChanged
-            : tag.SequenceEqual("LOAD\0"u8) ? RelayEvents.LibraryLoaded
-            : RelayEvents.None;
+        return CommandTag.IsDiscardAll(tag) ? ServerEvents.DiscardedAll
+            : CommandTag.IsReset(tag) ? ServerEvents.Reset
+            : CommandTag.IsSet(tag) ? ServerEvents.Set
+            : CommandTag.IsCommit(tag) ? ServerEvents.Committed
+            : CommandTag.IsRollback(tag) ? ServerEvents.RolledBack
+            : CommandTag.ChangesSchema(tag) ? ServerEvents.SchemaChanged
+            : tag.SequenceEqual("LOAD\0"u8) ? ServerEvents.LibraryLoaded
+            : ServerEvents.None;
     }
 }

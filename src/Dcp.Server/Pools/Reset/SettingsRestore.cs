@@ -118,7 +118,7 @@ internal static class SettingsRestore
         }
         else if (!server.Statements.TryTouch(SetConfigStatement))
         {
-            // The server may still have an invalidated copy.
+            // The server may still have it, although it is invalidated.
             server.Statements.Add(SetConfigStatement);
             FrontendMessages.WriteClose(output, ObjectKind.Statement, statementName);
             FrontendMessages.WriteParse(output, statementName, SetConfigStatement.Body);

@@ -78,7 +78,7 @@ internal sealed class ClientRequest(ClientSession session)
     internal int Length => IsSingleStatement ? _requestLength : MeasureBatch();
 
     /// <summary>The request has arrived whole, and nothing after it.</summary>
-    internal bool IsOnlyInput => Length == _inputLength;
+    internal bool EndsInput => Length == _inputLength;
 
     /// <summary>The body of the first message; empty if it has not arrived whole.</summary>
     internal ReadOnlySpan<byte> FirstBody =>

@@ -7,6 +7,21 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
+/// The state of a server that shows a client its own statements (<see cref="PreparedStatementsView"/>).
+/// </summary>
+internal enum StatementViewState : byte
+{
+    /// <summary>The server knows the client's statements by dcp's names.</summary>
+    Closed,
+
+    /// <summary>The server knows them by the client's names, for the next request.</summary>
+    Ready,
+
+    /// <summary>The request has begun. Statements that it prepares also get the client's names.</summary>
+    InUse,
+}
+
+/// <summary>
 /// Statements that a client has prepared by the protocol and uses by name in SQL (EXECUTE). A server knows them by
 /// dcp's names. So for each text that mentions them, the server also prepares them under the client's names, and closes
 /// these again when it is in sync, before another client gets it. A name that the client wants to prepare by SQL is

@@ -26,7 +26,7 @@ internal readonly struct StatementDependencies(
     {
         var replies = server.Replies;
         if (DeferIfNamesMayChange(server))
- return true;
+            return true;
 
         // Names cannot be aliased in a failed transaction, so the transaction's state has to be known.
         if (
@@ -66,9 +66,9 @@ internal readonly struct StatementDependencies(
         if (!replies.HasEarlierBatch)
             return false;
         var clientStatement = type is FrontendCode.Bind or FrontendCode.Describe ? ClientStatements.Find(name) : null;
-        var isOnServer = clientStatement is not null && Preparer.FindCopyOrSwitchStatement(clientStatement) is not null;
+        var isOnServer = clientStatement is not null && Preparer.FindUsableOrSwitch(clientStatement) is not null;
 
-        // If the transaction has failed, the server could not replace its copy.
+        // If the transaction has failed, the server could not replace its statement.
         if (clientStatement is not null && !isOnServer && server.Statements.Has(clientStatement.Statement))
             return true;
         if (!replies.HasPendingChange(default, null, anyStatement: true))

@@ -6,16 +6,16 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Gives a server an equivalent copy of a client's named statement: parsed no earlier than the
+/// Gives a server an equivalent of a client's named statement: parsed no earlier than the
 /// client did, with the same settings, and with the same parameters and columns.
 /// </summary>
 internal readonly struct StatementPreparer(ClientSession session, StatementScope scope, ServerConnection server)
 {
-    /// <summary>Sends the client's own Parse, unless the server has a usable copy.</summary>
+    /// <summary>Sends the client's own Parse, unless the server has a usable statement.</summary>
     internal void Parse(ClientStatement clientStatement)
     {
         // If a Parse might fail now, it must really be sent, so that the client gets that error.
-        if (server.Replies.CanParseSafely && FindUsableCopy(clientStatement) is not null)
+        if (server.Replies.CanParseSafely && FindUsable(clientStatement) is not null)
         {
             server.Statements.TryTouch(clientStatement.Statement);
             server.Replies.OnSent(
@@ -35,7 +35,8 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
 
     /// <summary>Sends the client's own Parse with the name that the client chose.</summary>
     /// <param name="mayExist">SQL may have prepared a statement of this name.</param>
-    /// <param name="isInView">The server keeps that name for pg_prepared_statements, and gets no shared copy.</param>
+    /// <param name="isInView">The server keeps that name for pg_prepared_statements, and gets no shared
+    /// statement.</param>
     internal void ParseUnderClientName(
         ClientStatement clientStatement,
         ReadOnlySpan<byte> afterName,
@@ -62,10 +63,10 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
     /// <summary>
     /// Some drivers take the columns from their first result and never ask again, so dcp has to know them itself.
     /// </summary>
-    private void RecordShape(ServerStatement? copy, ClientStatement clientStatement)
+    private void RecordShape(ServerStatement? prepared, ClientStatement clientStatement)
     {
         if (session.StateTracker is not null && HasFixedShape(clientStatement))
-            Describe(copy, clientStatement, rewriter: null);
+            Describe(prepared, clientStatement, rewriter: null);
     }
 
     /// <summary>After the client's own Parse: asks for the settings that it depends on, if they are in doubt.</summary>
@@ -76,39 +77,39 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
             ParseSettingsProbe.Send(server, clientStatement, mask);
     }
 
-    /// <summary>The copy that a Bind can use as it is; null if there is none.</summary>
-    internal ServerStatement? FindUsableCopy(ClientStatement clientStatement) =>
-        // A failed transaction can neither replace a copy nor run a wrong one.
+    /// <summary>The server statement that a Bind can use as it is; null if there is none.</summary>
+    internal ServerStatement? FindUsable(ClientStatement clientStatement) =>
+        // A failed transaction can neither replace a server statement nor run a wrong one.
         server.Statements.Find(clientStatement.Statement)
-            is { } copy
-        && (server.Replies.IsTransactionFailed || scope.CanUseCopy(clientStatement, copy))
-            ? copy
+            is { } prepared
+        && (server.Replies.IsTransactionFailed || scope.CanUse(clientStatement, prepared))
+            ? prepared
             : null;
 
     /// <summary>
-    /// Finds a usable copy, if necessary after switching the client to a statement that fits its session.
+    /// Finds a usable statement, if necessary after switching the client to a statement that fits its session.
     /// </summary>
-    internal ServerStatement? FindCopyOrSwitchStatement(ClientStatement clientStatement)
+    internal ServerStatement? FindUsableOrSwitch(ClientStatement clientStatement)
     {
-        if (FindUsableCopy(clientStatement) is { } copy)
-            return copy;
+        if (FindUsable(clientStatement) is { } prepared)
+            return prepared;
         scope.SwitchStatement(clientStatement, clientStatement.Statement.Body);
-        return FindUsableCopy(clientStatement);
+        return FindUsable(clientStatement);
     }
 
     /// <summary>Makes sure that the server has the client's statement.</summary>
     internal ServerStatement EnsurePrepared(ClientStatement clientStatement, ResponseRewriter? rewriter = null)
     {
-        if (FindCopyOrSwitchStatement(clientStatement) is { } copy)
+        if (FindUsableOrSwitch(clientStatement) is { } prepared)
         {
-            server.Statements.TryTouch(copy.Statement);
-            return copy;
+            server.Statements.TryTouch(prepared.Statement);
+            return prepared;
         }
 
         var settingsOverride = ApplyParseSettings(clientStatement);
-        copy = SendParse(clientStatement.Statement, null, rewriter);
+        prepared = SendParse(clientStatement.Statement, null, rewriter);
         settingsOverride?.End();
-        return copy;
+        return prepared;
     }
 
     /// <summary>Makes sure that the server has one of dcp's own statements.</summary>
@@ -118,12 +119,12 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
             SendParse(statement, null);
     }
 
-    /// <summary>Has the server describe its copy, to compare it with the client's statement.</summary>
+    /// <summary>Has the server describe its statement, to compare it with the client's statement.</summary>
     internal void RequestShape(ClientStatement clientStatement, ResponseRewriter? rewriter) =>
         Describe(EnsurePrepared(clientStatement, rewriter), clientStatement: null, rewriter);
 
     /// <summary>
-    /// Sends a Parse under the client's own name. dcp does not compare the columns of such a copy. It is parsed with
+    /// Sends a Parse under the client's own name. dcp does not compare the columns of such an alias. It is parsed with
     /// the original search_path, so that the server itself notices if the present one changes them.
     /// </summary>
     internal void ParseAlias(ClientStatement clientStatement, ResponseRewriter? rewriter = null)
@@ -146,21 +147,21 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
     }
 
     /// <summary>
-    /// True if the server has to describe a copy before the client can use it. One with other parameters or columns
-    /// is parsed again first, because it may stem from another client's search_path or uncommitted change.
+    /// True if the server has to describe a server statement before the client can use it. One with other parameters or
+    /// columns is parsed again first, because it may stem from another client's search_path or uncommitted change.
     /// </summary>
     internal bool NeedsDescription(ClientStatement clientStatement)
     {
         if (clientStatement.ShapeHash == ResultShape.Unknown || server.Replies.IsTransactionFailed)
             return false;
-        if (FindCopyOrSwitchStatement(clientStatement) is not { ShapeHash: not ResultShape.Unknown } copy)
+        if (FindUsableOrSwitch(clientStatement) is not { ShapeHash: not ResultShape.Unknown } prepared)
             return true;
-        if (ResultShape.Matches(clientStatement.ShapeHash, copy.ShapeHash))
+        if (ResultShape.Matches(clientStatement.ShapeHash, prepared.ShapeHash))
             return false;
 
         // The types of parameters were fixed at the client's Parse, even if the columns' types have changed since.
         if (
-            !clientStatement.ParameterTypes.AsSpan().SequenceEqual(copy.ParameterTypes)
+            !clientStatement.ParameterTypes.AsSpan().SequenceEqual(prepared.ParameterTypes)
             && clientStatement.BuildBodyWithTypes() is { } typedBody
         )
         {
@@ -170,7 +171,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
 
         if (clientStatement.LastReparseRequestNumber == session.Lease.RequestNumber)
             return false;
-        (clientStatement.LastReparseRequestNumber, clientStatement.MinCopyParsedAt) = (
+        (clientStatement.LastReparseRequestNumber, clientStatement.MinParseTick) = (
             session.Lease.RequestNumber,
             LogicalClock.Next()
         );
@@ -182,8 +183,8 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
     {
         if (
             server.Replies.IsTransactionFailed
-            || FindUsableCopy(clientStatement) is not { } copy
-            || ResultShape.Matches(clientStatement.ShapeHash, copy.ShapeHash)
+            || FindUsable(clientStatement) is not { } prepared
+            || ResultShape.Matches(clientStatement.ShapeHash, prepared.ShapeHash)
         )
             return false;
         clientStatement.Statement.IsRetired = true;
@@ -224,26 +225,26 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
     private bool CanQueryInline(ClientStatement clientStatement) =>
         HasFixedShape(clientStatement) && server.Dialect.CanInterleavePortals;
 
-    /// <param name="copy">Null if the server has the statement under the client's name.</param>
+    /// <param name="prepared">Null if the server has the statement under the client's name.</param>
     /// <param name="clientStatement">The client's statement that has this description; null if it is only
     /// compared.</param>
-    private void Describe(ServerStatement? copy, ClientStatement? clientStatement, ResponseRewriter? rewriter)
+    private void Describe(ServerStatement? prepared, ClientStatement? clientStatement, ResponseRewriter? rewriter)
     {
-        ReadOnlySpan<byte> name = copy is null ? clientStatement!.Name : copy.Statement.ServerName;
+        ReadOnlySpan<byte> name = prepared is null ? clientStatement!.Name : prepared.Statement.ServerName;
         FrontendMessages.WriteDescribe(server.Connection!, ObjectKind.Statement, name);
         server.Replies.OnSent(
             new PendingRequest
             {
                 Kind = RequestKind.Describe,
                 IsInternal = true,
-                ServerStatement = copy,
+                ServerStatement = prepared,
                 ClientStatement = clientStatement,
                 ResponseRewriter = rewriter,
             }
         );
     }
 
-    /// <summary>Sends a Parse that replaces the server's copy.</summary>
+    /// <summary>Sends a Parse that replaces the server statement.</summary>
     /// <param name="clientStatement">The client's statement if the Parse is its own; null if it must not see the
     /// reply.</param>
     private ServerStatement SendParse(
@@ -252,7 +253,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
         ResponseRewriter? rewriter = null
     )
     {
-        if (server.Statements.Find(statement) is { } oldCopy)
+        if (server.Statements.Find(statement) is { } replaced)
         {
             server.Statements.Remove(statement);
             FrontendMessages.WriteClose(server.Connection!, ObjectKind.Statement, statement.ServerName);
@@ -262,7 +263,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
                     Kind = RequestKind.Close,
                     IsInternal = true,
                     Statement = statement,
-                    ServerStatement = oldCopy,
+                    ServerStatement = replaced,
                 }
             );
         }
@@ -281,5 +282,71 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
             }
         );
         return server.Statements.Add(statement, LogicalClock.Next());
+    }
+}
+
+/// <summary>
+/// Gives a session earlier settings for one Parse, within the client's batch. One query reads the present values, and
+/// sets one setting for each row that is fetched: first to the earlier values, and after the Parse back again. The
+/// settings are transaction-local, so an error also restores them.
+/// </summary>
+internal sealed class ParseSettingsOverride : InlineSettingsQuery
+{
+    private readonly int _settingCount;
+
+    /// <summary>Sets these values, where null is the default, until <see cref="End"/>.</summary>
+    internal ParseSettingsOverride(ServerConnection server, (string Name, string? Value)[] settings)
+        : base(server)
+    {
+        _settingCount = settings.Length;
+        var names = string.Join(',', settings.Select(setting => Quote.Literal(setting.Name)));
+        var parseValues = string.Join(
+            ',',
+            settings.Select(setting => setting.Value is { } value ? Quote.Literal(value) : "NULL")
+        );
+        var currentValues = FormatCurrentValues(settings.Select(setting => setting.Name));
+        OpenPortal(
+            $"SELECT pg_catalog.set_config(n,v,true) FROM ROWS FROM(pg_catalog.unnest(ARRAY[{names},{names}]),"
+                + $"pg_catalog.unnest(ARRAY[{parseValues},{currentValues}])) s(n,v)"
+        );
+        Fetch(_settingCount);
+    }
+
+    /// <summary>Restores the session's own values.</summary>
+    internal void End()
+    {
+        Fetch(_settingCount);
+        ClosePortal();
+    }
+}
+
+/// <summary>
+/// Asks the server for the settings with which it has just parsed a client's statement. dcp does not know them if a
+/// function may have changed one earlier in the transaction.
+/// </summary>
+internal sealed class ParseSettingsProbe : InlineSettingsQuery
+{
+    private readonly ClientStatement _statement;
+    private readonly string[] _names;
+
+    private ParseSettingsProbe(ServerConnection server, ClientStatement statement, uint mask)
+        : base(server) =>
+        (_statement, _names) = (statement, [.. ParseSettings.Defaults.GetItems(mask).Select(setting => setting.Name)]);
+
+    /// <param name="mask">The settings that matter for the statement's text.</param>
+    internal static void Send(ServerConnection server, ClientStatement statement, uint mask)
+    {
+        ParseSettingsProbe probe = new(server, statement, mask);
+        probe.OpenPortal($"SELECT {FormatCurrentValues(probe._names)}");
+        probe.Fetch(1);
+        probe.ClosePortal();
+    }
+
+    internal override void OnInternalRow(ReadOnlySpan<byte> body)
+    {
+        if (!DataRowMessage.TryParse(body, out var row) || _statement.SettingsAtParse is not { } assumed)
+            return;
+
+        _statement.SettingsAtParse = _statement.SettingsAtLastAnalysis = assumed.With(_names, row.ToStrings());
     }
 }

@@ -95,7 +95,7 @@ internal sealed class StatementRelay(ClientSession session)
     /// <summary>The client has reached its limit for prepared statements.</summary>
     internal bool IsFull => ClientStatements.SizeInBytes >= StatementLimits.MaxTotalBytes;
 
-    /// <summary>Records an ALTER or DROP. It only matters to clients that accept a server's old copies.</summary>
+    /// <summary>Records an ALTER or DROP. It only matters to clients that accept old server statements.</summary>
     internal void OnSchemaChanged()
     {
         if (session.StateTracker is null)
@@ -107,8 +107,8 @@ internal sealed class StatementRelay(ClientSession session)
         Aliases is null
         && !name.IsEmpty
         && _clientStatements?.Find(name) is { } clientStatement
-        && GetPreparer(server).FindUsableCopy(clientStatement) is { } copy
-        && ResultShape.Matches(clientStatement.ShapeHash, copy.ShapeHash);
+        && GetPreparer(server).FindUsable(clientStatement) is { } prepared
+        && ResultShape.Matches(clientStatement.ShapeHash, prepared.ShapeHash);
 
     /// <summary>
     /// The message needs <see cref="Statement.DuplicatePlaceholder"/>: it prepares a name that is in use, or binds a
@@ -318,7 +318,7 @@ internal sealed class StatementRelay(ClientSession session)
         }
 
         // The statement's own effects come after its Parse.
-        var copy =
+        var prepared =
             Aliases?.IsInView(clientStatement.Name) == true
                 ? null
                 : GetPreparer(server).EnsurePrepared(clientStatement);
@@ -337,11 +337,11 @@ internal sealed class StatementRelay(ClientSession session)
             {
                 Kind = request,
                 Statement = clientStatement.Statement,
-                ServerStatement = copy,
+                ServerStatement = prepared,
                 ClientStatement = clientStatement,
             }
         );
-        return copy is null ? clientStatement.Name : clientStatement.Statement.ServerName;
+        return prepared is null ? clientStatement.Name : clientStatement.Statement.ServerName;
     }
 
     private void HandleUnnamedUse(

@@ -64,8 +64,8 @@ internal sealed class StatementScope(ClientSession session)
             SettingsAtParse = settings,
             SettingsAtLastAnalysis = settings,
             RunSettings = settings,
-            // With transaction_state = ignore, any copy of the statement will do, as in PgBouncer.
-            MinCopyParsedAt = session.StateTracker is null ? 0 : LogicalClock.Next(),
+            // With transaction_state = ignore, any server statement with this text will do, as in PgBouncer.
+            MinParseTick = session.StateTracker is null ? 0 : LogicalClock.Next(),
         };
     }
 
@@ -81,12 +81,12 @@ internal sealed class StatementScope(ClientSession session)
             : null;
 
     /// <summary>
-    /// The client can run this copy. It must have been parsed after the client prepared the statement, because the
-    /// schema may have changed until then. PostgreSQL may analyze it again at any Bind, with the settings of that
-    /// moment, so all clients that share it must have the same.
+    /// The client can run this server statement. It must have been parsed after the client prepared the statement,
+    /// because the schema may have changed until then. PostgreSQL may analyze it again at any Bind, with the settings
+    /// of that moment, so all clients that share it must have the same.
     /// </summary>
-    internal bool CanUseCopy(ClientStatement clientStatement, ServerStatement copy) =>
-        copy.ParsedAt >= Math.Max(clientStatement.MinCopyParsedAt, _firstTempObjectAt)
+    internal bool CanUse(ClientStatement clientStatement, ServerStatement prepared) =>
+        prepared.ParseTick >= Math.Max(clientStatement.MinParseTick, _firstTempObjectAt)
         && clientStatement.RunSettings is { } settings
         && (
             clientStatement.Dependencies == ParseDependencies.None

@@ -123,7 +123,7 @@ internal static class StandbyGuard
         }
 
         var client = session.Connection;
-        session.StateTracker?.OnEvents(RelayEvents.Failed);
+        session.StateTracker?.OnEvents(ServerEvents.Failed);
         session.ConsumeInput(session.PeekRequest().Length);
         BackendMessages.WriteErrorResponse(client, RequestRejection.CanceledError);
         BackendMessages.WriteReadyForQuery(client, status);

@@ -78,7 +78,7 @@ internal static class Relay
     /// Passes the server's input to its client. NeedServer: a standby has not run the request, which waits for the
     /// primary. ServerLost: nothing more can come.
     /// </summary>
-    /// <inheritdoc cref="ServerRelay.Run"/>
+    /// <inheritdoc cref="ResponseRelay.Run"/>
     internal static RelayResult ForwardToClient(ClientSession session)
     {
         var client = session.Connection;
@@ -149,11 +149,11 @@ internal static class Relay
     }
 
     /// <summary>Passes on the changes that the server has reported to the types that track them.</summary>
-    internal static void ApplyEvents(ClientSession session, RelayEvents events)
+    internal static void ApplyEvents(ClientSession session, ServerEvents events)
     {
-        if (events == RelayEvents.None)
+        if (events == ServerEvents.None)
             return;
-        if ((events & RelayEvents.Failed) != 0)
+        if ((events & ServerEvents.Failed) != 0)
             session.Lease.OnRequestFailed();
         session.StateTracker?.OnEvents(events);
         session.StartupDefaults?.OnEvents(events);

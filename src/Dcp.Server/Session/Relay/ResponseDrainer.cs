@@ -87,10 +87,10 @@ internal sealed class ResponseDrainer(ServerConnection server)
             return false;
         var reply = ReplyReader.Receive(server, code, body);
         FinishedRequestCount += code == BackendCode.ReadyForQuery ? 1 : 0;
-        if (reply.Events == RelayEvents.SchemaChanged)
+        if (reply.Events == ServerEvents.SchemaChanged)
             server.Pool.Database.Schema.ScheduleRefresh();
         IsTainted |=
-            reply.Events == RelayEvents.SchemaChanged
+            reply.Events == ServerEvents.SchemaChanged
             || (
                 code == BackendCode.CommandComplete
                 && (CommandTag.DeallocatesAll(body) || CommandTag.IsDeallocate(body))

@@ -103,7 +103,7 @@ internal static class ReplicationRelay
     /// </summary>
     /// <param name="boundaryTracker">Tracks the server's message boundaries, so that an error can only be inserted
     /// between two of them.</param>
-    private static int ForwardInput(Connection from, Connection to, ServerRelay? boundaryTracker = null)
+    private static int ForwardInput(Connection from, Connection to, ResponseRelay? boundaryTracker = null)
     {
         var count = to.IsCongested ? 0 : from.Input.Length;
         if (count == 0)

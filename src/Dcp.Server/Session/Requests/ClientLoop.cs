@@ -315,13 +315,13 @@ internal static partial class ClientLoop
             return plan;
 
         PreparedStatementsView.OnRequest(session, request.Analysis);
-        if ((plan.Steps & RequestSteps.CopyRead) != 0)
+        if ((plan.Steps & RequestSteps.JournalRead) != 0)
         {
             // If the server has ended unnoticed, the request runs on the primary.
             session.Lease.MarkUsed();
             session.EnsureRetry().TryBegin(server, request);
         }
-        else if (plan is { Steps: RequestSteps.CopyRequest, Path: RequestPath.Relay })
+        else if (plan is { Steps: RequestSteps.JournalRequest, Path: RequestPath.Relay })
         {
             session.Lease.Journal.Add(session, server, request.Input);
         }

@@ -23,17 +23,17 @@ internal static class DriverPing
 
     /// <summary>The client's whole input is a statement of nothing but comments and semicolons.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal static bool IsPending(ClientSession session) =>
+    internal static bool IsWholeInput(ClientSession session) =>
         session.PeekRequest() is var request
         && !request.Analysis.HasAny(SqlTraits.Dml)
-        && request is { IsSingleStatement: true, IsOnlyInput: true, Length: <= MaxLength }
+        && request is { IsSingleStatement: true, EndsInput: true, Length: <= MaxLength }
         && IsEmptyStatement(GetSql(request));
 
     /// <summary>Answers a ping and withdraws its client from the queue. False if the request has to wait.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal static bool TryRespond(ClientSession session) => IsPending(session) && TryRespondToPending(session);
+    internal static bool TryRespond(ClientSession session) => IsWholeInput(session) && TryRespondToPing(session);
 
-    private static bool TryRespondToPending(ClientSession session)
+    private static bool TryRespondToPing(ClientSession session)
     {
         var pool = session.ServerPool;
         if (

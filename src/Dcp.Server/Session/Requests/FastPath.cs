@@ -30,7 +30,7 @@ internal static class FastPath
     {
         if (
             !request.IsSingleStatement
-            || !request.IsOnlyInput
+            || !request.EndsInput
             || server.Replies.IsBusy
             || session.Lease.StatementTimer is not null
         )
@@ -53,7 +53,7 @@ internal static class FastPath
     {
         var input = request.Input;
         var (lease, length) = (session.Lease, input.Length);
-        if (steps == RequestSteps.CopyRequest)
+        if (steps == RequestSteps.JournalRequest)
             lease.Journal.Add(session, server, input);
         ref readonly var analysis = ref request.Analysis;
         session.Retry?.OnUnrecordedInput();

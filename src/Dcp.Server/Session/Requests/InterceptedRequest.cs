@@ -46,7 +46,7 @@ internal static class InterceptedRequest
             // The journal gets the client's own text, before any step changes it.
             if (
                 !session.EnsureRetry().TryBegin(server, session.PeekRequest())
-                && HasAny(steps, RequestSteps.CopyRequest)
+                && HasAny(steps, RequestSteps.JournalRequest)
             )
                 lease.Journal.Add(session, server, session.PeekRequest().Input);
             var result = await SendAsync(session, server, steps);
@@ -214,7 +214,7 @@ internal static class InterceptedRequest
             return result;
         var events = session.ToClient.TakeEvents();
         Relay.ApplyEvents(session, events);
-        var hasCommitted = (events & RelayEvents.Committed) != 0;
+        var hasCommitted = (events & ServerEvents.Committed) != 0;
         if (session.ToClient.HasLastRequestFailed && !hasCommitted && server.Dialect.HasTransactionalSet)
             session.StartupDefaults?.OnRolledBack(session.Overrides, server);
 

@@ -1,7 +1,7 @@
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// dcp's actions around a request, in their order. All except CopyRead and CopyRequest require interception.
+/// dcp's actions around a request, in their order. All except JournalRead and JournalRequest require interception.
 /// </summary>
 [Flags]
 internal enum RequestSteps : ushort
@@ -49,11 +49,11 @@ internal enum RequestSteps : ushort
     /// </summary>
     SendSelfNotifications = 1 << 12,
 
-    /// <summary>A read for a standby is copied, in case the primary has to run it.</summary>
-    CopyRead = 1 << 13,
+    /// <summary>A read for a standby is kept, in case the primary has to run it.</summary>
+    JournalRead = 1 << 13,
 
     /// <summary>A transaction's first request is kept for another server (<see cref="RequestJournal"/>).</summary>
-    CopyRequest = 1 << 14,
+    JournalRequest = 1 << 14,
 
     /// <summary>The request is a read that has lost its server before (<see cref="ReadOnlyRepeat"/>).</summary>
     RepeatReadOnly = 1 << 15,

@@ -19,9 +19,9 @@ internal static class RequestPlanner
         if (!request.Analysis.IsPlain || request.Shape == RequestShape.Batch)
             steps |= PlanForStatements(session, server, request);
         if (server.Replies.IsInSync)
-            steps |= RequestSteps.CopyRequest;
+            steps |= RequestSteps.JournalRequest;
 
-        var isIntercepted = (steps & ~(RequestSteps.CopyRead | RequestSteps.CopyRequest)) != 0;
+        var isIntercepted = (steps & ~(RequestSteps.JournalRead | RequestSteps.JournalRequest)) != 0;
         if (
             request.Shape == RequestShape.Query
             && (isIntercepted || (!request.Analysis.IsPlain && session.StateTracker is not null))
@@ -104,8 +104,8 @@ internal static class RequestPlanner
                 || request.Analysis.HasAny(SqlTraits.UsesAdvisoryLock)
                 || (!server.Replies.IsInSync && WalPositionRequest.Matches(request.Sql))
             );
-        return !mayBeRejected && RetryEligibility.NeedsOnlyCopy(session, server, request)
-            ? RequestSteps.CopyRead
+        return !mayBeRejected && RetryEligibility.CanOnlyFallBack(session, server, request)
+            ? RequestSteps.JournalRead
             : RequestSteps.Retry;
     }
 

@@ -40,7 +40,7 @@ internal struct BufferedResponse
     internal ErrorFields? Error { get; private set; }
 
     /// <summary>The changes that a consumed response has reported.</summary>
-    internal RelayEvents Events { get; private set; }
+    internal ServerEvents Events { get; private set; }
 
     /// <summary>The status after a complete response.</summary>
     internal TransactionStatus Status { get; private set; }

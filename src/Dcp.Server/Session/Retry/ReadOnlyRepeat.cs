@@ -9,8 +9,8 @@ namespace Dcp.Server.Session;
 /// <summary>
 /// Runs a read that has lost its server in a read-only transaction. Its first attempt may have committed, and only
 /// dcp's analysis says that it wrote nothing. If that is wrong, the database refuses the second write. Any other error
-/// may come from the first attempt's work too, so <see cref="ServerRelay"/> gives the server up after each. The client
-/// does not see the transaction.
+/// may come from the first attempt's work too, so <see cref="ResponseRelay"/> gives the server up after each. The
+/// client does not see the transaction.
 /// </summary>
 internal static class ReadOnlyRepeat
 {

@@ -19,9 +19,9 @@ internal static class RetryEligibility
         && GetPossibleReasons(session, server, request) != RetryReasons.None;
 
     /// <summary>
-    /// The only possible retry of this standby read is on the primary, so a copy suffices, without interception.
+    /// The only possible retry of this standby read is on the primary, so the journal suffices, without interception.
     /// </summary>
-    internal static bool NeedsOnlyCopy(ClientSession session, ServerConnection server, ClientRequest request) =>
+    internal static bool CanOnlyFallBack(ClientSession session, ServerConnection server, ClientRequest request) =>
         GetPossibleReasons(session, server, request) == RetryReasons.StandbyRejected
         && request.Length is > 0 and <= RequestJournal.MaxLength;
 
@@ -40,7 +40,7 @@ internal static class RetryEligibility
             return reasons;
         if (MayHitStalePlan(session, server, request))
             reasons |= RetryReasons.StalePlan;
-        if (!settings.HasRetries || request.Length is 0 or > MaxRequestLength || !request.IsOnlyInput)
+        if (!settings.HasRetries || request.Length is 0 or > MaxRequestLength || !request.EndsInput)
             return reasons;
         if (server.Dialect.EvictsStatements && request.FirstMessageType is FrontendCode.Bind or FrontendCode.Describe)
             reasons |= RetryReasons.StatementEvicted;

@@ -169,7 +169,7 @@ internal sealed class PrependedSync
     /// and must end with a message after which the database sends its responses.
     /// </summary>
     private static bool IsFullySkippedOnError(ClientRequest request) =>
-        request is { IsOnlyInput: true, Length: > 0 and <= RequestJournal.MaxLength }
+        request is { EndsInput: true, Length: > 0 and <= RequestJournal.MaxLength }
         && (request.IsSingleStatement || request.IsSkippedAfterError());
 
     /// <summary>

@@ -5,6 +5,23 @@ using Dcp.Wire;
 
 namespace Dcp.Server.Session;
 
+/// <summary>The reset that a server needs between two clients.</summary>
+internal enum ResetAction : byte
+{
+    /// <summary>The client has left nothing, or only settings that are known.</summary>
+    None,
+
+    /// <summary>
+    /// The server was probed. Only <see cref="Pools.DirtyState"/> may remain, which is reset with the next request.
+    /// </summary>
+    Deferred,
+
+    Reset,
+
+    /// <summary>Only the end of the connection removes the client's session state.</summary>
+    Close,
+}
+
 /// <summary>
 /// Tracks the session changes that a client on shared servers may have made, from the analysis of its statements. At
 /// the end of the transaction <see cref="SessionStateCapture"/> captures the state to restore on its next server. If
@@ -173,26 +190,26 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     internal void OnUntrackedExecute() => Record(_untrackedParseEffects);
 
     /// <summary>Records changes that the server has reported.</summary>
-    internal void OnEvents(RelayEvents events)
+    internal void OnEvents(ServerEvents events)
     {
         session.SettingLog.OnEvents(events);
-        if ((events & (RelayEvents.Failed | RelayEvents.RolledBack)) != 0)
+        if ((events & (ServerEvents.Failed | ServerEvents.RolledBack)) != 0)
             SqlPrepares.OnRollback();
 
-        if ((events & RelayEvents.LibraryLoaded) != 0)
+        if ((events & ServerEvents.LibraryLoaded) != 0)
             Record(StateEffects.Unknown | StateEffects.NotRestorable | StateEffects.NotResettable);
 
         // A RESET has run that the SQL analysis did not find.
-        if ((events & RelayEvents.Reset) != 0 && (PendingEffects & StateEffects.Resets) == 0)
+        if ((events & ServerEvents.Reset) != 0 && (PendingEffects & StateEffects.Resets) == 0)
             Record(StateEffects.AnySetting);
 
-        if ((events & RelayEvents.DiscardedAll) != 0)
+        if ((events & ServerEvents.DiscardedAll) != 0)
         {
             PendingEffects |= StateEffects.Discards;
             Pins &= ~StateEffects.UnknownSettingName;
         }
 
-        if ((events & RelayEvents.SchemaChanged) != 0 && _hasUnanalyzedSql)
+        if ((events & ServerEvents.SchemaChanged) != 0 && _hasUnanalyzedSql)
             _schemaChanges = Schema.RecordChange(
                 _schemaChanges,
                 new SchemaChange([NameKey.EveryStatement], StateEffects.Unknown, false)

@@ -111,10 +111,10 @@ internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bo
     }
 
     /// <summary>Records the events of a response, once no reply is pending.</summary>
-    internal void OnEvents(RelayEvents events)
+    internal void OnEvents(ServerEvents events)
     {
-        var hasReset = (events & RelayEvents.Reset) != 0 || (_requestMayReset && (events & RelayEvents.Set) != 0);
-        if ((events & RelayEvents.DiscardedAll) != 0)
+        var hasReset = (events & ServerEvents.Reset) != 0 || (_requestMayReset && (events & ServerEvents.Set) != 0);
+        if ((events & ServerEvents.DiscardedAll) != 0)
             MarkLost(values);
         else if (hasReset && _resetByRequest is not { Count: 0 })
             MarkLost(_resetByRequest);

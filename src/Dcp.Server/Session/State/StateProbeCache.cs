@@ -6,6 +6,14 @@ using Dcp.Server.Sql;
 
 namespace Dcp.Server.Session;
 
+/// <summary>A <see cref="StateProbeSql"/> that servers keep prepared. Immutable. Any thread.</summary>
+internal sealed class StateProbe(string sql, Statement statement)
+{
+    internal string Sql => sql;
+
+    internal Statement Statement => statement;
+}
+
 /// <summary>The probes of one pooler. Equal ones are the same object, with one name. Any thread.</summary>
 internal sealed class StateProbeCache
 {

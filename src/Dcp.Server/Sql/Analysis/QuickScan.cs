@@ -52,21 +52,6 @@ internal static class QuickScan
         }
     }
 
-    /// <summary>
-    /// False if the first letters show that the text is not <see cref="SqlTraits.LocallyAnswerable"/>.
-    /// </summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal static bool MayBeLocallyAnswerable(ReadOnlySpan<byte> sql) =>
-        sql.Length > 7
-        && (char)(sql[0] | 0x20) switch
-        {
-            's' => (sql[2] | 0x20) == 't' || (sql[7] | 0x20) == 'p' || sql[7] <= ' ',
-            'u' => (sql[1] | 0x20) == 'n',
-            'd' => (sql[2] | 0x20) != 'l',
-            'i' or 'b' or 'w' => false,
-            _ => true,
-        };
-
     /// <summary>Up to eight letters in lower case, with the last in the lowest byte.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong PackFirstWord(ReadOnlySpan<byte> sql, out int length)

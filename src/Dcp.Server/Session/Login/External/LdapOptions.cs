@@ -3,6 +3,14 @@ using Dcp.Server.Config.Hba;
 
 namespace Dcp.Server.Session;
 
+/// <summary>The depth of a search (RFC 4511, 4.5.1.2). The values are those of the protocol.</summary>
+internal enum LdapScope : byte
+{
+    Base = 0,
+    One = 1,
+    Sub = 2,
+}
+
 /// <summary>
 /// The options of ldap, in PostgreSQL's words (https://www.postgresql.org/docs/current/auth-ldap.html):
 /// <c>ldapserver=... ldapport=...</c>, or <c>ldapurl=...</c>. Immutable.

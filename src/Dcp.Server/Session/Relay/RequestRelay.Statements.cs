@@ -12,7 +12,7 @@ namespace Dcp.Server.Session;
 /// it is complete, and the rest is streamed. A Parse is needed as a whole, and so is a Bind whose parameters change
 /// settings.
 /// </content>
-internal partial struct ClientRelay
+internal partial struct RequestRelay
 {
     /// <summary>
     /// Handles a message that names a statement. False if it needs no special handling. The message stays in the input

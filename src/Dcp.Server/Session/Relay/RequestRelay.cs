@@ -17,7 +17,7 @@ namespace Dcp.Server.Session;
 /// Of all features, it knows only the reply queue and the names of prepared statements. It stops before each request,
 /// and before each later statement that is not plain, so that the caller can plan it.
 /// </remarks>
-internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
+internal partial struct RequestRelay(int maxLength, bool rejectsQueries = false)
 {
     private enum DiscardMode : byte
     {
@@ -135,11 +135,14 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
                     analysis = Analyze(session, rest, isFirstMessage);
                 if (server is not null && !isFirstMessage && NeedsPlan(session, server, rest, analysis))
                 {
- cursor.Flush();
- result = StatementDependencies.DeferIfNamesMayChange(server) ? RelayResult.NeedResponses : RelayResult.NextRequest;
- break; }
+                    cursor.Flush();
+                    result = StatementDependencies.DeferIfNamesMayChange(server)
+                        ? RelayResult.NeedResponses
+                        : RelayResult.NextRequest;
+                    break;
+                }
 
- if (rest[0] == (byte)FrontendCode.Query && TryCollectQuery(server, ref cursor, out result))
+                if (rest[0] == (byte)FrontendCode.Query && TryCollectQuery(server, ref cursor, out result))
                     continue;
                 if (statements is not null && TryHandleStatement(server, statements, analysis, ref cursor, out result))
                     continue;
@@ -246,7 +249,7 @@ internal partial struct ClientRelay(int maxLength, bool rejectsQueries = false)
                 cursor.Drop(consumed);
                 return HandleHeader(session);
             default:
- Advance(ref cursor, consumed);
+                Advance(ref cursor, consumed);
                 return RelayResult.Accepted;
         }
     }

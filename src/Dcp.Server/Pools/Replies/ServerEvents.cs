@@ -2,7 +2,7 @@ namespace Dcp.Server.Pools;
 
 /// <summary>Changes reported by a server that matter beyond the client's request.</summary>
 [Flags]
-internal enum RelayEvents : byte
+internal enum ServerEvents : byte
 {
     None = 0,
 

@@ -14,7 +14,7 @@ namespace Dcp.Server.Session;
 /// tracks the parameters that it reports, and stops when the server is in sync. Does no IO of its own. One for each
 /// client session; between messages whenever the client has no server.
 /// </summary>
-internal sealed class ServerRelay(ClientSession session) : IDisposable
+internal sealed class ResponseRelay(ClientSession session) : IDisposable
 {
     /// <summary>
     /// Longest message that is read whole, in bytes. The description of a row with 1,600 columns is shorter.
@@ -38,7 +38,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
 
     /// <summary>The request that the last error answers.</summary>
     private PendingRequest _failedRequest;
-    private RelayEvents _events;
+    private ServerEvents _events;
     private List<KeyValuePair<string, string>>? _pendingReadOnlyParameters;
 
     /// <summary>The present transaction has changed the schema.</summary>
@@ -97,10 +97,10 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
     internal bool CanInsertMessage { get; private set; } = true;
 
     /// <summary>The changes reported since the last call.</summary>
-    internal RelayEvents TakeEvents()
+    internal ServerEvents TakeEvents()
     {
         var events = _events;
-        _events = RelayEvents.None;
+        _events = ServerEvents.None;
         return events;
     }
 
@@ -349,7 +349,7 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         return RelayResult.Accepted;
     }
 
-    private void HandleCommandComplete(ServerConnection server, ReadOnlySpan<byte> tag, RelayEvents events)
+    private void HandleCommandComplete(ServerConnection server, ReadOnlySpan<byte> tag, ServerEvents events)
     {
         if (CommandTag.IsRowCount(tag))
         {
@@ -358,14 +358,14 @@ internal sealed class ServerRelay(ClientSession session) : IDisposable
         }
 
         // Where settings are tracked, they are captured before another client gets the server.
-        if (session.StateTracker is null && events is RelayEvents.Reset or RelayEvents.DiscardedAll)
+        if (session.StateTracker is null && events is ServerEvents.Reset or ServerEvents.DiscardedAll)
             server.InvalidateUnreportedOverrides();
         if (CommandTag.DeallocatesAll(tag))
             _statements?.Aliases?.OnDeallocateAll(server);
-        _hasChangedSchema |= events == RelayEvents.SchemaChanged;
+        _hasChangedSchema |= events == ServerEvents.SchemaChanged;
 
         // Statements prepared since then may refer to a table or type that was rolled back.
-        if (CommandTag.MayChangeResultTypes(tag) || (_hasChangedSchema && events == RelayEvents.RolledBack))
+        if (CommandTag.MayChangeResultTypes(tag) || (_hasChangedSchema && events == ServerEvents.RolledBack))
             _statements?.OnSchemaChanged();
     }
 
