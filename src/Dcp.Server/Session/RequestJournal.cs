@@ -46,6 +46,10 @@ internal struct RequestJournal
 
     internal void ClearAnswered() => (_answered, AnsweredLength) = (null, 0);
 
+    /// <summary>As <see cref="HasUnanswered"/>, and nothing behind it has been sent, such as data for a COPY.</summary>
+    internal readonly bool HasAllSent(ClientSession session) =>
+        HasUnanswered && session.ConsumedBytes - _startPosition <= _length;
+
     internal readonly ReadOnlySpan<byte> GetUnanswered(ServerConnection server) => server.GetRequestBuffer(_length);
 
     /// <summary>

@@ -166,6 +166,25 @@ internal static class RegressionSequences
         [
             new Step.SendPipelines('A', new Pipeline(new DescribeAndRun(Terminate)) { SplitsAtFlush = true }),
         ];
+
+        Statement cancelLiteral = $"select pg_cancel_backend({Statement.TargetPid})";
+        yield return
+        [
+            new Step.SendPipelines('A', new Pipeline(new DescribeAndRun(cancelLiteral)) { SplitsAtFlush = true }),
+        ];
+        yield return
+        [
+            new Step.SendPipelines('B', Pipeline.Query("begin")),
+            Send(new Run("", Cancel), new Run("", cancelLiteral)),
+        ];
+
+        yield return [Send(new Query("select 1"), new Run("s1", ForeignStatementsSql))];
+        yield return
+        [
+            Send(new Run("s1", "select 1")),
+            Send("begin; select 1 / 0"),
+            Send($"commit; {ForeignStatementsSql}"),
+        ];
     }
 
     /// <summary>A replay must commit the same rows as a transaction without a conflict.</summary>
@@ -190,6 +209,10 @@ internal static class RegressionSequences
                 commit,
             ];
         }
+
+        // The data of a COPY has been sent behind the request that fails.
+        Statement copy = new("copy public.log from stdin") { CopyData = "1\n" };
+        yield return [Send("begin"), Send(new Run("", ConflictOnce), new Run("", copy))];
 
         yield return [SendRetried(conflict)];
         yield return

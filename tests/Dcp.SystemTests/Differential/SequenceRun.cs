@@ -143,7 +143,8 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
 
         return null;
 
-        static bool IsConfirmation(string line) => line[0] is '1' or '2' or 'T' && !SequenceValues.DescribesRead(line);
+        static bool IsConfirmation(string line) =>
+            line[0] is '1' or '2' or 'n' or 'T' && !SequenceValues.DescribesRead(line);
     }
 
     private (List<string> Expected, List<string> Actual) Exchange(ConnectionPair pair, Pipeline pipeline)
@@ -269,7 +270,7 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
         // In a failed transaction, the manual allows another error for a prepared statement.
         if (
             expected == actual
-            || (IsError(expected, "26000") && IsError(actual, "25P02"))
+            || ((IsError(expected, "26000") || IsError(expected, "08P01")) && IsError(actual, "25P02"))
             || (IsError(expected, "25P02") && IsError(actual, "26000"))
         )
             return true;

@@ -134,11 +134,10 @@ internal sealed class StatementGrammar(Random random, SequenceFocus focus, Profi
     }
 
     /// <summary>
-    /// Makes a request longer than dcp's receive buffer, than its record of a transaction, or than the longest query
-    /// that it analyzes.
+    /// Makes a request longer than dcp's receive buffer or its journal, up to the longest query that it analyzes.
     /// </summary>
     internal Statement NextPadding() =>
-        Statement.Padding(random.Next(12) == 0 ? 1_100_000 : Pick(20_000, 40_000, 70_000));
+        Statement.Padding(random.Next(12) == 0 ? 1_040_000 : Pick(20_000, 40_000, 70_000));
 
     private Statement NextSignal()
     {

@@ -85,6 +85,8 @@ internal sealed class BackendPidRewriter(ClientSession session) : IAsyncDisposab
     {
         if (ReferenceEquals(client, session))
             return session.Lease.Server;
+        if (_reservations.Find(reservation => reservation.Client == client).Server is { } heldServer)
+            return heldServer;
         TaskCompletionSource<ServerConnection?> completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
         client.Reactor.Post(() =>
         {

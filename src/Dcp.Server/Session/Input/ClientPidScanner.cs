@@ -36,17 +36,19 @@ internal sealed class ClientPidScanner
     internal static ClientPidScanner Scan(ReadOnlySpan<byte> request)
     {
         MessageCursor messages = new(request);
-        var hasExecute = false;
+        FrontendCode lastType = default;
         while (
-            !hasExecute
-            && messages.TryRead(out var type, out _)
-            && type is not (FrontendCode.Query or FrontendCode.Sync)
+            lastType is not (FrontendCode.Execute or FrontendCode.Query or FrontendCode.Sync)
+            && messages.TryRead(out var nextType, out _)
         )
-            hasExecute |= type == FrontendCode.Execute;
+            lastType = nextType;
+
+        // After a Flush, the Execute may still be on its way.
+        var mayExecute = lastType != FrontendCode.Sync;
 
         ClientPidScanner scanner = new(request[..^messages.Remaining.Length].ToArray());
         for (MessageCursor cursor = new(scanner.Messages); cursor.TryRead(out var type, out var body); )
-            scanner.ScanMessage(type, body, scanner.Messages.Length - cursor.Remaining.Length, hasExecute);
+            scanner.ScanMessage(type, body, scanner.Messages.Length - cursor.Remaining.Length, mayExecute);
         return scanner;
     }
 
@@ -74,14 +76,14 @@ internal sealed class ClientPidScanner
     }
 
     /// <param name="end">The end of the body in <see cref="Messages"/>.</param>
-    private void ScanMessage(FrontendCode type, ReadOnlySpan<byte> body, int end, bool hasExecute)
+    private void ScanMessage(FrontendCode type, ReadOnlySpan<byte> body, int end, bool mayExecute)
     {
         switch (type)
         {
             case FrontendCode.Query:
                 ScanText(end - body.Length, end);
                 break;
-            case FrontendCode.Parse when hasExecute && body is [0, ..]:
+            case FrontendCode.Parse when mayExecute && body is [0, ..]:
                 // A statement with a name, or one that runs later, could name a server that another client has by then.
                 var previousCount = _matches.Count;
                 ScanText(end - body.Length, end);

@@ -17,7 +17,7 @@ internal static class PreparedStatementsView
     internal static bool RequiresSetup(ClientSession session, ServerConnection server, in SqlAnalysis analysis) =>
         ReadsView(session, analysis)
         && session.TrackedStatements is { Aliases: not { ViewState: StatementViewState.Ready } } statements
-        && !server.Replies.IsTransactionFailed
+        && (!server.Replies.IsTransactionFailed || analysis.ControlsTransaction)
         && (statements.ExistingClientStatements is { Count: > 0 } || server.Statements.Count > 0);
 
     /// <summary>Records the beginning of a request. The view is set up for a single request only.</summary>
@@ -36,10 +36,11 @@ internal static class PreparedStatementsView
     internal static async Task<bool> SetUpAsync(ClientSession session, ServerConnection server)
     {
         var aliases = session.TrackedStatements!.EnsureAliases();
+        var status = await FailedTransaction.LeaveIfEndingAsync(session, server);
         CloseAll(server, aliases);
         var error = await ServerQuery.SyncAsync(server);
-        var aliasedStatements = error is null ? aliases.RegisterAll(server) : [];
-        if (error is null && await PrepareAliasesAsync(session, server, aliasedStatements) is not null)
+        var aliasedStatements = error is null && !server.Replies.IsTransactionFailed ? aliases.RegisterAll(server) : [];
+        if (aliasedStatements.Count > 0 && await PrepareAliasesAsync(session, server, aliasedStatements) is not null)
         {
             // A statement that can no longer be prepared, for example because its table is gone, must not hide the
             // others.
@@ -50,7 +51,7 @@ internal static class PreparedStatementsView
             }
         }
 
-        if (error is not null || !server.CanRunQuery)
+        if (error is not null || !await ServerQuery.TrySetStatusAsync(server, status))
             return session.Lease.Fail(CloseReason.StatementRestoreFailed, error);
         aliases.ViewState = StatementViewState.Ready;
         return true;
@@ -63,11 +64,7 @@ internal static class PreparedStatementsView
     internal static void SetUpMidBatch(ClientSession session, ServerConnection server)
     {
         var aliases = session.Statements!.EnsureAliases();
-        if (
-            aliases.ViewState != StatementViewState.Closed
-            || session.StateTracker is null
-            || server.Replies.HasEarlierBatch
-        )
+        if (aliases.ViewState != StatementViewState.Closed)
             return;
         CloseAll(server, aliases);
         SendAliasParses(session, server, aliases.RegisterAll(server));

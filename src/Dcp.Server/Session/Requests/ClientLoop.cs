@@ -358,8 +358,8 @@ internal static partial class ClientLoop
         if (requestResult == RelayResult.SessionEnded)
             return NextAction.End;
 
-        // A request waits until the earlier ones are answered, but within a batch no answer would come.
-        if (requestResult == RelayResult.NextRequest && server.Replies.IsBatchOpen)
+        // A statement waits until the earlier requests are answered, but for its own batch no answer would come.
+        if (requestResult == RelayResult.NextRequest && server.Replies is { IsBatchOpen: true, HasEarlierBatch: false })
             return NextAction.InterceptRest;
         if ((requestResult == RelayResult.NextRequest && server.CanRunQuery) || IsResyncDue(session, server))
             return NextAction.Continue;

@@ -106,8 +106,8 @@ internal sealed class RequestRetry(ClientSession session)
     /// </summary>
     internal RelayResult? InspectResponse(ServerConnection server)
     {
-        // The client has a part of the response, or ReadyForQuery may never come.
-        if (!session.Lease.Journal.HasUnanswered || server.Replies.MaySkipQuery)
+        // The client has a part of the response, the server has more than the journal, or ReadyForQuery may never come.
+        if (!session.Lease.Journal.HasAllSent(session) || server.Replies.MaySkipQuery)
         {
             StopRecording();
             return null;

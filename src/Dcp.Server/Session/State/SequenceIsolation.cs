@@ -178,10 +178,7 @@ internal struct SequenceIsolation
             return RelayResult.NeedServer;
         }
 
-        // A failed transaction accepts no statement. If the request first ends it, another failed one serves as well.
-        var status = server.Replies.Status;
-        if (status == TransactionStatus.Failed && session.PeekRequest().Analysis.Steps is [{ Kind: StepKind.End }, ..])
-            await ServerQuery.TrySetStatusAsync(server, TransactionStatus.Idle);
+        var status = await FailedTransaction.LeaveIfEndingAsync(session, server);
         var error = await ServerQuery.RunAsync(server, DiscardSql);
         if (error is null && await ServerQuery.TrySetStatusAsync(server, status))
         {
