@@ -208,8 +208,8 @@ public sealed class SimpleQueryClient : IDisposable
         await SendStartupAsync(cancellation).ConfigureAwait(false);
         ArrayBufferWriter<byte> output = new();
         _login = new(
-            _settings.Secret is { } secret ? new ServerCredentials(_settings.User, secret)
-                : _settings.Password is { } password ? ServerCredentials.FromPassword(_settings.User, password)
+            _settings.Password is { } password
+                ? ServerCredentials.FromPassword(_settings.User, password)
                 : ServerCredentials.None(_settings.User),
             binding: _settings.AuthPolicy.BindingMode == ChannelBindingMode.Require ? GetChannelBinding() : null
         )

@@ -19,9 +19,6 @@ public sealed record SimpleQuerySettings(
     /// </summary>
     public Func<Stream, CancellationToken, Task<Stream>>? Encrypt { get; init; }
 
-    /// <summary>A stored secret, which may be a hash, instead of <see cref="Password"/>.</summary>
-    public UserSecret? Secret { get; init; }
-
     public AuthPolicy AuthPolicy { get; init; } = AuthPolicy.Default;
 
     /// <summary>The file with the password, if it is from one.</summary>

@@ -106,8 +106,8 @@ internal static class CheckCommand
                 .. StartChecks.Run(config, path),
                 .. KeepAliveCheck.Check(config, path),
                 .. queriesDatabases
-                    ? await CheckDatabasesAsync(config)
-                    : await ConnectionLimitCheck.CheckAsync(config, queriesDatabases: false),
+                    ? await DatabaseChecks.RunAsync(config, path)
+                    : await ConnectionLimitCheck.CheckAsync(config, login: null),
                 .. CheckCluster(config),
             ];
 
@@ -125,26 +125,6 @@ internal static class CheckCommand
                 config.DescribeSource(setting.Name)
             ),
         ];
-
-    private static async Task<IEnumerable<ConfigProblem>> CheckDatabasesAsync(DcpConfig config)
-    {
-        var loginProblems = await LoginCheck.CheckAsync(config);
-        var failedEntries = loginProblems
-            .Where(p => p.Severity == ProblemSeverity.Error)
-            .Select(p => (p.File, p.Line))
-            .ToHashSet();
-        ConfigProblem[] otherProblems =
-        [
-            .. await ConnectionLimitCheck.CheckAsync(config, queriesDatabases: true),
-            .. await ScramSecretCheck.CheckAsync(config),
-            .. await RowSecurityCheck.CheckAsync(config),
-        ];
-
-        // The notes of an entry that has failed only repeat its error.
-        return loginProblems.Concat(
-            otherProblems.Where(p => p.Severity != ProblemSeverity.Note || !failedEntries.Contains((p.File, p.Line)))
-        );
-    }
 
     /// <summary>
     /// Checks [cluster]. Its problems are only warnings, because they affect 'dcp cluster', not the pooler.

@@ -73,19 +73,20 @@ internal sealed class HostProber(PoolSet pools)
 
     private async Task RunAsync(EndPoint endPoint, Probe probe)
     {
-        var (checkConnection, failure) = await CheckConnection.OpenAsync(_reactor, endPoint, Timeout);
-        using (checkConnection)
+        var (host, failure) = await HostConnection.OpenAsync(
+            _reactor,
+            endPoint,
+            new SharedDeadline(_reactor.Clock, Timeout)
+        );
+        using (host)
         {
-            if (checkConnection is not null)
+            if (host is not null)
             {
                 // After a request for TLS, PostgreSQL would log the missing handshake.
-                FrontendMessages.WriteGssEncRequest(checkConnection.Connection);
-                checkConnection.Connection.Flush();
-                while (checkConnection.Connection.Input.IsEmpty && await checkConnection.WaitAsync()) { }
-                failure =
-                    checkConnection.Connection.Input.IsEmpty && checkConnection.IsExpired
-                        ? checkConnection.NoResponseFailure("L7")
-                        : null;
+                FrontendMessages.WriteGssEncRequest(host.Connection);
+                host.Connection.Flush();
+                while (host.Connection.Input.IsEmpty && await host.WaitAsync()) { }
+                failure = host.Connection.Input.IsEmpty && host.IsExpired ? host.NoResponseFailure("L7") : null;
             }
         }
 

@@ -13,9 +13,6 @@ namespace Dcp.Server.Frontends;
 /// </summary>
 internal sealed class FrontendSet(IReadOnlyList<Reactor> reactors, Resolver resolver, PoolerLog log)
 {
-    /// <summary>The user name of a check, if none is configured.</summary>
-    private const string DefaultCheckUser = "dcp";
-
     private volatile Frontend[] _frontends = [];
 
     /// <summary>Frontends that are no longer configured but still have clients.</summary>
@@ -96,12 +93,12 @@ internal sealed class FrontendSet(IReadOnlyList<Reactor> reactors, Resolver reso
         return new TargetSet(frontend.Name, services, frontend.Config.Balance, frontend.Config.Servers);
     }
 
-    private static HealthCheckLogin GetHealthCheckLogin(TargetEntry entry)
+    private static DatabaseLogin GetHealthCheckLogin(TargetEntry entry)
     {
-        var user = entry.Check.User ?? DefaultCheckUser;
+        var user = entry.Check.User ?? DatabaseLogin.DefaultCheckUser;
         var credentials = entry.Check.Password is { } password
             ? ServerCredentials.FromPassword(user, password.Text)
             : ServerCredentials.None(user);
-        return new HealthCheckLogin(credentials, entry.Check.DbName ?? user);
+        return new DatabaseLogin(credentials, entry.Check.DbName ?? user);
     }
 }

@@ -34,44 +34,36 @@ internal static class StatusVarsRequest
         bool isTls
     )
     {
-        var (checkConnection, failure) = await CheckConnection.OpenAsync(request);
-        if (checkConnection is null)
+        var (host, failure) = await HttpCheck.SendGetAsync(request, isTls);
+        if (host is null)
             return (null, failure);
-        using (checkConnection)
-        {
-            if (isTls && await CheckTls.StartDirectAsync(checkConnection, request.Target.Host) is { } tlsFailure)
-                return (null, tlsFailure);
-
-            checkConnection.SendGet(request.Target, request.Config.Method.Path);
-            return await ReadAsync(checkConnection);
-        }
+        using (host)
+            return await ReadAsync(host);
     }
 
-    private static async Task<(StatusVarsReader? Page, CheckResult? Failure)> ReadAsync(CheckConnection checkConnection)
+    private static async Task<(StatusVarsReader? Page, CheckResult? Failure)> ReadAsync(HostConnection host)
     {
         StatusVarsReader page = new();
         long pageLength = 0;
-        for (var isFinalRead = false; ; isFinalRead = !await checkConnection.WaitAsync())
+        for (var isFinalRead = false; ; isFinalRead = !await host.WaitAsync())
         {
             // The first line may arrive in pieces.
-            if (pageLength == 0 && checkConnection.Connection.Input.Length < StatusPrefixLength && !isFinalRead)
+            if (pageLength == 0 && host.Connection.Input.Length < StatusPrefixLength && !isFinalRead)
                 continue;
             if (
                 pageLength == 0
-                && !checkConnection.Connection.Input.IsEmpty
-                && CheckStatus(checkConnection.Connection.Input) is { } statusError
+                && !host.Connection.Input.IsEmpty
+                && CheckStatus(host.Connection.Input) is { } statusError
             )
                 return (null, statusError);
-            pageLength += checkConnection.Connection.Input.Length;
-            page.Feed(checkConnection.Connection.Input);
-            checkConnection.Connection.Consume(checkConnection.Connection.Input.Length);
+            pageLength += host.Connection.Input.Length;
+            page.Feed(host.Connection.Input);
+            host.Connection.Consume(host.Connection.Input.Length);
             if (pageLength > MaxPageBytes)
                 return (null, CheckResult.Fail("L7RSP", "incomplete HTTP response"));
             if (!isFinalRead)
                 continue;
-            return checkConnection.IsExpired || pageLength == 0
-                ? (null, checkConnection.NoResponseFailure("L7"))
-                : (page, null);
+            return host.IsExpired || pageLength == 0 ? (null, host.NoResponseFailure("L7")) : (page, null);
         }
     }
 

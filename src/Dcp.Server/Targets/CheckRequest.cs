@@ -12,7 +12,7 @@ internal sealed record CheckRequest(
     EndPoint EndPoint,
     Target Target,
     CheckConfig Config,
-    HealthCheckLogin Login,
+    DatabaseLogin Login,
     ProxyProtocol Proxy = ProxyProtocol.None
 )
 {
@@ -22,20 +22,12 @@ internal sealed record CheckRequest(
     /// <summary>The target has refused to report its timeline, so it is not asked again.</summary>
     internal bool IsTimelineDenied { get; init; }
 
-    /// <summary>
-    /// The first bytes of the check's connection. In the words of proxy-protocol.txt, the connection is LOCAL: no
-    /// client is behind it.
-    /// </summary>
-    internal ReadOnlySpan<byte> ProxyHeader =>
-        Proxy switch
-        {
-            ProxyProtocol.V1 => "PROXY UNKNOWN\r\n"u8,
-            ProxyProtocol.V2 => "\r\n\r\n\0\r\nQUIT\n\x20\0\0\0"u8,
-            _ => [],
-        };
+    /// <summary>The check also finds out which host is the primary.</summary>
+    internal bool QueriesRole { get; init; }
 
-    /// <summary>The address that this check connects to.</summary>
-    internal EndPoint CheckedEndPoint => WithPort(Config.Method.Port);
+    /// <summary>The request for the check's connection, whose time limit begins now.</summary>
+    internal ConnectRequest ToConnectRequest() =>
+        new(Reactor, Target, WithPort(Config.Method.Port), Login, Config.EffectiveTimeout) { Proxy = Proxy };
 
     internal EndPoint WithPort(int? port) =>
         EndPoint is IPEndPoint ip && port is { } checkPort ? new IPEndPoint(ip.Address, checkPort) : EndPoint;

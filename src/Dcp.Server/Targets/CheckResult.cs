@@ -22,7 +22,7 @@ internal sealed record CheckResult(bool Passed, string Code, string Info)
     /// <summary>The code of the error with which the target has rejected the login, if any.</summary>
     internal string? SqlState { get; init; }
 
-    /// <summary>The target is up, but lacks the database (<see cref="HealthCheckLogin.MayLackDatabase"/>).</summary>
+    /// <summary>The target is up, but lacks the database (<see cref="DatabaseLogin.MayLackDatabase"/>).</summary>
     internal bool LacksDatabase { get; init; }
 
     /// <summary>The target has not answered, or is starting or stopping. No other login would get further.</summary>

@@ -1,79 +1,58 @@
-using Dcp.Server.Targets.HealthChecks;
 using Dcp.Wire;
 using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Targets;
 
 /// <summary>
-/// A session in which dcp asks a target for information. Login and queries share the time limit of one check. Reactor
+/// A session in which dcp asks a target for information. Login and queries share the request's time limit. Reactor
 /// thread.
 /// </summary>
 internal sealed class CheckSession : IDisposable
 {
-    internal const int MaxMessageLength = 64 * 1024;
-
     /// <summary>Maximum number of rows that are kept from a response.</summary>
     private const int MaxRows = 1000;
 
     /// <summary>SCRAM keys, which are derived only once for each password.</summary>
     private static readonly ScramKeyCache s_scramKeys = new();
 
-    private readonly CheckRequest _request;
-    private readonly CheckConnection _checkConnection;
-    private readonly MessageAssembler _assembler = new(MaxMessageLength);
-    private readonly DatabaseLogin _login;
-    private bool _isStandby;
+    private readonly DatabaseConnection _connection;
+    private readonly bool _isStandby;
 
     /// <summary>
     /// The last query, and the text sent for it (wrapped on a standby), so that repeating it allocates nothing.
     /// </summary>
     private (string Sql, string Text) _lastQuery = ("", "");
 
-    private CheckSession(CheckRequest request, CheckConnection checkConnection)
+    private CheckSession(DatabaseConnection connection)
     {
-        _request = request;
-        _checkConnection = checkConnection;
-        _login = new DatabaseLogin(
-            checkConnection.Connection,
-            request.Login.Credentials,
-            s_scramKeys,
-            request.Login.AuthPolicy
-        );
+        _connection = connection;
+        _isStandby = LoginParameters.Contains(new(TargetRole.HotStandbyParameter, "on"));
     }
 
-    internal CheckConnection CheckConnection => _checkConnection;
+    internal HostConnection Host => _connection.Host;
 
     /// <summary>The parameters that the target reported at the login.</summary>
-    internal IReadOnlyList<KeyValuePair<string, string>> LoginParameters => _login.State.Parameters;
+    internal IReadOnlyList<KeyValuePair<string, string>> LoginParameters => _connection.LoginState!.Parameters;
 
-    /// <summary>Connects and logs in. Without a login, the session is null and the result has the reason.</summary>
-    internal static async Task<(CheckSession? Session, CheckResult? Failure)> OpenAsync(CheckRequest request)
+    /// <summary>The number of columns in the last result that had any.</summary>
+    internal int ColumnCount { get; private set; }
+
+    /// <summary>Connects and logs in. Without a login, the session is null and the failure has the reason.</summary>
+    internal static async Task<(CheckSession? Session, ConnectFailure? Failure)> OpenAsync(ConnectRequest request)
     {
-        var (checkConnection, failure) = await CheckConnection.OpenAsync(request);
-        if (checkConnection is null)
-            return (null, failure);
-        if (await CheckTls.NegotiateAsync(request, checkConnection) is { } tlsFailure)
-        {
-            checkConnection.Dispose();
-            return (null, tlsFailure);
-        }
-
-        CheckSession session = new(request, checkConnection);
-        var loginFailure = await session.LogInAsync();
-        session._isStandby = session.LoginParameters.Contains(new(TargetRole.HotStandbyParameter, "on"));
-        if (loginFailure is null)
-            return (session, null);
-        session.Dispose();
-        return (null, loginFailure);
+        var (connection, failure) = await DatabaseConnection.OpenAsync(request, opened =>
+            opened.LogInAsync(s_scramKeys)
+        );
+        return (connection is null ? null : new CheckSession(connection), failure);
     }
 
-    /// <summary>Sends a query, whose response the caller reads from <see cref="CheckConnection"/>.</summary>
+    /// <summary>Sends a query, whose response the caller reads from <see cref="Host"/>.</summary>
     internal void Send(string sql)
     {
         if (!ReferenceEquals(sql, _lastQuery.Sql))
             _lastQuery = (sql, _isStandby ? TargetRole.WrapForStandby(sql) : sql);
-        FrontendMessages.WriteQuery(_checkConnection.Connection, _lastQuery.Text);
-        _checkConnection.Connection.Flush();
+        FrontendMessages.WriteQuery(Host.Connection, _lastQuery.Text);
+        Host.Connection.Flush();
     }
 
     /// <summary>Runs a query. Returns its rows, or the error.</summary>
@@ -82,64 +61,30 @@ internal sealed class CheckSession : IDisposable
         Send(sql);
         List<string?[]> rows = [];
         CheckResult? failure = null;
-        for (var isLastAttempt = false; ; )
+        while (await _connection.ReadMessageAsync() is var (type, body))
         {
-            var result = _assembler.Next(
-                _checkConnection.Connection.Input,
-                out var consumed,
-                out var type,
-                out var body
-            );
-            if (result is not (AssembleResult.Message or AssembleResult.NeedMore))
+            if (type == default)
                 return (rows, CheckResult.Fail("L7RSP", "not a PostgreSQL response"));
-            var code = result == AssembleResult.Message ? (BackendCode)type : default;
-            if (code == BackendCode.DataRow && rows.Count < MaxRows && DataRowMessage.TryParse(body, out var row))
+            if (type == BackendCode.ReadyForQuery)
+                return (rows, failure);
+            if (type == BackendCode.RowDescription && RowDescriptionMessage.TryParse(body, out var columns))
+                ColumnCount = columns.Count;
+            else if (type == BackendCode.DataRow && rows.Count < MaxRows && DataRowMessage.TryParse(body, out var row))
                 rows.Add(row.ToStrings());
-            else if (code == BackendCode.ErrorResponse)
+            else if (type == BackendCode.ErrorResponse)
                 failure ??= CheckResult.Fail(
                     "L7STS",
                     ErrorFields.TryParse(body, out var error) ? error!.Message : "malformed error"
                 );
-            _checkConnection.Connection.Consume(consumed);
-            if (code == BackendCode.ReadyForQuery)
-                return (rows, failure);
-            if (result == AssembleResult.Message)
-                continue;
-            if (isLastAttempt)
-                return (rows, failure ?? _checkConnection.NoResponseFailure("L7"));
-            isLastAttempt = !await _checkConnection.WaitAsync();
         }
+
+        return (rows, failure ?? Host.NoResponseFailure("L7"));
     }
 
     public void Dispose()
     {
-        if (_checkConnection.Connection.IsAlive)
-            FrontendMessages.WriteTerminate(_checkConnection.Connection);
-        _assembler.Dispose();
-        _login.Dispose();
-        _checkConnection.Dispose();
-    }
-
-    private async Task<CheckResult?> LogInAsync()
-    {
-        FrontendMessages.WriteStartupMessage(
-            _checkConnection.Connection,
-            StartupCode.Protocol30,
-            [new("user", _request.Login.Credentials.User), new("database", _request.Login.DbName)]
-        );
-        _checkConnection.Connection.Flush();
-        for (var isLastAttempt = false; ; )
-        {
-            var step = await _login.NextAsync();
-            if (step == LoginStep.Done)
-                return null;
-            if (step == LoginStep.Failed && _login.State.Failure is { } failure)
-                return _request.Login.ToRejectedResult(failure);
-            if (step is not null)
-                continue;
-            if (isLastAttempt)
-                return _checkConnection.NoResponseFailure("L7");
-            isLastAttempt = !await _checkConnection.WaitAsync();
-        }
+        if (Host.Connection.IsAlive)
+            FrontendMessages.WriteTerminate(Host.Connection);
+        _connection.Dispose();
     }
 }

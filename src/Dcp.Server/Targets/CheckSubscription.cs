@@ -15,7 +15,7 @@ internal sealed class CheckSubscription(SharedCheck check, TargetSet set, Target
     /// <summary>Null if the target only has an agent.</summary>
     internal HealthTracker? HealthTracker { get; } = target.Health;
 
-    internal HealthCheckLogin Login => set.Services.GetHealthCheckLogin(target.Entry);
+    internal DatabaseLogin Login => set.Services.GetHealthCheckLogin(target.Entry);
 
     internal bool NeedsRole => set.RequiresRole;
 

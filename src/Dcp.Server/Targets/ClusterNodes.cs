@@ -16,9 +16,9 @@ internal sealed class ClusterNodes
     /// <summary>The addresses for connections to all live nodes, or the error.</summary>
     internal async Task<(IReadOnlyList<string> Addresses, CheckResult? Failure)> QueryAsync(CheckRequest request)
     {
-        var (session, failure) = await CheckSession.OpenAsync(request);
+        var (session, failure) = await CheckSession.OpenAsync(request.ToConnectRequest());
         if (session is null)
-            return ([], failure);
+            return ([], failure!.CheckResult);
         using (session)
         {
             if (_needsUnsafeInternals && (await session.QueryAsync(AllowInternalsSql)).Failure is not null)

@@ -83,7 +83,7 @@ internal sealed class SharedCheck
     private static Task<CheckResult> RunAsync(CheckRequest request) =>
         request.Config.Method.Kind switch
         {
-            CheckKind.Pgsql => PgsqlCheck.RunAsync(request),
+            CheckKind.Pgsql => PingAsync(request),
             CheckKind.Query => QueryCheck.RunAsync(request),
             CheckKind.Http => HttpCheck.RunAsync(request),
             _ => ConnectAsync(request),
@@ -92,10 +92,15 @@ internal sealed class SharedCheck
     /// <summary>Succeeds if the target accepts a connection.</summary>
     private static async Task<CheckResult> ConnectAsync(CheckRequest request)
     {
-        var (checkConnection, failure) = await CheckConnection.OpenAsync(request);
-        checkConnection?.Dispose();
+        var (host, failure) = await HostConnection.OpenAsync(request.ToConnectRequest());
+        host?.Dispose();
         return failure ?? CheckResult.Pass("L4OK");
     }
+
+    /// <summary>Succeeds if the target asks for a password or accepts the login, instead of sending an error.</summary>
+    private static async Task<CheckResult> PingAsync(CheckRequest request) =>
+        (await DatabaseConnection.PingAsync(request.ToConnectRequest()))?.CheckResult
+        ?? CheckResult.Pass("L7OK", "PostgreSQL server is ok");
 
     private void OnError(Exception exception) => _log.InternalError(exception, _name);
 
@@ -122,12 +127,9 @@ internal sealed class SharedCheck
         )
         {
             next.LoginUseSequence = ++_lastOrder;
-            var checkLogin = next.Login with
+            var request = CreateRequest(next.Login) with
             {
                 QueriesRole = _subscriptions.Exists(subscription => subscription.NeedsRole),
-            };
-            var request = CreateRequest(checkLogin) with
-            {
                 WasReady = next.WasReady,
                 IsTimelineDenied = next.IsTimelineDenied,
             };
@@ -156,7 +158,7 @@ internal sealed class SharedCheck
             subscription.Observe(reply, result);
     }
 
-    private CheckRequest CreateRequest(HealthCheckLogin checkLogin) =>
+    private CheckRequest CreateRequest(DatabaseLogin checkLogin) =>
         new(_reactor, Key.EndPoint, Key.Target, Key.Config, checkLogin, Key.Proxy);
 
     private CheckResult WithTiming(CheckResult result, long startedAt) =>

@@ -23,13 +23,18 @@ internal sealed class SharedChecks
         var checkLogin = set.Services.GetHealthCheckLogin(entry);
         // The operator's own query may read tables, unless the same one runs in every database that clients name.
         var isDatabaseSpecific = config.Query != CheckConfig.None.Query && !checkLogin.MayLackDatabase;
+        // Behind one address, the options may select a cluster that is down while the others are up.
+        var isOptionSpecific =
+            isDatabaseSpecific || checkLogin.Options?.Contains("cluster", StringComparison.Ordinal) == true;
+        var logsIn = config.Method.Kind is CheckKind.Pgsql or CheckKind.Query;
         CheckKey key = new(
             endPoint,
             entry.Target,
             config,
             entry.CheckProxyProtocol,
-            config.Method.Kind is CheckKind.Pgsql or CheckKind.Query ? checkLogin.Credentials.User : null,
-            isDatabaseSpecific ? checkLogin.DbName : null
+            logsIn ? checkLogin.Credentials.User : null,
+            isDatabaseSpecific ? checkLogin.DbName : null,
+            logsIn && isOptionSpecific ? checkLogin.Options : null
         );
         if (target.CheckSubscription?.Check.Key == key)
             return;
@@ -69,11 +74,13 @@ internal sealed class SharedChecks
 /// <summary>The properties that targets must have in common to share a check.</summary>
 /// <param name="User">Null if the check does not log in.</param>
 /// <param name="DbName">Null if the check may log in to the database of any of the targets.</param>
+/// <param name="Options">Null if the check may use the options of any of the targets.</param>
 internal sealed record CheckKey(
     EndPoint EndPoint,
     Target Target,
     CheckConfig Config,
     ProxyProtocol Proxy,
     string? User,
-    string? DbName
+    string? DbName,
+    string? Options
 );

@@ -10,7 +10,7 @@ internal sealed record TargetServices(
     IReadOnlyList<Reactor> Reactors,
     Resolver Resolver,
     PoolerLog Log,
-    Func<TargetEntry, HealthCheckLogin> GetHealthCheckLogin
+    Func<TargetEntry, DatabaseLogin> GetHealthCheckLogin
 )
 {
     internal TimeProvider Clock => Reactors[0].Clock;
@@ -24,7 +24,7 @@ internal sealed record TargetServices(
     /// <summary>
     /// The login for a monitor, whose password may have to be fetched; null with the reason if that fails.
     /// </summary>
-    internal Func<TargetEntry, Task<(HealthCheckLogin? Login, string? Problem)>>? GetLagLogin { get; init; }
+    internal Func<TargetEntry, Task<(DatabaseLogin? Login, string? Problem)>>? GetLagLogin { get; init; }
 
     /// <summary>There are clients for whom the lag of standbys matters. Any thread.</summary>
     internal Func<bool>? HasClients { get; init; }

@@ -45,6 +45,35 @@ public sealed class CheckEncryptionTests(PostgresFixture postgres)
             );
     }
 
+    [Fact]
+    public async Task TLS_settings_with_which_no_server_could_connect_are_an_error()
+    {
+        using CertificateFiles certificates = new();
+        var settings = await certificates.IssueForServerAsync("localhost");
+        settings["ssl_max_protocol_version"] = "TLSv1.2";
+        await using var server = await PostgresServer.StartAsync(new PostgresOptions { Settings = settings });
+
+        Assert.DoesNotMatch("error: ", await CheckWithAsync(("server_tls_protocols", "tlsv1.2")));
+        Assert.Matches("error: .*: TLS: ", await CheckWithAsync(("server_tls_protocols", "tlsv1.3")));
+
+        Task<string> CheckWithAsync((string, object) setting) =>
+            RunCheckAsync(server, "127.0.0.1", ("server_tls_sslmode", "require"), setting);
+    }
+
+    [Fact]
+    public async Task Direct_negotiation_is_used_if_it_is_configured()
+    {
+        var output = await RunCheckAsync(
+            postgres.Server,
+            "127.0.0.1",
+            ("server_tls_sslmode", "require"),
+            ("server_tls_sslnegotiation", "direct")
+        );
+
+        // After an SSLRequest, the error would be that the server does not support TLS.
+        Assert.Matches("error: .*: TLS: TLS handshake failed", output);
+    }
+
     private static async Task<string> RunCheckAsync(
         PostgresServer server,
         string host,

@@ -3,6 +3,7 @@ using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
 using Dcp.Server.Config.Secrets;
 using Dcp.Server.Pools;
+using Dcp.Server.Targets;
 
 namespace Dcp.Tests.Conventions;
 

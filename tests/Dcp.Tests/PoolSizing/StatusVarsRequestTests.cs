@@ -22,7 +22,7 @@ public sealed class StatusVarsRequestTests
             s_node,
             new Target("10.0.0.1", 8080),
             new CheckConfig { Method = new CheckMethod(CheckKind.Http) },
-            new HealthCheckLogin(ServerCredentials.None("dcp"), "dcp")
+            new DatabaseLogin(ServerCredentials.None("dcp"), "dcp")
         );
         Task<(StatusVarsReader? Page, CheckResult? Failure)>? pendingRequest = null;
         MemoryTransport.RunInContext(network.Reactors[0], () => pendingRequest = StatusVarsRequest.RunAsync(request));

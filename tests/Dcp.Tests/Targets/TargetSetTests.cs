@@ -258,7 +258,7 @@ public sealed class TargetSetTests : IAsyncDisposable
     private TargetSet CreateSet(Resolver resolver, Action<TargetState> onAddressRemoved, params TargetEntry[] entries)
     {
         PoolerLog log = new(new LogLines(), () => new LogSwitches(true, true, true));
-        TargetServices services = new(_network.Reactors, resolver, log, _ => new HealthCheckLogin(
+        TargetServices services = new(_network.Reactors, resolver, log, _ => new DatabaseLogin(
             ServerCredentials.None("dcp"),
             "dcp"
         ))

@@ -19,16 +19,16 @@ internal static class ConnectionLimitCheck
         WHERE name IN ('max_connections', 'superuser_reserved_connections', 'reserved_connections')
         """;
 
-    /// <param name="queriesDatabases">Log in to the servers of entries with a user and a password, and query their
-    /// limit.</param>
-    internal static async Task<IReadOnlyList<ConfigProblem>> CheckAsync(DcpConfig config, bool queriesDatabases)
+    /// <param name="login">Queries the limit of servers that have an entry with a user and a password; null to assume
+    /// PostgreSQL's default.</param>
+    internal static async Task<IReadOnlyList<ConfigProblem>> CheckAsync(DcpConfig config, DirectLogin? login)
     {
         List<ConfigProblem> problems = [];
         foreach (var group in HostGroup.CreateAll(config))
         {
             if (group.Entries.Any(entry => !entry.Dialect.HasActivityViews))
                 continue;
-            var (serverLimit, reason) = queriesDatabases ? await QueryLimitAsync(config, group) : (null, null);
+            var (serverLimit, reason) = login is null ? (null, null) : await QueryLimitAsync(config, login, group);
             if (reason is not null)
                 Add(ProblemSeverity.Note, $"could not read max_connections from {group.Name}: {reason}");
             var poolConnections = group.CountMaxConnections(config);
@@ -60,16 +60,24 @@ internal static class ConnectionLimitCheck
         return problems;
     }
 
-    private static async Task<(int? Limit, string? Reason)> QueryLimitAsync(DcpConfig config, HostGroup group)
+    private static async Task<(int? Limit, string? Reason)> QueryLimitAsync(
+        DcpConfig config,
+        DirectLogin login,
+        HostGroup group
+    )
     {
         if (group.Entries.FirstOrDefault(HasPassword) is not { } loginEntry)
             return (null, "none of its entries has a user with a password");
-        var (result, reason, _) = await DirectLogin.RunAsync(config, loginEntry, (client, cancellation) =>
-            client.QueryAsync(LimitSql, cancellation)
-        );
-        return result?.Rows is [[var text]] && int.TryParse(text, CultureInfo.InvariantCulture, out var serverLimit)
-            ? (serverLimit, null)
-            : (null, reason ?? "the result is not a number");
+        var (session, outcome) = await login.OpenAsync(loginEntry, loginEntry.User!);
+        if (session is null)
+            return (null, outcome.FailureReason);
+        using (session)
+        {
+            var (rows, failure) = await session.QueryAsync(LimitSql);
+            return rows is [[var text]] && int.TryParse(text, CultureInfo.InvariantCulture, out var serverLimit)
+                ? (serverLimit, null)
+                : (null, failure?.Info ?? "the result is not a number");
+        }
 
         bool HasPassword(DatabaseConfig entry) =>
             entry.User is { } user

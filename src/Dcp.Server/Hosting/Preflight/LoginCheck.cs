@@ -1,10 +1,10 @@
-using Dcp.Client;
 using Dcp.Server.Config;
 using Dcp.Server.Config.Secrets;
 using Dcp.Server.Config.Validation;
 using Dcp.Server.Sql;
+using Dcp.Server.Targets;
 using Dcp.Wire;
-using Outcome = Dcp.Server.Hosting.DirectLogin.Outcome<string?>;
+using Outcome = Dcp.Server.Hosting.DirectLogin.Outcome;
 
 namespace Dcp.Server.Hosting;
 
@@ -12,7 +12,7 @@ namespace Dcp.Server.Hosting;
 /// Tries the logins that clients would cause, and auth_query. An entry that no client could use is an error, and so is
 /// a user of auth_file that can use no entry.
 /// </summary>
-internal sealed class LoginCheck(DcpConfig config)
+internal sealed class LoginCheck(DcpConfig config, DirectLogin login)
 {
     /// <summary>Limit of logins. A file may have thousands of entries and users.</summary>
     private const int MaxLogins = 200;
@@ -29,9 +29,9 @@ internal sealed class LoginCheck(DcpConfig config)
         ? []
         : [.. config.Secrets.Names.OrderBy(user => IsConsoleUser(config, user))];
 
-    internal static async Task<IReadOnlyList<ConfigProblem>> CheckAsync(DcpConfig config)
+    internal static async Task<IReadOnlyList<ConfigProblem>> CheckAsync(DcpConfig config, DirectLogin login)
     {
-        LoginCheck check = new(config);
+        LoginCheck check = new(config, login);
         DatabaseConfig[] entries = [.. config.Entries.Where(entry => CanTry(config, entry))];
         foreach (var entry in entries)
             await check.CheckEntryAsync(entry);
@@ -73,7 +73,7 @@ internal sealed class LoginCheck(DcpConfig config)
             Fail(entry, _users.Length > 1 ? $"{firstError}; the other users in auth_file fail too" : firstError);
         else if (firstError is null)
             // No users are known, so only check that a host responds.
-            await FindLoginFailureAsync(entry, authUser ?? "dcp");
+            await FindLoginFailureAsync(entry, authUser ?? DatabaseLogin.DefaultCheckUser);
     }
 
     /// <summary>A user may be meant for one entry only, so one success is enough.</summary>
@@ -122,28 +122,26 @@ internal sealed class LoginCheck(DcpConfig config)
             _outcomes.GetValueOrDefault((authDatabase.Name, authUser)) is not { IsReachable: true, FailureReason: null }
         )
             return;
-        var (queryError, reason, _) = await DirectLogin.RunAsync(config, authDatabase, RunAuthQueryAsync, authUser);
-        if (queryError is not null && DirectLogin.IsWildcard(authDatabase))
-            _problems.Warning(
-                entry.At,
-                $"database \"{entry.Name}\": auth_query fails in database postgres: {queryError}"
-            );
-        else if ((queryError ?? reason) is { } text)
-            Fail(entry, $"auth_query fails: {text}");
-
-        async Task<string?> RunAuthQueryAsync(SimpleQueryClient client, CancellationToken cancellation)
+        var (session, outcome) = await login.OpenAsync(authDatabase, authUser);
+        using (session)
         {
-            try
-            {
-                await client.QueryAsync($"PREPARE dcp_check AS {query}", cancellation);
-                var result = await client.QueryAsync($"EXECUTE dcp_check({Quote.Literal(authUser)})", cancellation);
-                return result.Columns.Count == 2 ? null : $"expected 2 columns, not {result.Columns.Count}";
-            }
-            catch (ServerErrorException error)
-            {
-                return error.Message;
-            }
+            var error = session is null ? outcome.FailureReason : await RunAuthQueryAsync(session, query, authUser);
+            if (error is not null && session is not null && DirectLogin.IsWildcard(authDatabase))
+                _problems.Warning(
+                    entry.At,
+                    $"database \"{entry.Name}\": auth_query fails in database postgres: {error}"
+                );
+            else if (error is not null)
+                Fail(entry, $"auth_query fails: {error}");
         }
+    }
+
+    /// <summary>Returns the error; null if the query works.</summary>
+    private static async Task<string?> RunAuthQueryAsync(CheckSession session, string query, string user)
+    {
+        var failure = (await session.QueryAsync($"PREPARE dcp_check AS {query}")).Failure
+            ?? (await session.QueryAsync($"EXECUTE dcp_check({Quote.Literal(user)})")).Failure;
+        return failure?.Info ?? (session.ColumnCount == 2 ? null : $"expected 2 columns, not {session.ColumnCount}");
     }
 
     /// <summary>
@@ -163,7 +161,8 @@ internal sealed class LoginCheck(DcpConfig config)
             _hasHitLoginLimit |= _outcomes.Count >= MaxLogins;
             if (_hasHitLoginLimit || _unreachableHosts.Contains(hosts))
                 return null;
-            outcome = await DirectLogin.RunAsync(config, entry, (_, _) => Task.FromResult<string?>(null), user);
+            (var session, outcome) = await login.OpenAsync(entry, user);
+            session?.Dispose();
             _outcomes[(entry.Name, user)] = outcome;
         }
 

@@ -12,7 +12,7 @@ internal static class ScramSecretCheck
     /// <summary>Limit of users for each database server. Each one takes a connection.</summary>
     private const int MaxUsers = 200;
 
-    internal static async Task<IReadOnlyList<ConfigProblem>> CheckAsync(DcpConfig config)
+    internal static async Task<IReadOnlyList<ConfigProblem>> CheckAsync(DcpConfig config, DirectLogin login)
     {
         List<(string User, ScramVerifier Secret)> secrets = [];
         foreach (var user in config.Secrets.Names)
@@ -30,7 +30,7 @@ internal static class ScramSecretCheck
             List<(string User, string Reason)> unverifiedUsers = [];
             foreach (var (user, secret) in secrets.Take(MaxUsers))
             {
-                var (challenge, reason, isReachable) = await DirectLogin.GetChallengeAsync(config, entry, user);
+                var (challenge, (reason, isReachable)) = await login.GetChallengeAsync(entry, user);
                 if (reason is not null)
                     unverifiedUsers.Add((user, reason));
                 if (!isReachable)

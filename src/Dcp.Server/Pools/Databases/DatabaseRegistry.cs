@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Dcp.Server.Config;
+using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Pools;
@@ -37,7 +38,7 @@ internal sealed class DatabaseRegistry
     internal PoolerSettings Settings => Config.Pooler;
 
     /// <summary>The TLS settings for connections to the database. A reload replaces them.</summary>
-    internal ServerTls ServerTls { get; set; } = new(SslMode.Disable, null);
+    internal ServerTls ServerTls { get; set; } = ServerTls.Disabled;
 
     /// <summary>The configured databases, and those made from the fallback entry.</summary>
     internal IEnumerable<Database> Databases => _databases.Values;

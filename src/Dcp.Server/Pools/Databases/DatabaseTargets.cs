@@ -10,9 +10,6 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal static class DatabaseTargets
 {
-    /// <summary>The user name of a check, if neither check_user nor a forced user is set.</summary>
-    private const string DefaultCheckUser = "dcp";
-
     /// <summary>Creates the targets of a database. Their checks begin now, if the entry asks for them.</summary>
     internal static TargetSet Create(PoolSet pools, Database database)
     {
@@ -138,7 +135,7 @@ internal static class DatabaseTargets
     /// <summary>
     /// Gets the login for a lag monitor. Its connection is long-lived, so it may use an expiring password.
     /// </summary>
-    private static async Task<(HealthCheckLogin?, string?)> GetLagLoginAsync(
+    private static async Task<(DatabaseLogin?, string?)> GetLagLoginAsync(
         PoolSet pools,
         Database database,
         TargetEntry entry
@@ -158,23 +155,16 @@ internal static class DatabaseTargets
     }
 
     /// <summary>The user, password and encryption for checks and other internal queries.</summary>
-    private static HealthCheckLogin GetHealthCheckLogin(PoolSet pools, Database database, TargetEntry entry)
+    private static DatabaseLogin GetHealthCheckLogin(PoolSet pools, Database database, TargetEntry entry)
     {
-        var config = pools.Registry.Config;
-        var tls = pools.Registry.ServerTls;
-        var user = entry.Check.User ?? database.Config.User ?? DefaultCheckUser;
+        var user = entry.Check.User ?? database.Config.User ?? DatabaseLogin.DefaultCheckUser;
         var credentials = entry.Check.Password is { } password
-            ? new ServerCredentials(user, PoolCredentials.ToUserSecret(password))
-            : PoolCredentials.Resolve(config, database, user, null);
-        return new HealthCheckLogin(
-            credentials,
-            entry.Check.DbName ?? database.Config.DbName,
-            tls.GetForHealthCheck(user, pools.Reactors[0].Clock.GetUtcNow()),
-            tls.Mode is not (SslMode.Allow or SslMode.Prefer)
-        )
+            ? new ServerCredentials(user, password.Parsed)
+            : PoolCredentials.Resolve(pools.Registry.Config, database, user, null);
+        return DatabaseLogin.For(database.Config, pools.Registry.ServerTls, credentials).ForMonitoring() with
         {
+            DbName = entry.Check.DbName ?? database.Config.DbName,
             MayLackDatabase = database.Config.IsAutoCreated,
-            AuthPolicy = database.Config.AuthPolicy,
         };
     }
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using Dcp.Server.Sql;
+using Dcp.Server.Targets;
 
 namespace Dcp.Server.Pools;
 

@@ -13,13 +13,15 @@ internal static class PoolCredentials
     /// </summary>
     internal static ServerCredentials Resolve(DcpConfig config, Database database, string user, ScramKeys? keys)
     {
-        var entry = database.Config;
-        var configuredSecret = (entry.User == user ? entry.Password : null) ?? config.Secrets.Find(user);
-        var secret = configuredSecret is not null
-            ? ToUserSecret(configuredSecret)
-            : database.FindCachedSecret(user) ?? UserSecret.NoPassword;
+        var secret = FindConfigured(config, database.Config, user)
+            ?? database.FindCachedSecret(user)
+            ?? UserSecret.NoPassword;
         return new ServerCredentials(user, secret, keys);
     }
+
+    /// <summary>The password of a forced user, or else the user's secret in auth_file.</summary>
+    internal static UserSecret? FindConfigured(DcpConfig config, DatabaseConfig entry, string user) =>
+        ((entry.User == user ? entry.Password : null) ?? config.Secrets.Find(user))?.Parsed;
 
     internal static UserSecret ToUserSecret(Secret secret) => secret.Parsed;
 }

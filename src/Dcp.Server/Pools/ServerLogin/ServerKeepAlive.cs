@@ -66,11 +66,11 @@ internal sealed class ServerKeepAlive(ServerConnection server)
     /// Logs in with as many of the settings as the host is known to support. If it turns out to support fewer, logs in
     /// again.
     /// </summary>
-    /// <param name="logIn">Connects, and logs in with <see cref="GetStartupParameters"/>.</param>
+    /// <param name="logIn">Connects, and logs in with these additional startup parameters.</param>
     internal async Task<ServerLoginFailure?> LogInAsync(
         TargetState target,
         SharedDeadline deadline,
-        Func<Task<ServerLoginFailure?>> logIn
+        Func<IEnumerable<KeyValuePair<string, string>>, Task<ServerLoginFailure?>> logIn
     )
     {
         var timeout = GetDatabaseTimeout(server.Pool, target.EndPoint);
@@ -80,14 +80,14 @@ internal sealed class ServerKeepAlive(ServerConnection server)
             : target.KeepAliveLevel is KeepAliveLevel.Probes && !isAuto ? KeepAliveLevel.Full
             : target.KeepAliveLevel ?? KeepAliveLevel.Full;
         _settings = (level, timeout);
-        var failure = await logIn();
+        var failure = await logIn(GetStartupParameters());
         if (level == KeepAliveLevel.None || (failure is not null && !MayBeCausedBySettings(failure)))
             return failure;
 
         if (failure is not null)
         {
             _settings = (KeepAliveLevel.None, timeout);
-            var retryFailure = await logIn();
+            var retryFailure = await logIn(GetStartupParameters());
             if (retryFailure is null)
                 DowngradeLevel(target, KeepAliveLevel.None, $"it rejects the settings ({failure.Error.Message})");
             return retryFailure;
@@ -112,11 +112,11 @@ internal sealed class ServerKeepAlive(ServerConnection server)
 
         server.Connection!.Close();
         _settings = (KeepAliveLevel.Probes, timeout);
-        return await logIn();
+        return await logIn(GetStartupParameters());
     }
 
     /// <summary>The startup parameters for the server's login.</summary>
-    internal IEnumerable<KeyValuePair<string, string>> GetStartupParameters()
+    private IEnumerable<KeyValuePair<string, string>> GetStartupParameters()
     {
         if (_settings is not (var level, var timeout) || level == KeepAliveLevel.None)
             yield break;

@@ -1,5 +1,4 @@
 using System.Net;
-using Dcp.Net;
 using Dcp.Net.Tls;
 using Dcp.Server.Config;
 using Dcp.Server.Config.Schema;
@@ -61,39 +60,34 @@ internal static partial class ServerLogin
     {
         if (server.Pool.PoolSet.Log.IsVerbose)
             server.Pool.PoolSet.Log.ServerConnecting(server.LogName, endPoint);
-        SharedDeadline deadline = new(server.Reactor.Clock, timeout);
-        var (firstEncryption, secondEncryption) = server.Pool.PoolSet.Registry.ServerTls.GetEncryptionAttempts(
-            targetState.Entry.Target
-        );
-        var failure = await ConnectAsync(server, targetState, endPoint, credentials, firstEncryption, deadline);
-        if (
-            failure is not { MayDependOnEncryption: true }
-            || secondEncryption is not { } fallback
-            || deadline.IsExpired
-        )
-            return failure;
-        if (!failure.IsRejected)
-            LogFailedAttempt(server, failure);
-        var retryFailure = await ConnectAsync(server, targetState, endPoint, credentials, fallback, deadline);
-
-        // Of two rejections, the encrypted one is more useful. The other may only be about the encryption.
-        return retryFailure is null || (retryFailure.IsRejected && (!failure.IsRejected || fallback != Encryption.None))
-            ? retryFailure
-            : failure;
+        var tls = server.Pool.PoolSet.Registry.ServerTls;
+        var login = CreateLogin(server, tls, credentials);
+        ConnectRequest request = new(server.Reactor, targetState.Entry.Target, endPoint, login, timeout)
+        {
+            SocketSettings = ServerKeepAlive.GetSocketSettings(server.Pool, endPoint),
+        };
+        ServerLoginFailure? lastFailure = null;
+        return await tls.TryEncryptionsAsync(request.Target, request.Deadline, async encryption =>
+        {
+            if (lastFailure is { IsRejected: false })
+                LogFailedAttempt(server, lastFailure);
+            return lastFailure = await ConnectAsync(server, targetState, request, encryption);
+        });
     }
 
     private static async Task<ServerLoginFailure?> ConnectAsync(
         ServerConnection server,
         TargetState targetState,
-        EndPoint endPoint,
-        ServerCredentials credentials,
-        Encryption encryption,
-        SharedDeadline deadline
+        ConnectRequest request,
+        Encryption encryption
     )
     {
-        var failure = await server.KeepAlive.LogInAsync(targetState, deadline, () =>
-            ConnectAndLogInAsync(server, targetState, endPoint, credentials, encryption, deadline)
-        );
+        var deadline = request.Deadline;
+        var failure = await server.KeepAlive.LogInAsync(targetState, deadline, keepAliveParameters =>
+        {
+            var login = request.Login with { Parameters = [.. request.Login.Parameters, .. keepAliveParameters] };
+            return LogInAsync(server, request with { Login = login }, encryption);
+        });
         if (failure is not null)
             return failure;
         failure = await LoginSettings.LoadAsync(server, deadline.Remaining)
@@ -108,124 +102,45 @@ internal static partial class ServerLogin
         return failure;
     }
 
-    private static async Task<ServerLoginFailure?> ConnectAndLogInAsync(
-        ServerConnection server,
-        TargetState targetState,
-        EndPoint endPoint,
-        ServerCredentials credentials,
-        Encryption encryption,
-        SharedDeadline deadline
-    )
-    {
-        var target = targetState.Entry.Target;
-        var result = await ServerConnector.OpenAsync(
-            server.Pool.PoolSet.Registry,
-            server.Reactor,
-            target,
-            endPoint,
-            server.Pool.User.Name,
-            encryption,
-            deadline.Remaining,
-            ServerKeepAlive.GetSocketSettings(server.Pool, endPoint)
-        );
-        if (result.CertificateError is { } certificateError)
-            return Rejected(server, certificateError, result.Error!.Text) with
-            {
-                IsHostSpecific = result.IsUnreachable,
-                MayDependOnEncryption = result.IsTlsFailure,
-            };
-        if (result.Connection is not { } connection)
-            return ConnectionFailed(result.Error!.WithHost($"{target}")) with
-            {
-                IsUnreachable = result.IsUnreachable,
-                MayDependOnEncryption = result.IsTlsFailure,
-                ConnectError = result.ConnectError,
-            };
-        server.OnConnected(connection, target, endPoint, result.TlsDescription);
-        var failure = await LogInAsync(server, credentials, deadline.Remaining);
-        if (failure is not null)
-            connection.Abort();
-
-        // If the host offered no TLS, this attempt was already unencrypted.
-        return
-            failure is { MayDependOnEncryption: true }
-            && encryption == Encryption.IfOffered
-            && result.TlsDescription.Length == 0
-            ? failure with
-            {
-                MayDependOnEncryption = false,
-            }
-            : failure;
-    }
-
     private static async Task<ServerLoginFailure?> LogInAsync(
         ServerConnection server,
-        ServerCredentials credentials,
-        TimeSpan timeout
+        ConnectRequest request,
+        Encryption encryption
     )
     {
-        var connection = server.Connection!;
-        Signal signal = new(server.Reactor);
-        connection.Owner = signal;
-        using Deadline deadline = new(signal, timeout);
-        using DatabaseLogin login = new(
-            connection,
-            credentials,
-            server.Pool.PoolSet.ScramKeys,
-            server.Pool.Database.Config.AuthPolicy
-        );
-        var hasResponse = false;
-        WriteStartup(server);
-        try
+        var (opened, openFailure) = await DatabaseConnection.OpenAsync(request, encryption);
+        if (opened is null)
+            return ToServerLoginFailure(server, openFailure!, request.Target);
+        using (opened)
         {
-            while (true)
-            {
-                hasResponse |= !connection.Input.IsEmpty;
-                var step = await login.NextAsync();
-                var state = login.State;
-                if (step == LoginStep.Done)
-                {
-                    server.OnLoggedIn(state.Parameters, state.ProcessId, state.CancelKey);
-                    server.Pool.PoolSet.LoginNotices.LogIfChanged(server, state.Notices);
-                    return await DrainAfterLoginAsync(server, signal, deadline);
-                }
-
-                if (step == LoginStep.Failed)
-                    return ToServerLoginFailure(server, state.Failure!);
-                if (step is not null)
-                    continue;
-                if (deadline.IsExpired)
-                    return Unavailable(CloseReason.ConnectTimeout);
-                if (GetCertificateAlert(connection) is { } alert)
-                    return Rejected(server, ServerConnector.CertificateRejected(server.Pool.User.Name, alert), alert);
-                if (!connection.IsAlive)
-                    return ConnectionFailed(CloseReason.ClosedDuringLogin) with
-                    {
-                        ClosedAfterCertificate = SentUserCertificate(server) && !hasResponse,
-                    };
-                await signal.WaitAsync();
-            }
-        }
-        finally
-        {
-            connection.Owner = null;
+            var connection = opened.Host.Connection;
+            var tlsDescription = connection is TlsConnection encrypted ? TlsNames.Describe(encrypted) : "";
+            server.OnConnected(connection, request.Target, request.EndPoint, tlsDescription);
+            var failure = await opened.LogInAsync(server.Pool.PoolSet.ScramKeys) is { } loginFailure
+                ? ToServerLoginFailure(server, loginFailure, host: null)
+                : await FinishLoginAsync(server, opened.LoginState!, opened.Host);
+            opened.Host.Detach();
+            if (failure is not null)
+                connection.Abort();
+            return failure;
         }
     }
 
-    /// <summary>Reads the messages that follow the login directly, and waits for an incomplete one.</summary>
-    private static async Task<ServerLoginFailure?> DrainAfterLoginAsync(
+    /// <summary>Records the login, reads the messages directly after it, and waits for an incomplete one.</summary>
+    private static async Task<ServerLoginFailure?> FinishLoginAsync(
         ServerConnection server,
-        Signal signal,
-        Deadline deadline
+        BackendLogin login,
+        HostConnection host
     )
     {
-        var connection = server.Connection!;
+        server.OnLoggedIn(login.Parameters, login.ProcessId, login.CancelKey);
+        server.Pool.PoolSet.LoginNotices.LogIfChanged(server, login.Notices);
+        var connection = host.Connection;
         CloseReason? reason;
         while ((reason = AsyncMessages.Drain(server)) is null)
         {
-            if (connection.Input.IsEmpty || !connection.IsAlive || deadline.IsExpired)
+            if (connection.Input.IsEmpty || !await host.WaitAsync())
                 return null;
-            await signal.WaitAsync();
         }
 
         // The database has accepted the login and then ended the session, so the next one may work.
@@ -234,19 +149,13 @@ internal static partial class ServerLogin
             : ConnectionFailed(reason);
     }
 
-    private static void WriteStartup(ServerConnection server)
+    /// <summary>A replication server gets only its client's parameters, without the entry's options.</summary>
+    private static DatabaseLogin CreateLogin(ServerConnection server, ServerTls tls, ServerCredentials credentials)
     {
-        FrontendMessages.WriteStartupMessage(
-            server.Connection!,
-            StartupCode.Protocol30,
-            [
-                new("user", server.Pool.User.Name),
-                new("database", server.Pool.Database.Config.DbName),
-                .. server.DedicatedStartupParameters ?? GetStartupParameters(server.Pool),
-                .. server.KeepAlive.GetStartupParameters(),
-            ]
-        );
-        server.Connection!.Flush();
+        var login = DatabaseLogin.For(server.Pool.Database.Config, tls, credentials);
+        var parameters = server.DedicatedStartupParameters ?? GetStartupParameters(server.Pool);
+        var isReplication = parameters.Any(parameter => parameter.Key == "replication");
+        return login with { Parameters = parameters, Options = isReplication ? null : login.Options };
     }
 
     /// <summary>The startup parameters of a server for all clients, to which RESET returns.</summary>
@@ -254,8 +163,6 @@ internal static partial class ServerLogin
     {
         var entry = pool.Database.Config;
         List<KeyValuePair<string, string>> parameters = [];
-        if (entry.StartupOptions is { } options)
-            parameters.Add(new("options", options));
         if (entry.ClientEncoding is { } encoding)
             parameters.Add(new("client_encoding", encoding));
         if (entry.DateStyle is { } dateStyle)
@@ -291,15 +198,6 @@ internal static partial class ServerLogin
     }
 
     /// <summary>
-    /// From TLS 1.3 on, the server checks dcp's certificate only after the handshake is complete on dcp's side.
-    /// </summary>
-    private static string? GetCertificateAlert(Connection connection) =>
-        connection is TlsConnection { IsAlive: false } tls ? TlsAlert.FindCertificateAlert(tls.Problem) : null;
-
-    private static bool SentUserCertificate(ServerConnection server) =>
-        server.Connection is TlsConnection && server.Pool.PoolSet.Registry.ServerTls.UserCertificates is not null;
-
-    /// <summary>
     /// The error if the host has twice closed the connection without a response after it received this user's
     /// certificate. The host is reachable, so it rejects the certificate. Other users are not affected.
     /// </summary>
@@ -308,7 +206,10 @@ internal static partial class ServerLogin
         const string detail = "connection closed without a response";
         return Rejected(
             server,
-            ServerConnector.CertificateRejected(server.Pool.User.Name, detail),
+            new PoolError(
+                SqlState.InvalidAuthorization,
+                CloseReason.UserCertificateRejected.Format(server.Pool.User.Name, detail)
+            ),
             $"TLS client certificate rejected: {detail}"
         );
     }
@@ -357,18 +258,42 @@ internal static partial class ServerLogin
         return text;
     }
 
-    /// <summary>
-    /// A server that is starting, stopping or full may accept a login later. Any other rejection is permanent.
-    /// </summary>
-    private static ServerLoginFailure ToServerLoginFailure(ServerConnection server, LoginFailure failure)
+    /// <param name="host">The host to name in the error, if the server's log name does not have it yet.</param>
+    private static ServerLoginFailure ToServerLoginFailure(
+        ServerConnection server,
+        ConnectFailure failure,
+        Target? host
+    )
+    {
+        var result = failure switch
+        {
+            { LoginFailure: { } login } => new(ReportRejection(server, login), failure.IsRejected)
+            {
+                IsFromServer = login.ServerError is not null,
+            },
+            { CertificateError: var (sqlState, reason) } => Rejected(
+                server,
+                new(sqlState, reason),
+                failure.Reason.Text
+            ) with
+            {
+                IsHostSpecific = failure.IsUnreachable,
+            },
+            _ => ConnectionFailed(host is null ? failure.Reason : failure.Reason.WithHost($"{host}")) with
+            {
+                IsUnreachable = failure.IsUnreachable,
+                ConnectError = failure.ConnectError,
+                ClosedAfterCertificate = failure.ClosedAfterCertificate,
+            },
+        };
+        return result with { MayDependOnEncryption = failure.MayDependOnEncryption };
+    }
+
+    /// <summary>Logs a rejected login, and returns the error for clients.</summary>
+    private static PoolError ReportRejection(ServerConnection server, LoginFailure failure)
     {
         if (failure.ServerError is { } serverError)
             server.Pool.PoolSet.Log.ServerLoginFailed(server.LogName, $"{serverError.Severity} {serverError.Message}");
-        var isTransient =
-            failure.ServerError?.SqlState
-            is SqlState.CannotConnectNow
-                or SqlState.AdminShutdown
-                or SqlState.TooManyConnections;
         var message = failure.ServerError is { } error ? error.Message : failure.Message;
         if (failure.SqlState == SqlState.InvalidCatalogName)
             ClearFailureSoon(server);
@@ -377,12 +302,6 @@ internal static partial class ServerLogin
             failure.ServerError?.SqlState == SqlState.InvalidPassword
                 ? "The database rejected dcp's password for this user. Check auth_file or the database entry."
                 : DescribeMissingPassword(server, failure);
-        return new ServerLoginFailure(new PoolError(failure.SqlState, message, detail), !isTransient)
-        {
-            IsFromServer = failure.ServerError is not null,
-            MayDependOnEncryption =
-                failure is { ServerError: not null, IsAfterAuthentication: false }
-                && failure.SqlState != SqlState.CannotConnectNow,
-        };
+        return new PoolError(failure.SqlState, message, detail);
     }
 }

@@ -1,3 +1,5 @@
+using Dcp.Server.Targets;
+
 namespace Dcp.Server.Pools;
 
 /// <summary>The reason why no server could be opened.</summary>
@@ -6,6 +8,7 @@ namespace Dcp.Server.Pools;
 /// <param name="IsUnreachable">The database was unreachable. Clients wait until it can be reached, as with
 /// PgBouncer.</param>
 internal sealed record ServerLoginFailure(PoolError Error, bool IsRejected, bool IsUnreachable = false)
+    : IAttemptFailure
 {
     /// <summary>The error concerns only this host, so the database's other hosts are tried too.</summary>
     internal bool IsHostSpecific { get; init; }
@@ -37,6 +40,5 @@ internal sealed record ServerLoginFailure(PoolError Error, bool IsRejected, bool
     /// <summary>The connection ended without a response after this user's certificate was sent.</summary>
     internal bool ClosedAfterCertificate { get; init; }
 
-    /// <summary>The host may answer differently with encryption instead of without, or the other way round.</summary>
-    internal bool MayDependOnEncryption { get; init; }
+    public bool MayDependOnEncryption { get; init; }
 }

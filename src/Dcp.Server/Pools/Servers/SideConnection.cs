@@ -12,11 +12,7 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal static class SideConnection
 {
-    private static readonly CheckConfig s_checkConfig = new()
-    {
-        Method = new CheckMethod(CheckKind.Query),
-        Timeout = TimeSpan.FromSeconds(3),
-    };
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(3);
 
     /// <summary>The host that has most of the pool's servers, and those servers. Null if the pool has none.</summary>
     internal static (TargetState? Host, ServerConnection[] Servers) ChooseHost(Pool pool)
@@ -55,28 +51,17 @@ internal static class SideConnection
         Reactor reactor,
         Target target,
         EndPoint endPoint
-    ) =>
-        await CheckSession.OpenAsync(
-            new CheckRequest(reactor, endPoint, target, s_checkConfig, await GetLoginAsync(pool, target))
-        );
-
-    private static async Task<HealthCheckLogin> GetLoginAsync(Pool pool, Target target)
+    )
     {
-        var (entry, tls) = (pool.Database.Config, pool.PoolSet.Registry.ServerTls);
+        var entry = pool.Database.Config;
         var credentials =
             entry.PasswordSource.IsSet
             && await ExpiringPasswordLogin.GetPasswordAsync(pool.PoolSet, pool.Database, pool.User.Name, target)
                 is { Password: { } password }
                 ? ServerCredentials.FromPassword(pool.User.Name, password)
                 : pool.Credentials;
-        return new HealthCheckLogin(
-            credentials,
-            entry.DbName,
-            tls.GetForHealthCheck(pool.User.Name, pool.Reactors[0].Clock.GetUtcNow()),
-            tls.Mode is not (SslMode.Allow or SslMode.Prefer)
-        )
-        {
-            AuthPolicy = entry.AuthPolicy,
-        };
+        var login = DatabaseLogin.For(entry, pool.PoolSet.Registry.ServerTls, credentials).ForMonitoring();
+        var (session, failure) = await CheckSession.OpenAsync(new(reactor, target, endPoint, login, s_timeout));
+        return (session, failure?.CheckResult);
     }
 }

@@ -13,27 +13,27 @@ internal static class AgentCheck
     /// <summary>The agent's reply, or null if there was none, and the result of the check.</summary>
     internal static async Task<(AgentReply? Reply, CheckResult Result)> RunAsync(CheckRequest request)
     {
-        var (checkConnection, failure) = await CheckConnection.OpenAsync(
+        var (host, failure) = await HostConnection.OpenAsync(
             request.Reactor,
             request.WithPort(request.Config.AgentPort),
-            request.Config.AgentInterval
+            new SharedDeadline(request.Reactor.Clock, request.Config.AgentInterval)
         );
-        if (checkConnection is null)
+        if (host is null)
             return (null, failure!);
-        using (checkConnection)
+        using (host)
         {
-            for (var isLastAttempt = false; ; isLastAttempt = !await checkConnection.WaitAsync())
+            for (var isLastAttempt = false; ; isLastAttempt = !await host.WaitAsync())
             {
-                var input = checkConnection.Connection.Input;
+                var input = host.Connection.Input;
                 var end = input.IndexOfAny((byte)'\n', (byte)'\r');
-                if (end < 0 && checkConnection.Connection.InputEnded)
+                if (end < 0 && host.Connection.InputEnded)
                     end = input.Length;
                 if (end > 0)
                     return Parse(Encoding.ASCII.GetString(input[..end]));
                 if (input.Length > MaxLineLength)
                     return (null, CheckResult.Fail("L7RSP", "invalid agent response"));
                 if (end == 0 || isLastAttempt)
-                    return (null, checkConnection.NoResponseFailure("L7"));
+                    return (null, host.NoResponseFailure("L7"));
             }
         }
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Dcp.Net.Tls;
 
 namespace Dcp.Server.Targets.HealthChecks;
 
@@ -12,37 +13,69 @@ internal static class HttpCheck
     /// <summary>Longest first line, which has the status.</summary>
     private const int MaxLineLength = 1024;
 
+    /// <summary>
+    /// Accepts any certificate, because these requests only ask for a status. Connections with data verify the
+    /// certificate.
+    /// </summary>
+    private static readonly Lazy<TlsLoadResult<TlsClient>> s_unverifiedTls = new(() =>
+        new TlsFiles { UsesBuiltinRecords = false }.LoadClient(TlsVerifyMode.None)
+    );
+
     internal static async Task<CheckResult> RunAsync(CheckRequest request)
     {
-        var (checkConnection, failure) = await CheckConnection.OpenAsync(request);
-        if (checkConnection is null)
+        var (host, failure) = await SendGetAsync(request, request.Config.Method.IsTls);
+        if (host is null)
             return failure!;
-        using (checkConnection)
+        using (host)
         {
-            if (
-                request.Config.Method.IsTls
-                && await CheckTls.StartDirectAsync(checkConnection, request.Target.Host) is { } tlsFailure
-            )
-                return tlsFailure;
-            checkConnection.SendGet(request.Target, request.Config.Method.Path);
-            for (var isLastAttempt = false; ; isLastAttempt = !await checkConnection.WaitAsync())
+            for (var isLastAttempt = false; ; isLastAttempt = !await host.WaitAsync())
             {
-                var response = checkConnection.Connection.Input;
-                var isComplete = isLastAttempt || checkConnection.Connection.InputEnded;
+                var response = host.Connection.Input;
+                var isComplete = isLastAttempt || host.Connection.InputEnded;
                 if (
                     Evaluate(request, response, isComplete) is { } result
-                    && !(request.Login.QueriesRole && PatroniResponse.NeedsMoreData(response, isComplete))
+                    && !(request.QueriesRole && PatroniResponse.NeedsMoreData(response, isComplete))
                 )
-                    return request.Login.QueriesRole
-                        ? result with
-                        {
-                            HostInfo = PatroniResponse.Parse(response),
-                        }
-                        : result;
+                    return request.QueriesRole ? result with { HostInfo = PatroniResponse.Parse(response) } : result;
                 if (isLastAttempt)
-                    return checkConnection.NoResponseFailure("L7");
+                    return host.NoResponseFailure("L7");
             }
         }
+    }
+
+    /// <summary>Connects and requests the check's page, after which the target closes the connection.</summary>
+    internal static async Task<(HostConnection? Host, CheckResult? Failure)> SendGetAsync(
+        CheckRequest request,
+        bool isTls
+    )
+    {
+        var (host, failure) = await HostConnection.OpenAsync(request.ToConnectRequest());
+        if (host is null)
+            return (null, failure);
+        if (isTls && await EncryptAsync(host, request.Target.Host) is { } tlsFailure)
+        {
+            host.Dispose();
+            return (null, tlsFailure);
+        }
+
+        var name = request.Target.IsUnix ? "localhost" : request.Target.Host;
+        var text =
+            $"GET {request.Config.Method.Path} HTTP/1.0\r\nHost: {(name.Contains(':') ? $"[{name}]" : name)}\r\n"
+            + "User-Agent: dcp\r\nConnection: close\r\n\r\n";
+        host.Connection.Write(Encoding.ASCII.GetBytes(text));
+        host.Connection.Flush();
+        return (host, null);
+    }
+
+    /// <summary>Null if the check can continue.</summary>
+    internal static async Task<CheckResult?> EncryptAsync(HostConnection host, string name)
+    {
+        if (s_unverifiedTls.Value.Value is not { } settings)
+            return CheckResult.Fail("L6RSP", s_unverifiedTls.Value.Problems[0]);
+        var handshake = await host.EncryptAsync(new TlsTarget(settings, name));
+        return handshake.Connection is null
+            ? CheckResult.Fail("L6RSP", handshake.Error ?? "TLS handshake failed")
+            : null;
     }
 
     /// <summary>Decides about the response. Null if more of it is needed.</summary>

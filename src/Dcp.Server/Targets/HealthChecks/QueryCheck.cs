@@ -8,13 +8,13 @@ internal static class QueryCheck
 {
     internal static async Task<CheckResult> RunAsync(CheckRequest request)
     {
-        var (session, failure) = await CheckSession.OpenAsync(request);
+        var (session, failure) = await CheckSession.OpenAsync(request.ToConnectRequest());
         if (session is null)
-            return failure!;
+            return failure!.CheckResult;
         using (session)
         {
             RoleProbe probe = new(async query => ToReply(await session.QueryAsync(query)));
-            var queryRole = request.Login.QueriesRole;
+            var queryRole = request.QueriesRole;
             var info = await probe.RunAsync(session.LoginParameters, queryRole, queryRole && !request.IsTimelineDenied);
             var (rows, error) = await session.QueryAsync(request.Config.Query);
             var firstCell = rows is [[var cell, ..], ..] ? cell : null;

@@ -141,7 +141,7 @@ internal sealed class HostWalState(LagMonitor monitor, Reactor reactor) : WalPol
         Volatile.Write(ref _replayDelayExpiresAt, now + reactor.ToClockTicks(s_replayDelayLifetime));
     }
 
-    Task<(CheckRequest? Request, string? Problem)> WalPollConnection.IOwner.CreateRequestAsync() =>
+    Task<(ConnectRequest? Request, string? Problem)> WalPollConnection.IOwner.CreateRequestAsync() =>
         monitor.CreateRequestAsync(this);
 
     void WalPollConnection.IOwner.OnLoggedIn() => Poll(isFullPoll: true);

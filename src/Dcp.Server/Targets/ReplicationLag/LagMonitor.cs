@@ -51,19 +51,13 @@ internal sealed partial class LagMonitor
     internal void RunInBackground(Task task) => _ = _log.WatchAsync(task, $"{HostsKey} lag");
 
     /// <summary>The address and the login for a host, from one of its entries.</summary>
-    internal async Task<(CheckRequest? Request, string? Problem)> CreateRequestAsync(HostWalState host)
+    internal async Task<(ConnectRequest? Request, string? Problem)> CreateRequestAsync(HostWalState host)
     {
         var (set, target) = host.Subscribers[host.LoginFailures % host.Subscribers.Count];
-        var (checkLogin, problem) = await set.Services.GetLagLogin!(target.Entry);
-        var checkConfig = target.Entry.Check with
-        {
-            Method = new CheckMethod(CheckKind.Query),
-            Timeout = WalPollConnection.ResponseTimeout,
-        };
-        return (
-            checkLogin is null ? null : new(_reactor, target.EndPoint!, target.Entry.Target, checkConfig, checkLogin),
-            problem
-        );
+        var (login, problem) = await set.Services.GetLagLogin!(target.Entry);
+        return login is null
+            ? (null, problem)
+            : (new(_reactor, target.Entry.Target, target.EndPoint!, login, WalPollConnection.ResponseTimeout), null);
     }
 
     /// <summary>Applies a host's response to the samples and to the standbys' progress.</summary>

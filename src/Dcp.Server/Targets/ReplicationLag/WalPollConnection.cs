@@ -23,7 +23,7 @@ internal sealed class WalPollConnection(Reactor reactor, WalPollConnection.IOwne
     internal interface IOwner
     {
         /// <summary>The host's current address and login; null if there is none, with the reason.</summary>
-        Task<(CheckRequest? Request, string? Problem)> CreateRequestAsync();
+        Task<(ConnectRequest? Request, string? Problem)> CreateRequestAsync();
 
         /// <summary>A poll can be sent.</summary>
         void OnLoggedIn();
@@ -51,7 +51,7 @@ internal sealed class WalPollConnection(Reactor reactor, WalPollConnection.IOwne
         {
             var (session, failure) = await CheckSession.OpenAsync(request);
             using (_session = session)
-                problem = session is null ? failure!.Info : await ReadLoopAsync(session.CheckConnection);
+                problem = session is null ? failure!.CheckResult.Info : await ReadLoopAsync(session.Host);
         }
 
         if (!_isClosed)
@@ -71,7 +71,7 @@ internal sealed class WalPollConnection(Reactor reactor, WalPollConnection.IOwne
     }
 
     /// <summary>Wakes the read loop, which checks the current poll's timeout.</summary>
-    internal void CheckTimeout() => _session?.CheckConnection.Signal.Set();
+    internal void CheckTimeout() => _session?.Host.Signal.Set();
 
     /// <summary>Ends the session without telling its owner.</summary>
     internal void Close()
@@ -81,19 +81,19 @@ internal sealed class WalPollConnection(Reactor reactor, WalPollConnection.IOwne
     }
 
     /// <summary>Returns the reason for the end, as for <see cref="IOwner.OnClosed"/>.</summary>
-    private async Task<string?> ReadLoopAsync(CheckConnection checkConnection)
+    private async Task<string?> ReadLoopAsync(HostConnection host)
     {
         if (!_isClosed)
             owner.OnLoggedIn();
         while (!_isClosed)
         {
-            if (HandleInput(checkConnection.Connection) is { } problem)
+            if (HandleInput(host.Connection) is { } problem)
                 return problem;
-            if (!checkConnection.Connection.IsAlive)
+            if (!host.Connection.IsAlive)
                 return _lastPosition is null ? _error?.Message ?? "connection closed without a response" : null;
             if (PendingPollSentAt is { } since && reactor.Elapsed(since, reactor.Now) >= ResponseTimeout)
                 return "response timed out";
-            await checkConnection.Signal.WaitAsync();
+            await host.Signal.WaitAsync();
         }
 
         return null;
@@ -102,7 +102,7 @@ internal sealed class WalPollConnection(Reactor reactor, WalPollConnection.IOwne
     /// <summary>Handles the messages that have arrived. Returns the reason to give up; null if there is none.</summary>
     private string? HandleInput(Connection connection)
     {
-        MessageScanner scanner = new(CheckSession.MaxMessageLength);
+        MessageScanner scanner = new(DatabaseConnection.MaxMessageLength);
         while (!_isClosed && scanner.TryReadComplete(connection.Input, out var length))
         {
             var code = (BackendCode)scanner.Type;
@@ -125,6 +125,6 @@ internal sealed class WalPollConnection(Reactor reactor, WalPollConnection.IOwne
                 owner.OnPosition(position);
         }
 
-        return connection.Input.Length > CheckSession.MaxMessageLength ? "response is too long" : null;
+        return connection.Input.Length > DatabaseConnection.MaxMessageLength ? "response is too long" : null;
     }
 }

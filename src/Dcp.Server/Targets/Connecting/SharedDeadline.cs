@@ -1,4 +1,4 @@
-namespace Dcp.Server.Pools;
+namespace Dcp.Server.Targets;
 
 /// <summary>A time limit for several steps together, which begins now.</summary>
 internal sealed class SharedDeadline(TimeProvider clock, TimeSpan timeout)

@@ -2,7 +2,7 @@ using Dcp.Net;
 using Dcp.Net.Tls;
 using Dcp.Server.Config;
 
-namespace Dcp.Server.Pools;
+namespace Dcp.Server.Targets;
 
 /// <summary>The TLS settings for servers (server_tls_sslmode and its files). Immutable.</summary>
 /// <param name="Client">The settings to offer and check; null with <see cref="SslMode.Disable"/>. Without a certificate
@@ -11,29 +11,49 @@ namespace Dcp.Server.Pools;
 /// replaced.</param>
 internal sealed record ServerTls(SslMode Mode, TlsClient? Client, string SettingsKey = "")
 {
+    internal static ServerTls Disabled { get; } = new(SslMode.Disable, null);
+
     /// <summary>
     /// TLS begins without a request (server_tls_sslnegotiation). As in libpq, only if the mode allows no unencrypted
     /// connection.
     /// </summary>
     internal bool UsesDirectTls { get; private init; }
 
-    /// <summary>
-    /// The first encryption to try for a host, and the second if the first is rejected. As in libpq, <c>allow</c>
-    /// begins without encryption and <c>prefer</c> with it.
-    /// </summary>
-    internal (Encryption First, Encryption? Second) GetEncryptionAttempts(Target target) =>
-        target.IsUnix
-            ? (Encryption.None, null)
-            : Mode switch
-            {
-                SslMode.Disable => (Encryption.None, null),
-                SslMode.Allow => (Encryption.None, Encryption.Required),
-                SslMode.Prefer => (Encryption.IfOffered, Encryption.None),
-                _ => (Encryption.Required, null),
-            };
-
     /// <summary>The certificates of the users; null if all users have the same one or none.</summary>
     internal UserCertificates? UserCertificates { get; private init; }
+
+    /// <summary>
+    /// Makes an attempt with one encryption, and with the other if the mode has two and the failure may depend on it.
+    /// As in libpq, <c>allow</c> begins without encryption and <c>prefer</c> with it. Null after a success.
+    /// </summary>
+    internal async Task<TFailure?> TryEncryptionsAsync<TFailure>(
+        Target target,
+        SharedDeadline deadline,
+        Func<Encryption, Task<TFailure?>> attempt
+    )
+        where TFailure : class, IAttemptFailure
+    {
+        (Encryption First, Encryption? Second) encryptions = (target.IsUnix ? SslMode.Disable : Mode) switch
+        {
+            SslMode.Disable => (Encryption.None, null),
+            SslMode.Allow => (Encryption.None, Encryption.Required),
+            SslMode.Prefer => (Encryption.IfOffered, Encryption.None),
+            _ => (Encryption.Required, null),
+        };
+        var failure = await attempt(encryptions.First);
+        if (
+            failure is not { MayDependOnEncryption: true }
+            || encryptions.Second is not { } second
+            || deadline.IsExpired
+        )
+            return failure;
+        var retryFailure = await attempt(second);
+
+        // Of two rejections, the encrypted one is more useful. The other may only be about the encryption.
+        return retryFailure is null || (retryFailure.IsRejected && (!failure.IsRejected || second != Encryption.None))
+            ? retryFailure
+            : failure;
+    }
 
     /// <summary>
     /// The TLS settings for this user; no value if the user's certificate is invalid. On the reactor.
@@ -47,15 +67,6 @@ internal sealed record ServerTls(SslMode Mode, TlsClient? Client, string Setting
             ? new(found, [])
             : await reactor.OffloadAsync(() => UserCertificates.Load(user, now));
     }
-
-    /// <summary>
-    /// The TLS settings for a check with this user. Without a certificate, the check can still find out whether the
-    /// host answers.
-    /// </summary>
-    internal TlsClient? GetForHealthCheck(string user, DateTimeOffset now) =>
-        UserCertificates is null
-            ? Client
-            : UserCertificates.Find(user, now) ?? UserCertificates.Load(user, now).Value ?? Client;
 
     /// <summary>
     /// Reads the certificate files. Null if one of them is invalid; <paramref name="problems"/> then has the reason.

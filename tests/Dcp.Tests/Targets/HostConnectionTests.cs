@@ -5,7 +5,7 @@ using Dcp.Simulation;
 
 namespace Dcp.Tests.Targets;
 
-public sealed class CheckConnectionTests
+public sealed class HostConnectionTests
 {
     private static readonly IPEndPoint s_target = new(IPAddress.Parse("10.0.0.1"), 8080);
 
@@ -23,15 +23,15 @@ public sealed class CheckConnectionTests
 
         async Task<CheckResult?> HandshakeAsync()
         {
-            var (connection, _) = await CheckConnection.OpenAsync(
+            var (connection, _) = await HostConnection.OpenAsync(
                 network.Reactors[0],
                 s_target,
-                TimeSpan.FromSeconds(2)
+                new SharedDeadline(network.Reactors[0].Clock, TimeSpan.FromSeconds(2))
             );
             using (connection)
             {
                 Assert.False(await connection!.WaitAsync());
-                return await CheckTls.StartDirectAsync(connection, "a");
+                return await HttpCheck.EncryptAsync(connection, "a");
             }
         }
     }

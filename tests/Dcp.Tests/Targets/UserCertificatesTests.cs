@@ -1,9 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
 using Dcp.Net.Tls;
-using Dcp.Server.Pools;
+using Dcp.Server.Targets;
 using Dcp.Tests.Net.Tls;
 
-namespace Dcp.Tests.Pools;
+namespace Dcp.Tests.Targets;
 
 public sealed class UserCertificatesTests : IDisposable
 {

@@ -3,7 +3,7 @@ using System.Globalization;
 using Dcp.Net.Tls;
 using Dcp.Server.Config;
 
-namespace Dcp.Server.Pools;
+namespace Dcp.Server.Targets;
 
 /// <summary>
 /// One client certificate for each user that logs in to the database: server_tls_cert_file and server_tls_key_file with
