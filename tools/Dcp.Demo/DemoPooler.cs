@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Dcp.Terminal;
+using Dcp.Workload;
 using Dcp.Workload.Database;
 using Dcp.Workload.Running.Workers;
 using Npgsql;

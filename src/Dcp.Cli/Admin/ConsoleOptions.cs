@@ -3,7 +3,6 @@ using Dcp.Client;
 using Dcp.Server.Config;
 using Dcp.Server.Config.Ini;
 using Dcp.Terminal;
-using Npgsql;
 
 namespace Dcp.Cli.Admin;
 
@@ -58,11 +57,11 @@ internal sealed class ConsoleOptions(string applicationName)
                 "specify the console first: postgresql://admin@127.0.0.1:6432, 'host=127.0.0.1 port=6432 user=admin', "
                     + "or --config FILE"
             );
-        var settings = ParseConnectionString(words[0], out var ignoredParameters);
-        if (ignoredParameters.Any())
+        var settings = ParseConnectionString(words[0]);
+        if (settings.IgnoredParameters is [_, ..] ignoredParameters)
             warningWriter.WriteLine($"dcp: ignored connection parameters: {string.Join(", ", ignoredParameters)}");
         if (user is not null)
-            settings.Username = user;
+            settings.User = user;
         return (WithPassword(settings, warningWriter), words[1..]);
     }
 
@@ -79,29 +78,17 @@ internal sealed class ConsoleOptions(string applicationName)
             && !Path.Exists(Target.GetSocketPath(pooler.UnixSocketDir, pooler.ListenPort))
         )
             pooler = pooler with { UnixSocketDir = "" };
-        return ClientSettings.From(FromConfig(pooler, source.Name, null), applicationName);
+        return FromConfig(pooler, source.Name, null).ToQuerySettings(applicationName);
     }
 
-    private static NpgsqlConnectionStringBuilder ParseConnectionString(
-        string text,
-        out IEnumerable<string> ignoredParameters
-    )
+    private static LibpqSettings ParseConnectionString(string text)
     {
         if (text.Contains("://", StringComparison.Ordinal))
-        {
-            var uri = PostgresUri.ParseConsole(text);
-            ignoredParameters = uri.IgnoredParameters;
-            return uri.Settings;
-        }
-
+            return LibpqSettings.ParseUri(text, isConsole: true).Settings;
         var pairs = PairReader.Read(text, out var error);
-        if (error is not null)
-            throw new BadInputException($"invalid connection string: {error}");
-        var settings = PostgresUri.ConsoleSettings();
-        foreach (var (name, value) in pairs)
-            settings.Set(name, value);
-        ignoredParameters = settings.IgnoredParameters;
-        return settings.Build(Environment.GetEnvironmentVariable);
+        return error is null
+            ? LibpqSettings.ForConsole(pairs, Environment.GetEnvironmentVariable)
+            : throw new BadInputException($"invalid connection string: {error}");
     }
 
     private static PoolerSettings LoadPoolerSettings(ConfigSource source)
@@ -113,23 +100,21 @@ internal sealed class ConsoleOptions(string applicationName)
             );
     }
 
-    private static NpgsqlConnectionStringBuilder FromConfig(ConfigSource source, string? user) =>
+    private static LibpqSettings FromConfig(ConfigSource source, string? user) =>
         FromConfig(LoadPoolerSettings(source), source.Name, user);
 
-    private static NpgsqlConnectionStringBuilder FromConfig(PoolerSettings pooler, string file, string? user)
+    private static LibpqSettings FromConfig(PoolerSettings pooler, string file, string? user)
     {
-        var settings = PostgresUri.ConsoleSettings();
-        settings.Set("port", pooler.ListenPort.ToString(System.Globalization.CultureInfo.InvariantCulture));
-        settings.Set("user", user ?? DcpConfig.ConsoleDatabase);
-        settings.Set(
-            "host",
+        var host =
             pooler.UnixSocketDir.Length > 0
                 ? FindSocketDirectory(pooler, file)
-                : ChooseLocalAddress(pooler.ListenAddr.Names)
-        );
+                : ChooseLocalAddress(pooler.ListenAddr.Names);
 
         // libpq's variables are meant for the database, not for the local dcp.
-        return settings.Build(_ => null);
+        return LibpqSettings.ForConsole(
+            [new("host", host), new("port", $"{pooler.ListenPort}"), new("user", user ?? DcpConfig.ConsoleDatabase)],
+            getVariable: _ => null
+        );
     }
 
     /// <summary>
@@ -147,11 +132,7 @@ internal sealed class ConsoleOptions(string applicationName)
             ? nextToConfig
             : inWorkingDirectory;
 
-        string GetSocketPath(string directory) =>
-            Path.Combine(
-                directory,
-                string.Create(System.Globalization.CultureInfo.InvariantCulture, $".s.PGSQL.{pooler.ListenPort}")
-            );
+        string GetSocketPath(string directory) => Target.GetSocketPath(directory, pooler.ListenPort);
     }
 
     private static string ChooseLocalAddress(IReadOnlyList<string> listenAddresses) =>
@@ -169,18 +150,16 @@ internal sealed class ConsoleOptions(string applicationName)
     /// Finds the password in the same places as libpq, and in the same order: the command line, the environment, the
     /// password file.
     /// </summary>
-    private SimpleQuerySettings WithPassword(NpgsqlConnectionStringBuilder settings, TextWriter warningWriter)
+    private SimpleQuerySettings WithPassword(LibpqSettings settings, TextWriter warningWriter)
     {
-        if (string.IsNullOrEmpty(settings.Password))
-            settings.Password = Environment.GetEnvironmentVariable(PasswordVariable);
-        if (!string.IsNullOrEmpty(settings.Password) || PasswordFile.GetPath(settings) is not { } path)
-            return ClientSettings.From(settings, applicationName);
-        settings.Password = PasswordFile.Find(path, settings, warning =>
+        var console = settings.ToQuerySettings(applicationName);
+        if (string.IsNullOrEmpty(console.Password))
+            console = console with { Password = Environment.GetEnvironmentVariable(PasswordVariable) };
+        if (!string.IsNullOrEmpty(console.Password) || PasswordFile.GetPath(settings) is not { } path)
+            return console;
+        var password = PasswordFile.Find(path, settings, warning =>
             warningWriter.WriteLine($"dcp: {ResultFormatter.Sanitize(warning)}")
         );
-        return ClientSettings.From(settings, applicationName) with
-        {
-            PasswordFilePath = settings.Password is null ? null : path,
-        };
+        return console with { Password = password, PasswordFilePath = password is null ? null : path };
     }
 }

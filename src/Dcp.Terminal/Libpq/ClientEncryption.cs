@@ -1,8 +1,9 @@
+using System.Buffers;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Npgsql;
+using Dcp.Wire;
 
 namespace Dcp.Terminal;
 
@@ -10,29 +11,28 @@ namespace Dcp.Terminal;
 /// Negotiates TLS for a <see cref="Client.SimpleQueryClient"/> before it logs in. As in libpq, sslmode determines
 /// whether TLS is required and how the certificate is verified.
 /// </summary>
-internal sealed class ClientEncryption(NpgsqlConnectionStringBuilder settings)
+internal sealed class ClientEncryption(LibpqSettings settings)
 {
     /// <summary>Returns the encrypted stream, or the original one if TLS is not used.</summary>
     /// <exception cref="IOException">Required TLS is unavailable, or the certificate is invalid.</exception>
     public async Task<Stream> NegotiateAsync(Stream stream, CancellationToken cancellation)
     {
         var mode = settings.SslMode;
-        if (mode is SslMode.Disable or SslMode.Allow)
+        if (mode is "disable" or "allow")
             return stream;
 
-        // The length and code of an SSLRequest:
-        // https://www.postgresql.org/docs/current/protocol-message-formats.html
-        byte[] request = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
-        await stream.WriteAsync(request, cancellation);
+        ArrayBufferWriter<byte> request = new();
+        FrontendMessages.WriteSslRequest(request);
+        await stream.WriteAsync(request.WrittenMemory, cancellation);
 
         // Read exactly one byte, so that plaintext after it cannot be mistaken for data received over TLS.
         var response = new byte[1];
         await stream.ReadExactlyAsync(response, cancellation);
         if (response[0] != (byte)'S')
         {
-            return mode == SslMode.Prefer
+            return mode == "prefer"
                 ? stream
-                : throw new IOException($"the server does not support TLS, but sslmode={FormatMode(mode)} requires it");
+                : throw new IOException($"the server does not support TLS, but sslmode={mode} requires it");
         }
 
         SslStream sslStream = new(stream);
@@ -50,10 +50,10 @@ internal sealed class ClientEncryption(NpgsqlConnectionStringBuilder settings)
 
     private SslClientAuthenticationOptions CreateOptions()
     {
-        SslClientAuthenticationOptions options = new() { TargetHost = settings.Host };
-        if (settings.SslCertificate is { } certificateFile)
-            options.ClientCertificates = [X509Certificate2.CreateFromPemFile(certificateFile, settings.SslKey)];
-        if (settings.SslMode is not (SslMode.VerifyCA or SslMode.VerifyFull))
+        SslClientAuthenticationOptions options = new() { TargetHost = settings.Hosts[0].Host };
+        if (settings["sslcert"] is { } certificateFile)
+            options.ClientCertificates = [X509Certificate2.CreateFromPemFile(certificateFile, settings["sslkey"])];
+        if (settings.SslMode is not ("verify-ca" or "verify-full"))
         {
 #pragma warning disable CA5359 // As in libpq, prefer and require only protect against passive eavesdropping.
             options.RemoteCertificateValidationCallback = (_, _, _, _) => true;
@@ -72,17 +72,9 @@ internal sealed class ClientEncryption(NpgsqlConnectionStringBuilder settings)
             options.CertificateChainPolicy = policy;
         }
 
-        if (settings.SslMode == SslMode.VerifyCA)
+        if (settings.SslMode == "verify-ca")
             options.RemoteCertificateValidationCallback = (_, _, _, errors) =>
                 (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None;
         return options;
     }
-
-    private static string FormatMode(SslMode mode) =>
-        mode switch
-        {
-            SslMode.VerifyCA => "verify-ca",
-            SslMode.VerifyFull => "verify-full",
-            _ => "require",
-        };
 }

@@ -1,5 +1,4 @@
 using System.Text;
-using Npgsql;
 
 namespace Dcp.Terminal;
 
@@ -20,9 +19,9 @@ internal static class PasswordFile
     private static readonly string[] s_defaultSocketDirectories = ["/tmp", "/var/run/postgresql", "/run/postgresql"];
 
     /// <summary>The password file for these settings; null if none is set and there is no home directory.</summary>
-    public static string? GetPath(NpgsqlConnectionStringBuilder settings)
+    public static string? GetPath(LibpqSettings settings)
     {
-        if (settings.Passfile is { Length: > 0 } passfile)
+        if (settings["passfile"] is { Length: > 0 } passfile)
             return passfile;
         if (Environment.GetEnvironmentVariable(PathVariable) is { Length: > 0 } path)
             return path;
@@ -34,7 +33,7 @@ internal static class PasswordFile
     /// Returns the password, or null if the file is missing, is insecure or has no matching line.
     /// </summary>
     /// <param name="warn">Receives libpq's warning if the file exists but is ignored.</param>
-    public static string? Find(string path, NpgsqlConnectionStringBuilder settings, Action<string> warn)
+    public static string? Find(string path, LibpqSettings settings, Action<string> warn)
     {
         try
         {
@@ -52,7 +51,8 @@ internal static class PasswordFile
                 return null;
             }
 
-            return Find(File.ReadLines(path), settings.Host!, settings.Port, settings.Database!, settings.Username!);
+            var (host, port) = settings.Hosts[0];
+            return Find(File.ReadLines(path), host, port, settings.Database, settings.User);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -1,4 +1,5 @@
 using Dcp.Terminal;
+using Dcp.Workload;
 using Dcp.Workload.Results;
 using Dcp.Workload.Sampling;
 

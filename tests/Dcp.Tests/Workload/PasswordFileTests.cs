@@ -1,7 +1,6 @@
 using System.Runtime.Versioning;
 using CsCheck;
 using Dcp.Terminal;
-using Npgsql;
 
 namespace Dcp.Tests.Workload;
 
@@ -99,13 +98,7 @@ public sealed class PasswordFileTests : IDisposable
     private string? Find(string path) =>
         PasswordFile.Find(
             path,
-            new NpgsqlConnectionStringBuilder
-            {
-                Host = "h",
-                Port = 6432,
-                Database = "d",
-                Username = "u",
-            },
+            LibpqSettings.ParseUri("postgresql://u@h:6432/d", isConsole: false).Settings,
             _warnings.Add
         );
 

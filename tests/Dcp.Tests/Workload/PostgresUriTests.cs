@@ -1,4 +1,5 @@
 using Dcp.Terminal;
+using Dcp.Workload;
 using Npgsql;
 
 namespace Dcp.Tests.Workload;

@@ -61,10 +61,7 @@ internal sealed class AdminConsoleSource(PostgresUri uri, string? database, Time
     {
         try
         {
-            _client ??= await SimpleQueryClient.ConnectAsync(
-                ClientSettings.From(uri.Settings, "dcp sampler"),
-                cancellation
-            );
+            _client ??= await SimpleQueryClient.ConnectAsync(uri.Libpq.ToQuerySettings("dcp sampler"), cancellation);
             ReadPools((await _client.QueryAsync("SHOW POOLS", cancellation)).RowsByColumn(), metrics);
             ReadStatistics((await _client.QueryAsync("SHOW STATS", cancellation)).RowsByColumn());
         }

@@ -1,3 +1,4 @@
+using Dcp.Client;
 using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Config;
@@ -95,7 +96,7 @@ internal static class DcpVariables
         return dcpUrl is null ? [] : [dcpUrl];
     }
 
-    private static void AddUser(DatabaseUrl url, Position at, VariableEntries entries)
+    private static void AddUser(LibpqUrl url, Position at, VariableEntries entries)
     {
         var password = entries.ReadPassword(PasswordVariable) ?? url["password"];
         if (url["user"] is not { } user)

@@ -1,3 +1,5 @@
+using Dcp.Client;
+
 namespace Dcp.Server.Config;
 
 /// <summary>Turns a URL into an entry of [databases], a user, and the settings that its parameters stand for.</summary>
@@ -5,13 +7,13 @@ internal static class UrlEntry
 {
     /// <summary>Adds the URLs. Returns the valid ones.</summary>
     /// <param name="getExtraKeys">Returns further keys for a URL's entry.</param>
-    internal static List<DatabaseUrl> AddAll(
+    internal static List<LibpqUrl> AddAll(
         IEnumerable<Variable> urlVariables,
         VariableEntries entries,
-        Func<DatabaseUrl, IEnumerable<(string, string?)>> getExtraKeys
+        Func<LibpqUrl, IEnumerable<(string, string?)>> getExtraKeys
     )
     {
-        List<(DatabaseUrl Url, UrlParameters Parameters)> added = [];
+        List<(LibpqUrl Url, UrlParameters Parameters)> added = [];
         foreach (var variable in urlVariables)
         {
             if (DatabaseUrl.Parse(variable, entries.Problems) is not { } url)
@@ -31,9 +33,9 @@ internal static class UrlEntry
         return [.. added.Select(item => item.Url)];
     }
 
-    private static string GetEntryName(DatabaseUrl url) => url["dbname"] ?? WildcardEntry.CatchAll;
+    private static string GetEntryName(LibpqUrl url) => url["dbname"] ?? WildcardEntry.CatchAll;
 
-    private static string? FindConflict(DatabaseUrl url, DatabaseUrl other)
+    private static string? FindConflict(LibpqUrl url, LibpqUrl other)
     {
         if (GetEntryName(url) == GetEntryName(other))
             return $"two URLs use the database name \"{GetEntryName(url)}\": give them different names in DCP_DATABASES";

@@ -26,7 +26,7 @@ internal sealed class UrlParameters
     private readonly VariableEntries _entries;
     private readonly Position _at;
 
-    internal UrlParameters(DatabaseUrl url, Position at, VariableEntries entries)
+    internal UrlParameters(LibpqUrl url, Position at, VariableEntries entries)
     {
         (_parameters, _at, _entries) = (new(url.Parameters, StringComparer.Ordinal), at, entries);
 

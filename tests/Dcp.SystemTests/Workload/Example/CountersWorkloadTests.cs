@@ -1,5 +1,6 @@
 using Dcp.SystemTests.Support;
 using Dcp.Terminal;
+using Dcp.Workload;
 using Dcp.Workload.Connections;
 using Dcp.Workload.Running;
 using Dcp.Workload.Running.Workers;

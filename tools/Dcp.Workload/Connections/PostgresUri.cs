@@ -1,0 +1,99 @@
+using Dcp.Terminal;
+using Dcp.Wire.Authentication;
+using Npgsql;
+using ChannelBinding = Npgsql.ChannelBinding;
+
+namespace Dcp.Workload;
+
+/// <summary>
+/// A libpq connection URI, with Npgsql's settings for it. It may list several hosts, which <c>load_balance_hosts</c>
+/// balances connections across.
+/// </summary>
+internal sealed class PostgresUri
+{
+    /// <summary>The longest finite timeout that Npgsql accepts, in seconds.</summary>
+    private const int MaxTimeoutSeconds = 1024;
+
+    /// <summary>Npgsql's names for the methods of require_auth.</summary>
+    private static readonly (AuthMethods Method, string Name)[] s_authMethodNames =
+    [
+        (AuthMethods.NoPassword, "None"),
+        (AuthMethods.Password, "Password"),
+        (AuthMethods.Md5, "MD5"),
+        (AuthMethods.Scram, "ScramSHA256"),
+    ];
+
+    private PostgresUri(string uri, bool isConsole)
+    {
+        (Libpq, WithoutPassword) = LibpqSettings.ParseUri(uri, isConsole);
+        Settings = ToNpgsql(Libpq);
+    }
+
+    public LibpqSettings Libpq { get; }
+
+    /// <summary>The URI without its passwords, which is safe to display and store.</summary>
+    public string WithoutPassword { get; }
+
+    /// <summary>
+    /// Npgsql's settings for the first host. Pooling is off, so that each workload connection is a physical one.
+    /// </summary>
+    public NpgsqlConnectionStringBuilder Settings { get; }
+
+    /// <inheritdoc cref="LibpqSettings.Hosts"/>
+    public IReadOnlyList<(string Host, int Port)> Hosts => Libpq.Hosts;
+
+    /// <summary>
+    /// True if connections are distributed round-robin; false if all go to the first reachable host.
+    /// </summary>
+    public bool IsLoadBalanced => Libpq["load_balance_hosts"] == "random";
+
+    /// <inheritdoc cref="LibpqSettings.IgnoredParameters"/>
+    public IReadOnlyList<string> IgnoredParameters => Libpq.IgnoredParameters;
+
+    /// <exception cref="BadInputException">The URI is invalid. The message omits the password.</exception>
+    public static PostgresUri Parse(string uri) => new(uri, isConsole: false);
+
+    /// <summary>Parses the URI of an admin console, with the console's default database and port.</summary>
+    public static PostgresUri ParseConsole(string uri) => new(uri, isConsole: true);
+
+    private static NpgsqlConnectionStringBuilder ToNpgsql(LibpqSettings libpq)
+    {
+        NpgsqlConnectionStringBuilder settings = new()
+        {
+            Host = libpq.Hosts[0].Host,
+            Port = libpq.Hosts[0].Port,
+            Database = libpq.Database,
+            Username = libpq.User,
+            Password = libpq["password"],
+            Passfile = libpq["passfile"],
+            ApplicationName = libpq["application_name"],
+            Options = libpq["options"],
+            SslMode = Enum.Parse<SslMode>(libpq.SslMode.Replace("-", "", StringComparison.Ordinal), ignoreCase: true),
+            RootCertificate = libpq.RootCertificate,
+            SslCertificate = libpq["sslcert"],
+            SslKey = libpq["sslkey"],
+            SslPassword = libpq["sslpassword"],
+            GssEncryptionMode = GssEncryptionMode.Disable,
+            // Logging in through a pooler can be slow when the database is busy, and that should be measured rather
+            // than cut short. Queries have no timeout.
+            Timeout = int.TryParse(libpq["connect_timeout"], out var seconds)
+                ? Math.Min(seconds, MaxTimeoutSeconds)
+                : 60,
+            CommandTimeout = 0,
+            Pooling = false,
+            NoResetOnClose = true,
+            Multiplexing = false,
+            MaxAutoPrepare = 0,
+        };
+        if (libpq["sslnegotiation"] is { } negotiation)
+            settings.SslNegotiation = Enum.Parse<SslNegotiation>(negotiation, ignoreCase: true);
+        if (libpq["channel_binding"] is { } binding)
+            settings.ChannelBinding = Enum.Parse<ChannelBinding>(binding, ignoreCase: true);
+        if (libpq["require_auth"] is { } names && AuthPolicy.ParseMethods(names) is { } methods)
+            settings.RequireAuth = string.Join(
+                ',',
+                s_authMethodNames.Where(pair => (methods & pair.Method) != 0).Select(pair => pair.Name)
+            );
+        return settings;
+    }
+}
