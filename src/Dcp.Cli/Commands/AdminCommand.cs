@@ -70,7 +70,7 @@ internal static class AdminCommand
     {
         if (invocation.Words.Length == 0)
             throw new BadInputException("no command specified; SHOW HELP lists the commands");
-        var commandText = ConsoleCommandBuilder.Join(invocation.Words);
+        var commandText = JoinWords(invocation.Words);
         using var client = await ConsoleLogin.ConnectAsync(invocation.Console, interruption.Token);
         try
         {
@@ -142,4 +142,16 @@ internal static class AdminCommand
     /// <summary>SHUTDOWN without an argument closes the connection instead of responding.</summary>
     private static bool IsImmediateShutdown(string commandText) =>
         commandText.Trim(' ', '\t', ';').Equals("SHUTDOWN", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>
+    /// A single word is the complete command. With several words, the shell has removed the quotes, so words that need
+    /// them for the console (<c>PAUSE 'my db'</c>) are quoted again.
+    /// </summary>
+    internal static string JoinWords(IReadOnlyList<string> words) =>
+        words.Count == 1 ? words[0] : string.Join(' ', words.Select(Quote));
+
+    private static string Quote(string word) =>
+        word.Length > 0 && word.AsSpan().IndexOfAny(" \t\";'") < 0
+            ? word
+            : $"\"{word.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 }

@@ -54,9 +54,7 @@ internal sealed class IsReadyCommand(EnvironmentVariables variables)
         }
 
         Target target = new(parameters["host"], port);
-        EndPoint endPoint = target.IsUnix
-            ? SimpleQuerySettings.CreateUnixEndPoint(target.SocketPath)
-            : new DnsEndPoint(target.Host, port);
+        var endPoint = (EndPoint?)target.SocketEndPoint ?? new DnsEndPoint(target.Host, port);
         var timeoutSeconds = parsed.GetValue(_timeoutOption);
         var (status, _) = await Ping.ProbeAsync(
             new SimpleQuerySettings(

@@ -174,7 +174,7 @@ public static class ConfigLoader
         WebChecks.Run(config, draft);
         PeerChecks.Run(config, draft);
         if (variableEntries is not null && reader.Files.Count == 0)
-            FilelessChecks.Run(config, draft);
+            RequireUsers(config, draft);
         return (problems.HasErrors ? null : config, problems.ToList(reader.Files));
     }
 
@@ -191,5 +191,18 @@ public static class ConfigLoader
         var unreadableSeverity =
             draft.Pooler.AuthType == AuthType.Any ? ProblemSeverity.Warning : ProblemSeverity.ErrorIfStrict;
         return UserList.Read(path, draft.Problems, draft.GetPosition("auth_file"), unreadableSeverity);
+    }
+
+    /// <summary>
+    /// Refuses a configuration from variables that can serve no client. For a file this is a warning, because it can be
+    /// corrected while dcp runs.
+    /// </summary>
+    private static void RequireUsers(DcpConfig config, ConfigDraft draft)
+    {
+        if (config.HasNoUsers && string.IsNullOrEmpty(config.Pooler.AuthFile) && !draft.Problems.HasErrors)
+            draft.Problems.Error(
+                draft.FilePosition,
+                $"no user can log in: specify a user and password, as in {DatabaseUrl.ExpectedFormat}, or set DCP_USERLIST"
+            );
     }
 }

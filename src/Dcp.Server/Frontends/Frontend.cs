@@ -304,3 +304,18 @@ internal sealed class Frontend : IListenerOwner
         next.Wake();
     }
 }
+
+/// <summary>The result of a request for a server.</summary>
+internal enum AcquireResult
+{
+    Acquired,
+
+    /// <summary>No capacity: the client waits in the queue, and is woken.</summary>
+    Queued,
+
+    /// <summary>No server is up.</summary>
+    NoTarget,
+
+    /// <summary>No capacity, and too many clients are already waiting.</summary>
+    QueueFull,
+}

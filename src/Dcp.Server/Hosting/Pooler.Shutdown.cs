@@ -29,7 +29,8 @@ internal sealed partial class Pooler
         }
 
         var serversInUse = Host.Pools.All.Sum(pool => pool.Snapshot().InUseCount);
-        Log.Note($"shutting down: {ShutdownText.Format(mode, Host.ClientCount + Frontends.ClientCount, serversInUse)}");
+        var clientCount = Host.ClientCount + Frontends.ClientCount;
+        Log.Note($"shutting down: {ShutdownWait.Describe(mode, clientCount, serversInUse)}");
         Host.Resume();
         ServiceManager.NotifyStopping();
         var noticePeriod = mode == ShutdownMode.Immediate ? TimeSpan.Zero : Host.Settings.ShutdownNotice;

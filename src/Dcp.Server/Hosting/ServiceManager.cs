@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
+using Dcp.Client;
 
 namespace Dcp.Server.Hosting;
 
@@ -30,10 +31,7 @@ internal static class ServiceManager
         try
         {
             using Socket socket = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
-            socket.SendTo(
-                Encoding.UTF8.GetBytes(state),
-                new UnixDomainSocketEndPoint(path.StartsWith('@') ? '\0' + path[1..] : path)
-            );
+            socket.SendTo(Encoding.UTF8.GetBytes(state), SimpleQuerySettings.CreateUnixEndPoint(path));
         }
         catch (SocketException)
         {

@@ -5,11 +5,24 @@ using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Hosting;
 
-/// <summary>The limits of a graceful shutdown's wait.</summary>
+/// <summary>The wait of a graceful shutdown: its limits, and its text in the log.</summary>
 internal static class ShutdownWait
 {
     /// <summary>Idle pinned clients keep their locks this long. An open transaction may be waiting for one.</summary>
     private static readonly TimeSpan s_pinnedGracePeriod = TimeSpan.FromSeconds(5);
+
+    /// <summary>Describes what a shutdown is waiting for.</summary>
+    /// <param name="serverCount">The number of servers in use.</param>
+    internal static string Describe(ShutdownMode mode, int clientCount, int serverCount) =>
+        mode switch
+        {
+            ShutdownMode.WaitForClients when clientCount > 0 =>
+                $"waiting for {Plural.Format(clientCount, "client")} to disconnect",
+            ShutdownMode.WaitForServers when serverCount > 0 =>
+                $"waiting for {Plural.Format(serverCount, "server")} in use",
+            _ when clientCount > 0 => $"disconnecting {Plural.Format(clientCount, "client")}",
+            _ => "no clients are connected",
+        };
 
     /// <summary>Applies the limits. True if the remaining clients are to be disconnected now.</summary>
     internal static bool ApplyLimits(SessionHost host, ShutdownMode mode, TimeSpan elapsed)

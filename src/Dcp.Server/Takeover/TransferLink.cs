@@ -104,3 +104,6 @@ internal sealed class TransferLink(DescriptorChannel channel) : IDisposable
         return true;
     }
 }
+
+/// <summary>One message of a <see cref="TransferLink"/>.</summary>
+internal sealed record TransferMessage(TransferKind Kind, byte[] Body);

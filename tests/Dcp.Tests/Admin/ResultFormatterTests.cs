@@ -1,4 +1,5 @@
 using Dcp.Cli.Admin;
+using Dcp.Cli.Commands;
 using Dcp.Client;
 using Dcp.Wire;
 
@@ -81,7 +82,7 @@ public sealed class ResultFormatterTests
     [InlineData("SET TARGET app/10.0.0.11 WEIGHT 50%", "SET", "TARGET", "app/10.0.0.11", "WEIGHT", "50%")]
     [InlineData("PAUSE \"my db\"", "PAUSE \"my db\"")]
     public void Arguments_that_the_shell_unquoted_are_quoted_again(string command, params string[] words) =>
-        Assert.Equal(command, ConsoleCommandBuilder.Join(words));
+        Assert.Equal(command, AdminCommand.JoinWords(words));
 
     private static string CollapseWhitespace(string json) =>
         json.Replace("\n", "", StringComparison.Ordinal)

@@ -227,3 +227,6 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
         return name.Length == 0 ? "missing name before =" : null;
     }
 }
+
+/// <summary>One <c>name = value</c> of a configuration file, and its section.</summary>
+internal sealed record IniEntry(string Section, string Name, string Value, Position At);

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
+using Dcp.Client;
 
 namespace Dcp.Server.Config;
 
@@ -26,7 +27,7 @@ public sealed record Target(string Host, int Port)
 
     /// <summary>The endpoint of the Unix socket; null for a name or an address.</summary>
     internal UnixDomainSocketEndPoint? SocketEndPoint =>
-        IsUnix ? new UnixDomainSocketEndPoint(IsAbstract ? '\0' + SocketPath[1..] : SocketPath) : null;
+        IsUnix ? SimpleQuerySettings.CreateUnixEndPoint(SocketPath) : null;
 
     public override string ToString() =>
         IsUnix ? SocketPath

@@ -14,3 +14,15 @@ internal sealed class EntryKey<TModel, T>(
     public override TModel? Apply(TModel model, string text) =>
         kind.TryParse(text, out var value) ? set(model, value) : null;
 }
+
+/// <summary>Makes the keys of a model. Unlike a constructor, the method infers the value's type.</summary>
+internal static class KeyFactory<TModel>
+    where TModel : class
+{
+    internal static Key<TModel> Key<T>(
+        string name,
+        ValueKind<T> kind,
+        Func<TModel, T, TModel> set,
+        string description
+    ) => new EntryKey<TModel, T>(name, kind, set, description);
+}

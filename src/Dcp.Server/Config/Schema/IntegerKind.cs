@@ -39,3 +39,17 @@ internal sealed class IntegerKind(int min, int max, string? allowed = null) : Va
         return digits.Length > 0;
     }
 }
+
+/// <summary>A number, or <c>auto</c> to let dcp choose it (<see cref="PoolerSettings.Auto"/>).</summary>
+internal sealed class AutoIntegerKind(IntegerKind integerKind) : ValueKind<int>
+{
+    public override string AllowedValues => $"auto or {integerKind.AllowedValues}";
+
+    public override bool TryParse(string text, out int value)
+    {
+        value = PoolerSettings.Auto;
+        return text.Equals("auto", StringComparison.OrdinalIgnoreCase) || integerKind.TryParse(text, out value);
+    }
+
+    public override string Format(int value) => value == PoolerSettings.Auto ? "auto" : $"{value}";
+}

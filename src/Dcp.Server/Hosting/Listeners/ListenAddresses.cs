@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Dcp.Client;
 using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Frontends;
@@ -75,7 +76,7 @@ internal static class ListenAddresses
         if (settings.UnixSocketDir.Length > 0)
         {
             var path = Target.GetSocketPath(settings.UnixSocketDir, settings.ListenPort);
-            endPoints.Add(new UnixDomainSocketEndPoint(path.StartsWith('@') ? '\0' + path[1..] : path));
+            endPoints.Add(SimpleQuerySettings.CreateUnixEndPoint(path));
         }
 
         return endPoints;

@@ -146,4 +146,24 @@ internal static partial class ServerLogin
             hostTimeout = s_minHostTimeout;
         return hostTimeout < remaining ? hostTimeout : remaining;
     }
+
+    /// <summary>
+    /// Asks a CockroachDB node for its locality, with the first server that logs in to it, if nearer nodes are
+    /// preferred. The query needs no privilege.
+    /// </summary>
+    private static async Task QueryLocalityAsync(ServerConnection server, TargetState target, TimeSpan timeout)
+    {
+        var targets = server.Pool.PoolSet.GetTargets(server.Pool.Database);
+        if (
+            targets.PreferredLocality is null
+            || target.Locality is not null
+            || server.DedicatedStartupParameters is not null
+            || !server.Dialect.HasLocalities
+        )
+            return;
+        var result = await ServerQuery.QueryAsync(server, "SHOW LOCALITY", timeout);
+        // Without a response, the next server asks again.
+        if (server.IsUsable)
+            targets.UpdateLocality(target, Locality.Parse(result.FirstValue ?? "") ?? Locality.Unknown);
+    }
 }

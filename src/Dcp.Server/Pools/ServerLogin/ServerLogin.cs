@@ -94,7 +94,7 @@ internal static partial class ServerLogin
             ? await LoadSchemaAsync(server)
             : ConnectionFailed(CloseReason.ConnectQueryFailed);
         if (failure is null)
-            await LocalityProbe.RunAsync(server, targetState, deadline.Remaining);
+            await QueryLocalityAsync(server, targetState, deadline.Remaining);
         if (failure is null && !server.IsUsable)
             failure = Unavailable(CloseReason.NotReadyAfterLogin);
         if (failure is not null)

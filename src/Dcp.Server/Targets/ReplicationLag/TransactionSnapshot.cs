@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 
 namespace Dcp.Server.Targets;
 
@@ -41,4 +42,22 @@ internal readonly record struct TransactionSnapshot(long Xmin, long Xmax, int Ru
 
     private static bool TryParse(ReadOnlySpan<byte> text, out long number) =>
         long.TryParse(text, CultureInfo.InvariantCulture, out number);
+}
+
+/// <summary>
+/// The numbers of the running transactions in a <see cref="TransactionSnapshot"/>, followed by zeros. The size is
+/// fixed, because a position query must not allocate.
+/// </summary>
+[InlineArray(Capacity)]
+internal struct RunningTransactions : IEquatable<RunningTransactions>
+{
+    internal const int Capacity = 32;
+
+    private long _first;
+
+    public readonly bool Equals(RunningTransactions other) => ((ReadOnlySpan<long>)this).SequenceEqual(other);
+
+    public override readonly bool Equals(object? obj) => obj is RunningTransactions other && Equals(other);
+
+    public override readonly int GetHashCode() => this[0].GetHashCode();
 }

@@ -3,7 +3,7 @@ using Dcp.Server.Hosting;
 
 namespace Dcp.Tests.Hosting;
 
-public sealed class ShutdownTextTests
+public sealed class ShutdownWaitTests
 {
     [Theory]
     [InlineData("WaitForClients", 1, 0, "waiting for 1 client to disconnect")]
@@ -16,5 +16,5 @@ public sealed class ShutdownTextTests
         int clients,
         int servers,
         string expected
-    ) => Assert.Equal(expected, ShutdownText.Format(Enum.Parse<ShutdownMode>(mode), clients, servers));
+    ) => Assert.Equal(expected, ShutdownWait.Describe(Enum.Parse<ShutdownMode>(mode), clients, servers));
 }
