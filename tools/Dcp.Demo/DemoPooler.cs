@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Dcp.Terminal;
 using Dcp.Workload;
 using Dcp.Workload.Database;
 using Dcp.Workload.Running.Workers;

@@ -106,7 +106,7 @@ internal sealed unsafe class SslEngine : IDisposable
         }
     }
 
-    internal static SslEngine CreateForServer(TlsServer server)
+    internal static SslEngine CreateForServer(TlsServerSettings server)
     {
         SslEngine engine = new(server.Context, server.Verifier, server.AlpnProtocol, host: null);
         OpenSsl.SetAccepting(engine._ssl);

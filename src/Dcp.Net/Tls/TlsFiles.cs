@@ -53,7 +53,10 @@ public sealed record TlsFiles
     /// <param name="requireClientCertificate">Clients must have a certificate from the authorities.</param>
     /// <param name="requestClientCertificate">Clients are asked for a certificate. It must be from the authorities, but
     /// may be missing.</param>
-    public TlsLoadResult<TlsServer> LoadServer(bool requireClientCertificate, bool requestClientCertificate = false)
+    public TlsLoadResult<TlsServerSettings> LoadServer(
+        bool requireClientCertificate,
+        bool requestClientCertificate = false
+    )
     {
         List<string> problems = [];
         if (CertificateFile is null)
@@ -70,7 +73,7 @@ public sealed record TlsFiles
         return context is null
             ? new(null, problems)
             : new(
-                new TlsServer(
+                new TlsServerSettings(
                     context,
                     certificate!.TargetCertificate,
                     new CertificateVerifier(TlsVerifyMode.Authority, authorities, isServerCertificate: false),
@@ -88,12 +91,12 @@ public sealed record TlsFiles
     }
 
     /// <summary>Loads the connecting side.</summary>
-    public TlsLoadResult<TlsClient> LoadClient(TlsVerifyMode verifyMode)
+    public TlsLoadResult<TlsClientSettings> LoadClient(TlsVerifyMode verifyMode)
     {
         List<string> problems = [];
         var certificate = LoadCertificate(CertificateFile, KeyFile, problems);
         var authorities = LoadAuthorities(problems);
-        return TlsClient.Create(
+        return TlsClientSettings.Create(
             verifyMode == TlsVerifyMode.None
                 ? null
                 : new CertificateVerifier(verifyMode, authorities, isServerCertificate: true),

@@ -96,9 +96,7 @@ internal sealed class FrontendSet(IReadOnlyList<Reactor> reactors, Resolver reso
     private static DatabaseLogin GetHealthCheckLogin(TargetEntry entry)
     {
         var user = entry.Check.User ?? DatabaseLogin.DefaultCheckUser;
-        var credentials = entry.Check.Password is { } password
-            ? ServerCredentials.FromPassword(user, password.Text)
-            : ServerCredentials.None(user);
+        var credentials = ServerCredentials.FromPassword(user, entry.Check.Password?.Text ?? "");
         return new DatabaseLogin(credentials, entry.Check.DbName ?? user);
     }
 }

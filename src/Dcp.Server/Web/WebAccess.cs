@@ -118,7 +118,7 @@ internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool
         var (scheme, value) = (header[..spaceIndex], header[(spaceIndex + 1)..].Trim());
         if (scheme.Equals("Bearer", StringComparison.OrdinalIgnoreCase))
             return value.Length <= WebPasswords.MaxPasswordLength
-                ? config.Web?.Users.FirstOrDefault(user => user.IsToken && WebToken.Matches(user.Secret!.Text, value))
+                ? config.Web?.Users.FirstOrDefault(user => user.IsToken && WebToken.Matches(user.Secret!.Text!, value))
                 : null;
         if (!scheme.Equals("Basic", StringComparison.OrdinalIgnoreCase) || DecodeBase64(value) is not { } credentials)
             return null;

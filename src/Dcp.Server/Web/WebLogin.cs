@@ -1,5 +1,5 @@
 using Dcp.Server.Config;
-using Dcp.Server.Config.Secrets;
+using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Web;
 
@@ -8,13 +8,14 @@ namespace Dcp.Server.Web;
 /// from auth_file. The login is valid until one of them changes.
 /// </summary>
 /// <param name="User">Null if no login was required.</param>
-internal sealed record WebLogin(WebUser? User, Secret? Secret)
+internal sealed record WebLogin(WebUser? User, UserSecret? Secret)
 {
     internal static readonly WebLogin Anonymous = new(null, null);
 
     internal static WebLogin From(DcpConfig config, WebUser user) => new(user, GetSecret(config, user));
 
-    internal static Secret? GetSecret(DcpConfig config, WebUser user) => user.Secret ?? config.Secrets.Find(user.Name);
+    internal static UserSecret? GetSecret(DcpConfig config, WebUser user) =>
+        user.Secret ?? config.Secrets.Find(user.Name);
 
     internal bool IsValidIn(DcpConfig config)
     {

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
 using Dcp.Server.Config;
-using Dcp.Server.Pools;
 using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Web;
@@ -40,11 +39,7 @@ internal sealed class WebPasswords : IDisposable
         await _semaphore.WaitAsync(cancellation);
         try
         {
-            var isValid = Matches(
-                secret is { IsEmpty: false } ? PoolCredentials.ToUserSecret(secret) : s_dummySecret,
-                name,
-                password
-            );
+            var isValid = Matches(secret is { IsEmpty: false } ? secret : s_dummySecret, name, password);
             return isValid && secret is not null ? user : null;
         }
         finally

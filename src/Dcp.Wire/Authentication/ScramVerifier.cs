@@ -14,7 +14,7 @@ public sealed class ScramVerifier
     /// <summary>Salt length that PostgreSQL uses for new secrets.</summary>
     public const int SaltLength = 16;
 
-    private const string Prefix = "SCRAM-SHA-256$";
+    internal const string Prefix = "SCRAM-SHA-256$";
 
     private readonly byte[] _salt;
     private readonly byte[] _storedKey;

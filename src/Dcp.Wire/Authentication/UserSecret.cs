@@ -3,10 +3,10 @@ using System.Text;
 namespace Dcp.Wire.Authentication;
 
 /// <summary>
-/// A user's stored secret. As in PgBouncer, its form decides its kind: md5, SCRAM, or else a clear-text password. Any
-/// thread.
+/// A user's stored secret. As in PgBouncer, its form decides its kind: md5, SCRAM, or else a clear-text password.
+/// Never printed: <see cref="ToString"/> only returns its kind. Any thread.
 /// </summary>
-public sealed class UserSecret
+public sealed class UserSecret : IEquatable<UserSecret>
 {
     private readonly byte[] _password;
 
@@ -41,6 +41,21 @@ public sealed class UserSecret
 
     /// <summary>The verifier for <see cref="SecretKind.Scram"/>.</summary>
     public ScramVerifier? Verifier { get; }
+
+    /// <summary>There is no password, which never allows a login.</summary>
+    public bool IsEmpty => Text is null;
+
+    /// <summary>The text begins like a SCRAM secret but is not valid, so it counts as a plain password.</summary>
+    public bool IsMalformedScram =>
+        Kind == SecretKind.Plain && Text!.StartsWith(ScramVerifier.Prefix, StringComparison.Ordinal);
+
+    public bool Equals(UserSecret? other) => other is not null && other.Kind == Kind && other.Text == Text;
+
+    public override bool Equals(object? obj) => Equals(obj as UserSecret);
+
+    public override int GetHashCode() => HashCode.Combine(Kind, Text);
+
+    public override string ToString() => $"{Kind} (hidden)";
 
     /// <summary><see cref="GetVerifier"/> would return without deriving keys.</summary>
     internal bool HasCachedVerifier(string user, FrontendLoginOptions options) =>

@@ -1,5 +1,6 @@
 using Dcp.Server.Config;
 using Dcp.Tests.Net.Tls;
+using Dcp.Tests.Wire.Authentication;
 
 namespace Dcp.Tests.Config;
 
@@ -223,7 +224,7 @@ public sealed class ChecksTests
     public void A_forced_user_with_a_scram_secret_alone_is_warned_about()
     {
         using TempFolder folder = new();
-        var usersFile = folder.Write("users.txt", $"\"u\" \"{SecretTests.ScramSecretText}\"\n");
+        var usersFile = folder.Write("users.txt", $"\"u\" \"{UserSecretTests.ScramSecretText}\"\n");
 
         Assert.Equal(
             "t.ini:4: warning: database \"a\": dcp cannot log in as user \"u\" with a SCRAM secret; use the plain-text password",

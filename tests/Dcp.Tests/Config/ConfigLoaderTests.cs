@@ -1,5 +1,5 @@
 using Dcp.Server.Config;
-using Dcp.Server.Config.Secrets;
+using Dcp.Wire.Authentication;
 
 namespace Dcp.Tests.Config;
 
@@ -46,13 +46,13 @@ public sealed class ConfigLoaderTests
         Assert.Equal(("flights", 7, new Position("t.ini", 2)), (app.DbName, config.GetSettings(app).PoolSize, app.At));
         var twoWordEntry = config.Databases["two words"];
         Assert.Equal(
-            ("app", new Secret("it's"), PoolMode.Statement, "two words"),
+            ("app", UserSecret.Parse("it's"), PoolMode.Statement, "two words"),
             (twoWordEntry.User, twoWordEntry.Password, config.GetSettings(twoWordEntry).PoolMode, twoWordEntry.DbName)
         );
         Assert.Equal("/run/postgresql/.s.PGSQL.5432", twoWordEntry.Targets.Single().SocketPath);
         Assert.Equal(9, config.GetSettings(null, "app").MaxUserConnections);
         Assert.Equal(TimeSpan.FromSeconds(5), config.GetSettings(null, "app").QueryWaitTimeout);
-        Assert.Equal(StoredSecretKind.Plain, config.Secrets.Find("app")!.Kind);
+        Assert.Equal(SecretKind.Plain, config.Secrets.Find("app")!.Kind);
     }
 
     [Fact]

@@ -1,6 +1,8 @@
 using CsCheck;
 using Dcp.Server.Config;
 using Dcp.Server.Config.Secrets;
+using Dcp.Tests.Wire.Authentication;
+using Dcp.Wire.Authentication;
 
 namespace Dcp.Tests.Config;
 
@@ -15,7 +17,7 @@ public sealed class UserListTests
 
             "plain" "secret" and the rest is ignored "even" this
               "md5"	"md545f2603610af569b6155c45067268c6b"
-            "scram""d" "{SecretTests.ScramSecretText}"
+            "scram""d" "{UserSecretTests.ScramSecretText}"
             "none" ""
             "says ""hi""" "a""b; #"
             """"
@@ -24,8 +26,8 @@ public sealed class UserListTests
         Assert.Equal(["md5", "none", "plain", "says \"hi\"", "scram\"d"], users.Names.Order(StringComparer.Ordinal));
         Assert.Equal(5, users.Count);
         Assert.Equal("secret", users.Find("plain")!.Text);
-        Assert.Equal(StoredSecretKind.Md5, users.Find("md5")!.Kind);
-        Assert.Equal(StoredSecretKind.ScramSha256, users.Find("scram\"d")!.Kind);
+        Assert.Equal(SecretKind.Md5, users.Find("md5")!.Kind);
+        Assert.Equal(SecretKind.Scram, users.Find("scram\"d")!.Kind);
         Assert.True(users.Find("none")!.IsEmpty);
         Assert.Equal("a\"b; #", users.Find("says \"hi\"")!.Text);
         Assert.Null(users.Find("PLAIN"));
@@ -100,7 +102,7 @@ public sealed class UserListTests
                 {
                     ProblemList problems = new();
                     var users = UserList.Parse($"\"{EscapeQuotes(user)}\" \"{EscapeQuotes(secret)}\"\n", "u", problems);
-                    return !problems.HasErrors && users.Find(user)!.Text == secret;
+                    return !problems.HasErrors && (users.Find(user)!.Text ?? "") == secret;
                 }
             );
 

@@ -1,4 +1,3 @@
-using Dcp.Terminal;
 using Dcp.Workload;
 using Dcp.Workload.Results;
 using Dcp.Workload.Sampling;

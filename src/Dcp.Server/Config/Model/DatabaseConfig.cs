@@ -1,4 +1,3 @@
-using Dcp.Server.Config.Secrets;
 using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Config;
@@ -37,7 +36,7 @@ public sealed record DatabaseConfig
     public string? User { get; init; }
 
     /// <summary>The forced user's password; null for the one in auth_file.</summary>
-    public Secret? Password { get; init; }
+    public UserSecret? Password { get; init; }
 
     /// <summary>The source of passwords that expire.</summary>
     public PasswordSource PasswordSource { get; init; } = PasswordSource.None;

@@ -18,7 +18,7 @@ internal static class TlsSetup
     /// Loads the TLS setup for clients; client_tls_sslmode must not be disable. Clients are asked for a certificate if
     /// there is a CA to verify it, and must have one with verify-ca and verify-full.
     /// </summary>
-    internal static TlsServer? LoadForClients(PoolerSettings settings, List<string> problems)
+    internal static TlsServerSettings? LoadForClients(PoolerSettings settings, List<string> problems)
     {
         var caFile = NullIfEmpty(settings.ClientTlsCaFile);
         List<string> newProblems = [];
@@ -43,7 +43,7 @@ internal static class TlsSetup
     /// Loads the TLS setup for servers; server_tls_sslmode must not be disable. If certificates are per user, none is
     /// loaded here.
     /// </summary>
-    internal static TlsClient? LoadForServers(PoolerSettings settings, List<string> problems)
+    internal static TlsClientSettings? LoadForServers(PoolerSettings settings, List<string> problems)
     {
         var isPerUser = UserFile.IsPerUser(settings.ServerTlsCertFile);
         List<string> newProblems = [];

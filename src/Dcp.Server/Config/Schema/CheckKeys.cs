@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Secrets;
+using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Config.Schema;
 
@@ -81,7 +81,7 @@ internal static class CheckKeys
                 Key(
                     "check_password",
                     ValueKinds.Text,
-                    (c, v) => c with { Password = v is null ? null : new Secret(v) },
+                    (c, v) => c with { Password = v is null ? null : UserSecret.Parse(v) },
                     "Password for `query` checks."
                 ),
                 Key(

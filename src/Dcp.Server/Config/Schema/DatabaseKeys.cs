@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Secrets;
+using Dcp.Wire.Authentication;
 using static Dcp.Server.Config.Schema.KeyFactory<Dcp.Server.Config.DatabaseConfig>;
 
 namespace Dcp.Server.Config.Schema;
@@ -38,7 +38,7 @@ internal static class DatabaseKeys
         Key(
             "password",
             ValueKinds.Text,
-            (d, v) => d with { Password = v is null ? null : new Secret(v) },
+            (d, v) => d with { Password = v is null ? null : UserSecret.Parse(v) },
             "Password of the forced user. Default: from auth_file."
         ),
         .. PasswordKeys.All,

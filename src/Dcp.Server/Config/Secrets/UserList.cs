@@ -1,5 +1,6 @@
 using System.Text;
 using Dcp.Server.Config.Ini;
+using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Config.Secrets;
 
@@ -17,12 +18,12 @@ public sealed class UserList
 
     private const string ScramFormat = "SCRAM-SHA-256$iterations:salt$storedkey:serverkey";
 
-    private readonly Dictionary<string, Secret> _secrets;
+    private readonly Dictionary<string, UserSecret> _secrets;
 
-    private UserList(Dictionary<string, Secret> secrets)
+    private UserList(Dictionary<string, UserSecret> secrets)
     {
         _secrets = secrets;
-        IsMostlyScram = secrets.Values.Count(secret => secret.Kind == StoredSecretKind.ScramSha256) * 2 > secrets.Count;
+        IsMostlyScram = secrets.Values.Count(secret => secret.Kind == SecretKind.Scram) * 2 > secrets.Count;
     }
 
     public static UserList Empty { get; } = new([]);
@@ -35,12 +36,12 @@ public sealed class UserList
     public IEnumerable<string> Names => _secrets.Keys;
 
     /// <summary>The secret of a user, or null if the user is unknown.</summary>
-    public Secret? Find(string user) => _secrets.GetValueOrDefault(user);
+    public UserSecret? Find(string user) => _secrets.GetValueOrDefault(user);
 
     public bool Contains(string user) => _secrets.ContainsKey(user);
 
     internal static UserList Create(string user, string secret) =>
-        new(new(StringComparer.Ordinal) { [user] = new(secret) });
+        new(new(StringComparer.Ordinal) { [user] = UserSecret.Parse(secret) });
 
     /// <summary>This list, and the users of the other one that are not in it.</summary>
     internal UserList Union(UserList other) =>
@@ -75,7 +76,7 @@ public sealed class UserList
     /// <param name="invalidLines">The numbers of lines that had invalid UTF-8; null for none.</param>
     public static UserList Parse(string text, string file, ProblemList problems, IReadOnlySet<int>? invalidLines = null)
     {
-        Dictionary<string, Secret> secrets = new(StringComparer.Ordinal);
+        Dictionary<string, UserSecret> secrets = new(StringComparer.Ordinal);
         var lineNumber = 0;
         ReadOnlySpan<char> span = text;
         foreach (var range in span.Split('\n'))
@@ -95,9 +96,9 @@ public sealed class UserList
     }
 
     private static void Add(
-        Dictionary<string, Secret> secrets,
+        Dictionary<string, UserSecret> secrets,
         string user,
-        Secret secret,
+        UserSecret secret,
         Position at,
         ProblemList problems
     )
@@ -115,10 +116,10 @@ public sealed class UserList
         }
     }
 
-    private static string? ParseLine(ReadOnlySpan<char> line, out string user, out Secret secret)
+    private static string? ParseLine(ReadOnlySpan<char> line, out string user, out UserSecret secret)
     {
         user = "";
-        secret = new Secret("");
+        secret = UserSecret.NoPassword;
         if (line[0] != '"')
             return "expected \"user\" \"password\", both in double quotes; comments start with ;";
         if (!QuotedText.TryRead(ref line, out user))
@@ -135,7 +136,7 @@ public sealed class UserList
             return $"the user name is longer than {MaxNameLength} bytes";
         if (Encoding.UTF8.GetByteCount(text) > MaxSecretLength)
             return $"the password of user \"{user}\" is longer than {MaxSecretLength} bytes";
-        secret = new Secret(text);
+        secret = UserSecret.Parse(text);
         return null;
     }
 }

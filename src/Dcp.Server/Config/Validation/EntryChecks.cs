@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Secrets;
+using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Config.Validation;
 
@@ -75,7 +75,7 @@ internal static class EntryChecks
         if (database.User is null)
             return;
         var secret = database.Password ?? config.Secrets.Find(database.User);
-        if (secret?.Kind == StoredSecretKind.ScramSha256)
+        if (secret?.Kind == SecretKind.Scram)
             problems.Warning(
                 $"dcp cannot log in as user \"{database.User}\" with a SCRAM secret; use the plain-text password"
             );

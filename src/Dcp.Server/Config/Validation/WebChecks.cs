@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Secrets;
+using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Config.Validation;
 
@@ -50,7 +50,7 @@ internal static class WebChecks
                 user.At,
                 $"[web]: user {user.Name} has no password: add one after the role, or add the user to auth_file"
             );
-        else if (user.Secret is not null && secret.Kind == StoredSecretKind.Plain)
+        else if (user.Secret is not null && secret.Kind == SecretKind.Plain)
             problems.Note(
                 user.At,
                 $"[web]: the password of user {user.Name} is stored in plain text; hash it with 'dcp secret'"

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Dcp.Server.Config;
-using Dcp.Server.Config.Secrets;
+using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Hosting;
 
@@ -81,9 +81,6 @@ internal static class ConnectionLimitCheck
 
         bool HasPassword(DatabaseConfig entry) =>
             entry.User is { } user
-            && (
-                entry.PasswordSource.IsSet
-                || (entry.Password ?? config.Secrets.Find(user))?.Kind == StoredSecretKind.Plain
-            );
+            && (entry.PasswordSource.IsSet || (entry.Password ?? config.Secrets.Find(user))?.Kind is SecretKind.Plain or SecretKind.NoPassword);
     }
 }

@@ -1,9 +1,9 @@
 using Dcp.Server.Config;
-using Dcp.Server.Config.Secrets;
 using Dcp.Server.Config.Validation;
 using Dcp.Server.Sql;
 using Dcp.Server.Targets;
 using Dcp.Wire;
+using Dcp.Wire.Authentication;
 using Outcome = Dcp.Server.Hosting.DirectLogin.Outcome;
 
 namespace Dcp.Server.Hosting;
@@ -177,7 +177,7 @@ internal sealed class LoginCheck(DcpConfig config, DirectLogin login)
             && mayGetKeysFromClient
             && entry.Password is null
             && !entry.PasswordSource.IsSet
-            && config.Secrets.Find(user)?.Kind == StoredSecretKind.ScramSha256;
+            && config.Secrets.Find(user)?.Kind == SecretKind.Scram;
         // The name of the database was a guess, or a virtual cluster is missing in the login.
         var isInconclusive =
             (DirectLogin.IsWildcard(entry) && outcome.SqlState is not (null or SqlState.InvalidPassword))

@@ -17,7 +17,7 @@ internal static class ScramSecretCheck
         List<(string User, ScramVerifier Secret)> secrets = [];
         foreach (var user in config.Secrets.Names)
         {
-            if (ScramVerifier.TryParse(config.Secrets.Find(user)!.Text, out var secret))
+            if (config.Secrets.Find(user)!.Verifier is { } secret)
                 secrets.Add((user, secret));
         }
 

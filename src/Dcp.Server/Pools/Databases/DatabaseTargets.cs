@@ -159,7 +159,7 @@ internal static class DatabaseTargets
     {
         var user = entry.Check.User ?? database.Config.User ?? DatabaseLogin.DefaultCheckUser;
         var credentials = entry.Check.Password is { } password
-            ? new ServerCredentials(user, password.Parsed)
+            ? new ServerCredentials(user, password)
             : PoolCredentials.Resolve(pools.Registry.Config, database, user, null);
         return DatabaseLogin.For(database.Config, pools.Registry.ServerTls, credentials).ForMonitoring() with
         {

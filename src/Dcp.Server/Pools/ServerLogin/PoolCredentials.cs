@@ -1,5 +1,4 @@
 using Dcp.Server.Config;
-using Dcp.Server.Config.Secrets;
 using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Pools;
@@ -21,7 +20,5 @@ internal static class PoolCredentials
 
     /// <summary>The password of a forced user, or else the user's secret in auth_file.</summary>
     internal static UserSecret? FindConfigured(DcpConfig config, DatabaseConfig entry, string user) =>
-        ((entry.User == user ? entry.Password : null) ?? config.Secrets.Find(user))?.Parsed;
-
-    internal static UserSecret ToUserSecret(Secret secret) => secret.Parsed;
+        (entry.User == user ? entry.Password : null) ?? config.Secrets.Find(user);
 }

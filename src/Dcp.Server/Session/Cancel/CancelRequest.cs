@@ -3,6 +3,7 @@ using Dcp.Net;
 using Dcp.Net.Tls;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
+using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
 

@@ -88,9 +88,7 @@ internal static class AuthenticationStage
 
     /// <summary>The secret of the client's user; null if the session has ended.</summary>
     private static async ValueTask<UserSecret?> GetSecretAsync(ClientSession session) =>
-        session.Host.Registry.Config.Secrets.Find(session.UserName) is { } secret
-            ? PoolCredentials.ToUserSecret(secret)
-            : await AuthQuery.RunAsync(session);
+        session.Host.Registry.Config.Secrets.Find(session.UserName) ?? await AuthQuery.RunAsync(session);
 
     /// <summary>
     /// Finds the client's pool. False if the client may not use the database, and has received the reason.

@@ -10,7 +10,7 @@ internal static class ClientTlsHandshake
     /// <summary>Runs the handshake. False if it failed and the session has ended.</summary>
     /// <param name="isDirect">The client began with the handshake, without a request for encryption. It must then name
     /// PostgreSQL's protocol (ALPN).</param>
-    internal static async Task<bool> RunAsync(ClientSession session, TlsServer tlsServer, bool isDirect)
+    internal static async Task<bool> RunAsync(ClientSession session, TlsServerSettings tlsServer, bool isDirect)
     {
         var plainConnection = session.Connection;
         if (!isDirect)

@@ -39,7 +39,7 @@ internal sealed class DatabaseConnection : IDisposable
     )
     {
         var (login, user) = (request.Login, request.Login.Credentials.User);
-        TlsClient? tlsSettings = null;
+        TlsClientSettings? tlsSettings = null;
         if (encryption != Encryption.None && login.Tls.Mode != SslMode.Disable)
         {
             var loadResult = await login.Tls.GetForUserAsync(user, request.Reactor);
@@ -164,7 +164,7 @@ internal sealed class DatabaseConnection : IDisposable
         Host.Dispose();
     }
 
-    private async Task<ConnectFailure?> EncryptAsync(TlsClient settings)
+    private async Task<ConnectFailure?> EncryptAsync(TlsClientSettings settings)
     {
         var isDirect = _request.Login.Tls.UsesDirectTls;
         if (!isDirect)

@@ -9,7 +9,7 @@ namespace Dcp.Server.Targets;
 /// if each user has one.</param>
 /// <param name="SettingsKey">The settings as one string. Servers opened under a different key have to be
 /// replaced.</param>
-internal sealed record ServerTls(SslMode Mode, TlsClient? Client, string SettingsKey = "")
+internal sealed record ServerTls(SslMode Mode, TlsClientSettings? Client, string SettingsKey = "")
 {
     internal static ServerTls Disabled { get; } = new(SslMode.Disable, null);
 
@@ -58,7 +58,7 @@ internal sealed record ServerTls(SslMode Mode, TlsClient? Client, string Setting
     /// <summary>
     /// The TLS settings for this user; no value if the user's certificate is invalid. On the reactor.
     /// </summary>
-    internal async ValueTask<TlsLoadResult<TlsClient>> GetForUserAsync(string user, Reactor reactor)
+    internal async ValueTask<TlsLoadResult<TlsClientSettings>> GetForUserAsync(string user, Reactor reactor)
     {
         var now = reactor.Clock.GetUtcNow();
         if (UserCertificates is null)

@@ -12,12 +12,12 @@ namespace Dcp.Server.Targets;
 /// </summary>
 /// <param name="baseClient">The other TLS settings, for all users.</param>
 /// <param name="keyPath">Null if the certificate files also contain the keys.</param>
-internal sealed class UserCertificates(TlsClient baseClient, string certificatePath, string? keyPath)
+internal sealed class UserCertificates(TlsClientSettings baseClient, string certificatePath, string? keyPath)
 {
-    private readonly ConcurrentDictionary<string, TlsClient> _tlsClientsByUser = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, TlsClientSettings> _tlsClientsByUser = new(StringComparer.Ordinal);
 
     /// <summary>The loaded certificate, if it is still valid; null if <see cref="Load"/> is needed.</summary>
-    internal TlsClient? Find(string user, DateTimeOffset now) =>
+    internal TlsClientSettings? Find(string user, DateTimeOffset now) =>
         _tlsClientsByUser.TryGetValue(user, out var client)
         && client.Validity is { } validity
         && now >= validity.From
@@ -26,7 +26,7 @@ internal sealed class UserCertificates(TlsClient baseClient, string certificateP
             : null;
 
     /// <summary>Reads the files. Blocks.</summary>
-    internal TlsLoadResult<TlsClient> Load(string user, DateTimeOffset now)
+    internal TlsLoadResult<TlsClientSettings> Load(string user, DateTimeOffset now)
     {
         if (UserFile.Resolve(certificatePath, user) is not { } certificateFile)
             return Invalid(
@@ -49,5 +49,5 @@ internal sealed class UserCertificates(TlsClient baseClient, string certificateP
     private static string FormatTime(DateTimeOffset time) =>
         time.ToUniversalTime().ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
-    private static TlsLoadResult<TlsClient> Invalid(string problem) => new(null, [problem]);
+    private static TlsLoadResult<TlsClientSettings> Invalid(string problem) => new(null, [problem]);
 }

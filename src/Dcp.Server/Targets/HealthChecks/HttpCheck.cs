@@ -17,7 +17,7 @@ internal static class HttpCheck
     /// Accepts any certificate, because these requests only ask for a status. Connections with data verify the
     /// certificate.
     /// </summary>
-    private static readonly Lazy<TlsLoadResult<TlsClient>> s_unverifiedTls = new(() =>
+    private static readonly Lazy<TlsLoadResult<TlsClientSettings>> s_unverifiedTls = new(() =>
         new TlsFiles { UsesBuiltinRecords = false }.LoadClient(TlsVerifyMode.None)
     );
 

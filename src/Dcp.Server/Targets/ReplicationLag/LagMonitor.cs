@@ -1,6 +1,5 @@
 using System.Net;
 using Dcp.Net;
-using Dcp.Server.Config;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Targets;

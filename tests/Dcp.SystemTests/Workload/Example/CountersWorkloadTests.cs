@@ -1,5 +1,4 @@
 using Dcp.SystemTests.Support;
-using Dcp.Terminal;
 using Dcp.Workload;
 using Dcp.Workload.Connections;
 using Dcp.Workload.Running;

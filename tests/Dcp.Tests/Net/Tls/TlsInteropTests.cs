@@ -112,7 +112,7 @@ public sealed class TlsInteropTests : IDisposable
         }
     }
 
-    private static async Task ServeAsync(Connection connection, TlsServer server)
+    private static async Task ServeAsync(Connection connection, TlsServerSettings server)
     {
         var result = await TlsConnection.AcceptAsync(connection, server, TestTimeout);
         if (result.Connection is { } tlsConnection)

@@ -50,7 +50,7 @@ internal sealed class TlsPair : IDisposable
         return loadResult.Value!;
     }
 
-    internal TlsServer NewServer(
+    internal TlsServerSettings NewServer(
         X509Certificate2? certificate = null,
         bool requestClientCertificate = false,
         Func<TlsFiles, TlsFiles>? configure = null
@@ -79,7 +79,7 @@ internal sealed class TlsPair : IDisposable
     /// <summary>
     /// Accepts TLS connections; <paramref name="beforeHandshake"/> is called with each connection before its handshake.
     /// </summary>
-    internal void Listen(TlsServer server, Action<Connection>? beforeHandshake = null) =>
+    internal void Listen(TlsServerSettings server, Action<Connection>? beforeHandshake = null) =>
         Transport.Listen(ServerEndPoint, ListenSettings.Default, connection =>
         {
             beforeHandshake?.Invoke(connection);
@@ -138,7 +138,7 @@ internal sealed class TlsPair : IDisposable
         Sessions.AssertNothingLeft(Memory);
     }
 
-    private async Task AcceptAsync(Connection connection, TlsServer server) =>
+    private async Task AcceptAsync(Connection connection, TlsServerSettings server) =>
         ServerResult = await TlsConnection.AcceptAsync(connection, server, HandshakeTimeout);
 
     private async Task ConnectAsync(TlsTarget target)

@@ -10,7 +10,7 @@ internal sealed class TlsTestTransport : Transport
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromMinutes(1);
 
     private readonly Transport _inner;
-    private readonly TlsServer _server;
+    private readonly TlsServerSettings _server;
     private readonly TlsTarget _client;
 
     internal TlsTestTransport(Transport inner)

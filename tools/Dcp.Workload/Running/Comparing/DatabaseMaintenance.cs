@@ -1,4 +1,3 @@
-using Dcp.Terminal;
 using Dcp.Workload.Connections;
 using Npgsql;
 

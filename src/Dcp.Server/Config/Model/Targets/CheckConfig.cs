@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Secrets;
+using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Config;
 
@@ -30,7 +30,7 @@ public sealed record CheckConfig
     /// <summary>The user for pgsql and query checks; null for the pool's user, or <c>dcp</c> in a frontend.</summary>
     public string? User { get; init; }
 
-    public Secret? Password { get; init; }
+    public UserSecret? Password { get; init; }
 
     /// <summary>
     /// The database for these checks. Null for the user's name, as in libpq, or for a pool's own database.

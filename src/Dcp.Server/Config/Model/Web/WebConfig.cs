@@ -1,4 +1,5 @@
 using System.Net;
+using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Config;
 
@@ -39,4 +40,4 @@ public sealed record WebConfig
 /// <summary>A user of the web page, with a password or a token.</summary>
 /// <param name="Secret">A password, its SCRAM-SHA-256 secret, or null for the one in auth_file. For a token, the token
 /// or its hash.</param>
-public sealed record WebUser(string Name, WebRole Role, Secrets.Secret? Secret, bool IsToken, Position At);
+public sealed record WebUser(string Name, WebRole Role, UserSecret? Secret, bool IsToken, Position At);

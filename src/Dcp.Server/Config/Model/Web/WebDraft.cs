@@ -1,6 +1,6 @@
 using Dcp.Server.Config.Ini;
 using Dcp.Server.Config.Schema;
-using Dcp.Server.Config.Secrets;
+using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Config;
 
@@ -71,16 +71,16 @@ internal sealed class WebDraft(Position at, ProblemList problems)
             return;
         }
 
-        var secret = words.Length > 1 ? new Secret(words[1]) : null;
+        var secret = words.Length > 1 ? UserSecret.Parse(words[1]) : null;
         if (secret?.Text is ['"', _, .., '"'] or ['\'', _, .., '\''])
             problems.Warning(entry.At, $"[web]: {entryKind} {name}: the quotes become part of the value");
-        if (isToken && (secret is null || secret.Text.Length < MinTokenLength))
+        if (isToken && secret?.Text is not { Length: >= MinTokenLength })
             problems.Error(
                 entry.At,
                 $"[web]: token {name} requires a token of at least {MinTokenLength} characters, or "
                     + $"{WebToken.HashPrefix} followed by its SHA-256 hash in hexadecimal"
             );
-        else if (isToken && !WebToken.IsWellFormed(secret!.Text))
+        else if (isToken && !WebToken.IsWellFormed(secret!.Text!))
             problems.Error(
                 entry.At,
                 $"[web]: token {name}: {WebToken.HashPrefix} must be followed by 64 hexadecimal digits"

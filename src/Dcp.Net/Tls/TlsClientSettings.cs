@@ -4,12 +4,12 @@ using System.Security.Cryptography.X509Certificates;
 namespace Dcp.Net.Tls;
 
 /// <summary>The connecting side of TLS. Loaded once, and then used for connections to any host. Any thread.</summary>
-public sealed class TlsClient
+public sealed class TlsClientSettings
 {
     private readonly SslStreamCertificateContext? _certificate;
     private readonly TlsFiles _files;
 
-    private TlsClient(
+    private TlsClientSettings(
         SslContext context,
         CertificateVerifier? verifier,
         SslStreamCertificateContext? certificate,
@@ -36,7 +36,7 @@ public sealed class TlsClient
 
     /// <summary>The same settings with another client certificate.</summary>
     /// <param name="keyFile">Null if <paramref name="certificateFile"/> also contains the key.</param>
-    public TlsLoadResult<TlsClient> WithCertificate(string certificateFile, string? keyFile)
+    public TlsLoadResult<TlsClientSettings> WithCertificate(string certificateFile, string? keyFile)
     {
         List<string> problems = [];
         var certificate = TlsFiles.LoadCertificate(certificateFile, keyFile, problems);
@@ -44,7 +44,7 @@ public sealed class TlsClient
     }
 
     /// <param name="files">The files with the settings for versions and suites.</param>
-    internal static TlsLoadResult<TlsClient> Create(
+    internal static TlsLoadResult<TlsClientSettings> Create(
         CertificateVerifier? verifier,
         SslStreamCertificateContext? certificate,
         TlsFiles files,
@@ -54,6 +54,6 @@ public sealed class TlsClient
         if (problems.Count > 0)
             return new(null, problems);
         var context = SslContext.Create(files, certificate, verifyMode: null, problems);
-        return new(context is null ? null : new TlsClient(context, verifier, certificate, files), problems);
+        return new(context is null ? null : new TlsClientSettings(context, verifier, certificate, files), problems);
     }
 }

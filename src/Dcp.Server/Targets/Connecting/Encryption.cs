@@ -1,4 +1,4 @@
-namespace Dcp.Server;
+namespace Dcp.Server.Targets;
 
 /// <summary>The encryption of a single connection attempt. server_tls_sslmode decides which ones are tried.</summary>
 internal enum Encryption

@@ -4,11 +4,11 @@ using System.Security.Cryptography.X509Certificates;
 namespace Dcp.Net.Tls;
 
 /// <summary>The accepting side of TLS. Loaded once, and then used for any number of connections. Any thread.</summary>
-public sealed class TlsServer
+public sealed class TlsServerSettings
 {
     private readonly X509Certificate2 _certificate;
 
-    internal TlsServer(
+    internal TlsServerSettings(
         SslContext context,
         X509Certificate2 certificate,
         CertificateVerifier? verifier,
