@@ -6,6 +6,7 @@ using Dcp.Server.Pools;
 using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
+using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Session;
 
@@ -189,21 +190,18 @@ internal static class CancelRequest
         var hosts = CancelRoute.GetHosts(server);
         // The cancel connection is encrypted if the connection that the key belongs to is.
         var encryption = server.Connection is TlsConnection ? Encryption.Required : Encryption.None;
+        // There is no login. The user only selects the certificate, if each user has one.
+        DatabaseLogin login = new(ServerCredentials.None(server.Pool.User.Name), "") { Tls = registry.ServerTls };
         Connection? connection = null;
         foreach (var (target, endPoint) in hosts)
         {
             var hostTimeout = CancelRoute.GetHostTimeout(connectTimeout, hosts.Count);
-            connection = (
-                await ServerConnector.OpenAsync(
-                    registry,
-                    reactor,
-                    target,
-                    endPoint,
-                    server.Pool.User.Name,
-                    encryption,
-                    hostTimeout
-                )
-            ).Connection;
+            ConnectRequest request = new(reactor, target, endPoint, login, hostTimeout)
+            {
+                SocketSettings = SocketOptions.From(registry.Settings),
+            };
+            using var opened = (await DatabaseConnection.OpenAsync(request, encryption)).Connection;
+            connection = opened?.Host.Detach();
             if (connection is not null)
                 break;
         }

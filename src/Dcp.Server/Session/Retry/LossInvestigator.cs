@@ -1,8 +1,6 @@
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using Dcp.Client;
-using Dcp.Net;
-using Dcp.Net.Tls;
 using Dcp.Server.Pools;
 using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
@@ -65,7 +63,7 @@ internal sealed class LossInvestigator
             return LossCause.Terminated;
 
         // An overloaded host may not answer, and overload is a common reason to terminate queries.
-        if (message.IsFatal && !server.Dialect.DrainsNodes && await IsHostUpAsync(server) != false)
+        if (message.IsFatal && !server.Dialect.DrainsNodes && !await IsHostDownAsync(server))
             return LossCause.Terminated;
         Volatile.Write(ref _shutdownAt, server.Reactor.Now);
         return LossCause.HostStopped;
@@ -78,7 +76,7 @@ internal sealed class LossInvestigator
         if (server.Connection!.Error == SocketError.TimedOut)
             return LossCause.HostStopped;
 
-        if (!server.Dialect.ReportsTermination && await IsHostUpAsync(server) != false)
+        if (!server.Dialect.ReportsTermination && !await IsHostDownAsync(server))
             return LossCause.Terminated;
         if (server.Dialect.HasActivityViews && (!wasRunning || await CrashCheck.HasSurvivedAsync(server)))
             return LossCause.Network;
@@ -90,62 +88,31 @@ internal sealed class LossInvestigator
     private static bool IsEvidenceFresh(ServerConnection server, long evidenceAt) =>
         evidenceAt > server.ConnectedAt && server.Reactor.Elapsed(evidenceAt, server.Reactor.Now) < s_evidenceLifetime;
 
-    /// <summary>Null if the host does not answer.</summary>
-    private async Task<bool?> IsHostUpAsync(ServerConnection server)
+    /// <summary>False if the host does not answer in time.</summary>
+    private async Task<bool> IsHostDownAsync(ServerConnection server)
     {
         if (IsEvidenceFresh(server, Volatile.Read(ref _downAt)))
+            return true;
+        var pool = server.Pool;
+        var login = DatabaseLogin.For(pool.Database.Config, pool.PoolSet.Registry.ServerTls, pool.Credentials);
+        ConnectRequest request = new(server.Reactor, server.Target!, server.EndPoint!, login, s_probeTimeout);
+        if (await DatabaseConnection.PingAsync(request) is not { } failure || !ShowsHostDown(failure, request))
             return false;
-        var isUp = await ProbeAsync(server);
-        if (isUp == false)
-            Volatile.Write(ref _downAt, server.Reactor.Now);
-        return isUp;
+        Volatile.Write(ref _downAt, server.Reactor.Now);
+        return true;
     }
 
-    private static async Task<bool?> ProbeAsync(ServerConnection server)
-    {
-        var (pool, target, endPoint) = (server.Pool, server.Target!, server.EndPoint!);
-        SharedDeadline deadline = new(server.Reactor.Clock, s_probeTimeout);
-        var result = await ServerConnector.OpenAsync(
-            pool.PoolSet.Registry,
-            server.Reactor,
-            target,
-            endPoint,
-            pool.User.Name,
-            server.Connection is TlsConnection ? Encryption.Required : Encryption.None,
-            s_probeTimeout
-        );
-        if (result.Connection is not { } connection)
+    private static bool ShowsHostDown(ConnectFailure failure, ConnectRequest request) =>
+        failure switch
         {
             // A Unix socket disappears with its server.
-            var isRefused =
-                result.ConnectError is { } error
-                && (target.IsUnix || error == ConnectError.Describe(SocketError.ConnectionRefused, endPoint));
-            return isRefused || result.Error == CloseReason.NoSslResponse ? false : null;
-        }
-
-        Signal signal = new(server.Reactor);
-        connection.Owner = signal;
-        FrontendMessages.WriteStartupMessage(
-            connection,
-            StartupCode.Protocol30,
-            [new("user", pool.User.Name), new("database", pool.Database.Config.DbName)]
-        );
-        connection.Flush();
-        using Deadline timeout = new(signal, deadline.Remaining);
-        bool? isUp;
-        while ((isUp = ReadIsUp(connection)) is null && !timeout.IsExpired)
-            await signal.WaitAsync();
-        connection.Close();
-        return isUp;
-    }
-
-    /// <summary>Any response but "cannot connect now" comes from a host that is up. Null before it arrives.</summary>
-    private static bool? ReadIsUp(Connection connection)
-    {
-        if (!new MessageCursor(connection.Input).TryReadResponse(out var code, out var body))
-            return connection.IsAlive ? null : false;
-        return code != BackendCode.ErrorResponse
-            || !ErrorFields.TryParse(body, out var error)
-            || error!.SqlState is not (SqlState.CannotConnectNow or SqlState.AdminShutdown or SqlState.CrashShutdown);
-    }
+            { ConnectError: { } error } => request.Target.IsUnix
+                || error == ConnectError.Describe(SocketError.ConnectionRefused, request.EndPoint),
+            // Any other error comes from a host that is up.
+            { LoginFailure.ServerError: { } error } => error.SqlState
+                is SqlState.CannotConnectNow
+                    or SqlState.AdminShutdown
+                    or SqlState.CrashShutdown,
+            _ => failure.Reason == CloseReason.NoSslResponse || failure.Reason == CloseReason.ClosedDuringLogin,
+        };
 }
