@@ -34,7 +34,7 @@ internal sealed unsafe class RecordKey : IDisposable
 
     internal ulong Sequence { get; private set; }
 
-    /// <summary>Changes to the next key, as both ends do after a KeyUpdateType.</summary>
+    /// <summary>Changes to the next key, as both ends do after a KeyUpdate.</summary>
     internal void Rotate()
     {
         Span<byte> nextSecret = stackalloc byte[Secret.Length];

@@ -237,7 +237,7 @@ internal sealed class Tls13Records : TlsRecordLayer
     }
 
     /// <summary>
-    /// Handles the peer's KeyUpdateType, which may ask dcp to update its key too. Null if there is no problem.
+    /// Handles the peer's KeyUpdate, which may ask dcp to update its key too. Null if there is no problem.
     /// </summary>
     private RecordContent? HandleKeyUpdate(ReadOnlySpan<byte> update, Connection output)
     {

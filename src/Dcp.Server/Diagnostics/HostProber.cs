@@ -42,7 +42,7 @@ internal sealed class HostProber(PoolSet pools)
 
         foreach (var database in pools.Registry.Databases)
         {
-            var targets = database.Targets?.Members ?? [];
+            var targets = database.Targets?.States ?? [];
             for (var i = 0; i < targets.Count; i++)
             {
                 if (

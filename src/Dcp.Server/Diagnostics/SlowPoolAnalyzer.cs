@@ -83,7 +83,7 @@ internal sealed class SlowPoolAnalyzer(
     /// <summary>A host ignores new connections, or accepts them and then answers nothing.</summary>
     private Finding? FindSilentHost()
     {
-        var hosts = pool.Database.Targets?.Members ?? [];
+        var hosts = pool.Database.Targets?.States ?? [];
         var silentHost = hosts.FirstOrDefault(host => host is { IsNotResponding: true, ConnectionCount: > 0 })
             ?? (activity is { IsTimeout: true } && symptoms.TransactionCount == 0 ? activity.Host : null);
         return silentHost is null || !symptoms.HasWaitingClients

@@ -241,7 +241,7 @@ internal sealed class Frontend : IListenerOwner
             WaitingCount,
             _peakQueueLength,
             _counters,
-            Targets.Members
+            Targets.States
         );
 
     /// <summary>Adds a session's bytes since the last call.</summary>

@@ -29,7 +29,7 @@ internal sealed partial class ListenHub
         return database.Config.DbName == _dbName
             && server
                 .Pool.PoolSet.GetTargets(database)
-                .Members.Any(targetState => _endPoint.Equals(targetState.EndPoint));
+                .States.Any(targetState => _endPoint.Equals(targetState.EndPoint));
     }
 
     private bool ShouldMove(ServerConnection server)

@@ -24,7 +24,7 @@ internal static class Rebalancer
     private static void RebalanceDatabase(PoolSet pools, Database database, TargetSet targets)
     {
         Pool[] databasePools = [.. database.Pools.All];
-        var maxMoves = 1 + (targets.Members.Sum(target => target.ConnectionCount) / BatchDivisor);
+        var maxMoves = 1 + (targets.States.Sum(target => target.ConnectionCount) / BatchDivisor);
         for (var movedCount = 0; movedCount < maxMoves; movedCount++)
         {
             if (targets.FindImbalance(database.Config.SessionAttrs) is not var (sourceTarget, _, surplus))

@@ -31,8 +31,8 @@ internal static class TargetLog
     internal static void LogHealthChange(PoolerLog log, TargetSet set, TargetState target, CheckResult result)
     {
         var (activeCount, backupCount) = (
-            set.Members.Count(other => other.IsUp && !other.Entry.IsBackup),
-            set.Members.Count(other => other.IsUp && other.Entry.IsBackup)
+            set.States.Count(other => other.IsUp && !other.Entry.IsBackup),
+            set.States.Count(other => other.IsUp && other.Entry.IsBackup)
         );
         var name = $"{set.Name}/{target.Name}";
         var milliseconds = (long)result.Duration.TotalMilliseconds;

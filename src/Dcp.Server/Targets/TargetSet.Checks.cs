@@ -26,7 +26,7 @@ internal sealed partial class TargetSet
             _usesAllBackups = usesAllBackups;
             _entries = entries;
             _hasHostNames = entries.Any(entry => !entry.Target.IsUnix && !IPAddress.TryParse(entry.Target.Host, out _));
-            List<TargetState> members = [];
+            List<TargetState> states = [];
             foreach (var entry in entries)
             {
                 var existing = FindExisting(entry, entries);
@@ -36,12 +36,12 @@ internal sealed partial class TargetSet
                         _services.Checks.Stop(targetState);
                 }
 
-                members.AddRange(
+                states.AddRange(
                     existing.Length > 0 ? existing : [CreateTarget(entry, GetLiteralAddress(entry.Target))]
                 );
             }
 
-            ReplaceMembers(members);
+            ReplaceStates(states);
         }
 
         _services.LagMonitors?.Unsubscribe(this, force: false);
@@ -64,7 +64,7 @@ internal sealed partial class TargetSet
         lock (_gate)
         {
             _isStarted = true;
-            foreach (var targetState in _members)
+            foreach (var targetState in _states)
                 _services.Checks.Start(this, targetState);
         }
 
@@ -77,7 +77,7 @@ internal sealed partial class TargetSet
         lock (_gate)
         {
             IsStopped = true;
-            Array.ForEach(_members, _services.Checks.Stop);
+            Array.ForEach(_states, _services.Checks.Stop);
         }
 
         LagSubscription.Stop();
@@ -113,7 +113,7 @@ internal sealed partial class TargetSet
         var isStale = _resolvedAt is { } at && Clock.GetElapsedTime(at) > _services.Resolver.MaxTtl;
         if (
             _entries.Any(entry => entry.Check.IsEnabled)
-            || (isStale && Array.Exists(_members, targetState => targetState.ConnectionCount > 0))
+            || (isStale && Array.Exists(_states, targetState => targetState.ConnectionCount > 0))
         )
             _ = RefreshAddressesAsync();
     }
@@ -123,7 +123,7 @@ internal sealed partial class TargetSet
     /// </summary>
     internal bool TrySetStateOrWeight(string name, AdminState? state, Func<TargetEntry, double>? getWeight)
     {
-        var targets = Array.FindAll(_members, targetState => targetState.Name == name);
+        var targets = Array.FindAll(_states, targetState => targetState.Name == name);
         lock (_gate)
         {
             foreach (var targetState in targets)
@@ -176,7 +176,7 @@ internal sealed partial class TargetSet
     /// </summary>
     private TargetState[] FindExisting(TargetEntry entry, IReadOnlyList<TargetEntry> entries)
     {
-        var sameAddress = Array.FindAll(_members, targetState => targetState.Entry.Target == entry.Target);
+        var sameAddress = Array.FindAll(_states, targetState => targetState.Entry.Target == entry.Target);
         var sameName = Array.FindAll(sameAddress, targetState => targetState.Name == entry.Name);
         return sameName.Length > 0
             ? sameName
@@ -184,22 +184,22 @@ internal sealed partial class TargetSet
     }
 
     /// <summary>Replaces the list of targets. Under the lock.</summary>
-    private void ReplaceMembers(List<TargetState> members)
+    private void ReplaceStates(List<TargetState> states)
     {
-        foreach (var removed in _members.Except(members))
+        foreach (var removed in _states.Except(states))
             _services.Checks.Stop(removed);
         if (_isStarted)
         {
-            foreach (var targetState in members)
+            foreach (var targetState in states)
                 _services.Checks.Start(this, targetState);
         }
 
-        if (_candidateBuffer.Length < members.Count)
-            _candidateBuffer = new Candidate[members.Count];
-        if (_members.Length > 0 && members.Except(_members).Any())
+        if (_candidateBuffer.Length < states.Count)
+            _candidateBuffer = new Candidate[states.Count];
+        if (_states.Length > 0 && states.Except(_states).Any())
             NeedsRebalance = true;
-        Volatile.Write(ref _members, [.. members]);
-        Topology.Configure(_requiredRole, members);
+        Volatile.Write(ref _states, [.. states]);
+        Topology.Configure(_requiredRole, states);
         UpdateUptime();
     }
 
@@ -215,8 +215,8 @@ internal sealed partial class TargetSet
             _resolvedAt = Clock.GetTimestamp();
             if (!ReferenceEquals(entries, _entries))
                 return;
-            var targetsByName = _members.ToLookup(targetState => targetState.Name);
-            List<TargetState> members = [];
+            var targetsByName = _states.ToLookup(targetState => targetState.Name);
+            List<TargetState> states = [];
             foreach (var (entry, endPoints) in entries.Zip(resolvedAddresses))
             {
                 // If a lookup fails now, the name keeps its old addresses.
@@ -225,9 +225,9 @@ internal sealed partial class TargetSet
                     .. targetsByName[entry.Name].Where(targetState => ReferenceEquals(targetState.Entry, entry)),
                 ];
                 if (endPoints.Count == 0)
-                    members.AddRange(existing);
+                    states.AddRange(existing);
                 else
-                    members.AddRange(
+                    states.AddRange(
                         endPoints
                             .Distinct()
                             .Select(endPoint =>
@@ -237,13 +237,13 @@ internal sealed partial class TargetSet
                     );
             }
 
-            if (members.SequenceEqual(_members))
+            if (states.SequenceEqual(_states))
                 return;
             TargetState[] removed =
             [
-                .. _members.Except(members).Where(targetState => targetState.EndPoint is not null),
+                .. _states.Except(states).Where(targetState => targetState.EndPoint is not null),
             ];
-            ReplaceMembers(members);
+            ReplaceStates(states);
             if (removed.Length > 0 && _services.OnAddressRemoved is { } onRemoved)
                 _services.Reactors[0].Post(() => Array.ForEach(removed, onRemoved));
         }
@@ -320,7 +320,7 @@ internal sealed partial class TargetSet
     {
         lock (_gate)
         {
-            isShuttingDown &= _members.Length > 1;
+            isShuttingDown &= _states.Length > 1;
             if (targetState.IsShuttingDown == isShuttingDown)
                 return false;
             targetState.IsShuttingDown = isShuttingDown;
@@ -373,9 +373,9 @@ internal sealed partial class TargetSet
     {
         lock (_gate)
         {
-            foreach (var targetState in _members)
+            foreach (var targetState in _states)
                 targetState.UpdateUptime();
-            Uptime.Update(Array.Exists(_members, targetState => targetState.IsAvailable));
+            Uptime.Update(Array.Exists(_states, targetState => targetState.IsAvailable));
         }
     }
 }

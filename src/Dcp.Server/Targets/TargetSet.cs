@@ -18,7 +18,7 @@ internal sealed partial class TargetSet
 
     private readonly Lock _gate = new();
     private readonly Random _random;
-    private TargetState[] _members = [];
+    private TargetState[] _states = [];
     private Candidate[] _candidateBuffer = [];
     private IReadOnlyList<TargetEntry> _entries = [];
     private SessionAttrs _requiredRole;
@@ -48,7 +48,7 @@ internal sealed partial class TargetSet
     internal BalanceChoice Balance { get; private set; }
 
     /// <summary>The targets in the order of the configuration. Each change creates a new array.</summary>
-    internal IReadOnlyList<TargetState> Members => Volatile.Read(ref _members);
+    internal IReadOnlyList<TargetState> States => Volatile.Read(ref _states);
 
     /// <summary>The state of the database's hosts.</summary>
     internal TopologyTracker Topology { get; } = new();
@@ -96,7 +96,7 @@ internal sealed partial class TargetSet
         lock (_gate)
         {
             TargetState? found = null;
-            foreach (var targetState in _members)
+            foreach (var targetState in _states)
             {
                 if (targetState.Entry.Target != target)
                     continue;
@@ -119,7 +119,7 @@ internal sealed partial class TargetSet
         lock (_gate)
         {
             var now = Clock.GetTimestamp();
-            NeedsRebalance = _members.Any(targetState =>
+            NeedsRebalance = _states.Any(targetState =>
                 targetState.IsAvailable && targetState.GetEffectiveWeight(Clock, now) < targetState.ConfiguredWeight
             );
         }
@@ -162,7 +162,7 @@ internal sealed partial class TargetSet
     {
         if (!targetState.Entry.Check.Method.IsReadinessCheck)
         {
-            if (_members.Length > 1)
+            if (_states.Length > 1)
                 OnConnectFailed(targetState, "announced shutdown");
             return;
         }
@@ -179,7 +179,7 @@ internal sealed partial class TargetSet
         lock (_gate)
         {
             _requiredRole = requiredRole;
-            Topology.Configure(requiredRole, _members);
+            Topology.Configure(requiredRole, _states);
         }
     }
 
@@ -194,7 +194,7 @@ internal sealed partial class TargetSet
             if (PreferredLocality == locality)
                 return;
             PreferredLocality = locality;
-            foreach (var targetState in _members)
+            foreach (var targetState in _states)
                 UpdateDistance(targetState);
         }
     }
@@ -237,7 +237,7 @@ internal sealed partial class TargetSet
                 return null;
             var distantMove = PreferredLocality is null
                 ? null
-                : Imbalance.FindDistant(_members, _candidateBuffer[0].Target);
+                : Imbalance.FindDistant(_states, _candidateBuffer[0].Target);
             return distantMove ?? (count < 2 ? null : Imbalance.Find(_candidateBuffer.AsSpan(0, count)));
         }
     }
@@ -248,7 +248,7 @@ internal sealed partial class TargetSet
         chosen.Acquire(++_lastOrder);
         ConnectionRate.Increment();
         var activeCount = 0;
-        foreach (var targetState in _members)
+        foreach (var targetState in _states)
             activeCount += targetState.ConnectionCount;
         if (activeCount > PeakConnections)
             PeakConnections = activeCount;
@@ -271,7 +271,7 @@ internal sealed partial class TargetSet
         var bestRank = int.MaxValue;
         var count = 0;
         isFull = false;
-        foreach (var targetState in _members)
+        foreach (var targetState in _states)
         {
             if (
                 targetState.Entry.IsBackup != fromBackups

@@ -65,8 +65,8 @@ internal sealed class Topology
     internal Topology Without(TargetState target) => new(_requiredRole, [.. Except(target)]);
 
     /// <summary>The topology for these hosts and this required role.</summary>
-    internal Topology WithTargets(SessionAttrs requiredRole, IReadOnlyList<TargetState> members) =>
-        new(requiredRole, Array.FindAll(_hosts, host => members.Contains(host.Target)));
+    internal Topology WithTargets(SessionAttrs requiredRole, IReadOnlyList<TargetState> states) =>
+        new(requiredRole, Array.FindAll(_hosts, host => states.Contains(host.Target)));
 
     private HostEntry? Find(TargetState target)
     {

@@ -35,9 +35,9 @@ internal sealed class TopologyTracker
     }
 
     /// <summary>Sets the list of hosts and the required role.</summary>
-    internal void Configure(SessionAttrs requiredRole, IReadOnlyList<TargetState> members)
+    internal void Configure(SessionAttrs requiredRole, IReadOnlyList<TargetState> states)
     {
         lock (_gate)
-            _current = _current.WithTargets(requiredRole, members);
+            _current = _current.WithTargets(requiredRole, states);
     }
 }

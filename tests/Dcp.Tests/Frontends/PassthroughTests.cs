@@ -270,7 +270,7 @@ public sealed class PassthroughTests
         Assert.Equal(1, world.Frontend.WaitingCount);
 
         var targets = world.Frontend.Targets;
-        targets.Observe(targets.Members[0], AgentReply.Parse("maxconn:2"));
+        targets.Observe(targets.States[0], AgentReply.Parse("maxconn:2"));
 
         Assert.Equal("a2"u8.ToArray(), second.ReadAll());
         world.AssertClean();
@@ -346,7 +346,7 @@ public sealed class PassthroughTests
         world.StopListening("a");
         world.AdvanceSeconds(7);
 
-        Assert.Equal(HealthState.Down, world.Frontend.Targets.Members[0].Health!.Report.State);
+        Assert.Equal(HealthState.Down, world.Frontend.Targets.States[0].Health!.Report.State);
         Assert.True(client.InputEnded);
         Assert.Contains(" DD ", world.SessionLogLines.Single(), StringComparison.Ordinal);
         var connectionsBefore = world.Servers["a"].Count;
@@ -373,8 +373,8 @@ public sealed class PassthroughTests
         Assert.Single(world.Servers["a"]);
         world.AdvanceSeconds(2);
 
-        Assert.Equal("L7TOUT", world.Frontend.Targets.Members[0].Health!.Report.LastResult!.Code);
-        Assert.False(world.Frontend.Targets.Members[0].IsUp);
+        Assert.Equal("L7TOUT", world.Frontend.Targets.States[0].Health!.Report.LastResult!.Code);
+        Assert.False(world.Frontend.Targets.States[0].IsUp);
         world.AssertClean();
     }
 
@@ -401,7 +401,7 @@ public sealed class PassthroughTests
         );
         world.AdvanceSeconds(1);
 
-        var lastResult = world.Frontend.Targets.Members[0].Health!.Report.LastResult!;
+        var lastResult = world.Frontend.Targets.States[0].Health!.Report.LastResult!;
         Assert.Equal(code, lastResult.Code);
         Assert.StartsWith("GET /health?ready=1 HTTP/1.0\r\nHost: 10.0.1.1\r\n", request, StringComparison.Ordinal);
         world.AssertClean();
@@ -482,7 +482,7 @@ public sealed class PassthroughTests
             }
 
             Assert.InRange(world.Frontend.ActiveCount, 0, 8);
-            Assert.All(world.Frontend.Targets.Members, target => Assert.InRange(target.ConnectionCount, 0, 3));
+            Assert.All(world.Frontend.Targets.States, target => Assert.InRange(target.ConnectionCount, 0, 3));
         }
 
         world.AssertClean();

@@ -119,7 +119,7 @@ internal sealed class TcpProxyWorld : IAsyncDisposable
         Assert.Equal(0, Frontend.ClientCount);
         Assert.Equal(0, Frontend.ActiveCount);
         Assert.Equal(0, Frontend.WaitingCount);
-        Assert.All(Frontend.Targets.Members, target => Assert.Equal(0, target.ConnectionCount));
+        Assert.All(Frontend.Targets.States, target => Assert.Equal(0, target.ConnectionCount));
         Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.BlockPool.RentedCount));
         Frontend.Targets.Stop();
         AdvanceSeconds(10);

@@ -21,8 +21,8 @@ public sealed class ContainedErrorTests
         world.AdvanceSeconds(20);
         Assert.Equal("fine", world.Login().Execute("echo fine").Row);
         Assert.Equal(1, registry.Databases.Single(database => database.Name == "app").ServerLimit.Count);
-        Assert.All(world.Pools.GetTargets(registry.FindOrCreate("app")!).Members, member =>
-            Assert.Equal(1, member.ConnectionCount)
+        Assert.All(world.Pools.GetTargets(registry.FindOrCreate("app")!).States, target =>
+            Assert.Equal(1, target.ConnectionCount)
         );
     }
 

@@ -268,7 +268,7 @@ public sealed class FailoverTests
     private static TargetSet GetTargets(World world) =>
         world.Pooler.Host.Registry.Databases.Single(database => database.Name == "app").Targets!;
 
-    private static IReadOnlyList<TargetState> GetTargetStates(World world) => GetTargets(world).Members;
+    private static IReadOnlyList<TargetState> GetTargetStates(World world) => GetTargets(world).States;
 
     /// <summary>A primary on timeline 1, and a standby.</summary>
     private static World StartWithStandby(out ScriptedDatabase secondHost)

@@ -58,7 +58,7 @@ public sealed class HostSeedTests
         Assert.Equal("in", world.Login().Execute("echo in").Row);
         world.AssertClean();
         Assert.All(
-            world.Pooler.Host.Registry.Databases.SelectMany(database => database.Targets?.Members ?? []),
+            world.Pooler.Host.Registry.Databases.SelectMany(database => database.Targets?.States ?? []),
             target => Assert.Equal(0, target.ConnectionCount)
         );
     }

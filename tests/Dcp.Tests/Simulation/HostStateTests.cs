@@ -99,7 +99,7 @@ public sealed class HostStateTests
     /// <summary>The status for the console, dcp top and the dashboard, and the value of dcp_target_up.</summary>
     private static (string Status, double Up) GetTargetStatus(World world)
     {
-        var target = world.Pooler.Host.Registry.FindOrCreate("app")!.Targets!.Members[0];
+        var target = world.Pooler.Host.Registry.FindOrCreate("app")!.Targets!.States[0];
         var upMetric = TargetMetrics
             .Collect(world.Pooler, world.Network.Reactors[0].Clock)
             .Single(family => family.Name == "dcp.target.up")

@@ -297,7 +297,7 @@ public sealed class HostTests
         Assert.Null(
             world.Reload(new WorldOptions { Databases = $"app = {entry}", Settings = "default_pool_size = 8" })
         );
-        Assert.Equal([4, 4], GetTargets(world).Members.Select(target => target.ConnectionCount));
+        Assert.Equal([4, 4], GetTargets(world).States.Select(target => target.ConnectionCount));
 
         GetTargets(world).TrySetStateOrWeight("10.0.0.2", AdminState.Maint, null);
         world.AdvanceSeconds(1);
@@ -318,11 +318,11 @@ public sealed class HostTests
                 Settings = "default_pool_size = 8",
             }
         );
-        Assert.Equal([true, false], GetTargets(world).Members.Select(target => target.IsUp));
+        Assert.Equal([true, false], GetTargets(world).States.Select(target => target.IsUp));
 
         secondHost.Start();
         world.AdvanceSeconds(2);
-        Assert.Equal([true, true], GetTargets(world).Members.Select(target => target.IsUp));
+        Assert.Equal([true, true], GetTargets(world).States.Select(target => target.IsUp));
         world.AssertClean();
     }
 

@@ -52,7 +52,7 @@ internal sealed class NodePair : IAsyncDisposable
 
     internal (int First, int Second) BackendCounts => (World.Database.Backends.Count, Second.Backends.Count);
 
-    internal string GetStatus(int nodeIndex) => Server.Admin.Shows.TargetsShow.FormatStatus(Targets.Members[nodeIndex]);
+    internal string GetStatus(int nodeIndex) => Server.Admin.Shows.TargetsShow.FormatStatus(Targets.States[nodeIndex]);
 
     private TargetSet Targets =>
         World.Pooler.Host.Registry.Databases.Single(database => database.Name == "app").Targets!;

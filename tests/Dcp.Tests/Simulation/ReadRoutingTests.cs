@@ -219,7 +219,7 @@ public sealed class ReadRoutingTests
             [
                 .. world
                     .Pools.GetTargets(world.Pooler.Host.Registry.FindOrCreate("app")!)
-                    .Members.Select(target => target.Lag.Status.Reason),
+                    .States.Select(target => target.Lag.Status.Reason),
             ];
     }
 

@@ -95,7 +95,7 @@ public sealed class RemovedDatabaseTests
         Assert.Equal(1, CountHosts());
         world.AssertClean();
 
-        int CountHosts() => world.Pooler.Host.Registry.Databases.Single().Targets!.Members.Count;
+        int CountHosts() => world.Pooler.Host.Registry.Databases.Single().Targets!.States.Count;
     }
 
     private static IEnumerable<string> GetActiveProblems(World world) =>

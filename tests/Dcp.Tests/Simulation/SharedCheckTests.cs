@@ -145,12 +145,12 @@ public sealed class SharedCheckTests
     }
 
     private static TargetState GetTarget(World world, string name) =>
-        world.Pools.Registry.Databases.Single(database => database.Name == name).Targets!.Members[0];
+        world.Pools.Registry.Databases.Single(database => database.Name == name).Targets!.States[0];
 
     private static string[] GetDownDatabases(World world) =>
         [
             .. from database in world.Pools.Registry.Databases
-            where database.Targets is { Members: [{ IsUp: false }] }
+            where database.Targets is { States: [{ IsUp: false }] }
             orderby database.Name
             select database.Name,
         ];

@@ -30,7 +30,7 @@ public sealed class TargetSetTests : IAsyncDisposable
         set.TrySetStateOrWeight("a", AdminState.Maint, null);
         set.TrySetStateOrWeight("b", AdminState.Drain, null);
         Assert.Equal("x x", SelectNames(set, 2));
-        set.Configure(set.Balance, [.. set.Members.Select(target => target.Entry)], usesAllBackups: true);
+        set.Configure(set.Balance, [.. set.States.Select(target => target.Entry)], usesAllBackups: true);
         Assert.Equal("x y", string.Join(' ', SelectNames(set, 2).Split(' ').Order()));
         set.TrySetStateOrWeight("b", AdminState.Ready, null);
         Assert.Equal("b b", SelectNames(set, 2));
@@ -52,13 +52,13 @@ public sealed class TargetSetTests : IAsyncDisposable
     public void A_target_whose_connect_failed_is_tried_last_for_a_second()
     {
         var set = CreateSet(Entry("a"), Entry("b"));
-        var targetA = set.Members[0];
+        var targetA = set.States[0];
         set.OnConnectFailed(targetA, "refused");
 
         Assert.Equal("b b b", SelectNames(set, 3));
-        Assert.Null(set.Acquire(new BalanceRequest(TriedTargets: set.Members), out var isFull));
+        Assert.Null(set.Acquire(new BalanceRequest(TriedTargets: set.States), out var isFull));
         Assert.False(isFull);
-        Assert.Equal("a", set.Acquire(new BalanceRequest(TriedTargets: [set.Members[1]]), out _)!.Name);
+        Assert.Equal("a", set.Acquire(new BalanceRequest(TriedTargets: [set.States[1]]), out _)!.Name);
         _network.Advance(TimeSpan.FromSeconds(1));
         Assert.Contains("a", SelectNames(set, 2), StringComparison.Ordinal);
     }
@@ -96,14 +96,14 @@ public sealed class TargetSetTests : IAsyncDisposable
     public void A_target_known_to_have_the_wrong_role_is_tried_last()
     {
         var set = CreateSet(Entry("a"), Entry("b"), Entry("c"));
-        set.UpdateHostInfo(set.Members[0], new HostInfo(new TargetRole(InRecovery: true, ReadOnly: false)));
-        set.UpdateHostInfo(set.Members[1], new HostInfo(new TargetRole(InRecovery: false, ReadOnly: false)));
+        set.UpdateHostInfo(set.States[0], new HostInfo(new TargetRole(InRecovery: true, ReadOnly: false)));
+        set.UpdateHostInfo(set.States[1], new HostInfo(new TargetRole(InRecovery: false, ReadOnly: false)));
 
         Assert.DoesNotContain("a", SelectNames(set, 6, SessionAttrs.ReadWrite), StringComparison.Ordinal);
         Assert.Equal(
             "a",
             set.Acquire(
-                new BalanceRequest(RequiredRole: SessionAttrs.Primary, TriedTargets: [set.Members[1], set.Members[2]]),
+                new BalanceRequest(RequiredRole: SessionAttrs.Primary, TriedTargets: [set.States[1], set.States[2]]),
                 out _
             )!.Name
         );
@@ -122,9 +122,9 @@ public sealed class TargetSetTests : IAsyncDisposable
             usesAllBackups: false
         );
 
-        Assert.Equal(["b", "a", "c"], set.Members.Select(target => target.Name));
-        Assert.Same(targetA, set.Members[1]);
-        Assert.Equal((AdminState.Drain, 5), (set.Members[0].AdminState, set.Members[0].Entry.Weight));
+        Assert.Equal(["b", "a", "c"], set.States.Select(target => target.Name));
+        Assert.Same(targetA, set.States[1]);
+        Assert.Equal((AdminState.Drain, 5), (set.States[0].AdminState, set.States[0].Entry.Weight));
         Assert.Equal("c", SelectNames(set, 1));
     }
 
@@ -178,7 +178,7 @@ public sealed class TargetSetTests : IAsyncDisposable
         _network.Advance(TimeSpan.FromSeconds(16));
         _ = set.RefreshAddressesAsync();
 
-        var target = Assert.Single(set.Members);
+        var target = Assert.Single(set.States);
         Assert.Equal(
             ("10.1.0.2:5432", AdminState.Maint, 5.0),
             ($"{target.EndPoint}", target.AdminState, target.WeightOverride)

@@ -41,7 +41,7 @@ internal sealed class TargetsShow()
         var clock = context.Session.Reactor.Clock;
         return TargetSets
             .GetAll(context.Control)
-            .SelectMany(item => item.Set.Members.Select(target => Row(item.Kind, item.Set, target, clock)));
+            .SelectMany(item => item.Set.States.Select(target => Row(item.Kind, item.Set, target, clock)));
     }
 
     private static string?[] Row(string kind, TargetSet set, TargetState target, TimeProvider clock)

@@ -16,7 +16,7 @@ internal static class AdvertisedRole
         // Clients get only servers with this role, and wait for one if necessary.
         if (requiredRole is SessionAttrs.ReadWrite or SessionAttrs.Primary or SessionAttrs.Standby)
             return requiredRole == SessionAttrs.Standby;
-        var targets = database.Targets?.Members ?? [];
+        var targets = database.Targets?.States ?? [];
         var (knownCount, standbyCount) = CountRoles(targets, onlyAvailable: true) is { KnownCount: > 0 } availableCounts
             ? availableCounts
             : CountRoles(targets, onlyAvailable: false);

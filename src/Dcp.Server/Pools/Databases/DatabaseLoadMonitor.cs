@@ -67,7 +67,7 @@ internal sealed class DatabaseLoadMonitor(PoolSet pools, Database database)
             await targets.RefreshAddressesAsync();
             var loads = await Task.WhenAll(
                 targets
-                    .Members.Where(target => target is { IsUp: true, EndPoint: not null })
+                    .States.Where(target => target is { IsUp: true, EndPoint: not null })
                     .Select(target => QueryAsync(target, method))
             );
             // A host that does not answer is left out here. The checks notice that it is down.

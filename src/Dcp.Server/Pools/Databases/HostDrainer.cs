@@ -19,11 +19,11 @@ internal static class HostDrainer
             return;
         foreach (var standby in database.ReadStandbys?.Databases ?? [])
             Run(standby, changedTarget);
-        var members = targets.Members;
+        var states = targets.States;
         var (wasSuspect, isSuspect) = (database.HasSuspectHost, false);
-        foreach (var target in members)
+        foreach (var target in states)
         {
-            var decision = DrainDecision.Decide(target, members, database.Config.SessionAttrs);
+            var decision = DrainDecision.Decide(target, states, database.Config.SessionAttrs);
             isSuspect |= decision.Action == DrainAction.Suspect;
             if (decision.Action is not (DrainAction.Drain or DrainAction.Abort))
                 continue;

@@ -21,7 +21,7 @@ internal static class NoHostReporter
         {
             if (database.Targets is not { } targets)
                 continue;
-            if (DescribeMissingRole(targets.Members, database.Config.SessionAttrs) is { } reason)
+            if (DescribeMissingRole(targets.States, database.Config.SessionAttrs) is { } reason)
                 ReportShortage(database, targets, reason, pools);
             else if (targets.NoHostSince is { } since)
                 ReportRecovery(database, targets, since, pools);

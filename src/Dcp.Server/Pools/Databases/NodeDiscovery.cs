@@ -42,7 +42,7 @@ internal sealed class NodeDiscovery
         await targets.RefreshAddressesAsync();
         TargetState[] availableTargets =
         [
-            .. targets.Members.Where(targetState => targetState is { IsAvailable: true, EndPoint: not null }),
+            .. targets.States.Where(targetState => targetState is { IsAvailable: true, EndPoint: not null }),
         ];
         if (availableTargets.Length == 0)
             return;
@@ -93,16 +93,16 @@ internal sealed class NodeDiscovery
         // After a reload, the response may come too late.
         if (!ReferenceEquals(_database.NodeDiscovery, this) || discoveredNodes.SequenceEqual(_database.DiscoveredNodes))
             return;
-        var oldTargets = targets.Members;
+        var oldTargets = targets.States;
         _database.DiscoveredNodes = discoveredNodes;
         targets.Configure(
             _database.Config.LoadBalanceHosts,
             DatabaseTargets.GetEntries(_database),
             usesAllBackups: false
         );
-        foreach (var joinedNode in targets.Members.Except(oldTargets))
+        foreach (var joinedNode in targets.States.Except(oldTargets))
             _pools.Log.NodeJoined($"{_database.Name}/{joinedNode.Name}");
-        foreach (var departedNode in oldTargets.Except(targets.Members))
+        foreach (var departedNode in oldTargets.Except(targets.States))
         {
             _pools.Log.NodeLeft($"{_database.Name}/{departedNode.Name}", departedNode.ConnectionCount);
             foreach (var pool in _database.AllPools)

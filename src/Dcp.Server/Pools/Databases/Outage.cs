@@ -93,7 +93,7 @@ internal sealed class Outage
     private static bool MayHaveBeenReachable(PoolSet pools, Database database) =>
         pools.Registry.Config.ClusterSize > 1
         || database.Config.Targets.Count > 1
-        || database.Targets?.Members.Any(target =>
+        || database.Targets?.States.Any(target =>
             target.Health?.Report is { } report && report.CheckCount > report.FailureCount
         ) == true;
 }

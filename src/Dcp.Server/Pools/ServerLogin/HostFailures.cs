@@ -53,7 +53,7 @@ internal sealed class HostFailures(TargetSet targets)
     private static string? Describe(TargetSet targets, Func<TargetState, string?> getReason)
     {
         List<string> hosts = [];
-        foreach (var target in targets.Members)
+        foreach (var target in targets.States)
         {
             if ((getReason(target) ?? GetCheckError(target)) is not { } reason)
                 return null;

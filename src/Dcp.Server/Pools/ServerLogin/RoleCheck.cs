@@ -21,7 +21,7 @@ internal static class RoleCheck
     )
     {
         RoleProbe probe = new(query => QueryAsync(server, query, deadline.Remaining));
-        var shouldQueryTimeline = !target.IsTimelineDenied && targets.Members.Count > 1 && server.Dialect.HasStandbys;
+        var shouldQueryTimeline = !target.IsTimelineDenied && targets.States.Count > 1 && server.Dialect.HasStandbys;
         if (await probe.RunAsync(server.LoginParameters, queryRole: true, shouldQueryTimeline) is not { } hostInfo)
             return CloseAndFail(server, CloseReason.RoleUnknown);
         target.IsTimelineDenied |= probe.IsTimelineDenied;
@@ -31,7 +31,7 @@ internal static class RoleCheck
             return CloseAndFail(server, CloseReason.PrimaryReplaced.Format(successor.Name), isWrongRole: true);
         var hasRequiredRole =
             requiredRole == SessionAttrs.PreferStandby
-                ? role.InRecovery || !targets.Members.Any(MayBeStandby)
+                ? role.InRecovery || !targets.States.Any(MayBeStandby)
                 : role.Satisfies(requiredRole);
         return hasRequiredRole
             ? null

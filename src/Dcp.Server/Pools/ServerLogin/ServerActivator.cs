@@ -201,7 +201,7 @@ internal static class ServerActivator
     private static TimeSpan GetMaxRetryDelay(Pool pool, ServerLoginFailure failure)
     {
         var maxDelay = pool.Settings.ServerLoginRetry;
-        var mayRecoverSoon = failure.HostErrors is not null || pool.PoolSet.GetTargets(pool.Database).Members.Count > 1;
+        var mayRecoverSoon = failure.HostErrors is not null || pool.PoolSet.GetTargets(pool.Database).States.Count > 1;
         return mayRecoverSoon && maxDelay > s_maxUnreachableDelay ? s_maxUnreachableDelay : maxDelay;
     }
 

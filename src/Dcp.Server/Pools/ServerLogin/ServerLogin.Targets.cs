@@ -22,7 +22,7 @@ internal static partial class ServerLogin
             ? server.Pool.Database.Config.SessionAttrs
             : SessionAttrs.Any;
         await targets.RefreshAddressesAsync();
-        List<TargetState> triedTargets = [.. targets.Members.Where(target => !IsEligible(server, target))];
+        List<TargetState> triedTargets = [.. targets.States.Where(target => !IsEligible(server, target))];
         HostFailures failures = new(targets);
         List<TargetState>? fallbackTargets = null;
         ServerLoginFailure? failure = null;
@@ -55,7 +55,7 @@ internal static partial class ServerLogin
                 return failures.Summarize(failure ?? Unavailable(CloseReason.ConnectTimeout));
             }
 
-            var hostTimeout = GetHostTimeout(deadline.Remaining, timeout, targets.Members.Count - triedTargets.Count);
+            var hostTimeout = GetHostTimeout(deadline.Remaining, timeout, targets.States.Count - triedTargets.Count);
             failure = await TryHostAsync(server, target, hostTimeout);
             if (failure is null && requiredRole != SessionAttrs.Any)
             {

@@ -12,5 +12,5 @@ internal static class Demotion
     internal static bool IsIndicatedBy(ServerConnection server, ReadOnlySpan<byte> errorBody) =>
         errorBody.IndexOf("\0C25006\0"u8) >= 0
         && server.Pool.Database.Targets is { } targets
-        && targets.Members.All(target => target.Role is { InRecovery: true });
+        && targets.States.All(target => target.Role is { InRecovery: true });
 }

@@ -102,7 +102,7 @@ internal sealed class ReadStandbys(PoolSet pools, Database parent)
             return existing;
         foreach (var (oldTarget, standby) in _databasesByStandby)
         {
-            if (parent.Targets?.Members.Contains(oldTarget) != true && _databasesByStandby.TryRemove(oldTarget, out _))
+            if (parent.Targets?.States.Contains(oldTarget) != true && _databasesByStandby.TryRemove(oldTarget, out _))
                 pools.RemovePools(standby);
         }
 

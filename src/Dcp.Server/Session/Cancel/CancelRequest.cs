@@ -263,7 +263,7 @@ internal static class CancelRoute
         foreach (
             var targetState in server
                 .Pool.PoolSet.GetTargets(server.Pool.Database)
-                .Members.OrderBy(targetState => targetState.ConnectionCount)
+                .States.OrderBy(targetState => targetState.ConnectionCount)
         )
         {
             if (targetState is { IsAvailable: true, EndPoint: { } endPoint } && !endPoint.Equals(server.EndPoint))

@@ -97,7 +97,7 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
     /// <param name="isMultiRead">More reads will follow on the same standby, and each has to wait for it.</param>
     internal (TargetState? Standby, RouteReason Reason)? FindStandby(TargetState? currentStandby, bool isMultiRead)
     {
-        var (monitor, hosts) = (_targets.LagSubscription.Monitor, _targets.Members);
+        var (monitor, hosts) = (_targets.LagSubscription.Monitor, _targets.States);
         var monitorVersion = monitor?.UpdateVersion ?? 0;
         TargetState? bestReady = null,
             bestCandidate = null;

@@ -231,7 +231,7 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
             var targets = pool.PoolSet.GetTargets(pool.Database);
             var endPoint = connection.RemoteEndPoint!;
             var target = targets
-                .Members.FirstOrDefault(targetState => endPoint.Equals(targetState.EndPoint))
+                .States.FirstOrDefault(targetState => endPoint.Equals(targetState.EndPoint))
                 ?.Entry.Target
                 ?? pool.Database.Config.Targets[0];
             var (processId, cancelSecret) = row.GetServerCancelKey();

@@ -152,7 +152,7 @@ internal sealed partial class LagMonitor
             host.Subscribers.Clear();
         foreach (var set in TargetSets)
         {
-            foreach (var target in set.Members)
+            foreach (var target in set.States)
                 target.Lag.WalState = SyncHosts(set, target);
         }
 

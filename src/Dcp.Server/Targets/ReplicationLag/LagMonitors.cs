@@ -43,6 +43,6 @@ internal sealed class LagMonitors
     private static string GetHostsKey(TargetSet set) =>
         string.Join(
             ',',
-            set.Members.Select(target => target.Entry.Target.ToString()).Distinct().Order(StringComparer.Ordinal)
+            set.States.Select(target => target.Entry.Target.ToString()).Distinct().Order(StringComparer.Ordinal)
         );
 }

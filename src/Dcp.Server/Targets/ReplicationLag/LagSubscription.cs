@@ -20,7 +20,7 @@ internal sealed class LagSubscription(TargetSet set, TargetServices services)
         set => (_hadClientsAt, _monitor) = (services.Clock.GetTimestamp(), value);
     }
 
-    private bool IsEnabled => set is { Members: [{ Entry.Lag: not null }, ..], IsStopped: false };
+    private bool IsEnabled => set is { States: [{ Entry.Lag: not null }, ..], IsStopped: false };
 
     /// <summary>Measures the lag, because a client may use a standby. Null if the entry has no limit for it.</summary>
     internal LagMonitor? EnsureMonitoring(long now)
@@ -40,7 +40,7 @@ internal sealed class LagSubscription(TargetSet set, TargetServices services)
         var deadline = reactor.Now + reactor.ToClockTicks(LagEvaluator.UnknownLagGrace * 1.5);
         while (reactor.Now < deadline && EnsureMonitoring(reactor.Now) is { UpdateVersion: var version } monitor)
         {
-            if (set.Members.All(host => host.Lag.Status.IsMeasured || !host.IsUp || host.EndPoint is null))
+            if (set.States.All(host => host.Lag.Status.IsMeasured || !host.IsUp || host.EndPoint is null))
                 return;
             monitor.RegisterWaiter(signal, version, deadline);
             await signal.WaitAsync();
@@ -66,7 +66,7 @@ internal sealed class LagSubscription(TargetSet set, TargetServices services)
     internal void Stop()
     {
         services.LagMonitors?.Unsubscribe(set);
-        foreach (var target in set.Members)
+        foreach (var target in set.States)
             target.Lag.Status = target.Lag.Status.AsPaused;
     }
 }

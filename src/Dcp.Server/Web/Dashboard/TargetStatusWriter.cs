@@ -14,7 +14,7 @@ internal sealed class TargetStatusWriter(IPoolerControl control, TimeProvider cl
     {
         var targets =
             from item in TargetSets.GetAll(control)
-            from member in item.Set.Members
+            from member in item.Set.States
             select (item.Kind, item.Set, member);
         json.WriteObjects("targets", targets, WriteTarget);
         json.WriteObjects("frontends", control.Frontends.All, WriteFrontend);

@@ -60,7 +60,7 @@ internal static class HaproxyCsv
         void WriteBackend(TargetSet set, FrontendSnapshot? frontend, int backendId)
         {
             var serverId = 0;
-            foreach (var target in set.Members)
+            foreach (var target in set.States)
                 WriteLine(
                     text,
                     rows.CreateServerRow(set, target, isFrontendTarget: frontend is not null),

@@ -63,7 +63,7 @@ internal sealed class HaproxyRows(TimeProvider clock)
     /// <param name="frontend">Null for the targets of a database.</param>
     internal Dictionary<string, string> CreateBackendRow(TargetSet set, FrontendSnapshot? frontend)
     {
-        var targets = set.Members;
+        var targets = set.States;
         var available = targets.Where(target => target.IsAvailable).ToList();
         var active = GetActiveTargets(available, frontend?.Config.UsesAllBackups ?? false);
         var chosenCount = targets.Sum(target => target.ChosenCount);

@@ -63,7 +63,7 @@ internal static class TargetMetrics
         ((TargetState, TimeProvider), (string, string)[])[] targets =
         [
             .. from owner in TargetSets.GetAll(control)
-            from member in owner.Set.Members
+            from member in owner.Set.States
             select (
                 (member, clock),
                 new[]

@@ -32,7 +32,7 @@ public sealed class TlsInteropTests : IDisposable
     public void Dispose() => _files.Dispose();
 
     /// <param name="command">With the port in place of {0}.</param>
-    /// <param name="rekeyCommand">An input line that makes the program send a KeyUpdateType, which may request
+    /// <param name="rekeyCommand">An input line that makes the program send a KeyUpdate, which may request
     /// ours.</param>
     /// <param name="rekeyOutput">The program's output after success.</param>
     [Theory]

@@ -159,7 +159,7 @@ internal sealed class RandomReload(int seed)
         PoolSet.Resume(world.Pooler.Host.Registry.Databases);
         foreach (var targets in world.Pooler.Host.Registry.Databases.Select(database => database.Targets))
         {
-            foreach (var target in targets?.Members ?? [])
+            foreach (var target in targets?.States ?? [])
                 targets!.TrySetStateOrWeight(target.Name, AdminState.Ready, null);
         }
 

@@ -73,7 +73,7 @@ internal sealed class StressRun(int seed, TimeSpan duration)
                 case 7:
                     foreach (var pool in world.Pools.All)
                         pool.DrainTarget(
-                            pool.PoolSet.GetTargets(pool.Database).Members[0],
+                            pool.PoolSet.GetTargets(pool.Database).States[0],
                             CloseReason.HostDown,
                             abortsBusy: true
                         );
