@@ -119,3 +119,19 @@ internal sealed record HealthReport(
 
     internal CheckResult? LastResult => History.Count > 0 ? History[^1] : null;
 }
+
+/// <summary>The health of a target according to its checks.</summary>
+internal enum HealthState
+{
+    /// <summary>The checks succeed.</summary>
+    Up,
+
+    /// <summary>The target is up, but the last checks have failed.</summary>
+    GoingDown,
+
+    /// <summary>The checks fail.</summary>
+    Down,
+
+    /// <summary>The target is down, but the last checks have succeeded.</summary>
+    GoingUp,
+}

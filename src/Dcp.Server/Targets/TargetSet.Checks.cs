@@ -239,10 +239,7 @@ internal sealed partial class TargetSet
 
             if (states.SequenceEqual(_states))
                 return;
-            TargetState[] removed =
-            [
-                .. _states.Except(states).Where(targetState => targetState.EndPoint is not null),
-            ];
+            TargetState[] removed = [.. _states.Except(states).Where(targetState => targetState.EndPoint is not null)];
             ReplaceStates(states);
             if (removed.Length > 0 && _services.OnAddressRemoved is { } onRemoved)
                 _services.Reactors[0].Post(() => Array.ForEach(removed, onRemoved));

@@ -220,7 +220,24 @@ internal static class DatabaseKeys
             (d, v) => d with { ApplicationName = v },
             "Startup parameter for server connections."
         ),
-        .. LibpqKeys.All,
+        // libpq has the next three keys, and PgBouncer does not.
+        Key(
+            "channel_binding",
+            new ChoiceKind<ChannelBindingMode>(
+                ("disable", ChannelBindingMode.Disable),
+                ("prefer", ChannelBindingMode.Prefer),
+                ("require", ChannelBindingMode.Require)
+            ),
+            (d, v) => d with { AuthPolicy = d.AuthPolicy with { BindingMode = v } },
+            "Binds SCRAM to the host's certificate, as in libpq. Default: prefer."
+        ),
+        Key(
+            "require_auth",
+            new ParsedKind<AuthMethods?>($"list of {AuthPolicy.MethodNames}", AuthPolicy.ParseMethods),
+            (d, v) => d with { AuthPolicy = d.AuthPolicy with { AllowedMethods = v!.Value } },
+            "Methods that the host may ask for, as in libpq. A leading `!` excludes one."
+        ),
+        Key("options", ValueKinds.Text, (d, v) => d with { Options = v }, "Startup parameter for server connections."),
         .. CheckKeys.For<DatabaseConfig>(
             database => database.Check,
             (database, check) => database with { Check = check }

@@ -15,7 +15,7 @@ internal static class EntryChecks
                 "[databases] is empty, so clients can reach only the admin console"
             );
         CheckUsers(config, draft.Problems);
-        AuthUserChecks.Run(config, draft);
+        CheckAuthUsers(config, draft);
         foreach (var peer in config.Peers.Values)
             CheckPeer(peer, draft.Problems);
     }
@@ -40,7 +40,7 @@ internal static class EntryChecks
             problems.Error("check=query requires check_user or user to log in to the database");
         ReadsChecks.Check(config, database, problems);
         IdentityChecks.Check(config, database, problems);
-        PasswordChecks.Check(config, database, problems);
+        CheckPasswordSource(config, database, problems);
     }
 
     private static void CheckTargets(DatabaseConfig database, EntryProblems problems)
@@ -81,6 +81,35 @@ internal static class EntryChecks
             );
     }
 
+    /// <summary>Checks the entries with passwords that expire.</summary>
+    private static void CheckPasswordSource(DcpConfig config, DatabaseConfig database, EntryProblems problems)
+    {
+        var source = database.PasswordSource;
+        if (!source.IsSet)
+            return;
+        if (source is { Command: not null, File: not null } || database.Password is not null)
+            problems.Error("set only one of password, password_command and password_file");
+        if (source.File is { } file && !UserFile.IsPerUser(file) && !File.Exists(file))
+            problems.ErrorIfStrict($"password_file {file}: No such file or directory");
+        if (
+            database is { Check.Password: null }
+            && (
+                database.Check.Method.Kind == CheckKind.Query
+                || database.DiscoversNodes
+                || database.AutoPoolSignals is { Kind: CheckKind.Query }
+            )
+        )
+            problems.Warning(
+                "health checks do not use password_command or password_file; set check_user and check_password, or use "
+                    + "check=pgsql"
+            );
+        if (config.Pooler.ServerTlsSslMode < SslMode.Require && database.Targets.Any(target => !target.IsUnix))
+            problems.Note(
+                "a database that verifies this password externally requests it in clear text; set server_tls_sslmode = "
+                    + "verify-full"
+            );
+    }
+
     private static void CheckUsers(DcpConfig config, ProblemList problems)
     {
         // There may be thousands of databases and users, so nothing here searches all of them for each one.
@@ -98,6 +127,33 @@ internal static class EntryChecks
 
         ClusterChecks.CheckUsers(config, problems);
     }
+
+    /// <summary>Finds an auth_user without a password. Only a warning, because the database may trust dcp.</summary>
+    private static void CheckAuthUsers(DcpConfig config, ConfigDraft draft)
+    {
+        if (config.Pooler.ServerTlsCertFile.Length > 0)
+            return;
+        HashSet<string> reportedUsers = [];
+        foreach (var entry in config.Entries)
+        {
+            if ((entry.AuthUser ?? config.Pooler.AuthUser) is not { Length: > 0 } user || config.Secrets.Contains(user))
+                continue;
+            var authDatabase = (entry.AuthDbName ?? config.Pooler.AuthDbName) is { Length: > 0 } name
+                ? config.FindDatabase(name)
+                : entry;
+            if (authDatabase is not null && LacksPassword(authDatabase, user) && reportedUsers.Add(user))
+                draft.Problems.Warning(
+                    entry.AuthUser is null ? draft.GetPosition("auth_user") : entry.At,
+                    $"no password for auth_user \"{user}\": add it to auth_file unless the database trusts dcp"
+                );
+        }
+    }
+
+    /// <summary>Over a Unix socket, the database usually knows the user by dcp's account.</summary>
+    private static bool LacksPassword(DatabaseConfig entry, string user) =>
+        !entry.PasswordSource.IsSet
+        && (entry.User != user || entry.Password is null)
+        && !entry.Targets.All(target => target.IsUnix);
 
     private static void CheckPeer(PeerConfig peer, ProblemList problems)
     {

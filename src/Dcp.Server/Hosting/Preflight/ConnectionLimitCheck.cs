@@ -81,6 +81,9 @@ internal static class ConnectionLimitCheck
 
         bool HasPassword(DatabaseConfig entry) =>
             entry.User is { } user
-            && (entry.PasswordSource.IsSet || (entry.Password ?? config.Secrets.Find(user))?.Kind is SecretKind.Plain or SecretKind.NoPassword);
+            && (
+                entry.PasswordSource.IsSet
+                || (entry.Password ?? config.Secrets.Find(user))?.Kind is SecretKind.Plain or SecretKind.NoPassword
+            );
     }
 }
