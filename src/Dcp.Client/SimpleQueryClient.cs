@@ -208,8 +208,8 @@ public sealed class SimpleQueryClient : IDisposable
         await SendStartupAsync(cancellation).ConfigureAwait(false);
         ArrayBufferWriter<byte> output = new();
         _login = new(
-            _settings.Secret is { } secret ? new ServerCredentials(_settings.User, secret)
-                : _settings.Password is { } password ? ServerCredentials.FromPassword(_settings.User, password)
+            _settings.Password is { } password
+                ? ServerCredentials.FromPassword(_settings.User, password)
                 : ServerCredentials.None(_settings.User),
             binding: _settings.AuthPolicy.BindingMode == ChannelBindingMode.Require ? GetChannelBinding() : null
         )
@@ -294,3 +294,6 @@ public sealed class SimpleQueryClient : IDisposable
         return message.ToStrings();
     }
 }
+
+/// <summary>The client has ended the login: a password is missing, or the server did not prove its identity.</summary>
+public sealed class LoginRefusedException(string message) : IOException(message);

@@ -241,7 +241,7 @@ internal sealed class Frontend : IListenerOwner
             WaitingCount,
             _peakQueueLength,
             _counters,
-            Targets.Members
+            Targets.States
         );
 
     /// <summary>Adds a session's bytes since the last call.</summary>
@@ -303,4 +303,19 @@ internal sealed class Frontend : IListenerOwner
 
         next.Wake();
     }
+}
+
+/// <summary>The result of a request for a server.</summary>
+internal enum AcquireResult
+{
+    Acquired,
+
+    /// <summary>No capacity: the client waits in the queue, and is woken.</summary>
+    Queued,
+
+    /// <summary>No server is up.</summary>
+    NoTarget,
+
+    /// <summary>No capacity, and too many clients are already waiting.</summary>
+    QueueFull,
 }

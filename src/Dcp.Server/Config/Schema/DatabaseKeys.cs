@@ -1,4 +1,4 @@
-using Dcp.Server.Config.Secrets;
+using Dcp.Wire.Authentication;
 using static Dcp.Server.Config.Schema.KeyFactory<Dcp.Server.Config.DatabaseConfig>;
 
 namespace Dcp.Server.Config.Schema;
@@ -38,7 +38,7 @@ internal static class DatabaseKeys
         Key(
             "password",
             ValueKinds.Text,
-            (d, v) => d with { Password = v is null ? null : new Secret(v) },
+            (d, v) => d with { Password = v is null ? null : UserSecret.Parse(v) },
             "Password of the forced user. Default: from auth_file."
         ),
         .. PasswordKeys.All,
@@ -220,7 +220,24 @@ internal static class DatabaseKeys
             (d, v) => d with { ApplicationName = v },
             "Startup parameter for server connections."
         ),
-        .. LibpqKeys.All,
+        // libpq has the next three keys, and PgBouncer does not.
+        Key(
+            "channel_binding",
+            new ChoiceKind<ChannelBindingMode>(
+                ("disable", ChannelBindingMode.Disable),
+                ("prefer", ChannelBindingMode.Prefer),
+                ("require", ChannelBindingMode.Require)
+            ),
+            (d, v) => d with { AuthPolicy = d.AuthPolicy with { BindingMode = v } },
+            "Binds SCRAM to the host's certificate, as in libpq. Default: prefer."
+        ),
+        Key(
+            "require_auth",
+            new ParsedKind<AuthMethods?>($"list of {AuthPolicy.MethodNames}", AuthPolicy.ParseMethods),
+            (d, v) => d with { AuthPolicy = d.AuthPolicy with { AllowedMethods = v!.Value } },
+            "Methods that the host may ask for, as in libpq. A leading `!` excludes one."
+        ),
+        Key("options", ValueKinds.Text, (d, v) => d with { Options = v }, "Startup parameter for server connections."),
         .. CheckKeys.For<DatabaseConfig>(
             database => database.Check,
             (database, check) => database with { Check = check }

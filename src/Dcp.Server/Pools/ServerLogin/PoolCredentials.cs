@@ -1,5 +1,4 @@
 using Dcp.Server.Config;
-using Dcp.Server.Config.Secrets;
 using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Pools;
@@ -13,13 +12,13 @@ internal static class PoolCredentials
     /// </summary>
     internal static ServerCredentials Resolve(DcpConfig config, Database database, string user, ScramKeys? keys)
     {
-        var entry = database.Config;
-        var configuredSecret = (entry.User == user ? entry.Password : null) ?? config.Secrets.Find(user);
-        var secret = configuredSecret is not null
-            ? ToUserSecret(configuredSecret)
-            : database.FindCachedSecret(user) ?? UserSecret.NoPassword;
+        var secret = FindConfigured(config, database.Config, user)
+            ?? database.FindCachedSecret(user)
+            ?? UserSecret.NoPassword;
         return new ServerCredentials(user, secret, keys);
     }
 
-    internal static UserSecret ToUserSecret(Secret secret) => secret.Parsed;
+    /// <summary>The password of a forced user, or else the user's secret in auth_file.</summary>
+    internal static UserSecret? FindConfigured(DcpConfig config, DatabaseConfig entry, string user) =>
+        (entry.User == user ? entry.Password : null) ?? config.Secrets.Find(user);
 }

@@ -22,7 +22,7 @@ internal static partial class ServerLogin
             ? server.Pool.Database.Config.SessionAttrs
             : SessionAttrs.Any;
         await targets.RefreshAddressesAsync();
-        List<TargetState> triedTargets = [.. targets.Members.Where(target => !IsEligible(server, target))];
+        List<TargetState> triedTargets = [.. targets.States.Where(target => !IsEligible(server, target))];
         HostFailures failures = new(targets);
         List<TargetState>? fallbackTargets = null;
         ServerLoginFailure? failure = null;
@@ -55,7 +55,7 @@ internal static partial class ServerLogin
                 return failures.Summarize(failure ?? Unavailable(CloseReason.ConnectTimeout));
             }
 
-            var hostTimeout = GetHostTimeout(deadline.Remaining, timeout, targets.Members.Count - triedTargets.Count);
+            var hostTimeout = GetHostTimeout(deadline.Remaining, timeout, targets.States.Count - triedTargets.Count);
             failure = await TryHostAsync(server, target, hostTimeout);
             if (failure is null && requiredRole != SessionAttrs.Any)
             {
@@ -145,5 +145,25 @@ internal static partial class ServerLogin
         if (hostTimeout < s_minHostTimeout)
             hostTimeout = s_minHostTimeout;
         return hostTimeout < remaining ? hostTimeout : remaining;
+    }
+
+    /// <summary>
+    /// Asks a CockroachDB node for its locality, with the first server that logs in to it, if nearer nodes are
+    /// preferred. The query needs no privilege.
+    /// </summary>
+    private static async Task QueryLocalityAsync(ServerConnection server, TargetState target, TimeSpan timeout)
+    {
+        var targets = server.Pool.PoolSet.GetTargets(server.Pool.Database);
+        if (
+            targets.PreferredLocality is null
+            || target.Locality is not null
+            || server.DedicatedStartupParameters is not null
+            || !server.Dialect.HasLocalities
+        )
+            return;
+        var result = await ServerQuery.QueryAsync(server, "SHOW LOCALITY", timeout);
+        // Without a response, the next server asks again.
+        if (server.IsUsable)
+            targets.UpdateLocality(target, Locality.Parse(result.FirstValue ?? "") ?? Locality.Unknown);
     }
 }
