@@ -24,9 +24,9 @@ internal sealed unsafe class Block
 
     internal byte* Address { get; }
 
-    internal int Start { get; set; }
+    internal int Start { get; private set; }
 
-    internal int End { get; set; }
+    internal int End { get; private set; }
 
     internal Block? Next { get; set; }
 
@@ -34,6 +34,7 @@ internal sealed unsafe class Block
 
     internal int FreeLength => _memory.Length - End;
 
+    /// <summary>Needs no bounds check, because every method that moves the range keeps it inside the memory.</summary>
     internal ReadOnlySpan<byte> WrittenSpan => new(Address + Start, Length);
 
     internal ReadOnlyMemory<byte> WrittenMemory => _memory.AsMemory(Start, End - Start);
@@ -47,6 +48,25 @@ internal sealed unsafe class Block
         bytes.CopyTo(_memory.AsSpan(End));
         End += bytes.Length;
     }
+
+    /// <summary>Adds bytes that were written to <see cref="FreeSpan"/> to the filled range.</summary>
+    internal void Advance(int count)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)count, (uint)FreeLength, nameof(count));
+        End += count;
+    }
+
+    /// <summary>Removes bytes from the front of the filled range.</summary>
+    internal void Consume(int count)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)count, (uint)Length, nameof(count));
+        Start += count;
+    }
+
+    internal void Clear() => Start = End = 0;
+
+    /// <summary>Replaces all bytes up to <see cref="End"/>, including the consumed ones, with a pattern.</summary>
+    internal void Overwrite() => _memory.AsSpan(0, End).Fill(0xDD);
 
     /// <summary>Moves the filled range to the front, so that all free space follows it.</summary>
     internal void Compact()

@@ -17,6 +17,14 @@ public sealed class BlockPool
         new() { BlockSize = 128 * 1024, MaxCount = 32 },
     ];
 
+    private readonly bool _overwritesReturnedBlocks = OverwritesReturnedBlocks;
+
+    /// <summary>
+    /// Makes new pools overwrite each returned block. Tests set this, so that code that keeps a span too long reads
+    /// garbage at once. In production it would read another client's bytes, and only sometimes.
+    /// </summary>
+    internal static bool OverwritesReturnedBlocks { get; set; }
+
     /// <summary>The number of blocks out of the pool, minus those that came in from other pools.</summary>
     public int RentedCount { get; private set; }
 
@@ -46,12 +54,14 @@ public sealed class BlockPool
     internal void Return(Block block)
     {
         RentedCount--;
+        if (_overwritesReturnedBlocks)
+            block.Overwrite();
         if (block.SizeClass < 0)
             return;
         ref var freeList = ref _freeLists[block.SizeClass];
         if (freeList.Count == freeList.MaxCount)
             return;
-        block.Start = block.End = 0;
+        block.Clear();
         block.Next = freeList.First;
         freeList.First = block;
         freeList.Count++;

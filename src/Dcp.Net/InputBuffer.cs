@@ -38,15 +38,15 @@ internal unsafe struct InputBuffer
 
     internal void Consume(int count, BlockPool pool)
     {
-        ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)count, (uint)Length, nameof(count));
         if (_retainedBlock is null)
         {
+            ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)count, (uint)_windowLength, nameof(count));
             _window += count;
             _windowLength -= count;
             return;
         }
 
-        _retainedBlock.Start += count;
+        _retainedBlock.Consume(count);
         if (_retainedBlock.Length == 0)
             Clear(pool);
     }

@@ -37,15 +37,14 @@ internal struct OutputQueue
 
     internal void Advance(int count)
     {
-        _tail!.End += count;
+        _tail!.Advance(count);
         Length += count;
     }
 
     /// <summary>Removes sent bytes from the head. An empty block goes back to the pool.</summary>
     internal void OnSent(int count, BlockPool pool)
     {
-        var head = Head!;
-        head.Start += count;
+        Head!.Consume(count);
         Length -= count;
         while (Head is { Length: 0 } emptyBlock)
         {

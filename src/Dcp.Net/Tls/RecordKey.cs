@@ -67,9 +67,13 @@ internal sealed unsafe class RecordKey : IDisposable
     }
 
     /// <summary>Decrypts a whole record. False if it was encrypted with another key, or is out of order.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The record is shorter than its header and tag, or its content
+    /// does not fit into <paramref name="target"/>.</exception>
     internal bool Decrypt(ReadOnlySpan<byte> record, Span<byte> target)
     {
         var contentLength = record.Length - TlsRecord.HeaderSize - TlsRecord.TagSize;
+        // The peer chooses this length, and OpenSSL writes that many bytes without knowing the target's size.
+        ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)contentLength, (uint)target.Length, nameof(record));
         var nonce = stackalloc byte[NonceSize];
         WriteNextNonce(nonce);
         int written;

@@ -20,6 +20,7 @@ internal sealed unsafe class SslEngine : IDisposable
     private const int BioSourceSinkType = 0x400;
     private const int AlpnAccepted = 0;
     private const int AlpnRejected = 2;
+    private const int AlpnIgnored = 3;
     private const int Tls13 = 0x304;
 
     /// <summary>The engine whose call is running, for OpenSSL's callbacks.</summary>
@@ -332,17 +333,27 @@ internal sealed unsafe class SslEngine : IDisposable
     )
     {
         if (t_current!._configuredAlpn is not { } configured)
-            return AlpnRejected + 1; // No ALPN response.
-        for (uint offset = 0; offset + 1 + offered[offset] <= offeredLength; offset += 1u + offered[offset])
+            return AlpnIgnored;
+        var offset = FindProtocol(new ReadOnlySpan<byte>(offered, (int)offeredLength), configured.Protocol.Span);
+        if (offset < 0)
+            return AlpnRejected;
+        *chosen = offered + offset;
+        *chosenLength = (byte)configured.Protocol.Length;
+        return AlpnAccepted;
+    }
+
+    /// <summary>
+    /// Finds a protocol in an ALPN list, in which a length byte precedes each name. Returns the name's offset, or -1.
+    /// </summary>
+    internal static int FindProtocol(ReadOnlySpan<byte> list, ReadOnlySpan<byte> protocol)
+    {
+        for (var offset = 0; offset < list.Length; offset += 1 + list[offset])
         {
-            if (!new ReadOnlySpan<byte>(offered + offset + 1, offered[offset]).SequenceEqual(configured.Protocol.Span))
-                continue;
-            *chosen = offered + offset + 1;
-            *chosenLength = offered[offset];
-            return AlpnAccepted;
+            if (list[offset] == protocol.Length && list[(offset + 1)..].StartsWith(protocol))
+                return offset + 1;
         }
 
-        return AlpnRejected;
+        return -1;
     }
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]

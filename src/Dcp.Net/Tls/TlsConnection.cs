@@ -186,7 +186,7 @@ public sealed class TlsConnection : WrappedConnection
         Inner.Flush();
         if (content == RecordContent.Data)
         {
-            block.End = count;
+            block.Advance(count);
             Deliver(block.WrittenSpan);
         }
 
