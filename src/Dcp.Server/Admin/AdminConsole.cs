@@ -1,5 +1,6 @@
 using System.Text;
 using Dcp.Server.Admin.Commands;
+using Dcp.Server.Config;
 using Dcp.Server.Session;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
@@ -36,7 +37,7 @@ internal sealed class AdminConsole(IPoolerControl control) : IConsole
         {
             session.OpenConsole();
             _stats.GetCounters(session.Reactor).ClientLogins++;
-            ConsoleWelcome.Write(session);
+            SendWelcome(session);
             await ServeAsync(session);
         }
         finally
@@ -124,5 +125,24 @@ internal sealed class AdminConsole(IPoolerControl control) : IConsole
         BackendMessages.WriteErrorResponse(session.Connection, ErrorFields.Error(SqlState.ProtocolViolation, message));
         session.Host.Log.ClientError(session.LogName, message);
         session.Finish(CloseReason.FromMessage(message));
+    }
+
+    /// <summary>Sends the parameters of a console login. Drivers read the version and the encodings.</summary>
+    private static void SendWelcome(ClientSession session)
+    {
+        var client = session.Connection;
+        BackendMessages.WriteAuthenticationOk(client);
+        // The number comes first, because drivers parse it. Tools recognize a pooler's console by the word after the
+        // slash.
+        BackendMessages.WriteParameterStatus(client, "server_version", $"{PgBouncerVersion.Number}/bouncer");
+        BackendMessages.WriteParameterStatus(client, "client_encoding", "UTF8");
+        BackendMessages.WriteParameterStatus(client, "server_encoding", "UTF8");
+        BackendMessages.WriteParameterStatus(client, "DateStyle", "ISO");
+        BackendMessages.WriteParameterStatus(client, "TimeZone", "GMT");
+        BackendMessages.WriteParameterStatus(client, "standard_conforming_strings", "on");
+        BackendMessages.WriteParameterStatus(client, "is_superuser", "on");
+        session.Host.CancelKeys.Issue(session);
+        BackendMessages.WriteReadyForQuery(client, TransactionStatus.Idle);
+        client.Flush();
     }
 }

@@ -37,9 +37,9 @@ internal sealed class ConsoleContext(
         SendReadyForQuery();
     }
 
-    internal void Complete(IReadOnlyList<FieldDescription> columns, IEnumerable<string?[]> rows, string tag = "SHOW")
+    internal void Complete(FieldDescription[] columns, IEnumerable<string?[]> rows, string tag = "SHOW")
     {
-        BackendMessages.WriteRowDescription(session.Connection, [.. columns]);
+        BackendMessages.WriteRowDescription(session.Connection, columns);
         foreach (var row in rows)
             BackendMessages.WriteDataRow(session.Connection, row);
         Complete(tag);

@@ -18,3 +18,30 @@ internal interface IClusterControl
     /// </summary>
     Task<IReadOnlyList<NodeResult>> RunAsync(string command);
 }
+
+/// <summary>A node of the cluster, for SHOW NODES.</summary>
+/// <param name="Id">The node's number in Corosync.</param>
+/// <param name="State">The state: self, member, absent (no contact), off (certain to hold nothing), or unknown (this
+/// node has no contact itself).</param>
+/// <param name="ProcessId">The process id of its dcp; 0 if it is not a member.</param>
+/// <param name="Detail">The problem, or empty.</param>
+internal sealed record NodeStatus(string Name, int Id, string State, int ProcessId, string Version, string Detail);
+
+/// <summary>A node's part of a limit that all nodes share, for SHOW BUDGET.</summary>
+/// <param name="ExtraShare">Connections above the guaranteed part: the node's share, or an upper bound if that is
+/// unknown.</param>
+/// <param name="Used">The number of open connections; only known for this node.</param>
+/// <param name="Demand">The number of connections that the node could use; null if unknown.</param>
+internal sealed record BudgetStatus(
+    string Budget,
+    string Node,
+    int Total,
+    int Guaranteed,
+    int ExtraShare,
+    int? Used,
+    int? Demand,
+    string State
+);
+
+/// <summary>A node's answer to a command for all nodes.</summary>
+internal sealed record NodeResult(string Node, bool Ok, string Text);

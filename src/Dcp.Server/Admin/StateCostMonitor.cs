@@ -139,7 +139,7 @@ internal sealed class StateCostMonitor(IPoolerControl control)
         internal CostTotals PreviousTotals { get; set; }
 
         /// <summary>Each statement's total after the last period; null if that period was not expensive.</summary>
-        internal Dictionary<StateCost, long>? Costs { get; set; }
+        internal Dictionary<CauseCounters, long>? Costs { get; set; }
 
         internal bool IsReported { get; set; }
     }

@@ -301,3 +301,6 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
     )]
     internal partial void SessionMigrationFailed(string client, string reason);
 }
+
+/// <summary>The settings log_connections, log_disconnections and log_pooler_errors.</summary>
+internal readonly record struct LogSwitches(bool LogsConnections, bool LogsDisconnections, bool LogsPoolerErrors);

@@ -6,23 +6,6 @@ namespace Dcp.Server.Telemetry;
 /// </summary>
 internal static class StatsValues
 {
-    /// <summary>The names without <c>total_</c> and <c>avg_</c>.</summary>
-    internal static readonly IReadOnlyList<string> Names =
-    [
-        "server_assignment_count",
-        "xact_count",
-        "query_count",
-        "received",
-        "sent",
-        "xact_time",
-        "query_time",
-        "wait_time",
-        "client_parse_count",
-        "server_parse_count",
-        "bind_count",
-        "client_login_count",
-    ];
-
     private const int Assignments = 0,
         Transactions = 1,
         Queries = 2,
@@ -39,44 +22,32 @@ internal static class StatsValues
         ClientQueryTime = 13,
         Count = 14;
 
-    private static readonly int[] s_dcpIndexes = [.. Enumerable.Range(0, ClientLogins + 1)];
-
-    /// <summary>PgBouncer's times are those of clients, including the wait for a server.</summary>
-    private static readonly int[] s_pgBouncerIndexes =
+    /// <summary>PgBouncer's statistics, in its order.</summary>
+    internal static readonly IReadOnlyList<Stat> Standard =
     [
-        Assignments,
-        Transactions,
-        Queries,
-        Received,
-        Sent,
-        ClientTransactionTime,
-        ClientQueryTime,
-        WaitTime,
-        ClientParses,
-        ServerParses,
-        Binds,
-        ClientLogins,
+        new("server_assignment_count", Assignments),
+        new("xact_count", Transactions),
+        new("query_count", Queries),
+        new("received", Received) { NameInTotals = "client_bytes" },
+        new("sent", Sent) { NameInTotals = "server_bytes" },
+        new("xact_time", TransactionTime) { PgBouncerIndex = ClientTransactionTime },
+        new("query_time", QueryTime) { PgBouncerIndex = ClientQueryTime },
+        new("wait_time", WaitTime),
+        new("client_parse_count", ClientParses) { NameInTotals = "ps_client_parse_count" },
+        new("server_parse_count", ServerParses) { NameInTotals = "ps_server_parse_count" },
+        new("bind_count", Binds) { NameInTotals = "ps_bind_count" },
+        new("client_login_count", ClientLogins),
     ];
 
-    private static readonly int[] s_extraIndexes = [ClientLogins, TransactionTime, QueryTime];
-
-    /// <summary>The names of the stats that <see cref="SelectExtra"/> returns.</summary>
-    internal static readonly IReadOnlyList<string> ExtraNames =
+    /// <summary>Statistics that PgBouncer does not have, or only since 1.26.</summary>
+    internal static readonly IReadOnlyList<Stat> Extra =
     [
-        "client_login_count",
-        "xact_server_time",
-        "query_server_time",
+        new("client_login_count", ClientLogins),
+        new("xact_server_time", TransactionTime),
+        new("query_server_time", QueryTime),
     ];
 
     internal static long[] Empty => new long[Count];
-
-    /// <summary>The stats for <see cref="Names"/>.</summary>
-    /// <param name="isPgBouncer">Use PgBouncer's definition of times.</param>
-    internal static IEnumerable<long> SelectStandard(long[] stats, bool isPgBouncer) =>
-        (isPgBouncer ? s_pgBouncerIndexes : s_dcpIndexes).Select(index => stats[index]);
-
-    /// <summary>Stats that PgBouncer does not have, or only since 1.26.</summary>
-    internal static IEnumerable<long> SelectExtra(long[] stats) => s_extraIndexes.Select(index => stats[index]);
 
     internal static long[] From(Counters counters, TimeProvider clock) =>
         [
@@ -140,4 +111,17 @@ internal static class StatsValues
 
     private static long ToMicroseconds(long ticks, TimeProvider clock) =>
         (long)((Int128)ticks * 1_000_000 / clock.TimestampFrequency);
+}
+
+/// <summary>A named statistic, and its place in the arrays of <see cref="StatsValues"/>.</summary>
+/// <param name="Name">The name without <c>total_</c> and <c>avg_</c>.</param>
+internal sealed record Stat(string Name, int Index)
+{
+    /// <summary>PgBouncer's times are those of clients, including the wait for a server.</summary>
+    internal int PgBouncerIndex { get; init; } = Index;
+
+    /// <summary>The name in SHOW TOTALS.</summary>
+    internal string NameInTotals { get; init; } = Name;
+
+    internal long Read(long[] stats, bool isPgBouncer) => stats[isPgBouncer ? PgBouncerIndex : Index];
 }

@@ -20,6 +20,34 @@ internal static class JsonObjects
         return buffer.WrittenSpan.ToArray();
     }
 
+    /// <summary>An object for the item, or null without one.</summary>
+    internal static void WriteObject<T>(
+        this Utf8JsonWriter json,
+        string name,
+        T? item,
+        Action<Utf8JsonWriter, T> writeMembers
+    )
+        where T : class
+    {
+        if (item is null)
+        {
+            json.WriteNull(name);
+            return;
+        }
+
+        json.WriteStartObject(name);
+        writeMembers(json, item);
+        json.WriteEndObject();
+    }
+
+    internal static void WriteBooleanOrNull(this Utf8JsonWriter json, string name, bool? value)
+    {
+        if (value is null)
+            json.WriteNull(name);
+        else
+            json.WriteBoolean(name, value.Value);
+    }
+
     /// <summary>An array with an object for each item.</summary>
     internal static void WriteObjects<T>(
         this Utf8JsonWriter json,

@@ -33,9 +33,7 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
     private readonly LiveFeed _liveFeed;
     private readonly DashboardHistory _history;
     private readonly PoolClients _poolClients;
-    private readonly StatementsWriter _statementsWriter;
-    private readonly StateCausesWriter _stateCausesWriter;
-    private readonly InstanceInfoWriter _instanceInfoWriter;
+    private readonly ReportEndpoints _reportEndpoints;
     private readonly LoginEndpoints _loginEndpoints;
     private readonly ActionEndpoints _actionEndpoints;
     private readonly HealthEndpoints _healthEndpoints;
@@ -49,9 +47,7 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
         _liveFeed = new LiveFeed(_statusWriter, control.Host.Log, clock);
         _history = new DashboardHistory(control, clock);
         _poolClients = new PoolClients(control.Host, control.Diagnostics);
-        _statementsWriter = new StatementsWriter(control.Host);
-        _stateCausesWriter = new StateCausesWriter(control.Host, clock);
-        _instanceInfoWriter = new InstanceInfoWriter(control);
+        _reportEndpoints = new ReportEndpoints(control, clock);
         _loginEndpoints = new LoginEndpoints(_access, control);
         _actionEndpoints = new ActionEndpoints(control);
         _healthEndpoints = new HealthEndpoints(control, clock);
@@ -143,11 +139,9 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
             "/api/history" => (httpContext, _) =>
                 HttpReply.WriteBytesAsync(httpContext, HttpReply.JsonContentType, _history.Write()),
             "/api/clients" => (httpContext, _) => _poolClients.HandleAsync(httpContext),
-            "/api/statements" => (httpContext, _) => _statementsWriter.HandleAsync(httpContext),
-            "/api/state-causes" => (httpContext, _) =>
-                HttpReply.WriteBytesAsync(httpContext, HttpReply.JsonContentType, _stateCausesWriter.Write()),
-            "/api/facts" => (httpContext, _) =>
-                HttpReply.WriteBytesAsync(httpContext, HttpReply.JsonContentType, _instanceInfoWriter.Write()),
+            "/api/statements" => (httpContext, _) => _reportEndpoints.GetStatementsAsync(httpContext),
+            "/api/state-causes" => (httpContext, _) => _reportEndpoints.GetStateCausesAsync(httpContext),
+            "/api/facts" => (httpContext, _) => _reportEndpoints.GetFactsAsync(httpContext),
             "/api/me" => LoginEndpoints.GetCurrentUserAsync,
             _ when path.EndsWith(";csv", StringComparison.Ordinal) => (httpContext, _) =>
                 HaproxyCsv.HandleAsync(httpContext, _control),

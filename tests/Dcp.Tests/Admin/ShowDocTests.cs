@@ -32,7 +32,7 @@ public sealed class ShowDocTests
         new(
             ShowRegistry
                 .All.Where(show =>
-                    show.ColumnDescriptions.Any(meaning => meaning.Length > 0)
+                    show.Columns.Any(column => column.Description.Length > 0)
                     && !s_showsWithoutColumnTable.Contains(show.Name)
                 )
                 .Select(show => show.Name)
@@ -43,16 +43,16 @@ public sealed class ShowDocTests
     public void The_page_has_every_column_with_its_meaning(string name)
     {
         var show = ShowRegistry.Find(name, asPgBouncer: false)!;
-        string[] explainedColumns = name == "SOCKETS" ? [.. SocketColumns.Standard.Select(GetColumnName)] : [];
+        string[] explainedColumns = name == "SOCKETS" ? [.. GetColumnNames("SERVERS")] : [];
         GeneratedPart.Check(
             PagePath,
             name,
             GeneratedPart.FormatTable(
                 "column | meaning",
-                from column in show.Columns.Zip(show.ColumnDescriptions)
-                where !explainedColumns.Contains(column.First.Name) && column.Second != "always 0"
-                where name == "POOLS" || !s_commonColumns.Contains((column.First.Name, column.Second))
-                select $"`{column.First.Name}` | {column.Second}"
+                from column in show.Columns
+                where !explainedColumns.Contains(column.Name) && column.Description != "always 0"
+                where name == "POOLS" || !s_commonColumns.Contains(column)
+                select $"`{column.Name}` | {column.Description}"
             )
         );
     }
@@ -64,12 +64,12 @@ public sealed class ShowDocTests
         Repository.AssertNone(
             ShowRegistry
                 .All.Select(show => show.Name)
-                .Concat(StatsValues.Names)
-                .Concat(StatsValues.ExtraNames)
-                .Concat(ShowRegistry.Find("TARGETS", asPgBouncer: false)!.Columns.Select(column => column.Name))
+                .Concat(StatsValues.Standard.Concat(StatsValues.Extra).Select(stat => stat.Name))
+                .Concat(GetColumnNames("TARGETS"))
                 .Where(name => !words.Contains(name))
         );
     }
 
-    private static string GetColumnName(string column) => column.Split(':', ' ')[0];
+    private static IEnumerable<string> GetColumnNames(string show) =>
+        ShowRegistry.Find(show, asPgBouncer: false)!.Columns.Select(column => column.Name);
 }

@@ -139,8 +139,8 @@ public sealed partial class GrafanaTests
         );
         MetricFamily[] families =
         [
-            .. ClusterMetrics.Collect(hasQuorum: true, health),
-            CertificateMetrics.Collect([("server.crt", DateTimeOffset.UnixEpoch)]),
+            .. MetricsCollector.CollectCluster(hasQuorum: true, health),
+            MetricsCollector.CollectCertificates([("server.crt", DateTimeOffset.UnixEpoch)]),
         ];
         return Encoding.UTF8.GetString(PrometheusExposition.Write(families, isOpenMetrics: false));
     }

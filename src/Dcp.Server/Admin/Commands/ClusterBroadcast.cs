@@ -1,4 +1,3 @@
-using Dcp.Server.Admin.Shows;
 using Dcp.Wire;
 
 namespace Dcp.Server.Admin.Commands;
@@ -8,8 +7,6 @@ namespace Dcp.Server.Admin.Commands;
 /// </summary>
 internal static class ClusterBroadcast
 {
-    private static readonly IReadOnlyList<FieldDescription> s_columns = ColumnList.Parse("node", "answer");
-
     internal static async Task RunAsync(ConsoleContext context, NodeCommand command)
     {
         if (context.Control.Cluster is not { } cluster)
@@ -32,7 +29,7 @@ internal static class ClusterBroadcast
         if (failedResults.Count == 0)
         {
             context.Complete(
-                s_columns,
+                [FieldDescription.Text("node"), FieldDescription.Text("answer")],
                 results.Select(result => new string?[] { result.Node, result.Text }),
                 command.Name
             );

@@ -1,4 +1,5 @@
 using Dcp.Server.Admin.Shows;
+using Dcp.Wire;
 
 namespace Dcp.Server.Admin.Commands;
 
@@ -10,7 +11,7 @@ internal sealed class ShowCommand() : Command("SHOW", needsAdmin: false)
         if (DriverSettings.Find(context.Argument) is { } setting)
         {
             context.Complete(
-                ColumnList.Parse(setting.Name),
+                [FieldDescription.Text(setting.Name)],
                 [
                     [setting.Value],
                 ]
@@ -25,14 +26,11 @@ internal sealed class ShowCommand() : Command("SHOW", needsAdmin: false)
         }
         else if (context.Argument.Equals("fds", StringComparison.OrdinalIgnoreCase))
         {
-            if (context.IsAdmin)
-                await FdsShow.RunAsync(context);
-            else
-                context.Error("admin access needed");
+            await new FdsShow().RunAsync(context);
         }
         else if (ShowRegistry.Find(context.Argument, context.Control.UsesPgBouncerColumns) is { } show)
         {
-            context.Complete(show.Columns, await show.GetRowsAsync(context));
+            await show.RunAsync(context);
         }
         else
         {

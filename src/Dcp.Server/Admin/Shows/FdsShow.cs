@@ -1,5 +1,5 @@
 using System.Buffers;
-using System.Globalization;
+using System.Buffers.Binary;
 using System.Net;
 using Dcp.Net;
 using Dcp.Server.Pools;
@@ -10,42 +10,72 @@ using Dcp.Wire.Authentication;
 
 namespace Dcp.Server.Admin.Shows;
 
+/// <summary>A socket in SHOW FDS. A listener has only the values of the constructor.</summary>
+internal sealed record FdRow(int Descriptor, string Kind, EndPoint? EndPoint, int UnixPort)
+{
+    internal string? User { get; init; }
+
+    internal Pool? Pool { get; init; }
+
+    internal long CancelKey { get; init; }
+
+    internal int LinkedDescriptor { get; init; }
+
+    /// <summary>A copy of the parameters that PgBouncer hands over, which any thread may read.</summary>
+    internal Dictionary<string, string?>? Parameters { get; init; }
+
+    internal ScramKeys? ScramKeys { get; init; }
+}
+
 /// <summary>
 /// <c>SHOW FDS</c>: all sockets without TLS, with the information that PgBouncer's own takeover needs. This includes
 /// secrets, so it is only for administrators. During SUSPEND, the process's own user also gets the sockets themselves,
 /// one with each row.
 /// </summary>
-internal static class FdsShow
+internal sealed class FdsShow() : Show<FdRow>("FDS", s_table)
 {
-    private const int ByteaOid = 17;
-
-    private static readonly IReadOnlyList<FieldDescription> s_columns =
+    private static readonly string[] s_parameterNames =
     [
-        .. ColumnList.Parse(
-            "fd:int4",
-            "task",
-            "user",
-            "database",
-            "addr",
-            "port:int4",
-            "cancel:int8",
-            "link:int4",
-            "client_encoding",
-            "std_strings",
-            "datestyle",
-            "timezone",
-            "password"
-        ),
-        new FieldDescription("scram_client_key", ByteaOid),
-        new FieldDescription("scram_server_key", ByteaOid),
+        "client_encoding",
+        "standard_conforming_strings",
+        "DateStyle",
+        "TimeZone",
     ];
 
-    internal static async Task RunAsync(ConsoleContext context)
+    private static readonly Table<FdRow> s_table =
+    [
+        Int4("fd", f => f.Descriptor),
+        Text("task", f => f.Kind),
+        Text("user", f => f.User),
+        Text("database", f => f.Pool?.Database.Name),
+        Text("addr", f => f.EndPoint is IPEndPoint ip ? ip.Address.ToString() : "unix"),
+        Int4("port", f => f.EndPoint is IPEndPoint ip ? ip.Port : f.UnixPort),
+        Int8("cancel", f => f.CancelKey),
+        Int4("link", f => f.LinkedDescriptor),
+        Text("client_encoding", f => f.Parameters?["client_encoding"]),
+        Text("std_strings", f => f.Parameters?["standard_conforming_strings"]),
+        Text("datestyle", f => f.Parameters?["DateStyle"]),
+        Text("timezone", f => f.Parameters?["TimeZone"]),
+        Text("password", f => f is { Pool: { } pool, User: { } user } ? FindQueriedSecret(pool, user) : null),
+        ScramKey("scram_client_key", keys => Convert.ToHexStringLower(keys.ClientKey)),
+        ScramKey("scram_server_key", keys => Convert.ToHexStringLower(keys.ServerKey)),
+    ];
+
+    internal override async Task RunAsync(ConsoleContext context)
     {
-        List<string?[]> rows =
-        [
-            .. context.Control.Listeners.Select(listener => ListenerRow(listener, context.Host.Settings.ListenPort)),
-        ];
+        if (!context.IsAdmin)
+            context.Error("admin access needed");
+        else if (context.Host.IsSuspended && ConsoleAccess.IsProcessOwner(context.Session))
+            await SendWithDescriptorsAsync(context, await GetRowsAsync(context));
+        else
+            await base.RunAsync(context);
+    }
+
+    private protected override async ValueTask<IEnumerable<FdRow>> GetRowsAsync(ConsoleContext context)
+    {
+        List<FdRow> rows = [];
+        foreach (var (endPoint, descriptor) in context.Control.Listeners)
+            rows.Add(new FdRow(descriptor, "pooler", endPoint, context.Host.Settings.ListenPort));
         foreach (var sessionRows in await context.Host.CollectAsync(SessionRows))
             rows.AddRange(sessionRows);
         foreach (var reactor in context.Host.Reactors)
@@ -64,16 +94,13 @@ internal static class FdsShow
             }
         }
 
-        if (context.Host.IsSuspended && ConsoleAccess.IsProcessOwner(context.Session))
-            await SendWithDescriptorsAsync(context, rows);
-        else
-            context.Complete(s_columns, rows);
+        return rows;
     }
 
     /// <summary>
     /// Sends the rows with their sockets through a blocking channel. The console continues on it afterwards.
     /// </summary>
-    private static async Task SendWithDescriptorsAsync(ConsoleContext context, List<string?[]> rows)
+    private static async Task SendWithDescriptorsAsync(ConsoleContext context, IEnumerable<FdRow> rows)
     {
         var session = context.Session;
         var reactor = session.Reactor;
@@ -86,114 +113,66 @@ internal static class FdsShow
         {
             TransferLink link = new(channel);
             ArrayBufferWriter<byte> message = new();
-            BackendMessages.WriteRowDescription(message, [.. s_columns]);
+            BackendMessages.WriteRowDescription(message, s_table.Fields);
             link.SendRaw(message.WrittenSpan);
             foreach (var row in rows)
             {
                 message.ResetWrittenCount();
-                BackendMessages.WriteDataRow(message, row);
-                link.SendRaw(message.WrittenSpan, int.Parse(row[0]!, CultureInfo.InvariantCulture));
+                BackendMessages.WriteDataRow(message, s_table.GetCells(row));
+                link.SendRaw(message.WrittenSpan, row.Descriptor);
             }
 
-            return rows.Count;
+            return true;
         });
         reactor.Adopt(channel.DetachDescriptor(), [], session.ReplaceConnection);
         context.Complete("SHOW");
     }
 
-    private static string?[] ListenerRow((EndPoint EndPoint, int Descriptor) listener, int unixPort)
-    {
-        var (address, port) = FormatAddress(listener.EndPoint, unixPort);
-        return [Cell.Format(listener.Descriptor), "pooler", null, null, address, port, "0", "0", .. new string?[7]];
-    }
-
     /// <summary>The rows of a client and its server, if it has one. On their reactor.</summary>
-    private static List<string?[]> SessionRows(ClientSession session)
+    private static List<FdRow> SessionRows(ClientSession session)
     {
         if (session.IsConsole || session.Pool is not { } pool || !session.Connection.IsPlainSocket)
             return [];
         var server = session.Lease.Server;
         if (server?.Connection is { IsPlainSocket: false })
             return [];
-        var (address, port) = FormatAddress(session.Connection.RemoteEndPoint, session.Host.Settings.ListenPort);
-        var serverDescriptor = server?.Connection?.Descriptor ?? 0;
-        List<string?[]> rows =
-        [
-            Row(
-                session.Connection.Descriptor,
-                "client",
-                session.UserName,
-                pool,
-                address,
-                port,
-                (long)session.CancelKey.Value,
-                serverDescriptor,
-                session.Parameters,
-                session.Identity.ScramKeys
-            ),
-        ];
-        if (server is not null)
-            rows.AddRange(ServerRows(server, session.Connection.Descriptor));
-        return rows;
+        var client = session.Connection;
+        FdRow row = new(client.Descriptor, "client", client.RemoteEndPoint, session.Host.Settings.ListenPort)
+        {
+            User = session.UserName,
+            Pool = pool,
+            CancelKey = (long)session.CancelKey.Value,
+            LinkedDescriptor = server?.Connection?.Descriptor ?? 0,
+            Parameters = Copy(session.Parameters),
+            ScramKeys = session.Identity.ScramKeys,
+        };
+        return server is null ? [row] : [row, .. ServerRows(server, client.Descriptor)];
     }
 
-    private static IEnumerable<string?[]> ServerRows(ServerConnection server, int clientDescriptor)
+    private static IEnumerable<FdRow> ServerRows(ServerConnection server, int clientDescriptor)
     {
         if (server.State == ServerState.Closed || server.Connection is not { IsPlainSocket: true } connection)
             yield break;
-        var (address, port) = FormatAddress(server.EndPoint, server.Target?.Port ?? 0);
         var cancelSecret =
-            server.CancelKey.Length == sizeof(int)
-                ? System.Buffers.Binary.BinaryPrimitives.ReadUInt32BigEndian(server.CancelKey.Span)
-                : 0;
-        yield return Row(
-            connection.Descriptor,
-            "server",
-            server.Pool.User.Name,
-            server.Pool,
-            address,
-            port,
-            ((long)server.ProcessId << 32) | cancelSecret,
-            clientDescriptor,
-            server.Parameters,
-            server.Pool.Credentials.Keys
-        );
+            server.CancelKey.Length == sizeof(int) ? BinaryPrimitives.ReadUInt32BigEndian(server.CancelKey.Span) : 0;
+        yield return new FdRow(connection.Descriptor, "server", server.EndPoint, server.Target?.Port ?? 0)
+        {
+            User = server.Pool.User.Name,
+            Pool = server.Pool,
+            CancelKey = ((long)server.ProcessId << 32) | cancelSecret,
+            LinkedDescriptor = clientDescriptor,
+            Parameters = Copy(server.Parameters),
+            ScramKeys = server.Pool.Credentials.Keys,
+        };
     }
 
-    private static string?[] Row(
-        int descriptor,
-        string socketKind,
-        string user,
-        Pool pool,
-        string? address,
-        string port,
-        long cancelKey,
-        int linkedDescriptor,
-        ParameterValues parameters,
-        ScramKeys? scramKeys
-    ) =>
-        [
-            Cell.Format(descriptor),
-            socketKind,
-            user,
-            pool.Database.Name,
-            address,
-            port,
-            Cell.Format(cancelKey),
-            Cell.Format(linkedDescriptor),
-            parameters["client_encoding"],
-            parameters["standard_conforming_strings"],
-            parameters["DateStyle"],
-            parameters["TimeZone"],
-            pool.PoolSet.Registry.Config.Secrets.Find(user) is null ? pool.Database.FindCachedSecret(user)?.Text : null,
-            scramKeys is null ? null : $"\\x{Convert.ToHexStringLower(scramKeys.ClientKey)}",
-            scramKeys is null ? null : $"\\x{Convert.ToHexStringLower(scramKeys.ServerKey)}",
-        ];
+    private static Dictionary<string, string?> Copy(ParameterValues parameters) =>
+        s_parameterNames.ToDictionary(name => name, name => parameters[name]);
 
-    private static (string? Address, string Port) FormatAddress(EndPoint? endPoint, int unixPort) =>
-        endPoint switch
-        {
-            IPEndPoint ip => (ip.Address.ToString(), Cell.Format(ip.Port)),
-            _ => ("unix", Cell.Format(unixPort)),
-        };
+    /// <summary>The secret from auth_query. The new process reads those of auth_file itself.</summary>
+    private static string? FindQueriedSecret(Pool pool, string user) =>
+        pool.PoolSet.Registry.Config.Secrets.Find(user) is null ? pool.Database.FindCachedSecret(user)?.Text : null;
+
+    private static Column<FdRow> ScramKey(string name, Func<ScramKeys, string> getHex) =>
+        new(name, ColumnType.Bytea, "", f => f.ScramKeys is { } keys ? $"\\x{getHex(keys)}" : null);
 }

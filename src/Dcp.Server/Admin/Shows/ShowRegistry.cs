@@ -40,24 +40,24 @@ internal static class ShowRegistry
         new HoldersShow(),
         new DnsHostsShow(),
         new DnsZonesShow(),
-        new StatsShow(),
-        new StatsPartShow("STATS_TOTALS", isAverage: false),
-        new StatsPartShow("STATS_AVERAGES", isAverage: true),
+        new StatsShow("STATS", StatsShow.TotalsAndAverages),
+        new StatsShow("STATS_TOTALS", StatsShow.Totals),
+        new StatsShow("STATS_AVERAGES", StatsShow.Averages),
         new TotalsShow(),
         new PoolsShow("DCP_POOLS"),
         new ClientsShow("DCP_CLIENTS"),
-        new DcpStatsShow(),
+        new StatsShow("DCP_STATS", StatsShow.Extended, alwaysAsPgBouncer: true),
         new DcpConfigShow(),
     ];
 
     /// <summary>
-    /// PgBouncer's variants of the commands to which dcp adds a column. This list does not grow, because new values get
-    /// a SHOW command of their own.
+    /// PgBouncer's variants of the commands to which dcp adds a last column. This list does not grow, because new
+    /// values get a SHOW command of their own.
     /// </summary>
     private static readonly Show[] s_pgBouncerShows =
     [
-        new PgBouncerShow(new PoolsShow("POOLS")),
-        new PgBouncerShow(new ClientsShow("CLIENTS")),
+        new PoolsShow("POOLS", asPgBouncer: true),
+        new ClientsShow("CLIENTS", asPgBouncer: true),
     ];
 
     private static readonly Dictionary<string, Show> s_byName = All.ToDictionary(

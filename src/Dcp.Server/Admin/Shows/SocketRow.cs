@@ -9,25 +9,26 @@ namespace Dcp.Server.Admin.Shows;
 /// <summary>
 /// The values of a connection for the console. Read on the connection's reactor, and then usable on any thread.
 /// </summary>
-internal sealed record SocketRow
+internal sealed class SocketRow(
+    Connection? connection,
+    Reactor reactor,
+    long connectedAt,
+    long requestedAt,
+    int unixPort
+)
 {
-    private string _replication = ReplicationMode.None.DisplayName;
-    private string _user = "";
-    private string _database = "";
-    private string? _remoteAddress;
-    private string _remotePort = "0";
-    private string? _localAddress;
-    private string _localPort = "0";
-    private string _connectTimeText = "";
-    private string _requestTimeText = "";
-    private TimeSpan _waitTime;
-    private long _linkedId;
-    private int _processId;
-    private string _tlsDescription = "";
-    private string _applicationName = "";
-    private int _statementCount;
-    private int _unreadBytes;
-    private long _unsentBytes;
+    internal (string? Address, int Port) Remote { get; } = Describe(connection?.RemoteEndPoint, unixPort);
+
+    internal (string? Address, int Port) Local { get; } = Describe(connection?.LocalEndPoint, unixPort);
+
+    internal DateTimeOffset ConnectTime { get; } = ToTime(reactor, connectedAt);
+
+    /// <summary>Null before the first request.</summary>
+    internal DateTimeOffset? RequestTime { get; } = requestedAt == 0 ? null : ToTime(reactor, requestedAt);
+
+    internal int UnreadBytes { get; } = connection?.Input.Length ?? 0;
+
+    internal long UnsentBytes { get; } = connection?.UnsentBytes ?? 0;
 
     internal bool IsServer { get; private init; }
 
@@ -45,14 +46,29 @@ internal sealed record SocketRow
 
     internal bool CloseNeeded { get; private init; }
 
-    /// <summary>The connection has data in its buffers.</summary>
-    internal bool HasBufferedData => _unreadBytes > 0 || _unsentBytes > 0;
+    internal string User { get; private init; } = "";
+
+    internal string Database { get; private init; } = "";
+
+    internal string Replication { get; private init; } = "";
+
+    internal TimeSpan WaitTime { get; private init; }
+
+    internal long LinkedId { get; private init; }
+
+    internal int ProcessId { get; private init; }
+
+    internal string TlsDescription { get; private init; } = "";
+
+    internal string ApplicationName { get; private init; } = "";
+
+    internal int StatementCount { get; private init; }
 
     /// <summary>The order of rows: by pool name, and within a pool clients before servers.</summary>
-    internal (string Database, string User, bool IsServer, long Id) SortKey => (_database, _user, IsServer, Id);
+    internal (string Database, string User, bool IsServer, long Id) SortKey => (Database, User, IsServer, Id);
 
     /// <summary>On the session's reactor.</summary>
-    internal static SocketRow From(ClientSession session)
+    private static SocketRow From(ClientSession session)
     {
         var connection = session.Connection;
         var state = session.State switch
@@ -61,7 +77,8 @@ internal sealed record SocketRow
             ClientState.Waiting => "waiting",
             _ => "active",
         };
-        SocketRow row = new()
+        var unixPort = session.Host.Settings.ListenPort;
+        return new SocketRow(connection, session.Reactor, session.ConnectedAt, session.RequestedAt, unixPort)
         {
             Id = session.Id,
             IsLoggingIn = session.State == ClientState.Login,
@@ -70,35 +87,27 @@ internal sealed record SocketRow
                     ? "idle"
                     : state,
             SocketState = $"cl_{state}",
-            _replication = session.Identity.Replication.DisplayName,
-            _user = session.UserName,
-            _database = session.DatabaseName,
-            _waitTime =
+            Replication = session.Identity.Replication.DisplayName,
+            User = session.UserName,
+            Database = session.DatabaseName,
+            WaitTime =
                 session.State == ClientState.Waiting
                     ? session.Reactor.Elapsed(session.Waiter.WaitingSince, session.Reactor.Now)
                     : TimeSpan.Zero,
-            _linkedId = session.Lease.Server?.Id ?? 0,
-            _processId = connection.PeerProcessId ?? 0,
-            _tlsDescription = session.Identity.TlsDescription,
-            _applicationName = session.Parameters["application_name"]
+            LinkedId = session.Lease.Server?.Id ?? 0,
+            ProcessId = connection.PeerProcessId ?? 0,
+            TlsDescription = session.Identity.TlsDescription,
+            ApplicationName = session.Parameters["application_name"]
                 ?? GetStartupParameter(session, "application_name"),
-            _statementCount = session.Statements?.ClientStatements.Count ?? 0,
+            StatementCount = session.Statements?.ClientStatements.Count ?? 0,
             PinReason = session.StateTracker is { WaitsForLock: true, IsPinned: false }
                 ? "waits for an advisory lock"
                 : StateMessages.Describe(session.StateTracker?.Pins ?? StateEffects.None),
         };
-        row.ReadConnection(
-            connection,
-            session.Reactor,
-            session.ConnectedAt,
-            session.RequestedAt,
-            session.Host.Settings.ListenPort
-        );
-        return row;
     }
 
     /// <summary>On the server's reactor.</summary>
-    internal static SocketRow From(ServerConnection server)
+    private static SocketRow From(ServerConnection server)
     {
         var state = server.State switch
         {
@@ -110,69 +119,63 @@ internal sealed record SocketRow
             ServerState.BeingCanceled => "being_canceled",
             _ => "active",
         };
-        SocketRow row = new()
+        var unixPort = server.Target?.Port ?? 0;
+        return new SocketRow(server.Connection, server.Reactor, server.ConnectedAt, server.RequestedAt, unixPort)
         {
             IsServer = true,
             Id = server.Id,
             State = state == "active" && server.LinkedClientId == 0 ? "idle" : state,
             SocketState = server.State == ServerState.New ? "sv_login" : $"sv_{state}",
             CloseNeeded = server.CloseReason is not null,
-            _replication = ReplicationMode.FromStartup(server.DedicatedStartupParameters).DisplayName,
-            _user = server.Pool.User.Name,
-            _database = server.Pool.Database.Name,
-            _linkedId = server.LinkedClientId,
-            _processId = server.Connection?.PeerProcessId ?? server.ProcessId,
-            _tlsDescription = server.TlsDescription,
-            _applicationName = server.Parameters["application_name"] ?? "",
-            _statementCount = server.Statements.Count,
+            Replication = ReplicationMode.FromStartup(server.DedicatedStartupParameters).DisplayName,
+            User = server.Pool.User.Name,
+            Database = server.Pool.Database.Name,
+            LinkedId = server.LinkedClientId,
+            ProcessId = server.Connection?.PeerProcessId ?? server.ProcessId,
+            TlsDescription = server.TlsDescription,
+            ApplicationName = server.Parameters["application_name"] ?? "",
+            StatementCount = server.Statements.Count,
         };
-        row.ReadConnection(
-            server.Connection,
-            server.Reactor,
-            server.ConnectedAt,
-            server.RequestedAt,
-            server.Target?.Port ?? 0
-        );
-        return row;
     }
 
-    /// <summary>
-    /// The cells of <see cref="SocketColumns.WithBuffers"/>, or of <see cref="SocketColumns.Standard"/>.
-    /// </summary>
-    internal string?[] GetCells(bool withBuffers)
+    internal static async Task<IEnumerable<SocketRow>> ReadClientsAsync(SessionHost host) =>
+        (await host.CollectAsync(From)).OrderBy(row => row.SortKey);
+
+    /// <summary>Reads all servers. A server that keeps moving between reactors may be missing.</summary>
+    internal static async Task<IEnumerable<SocketRow>> ReadServersAsync(SessionHost host)
     {
-        string?[] standard =
-        [
-            IsServer ? "S" : "C",
-            _user,
-            _database,
-            _replication,
-            withBuffers ? SocketState : State,
-            _remoteAddress,
-            _remotePort,
-            _localAddress,
-            _localPort,
-            _connectTimeText,
-            _requestTimeText,
-            Cell.Seconds(_waitTime),
-            Cell.MicrosecondsPart(_waitTime),
-            Cell.Format(CloseNeeded),
-            FormatPointer(Id),
-            FormatPointer(_linkedId),
-            Cell.Format(_processId),
-            _tlsDescription,
-            _applicationName,
-            Cell.Format(_statementCount),
-            Cell.Int4(Id),
-        ];
-        if (!withBuffers)
-            return standard;
-        var unreadBytesText = Cell.Format(_unreadBytes);
-        return [.. standard, unreadBytesText, "0", "0", "0", "0", unreadBytesText, Cell.Int4(_unsentBytes)];
+        var unreadServers = host
+            .Pools.All.Select(pool => pool.Snapshot())
+            .SelectMany(pool => pool.Servers.Concat(pool.ListeningServers))
+            .ToList();
+        List<SocketRow> rows = [];
+        for (var pass = 0; pass < 2 && unreadServers.Count > 0; pass++)
+        {
+            foreach (var reactor in host.Reactors)
+            {
+                var servers = unreadServers;
+                (var readRows, unreadServers) = await ReactorCall.RunAsync(reactor, () => Read(servers));
+                rows.AddRange(readRows);
+            }
+        }
+
+        return rows.OrderBy(row => row.SortKey);
     }
 
-    /// <summary>PgBouncer shows memory addresses here. dcp shows the id that is also in the log.</summary>
-    private static string FormatPointer(long id) => id == 0 ? "" : $"0x{id:x}";
+    private static (List<SocketRow> Read, List<ServerConnection> Others) Read(List<ServerConnection> servers)
+    {
+        List<SocketRow> readRows = [];
+        List<ServerConnection> onOtherReactors = [];
+        foreach (var server in servers)
+        {
+            if (!(server.Connection?.IsOnCurrentReactor ?? server.Reactor.IsCurrent))
+                onOtherReactors.Add(server);
+            else if (server.State != ServerState.Closed)
+                readRows.Add(From(server));
+        }
+
+        return (readRows, onOtherReactors);
+    }
 
     private static string GetStartupParameter(ClientSession session, string name)
     {
@@ -185,30 +188,15 @@ internal sealed record SocketRow
         return "";
     }
 
-    private void ReadConnection(
-        Connection? connection,
-        Reactor reactor,
-        long connectedAt,
-        long requestedAt,
-        int unixPort
-    )
-    {
-        (_remoteAddress, _remotePort) = FormatAddress(connection?.RemoteEndPoint, unixPort);
-        (_localAddress, _localPort) = FormatAddress(connection?.LocalEndPoint, unixPort);
-        _connectTimeText = FormatTimestamp(reactor, connectedAt);
-        _requestTimeText = requestedAt == 0 ? _connectTimeText : FormatTimestamp(reactor, requestedAt);
-        _unreadBytes = connection?.Input.Length ?? 0;
-        _unsentBytes = connection?.UnsentBytes ?? 0;
-    }
-
-    private static (string? Address, string Port) FormatAddress(EndPoint? endPoint, int unixPort) =>
+    /// <summary>Splits an end point into address and port. A Unix socket has the port from its file's name.</summary>
+    private static (string? Address, int Port) Describe(EndPoint? endPoint, int unixPort) =>
         endPoint switch
         {
-            null => (null, "0"),
-            IPEndPoint ip => (ip.Address.ToString(), Cell.Format(ip.Port)),
-            _ => ("unix", Cell.Format(unixPort)),
+            null => (null, 0),
+            IPEndPoint ip => (ip.Address.ToString(), ip.Port),
+            _ => ("unix", unixPort),
         };
 
-    private static string FormatTimestamp(Reactor reactor, long timestamp) =>
-        Cell.Format(reactor.Clock.GetUtcNow() - reactor.Clock.GetElapsedTime(timestamp));
+    private static DateTimeOffset ToTime(Reactor reactor, long timestamp) =>
+        reactor.Clock.GetUtcNow() - reactor.Clock.GetElapsedTime(timestamp);
 }

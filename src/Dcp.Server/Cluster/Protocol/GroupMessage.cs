@@ -58,3 +58,33 @@ internal sealed record NodeOff(long ViewId, int NodeId) : GroupMessage;
 
 /// <summary>The sender has closed its servers and ends.</summary>
 internal sealed record Goodbye : GroupMessage;
+
+/// <summary>A node's answer to another node's cancel request.</summary>
+internal enum NodeCancelResult
+{
+    NotFound,
+
+    /// <summary>The database has confirmed the request.</summary>
+    Done,
+
+    /// <summary>The client is here, but the database did not confirm in time.</summary>
+    Failed,
+}
+
+/// <summary>A member's knowledge of another node's connections.</summary>
+/// <param name="IsShareUnknown">The node may hold any number of connections.</param>
+/// <param name="IsOff">The node holds nothing, because it has said goodbye or was powered off.</param>
+internal readonly record struct NodeKnowledge(bool IsShareUnknown, bool IsOff);
+
+/// <summary>A member's view of one budget.</summary>
+/// <param name="HeldByNode">The upper limit of each node's connections above its guaranteed part; the first node has
+/// index 0.</param>
+internal sealed record BudgetLine(string BudgetName, BudgetLimits Limits, int Demand, int[] HeldByNode);
+
+/// <summary>The limits of a budget in a node's configuration.</summary>
+/// <param name="Total">The limit for all nodes together; 0 if the node does not have this budget.</param>
+/// <param name="Guaranteed">The number of connections that each node may always use.</param>
+internal readonly record struct BudgetLimits(int Total, int Guaranteed)
+{
+    internal bool IsSet => Total > 0;
+}

@@ -9,13 +9,15 @@ internal sealed class StateCosts
     /// <summary>Maximum number of statements. When it is reached, the cheaper half is forgotten.</summary>
     internal const int MaxEntries = 200;
 
-    private readonly ConcurrentDictionary<(string User, int Fingerprint, string Reason), StateCost> _entries = new();
+    private readonly ConcurrentDictionary<(string User, int Fingerprint, string Reason), CauseCounters> _entries =
+        new();
 
     /// <summary>All statements, the most expensive first.</summary>
-    internal IEnumerable<StateCost> All => _entries.Values.OrderByDescending(cost => cost.ProbeCount + cost.ResetCount);
+    internal IEnumerable<CauseCounters> All =>
+        _entries.Values.OrderByDescending(cost => cost.ProbeCount + cost.ResetCount);
 
     /// <summary>The statistics of a statement of this user; created at the first use.</summary>
-    internal StateCost GetOrAdd(string user, StateCause cause)
+    internal CauseCounters GetOrAdd(string user, StateCause cause)
     {
         var key = (user, cause.Statement.Hash, cause.Reason);
         if (_entries.TryGetValue(key, out var existing))
@@ -24,12 +26,12 @@ internal sealed class StateCosts
         foreach (var cheapEntry in _entries.Count >= MaxEntries ? All.Skip(MaxEntries / 2) : [])
             _entries.TryRemove((cheapEntry.User, cheapEntry.Cause.Statement.Hash, cheapEntry.Cause.Reason), out _);
 
-        return _entries.GetOrAdd(key, new StateCost(user, cause));
+        return _entries.GetOrAdd(key, new CauseCounters(user, cause));
     }
 }
 
 /// <summary>The probes and resets that one statement has caused in the pool of one user. Any thread.</summary>
-internal sealed class StateCost(string user, StateCause cause)
+internal sealed class CauseCounters(string user, StateCause cause)
 {
     private long _probeCount;
     private long _resetCount;

@@ -146,7 +146,7 @@ internal static class SessionStateCapture
         if (session.Lease.Probes.TakeInlineResult(plan.Probe) is { } inlineResult)
         {
             session.Counters.StateProbes++;
-            tracker.CauseCost?.RecordProbe();
+            tracker.CauseCounters?.RecordProbe();
             return (plan, inlineResult, null);
         }
 
@@ -343,7 +343,7 @@ internal static class SessionStateCapture
             return (new StateProbeResult([]), server.CanRunQuery ? null : result?.Error);
 
         session.Counters.StateProbes++;
-        session.StateTracker?.CauseCost?.RecordProbe();
+        session.StateTracker?.CauseCounters?.RecordProbe();
         if (!ReferenceEquals(pipelinedProbe, probe))
             result = plan.IsProbePrepared ? await ServerQuery.QueryAsync(server, probe.Statement, isSent: false) : null;
 

@@ -316,7 +316,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         if (action != ResetAction.None)
         {
             session.Counters.ServerResets++;
-            CauseCost?.RecordReset();
+            CauseCounters?.RecordReset();
         }
 
         Cause = null;
@@ -337,7 +337,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     }
 
     /// <summary>The statistics of the statement that is the reason for a probe or a reset now.</summary>
-    internal StateCost? CauseCost =>
+    internal CauseCounters? CauseCounters =>
         Cause is null ? null : session.Pool!.Database.StateCosts.GetOrAdd(session.Pool.User.Name, Cause);
 
     /// <summary>

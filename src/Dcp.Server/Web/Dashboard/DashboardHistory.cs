@@ -25,6 +25,18 @@ internal sealed class DashboardHistory : IDisposable
         CloseReason.TakeoverCommand.Label,
     ];
 
+    private static readonly (string Name, Func<Point, double> GetValue)[] s_columns =
+    [
+        ("at", point => point.At.ToUnixTimeMilliseconds()),
+        ("clients", point => point.Clients),
+        ("waiting", point => point.WaitingClients),
+        ("transactions", point => Math.Round(point.TransactionRate, 1)),
+        ("refused", point => point.RejectedClients),
+        ("p50", point => point.MedianSeconds),
+        ("p99", point => point.P99Seconds),
+        ("unfinished", point => Math.Round(point.MaxRequestAge, 3)),
+    ];
+
     private readonly IPoolerControl _control;
     private readonly TimeProvider _clock;
     private readonly Lock _lock = new();
@@ -82,16 +94,19 @@ internal sealed class DashboardHistory : IDisposable
     private void Write(Utf8JsonWriter json)
     {
         json.WriteStartArray("columns");
-        foreach (
-            var name in (string[])["at", "clients", "waiting", "transactions", "refused", "p50", "p99", "unfinished"]
-        )
+        foreach (var (name, _) in s_columns)
             json.WriteStringValue(name);
         json.WriteEndArray();
         json.WriteStartArray("points");
         lock (_lock)
         {
             foreach (var point in _points)
-                point.Write(json);
+            {
+                json.WriteStartArray();
+                foreach (var (_, getValue) in s_columns)
+                    json.WriteNumberValue(getValue(point));
+                json.WriteEndArray();
+            }
         }
 
         json.WriteEndArray();
@@ -148,20 +163,5 @@ internal sealed class DashboardHistory : IDisposable
         double MedianSeconds,
         double P99Seconds,
         double MaxRequestAge
-    )
-    {
-        internal void Write(Utf8JsonWriter json)
-        {
-            json.WriteStartArray();
-            json.WriteNumberValue(At.ToUnixTimeMilliseconds());
-            json.WriteNumberValue(Clients);
-            json.WriteNumberValue(WaitingClients);
-            json.WriteNumberValue(Math.Round(TransactionRate, 1));
-            json.WriteNumberValue(RejectedClients);
-            json.WriteNumberValue(MedianSeconds);
-            json.WriteNumberValue(P99Seconds);
-            json.WriteNumberValue(Math.Round(MaxRequestAge, 3));
-            json.WriteEndArray();
-        }
-    }
+    );
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Dcp.Server.Admin.Shows;
 using Dcp.Server.Diagnostics;
 using Dcp.Server.Session;
 using Dcp.Server.Telemetry;
@@ -13,6 +14,10 @@ internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
 {
     /// <summary>Maximum number of clients listed in a response. The total includes the others.</summary>
     private const int MaxClients = 200;
+
+    private static readonly Table<HolderRow> s_holder = HoldersShow.Table.PickForJson(
+        "state activityMs pinned statement blocked_by"
+    );
 
     /// <summary><c>GET /api/clients?database=NAME&amp;user=NAME</c>.</summary>
     internal async Task HandleAsync(HttpContext context)
@@ -33,7 +38,7 @@ internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
         json.WriteNumber("total", clients.Length);
         var shownClients = clients
             .OrderBy(client => client.State)
-            .ThenBy(client => client.BlockerProcessId is not null)
+            .ThenBy(client => client.Holder?.BlockerProcessId is not null)
             .ThenByDescending(client => client.StateAgeMs)
             .Take(MaxClients);
         json.WriteObjects("clients", shownClients, (json, client) => client.Write(json));
@@ -57,14 +62,7 @@ internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
         bool InTransaction
     )
     {
-        private ServerHolder? Holder { get; init; }
-
-        private ActivitySnapshot? Activity { get; init; }
-
-        private Backend? Backend => Holder is null ? null : Activity?.FindBackend(Holder);
-
-        /// <summary>The process whose lock the client waits for, if dcp has asked the database.</summary>
-        internal int? BlockerProcessId => Backend is { } backend ? Activity!.FindRootBlocker(backend) : null;
+        internal HolderRow? Holder { get; private init; }
 
         /// <summary>Reads a client. On the session's reactor.</summary>
         internal static PoolClient From(ClientSession session, PoolDiagnostics diagnostics)
@@ -96,8 +94,7 @@ internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
                 session.Lease.IsInTransaction
             )
             {
-                Holder = ServerHolder.From(session),
-                Activity = server is null ? null : diagnostics.GetActivity(server.Pool),
+                Holder = ServerHolder.From(session) is { } holder ? HolderRow.From(holder, diagnostics) : null,
             };
         }
 
@@ -120,14 +117,8 @@ internal sealed class PoolClients(SessionHost host, PoolDiagnostics diagnostics)
             json.WriteString("application", Application);
             if (ServerProcessId is { } processId)
                 json.WriteNumber("server", processId);
-            if (Holder is null)
-                return;
-            json.WriteString("activity", Holder.UseText);
-            json.WriteNumber("activityMs", Math.Round(Math.Max(0, Holder.Duration.TotalMilliseconds)));
-            json.WriteString("pinned", Holder.PinReason);
-            json.WriteString("statement", Backend?.Statement);
-            if (BlockerProcessId is { } blockerProcessId)
-                json.WriteNumber("blockedBy", blockerProcessId);
+            if (Holder is not null)
+                s_holder.WriteJson(json, Holder);
         }
     }
 }

@@ -1,18 +1,33 @@
 using System.Text.Json;
 using Dcp.Server.Admin;
-using Dcp.Server.Config.Schema;
+using Dcp.Server.Admin.Shows;
 using Dcp.Server.Pools;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Web.Dashboard;
 
-/// <summary>Writes the state of dcp as one JSON object on one line, for the page. Any thread.</summary>
+/// <summary>
+/// Writes the state of dcp as one JSON object on one line, for the page. Most values are columns of the console's
+/// tables. Any thread.
+/// </summary>
 internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
 {
-    private readonly TargetStatusWriter _targetWriter = new(control, clock);
-    private readonly ClusterStatusWriter _clusterWriter = new(
-        new ClusterPoller(control.ClusterManager, control.Host.Log, clock)
+    // The keys of pools and targets were released in another order than the console's columns.
+    private static readonly Table<PoolRow> s_pool = PoolsShow.Table.PickForJson(
+        "database user pool_mode pool_size cl_active cl_waiting maxWaitMs"
     );
+
+    private static readonly Table<PoolRow> s_poolServers = PoolsShow.Table.PickForJson(
+        "sv_active sv_idle sv_used sv_tested sv_login sv_being_canceled"
+    );
+
+    private static readonly Table<TargetRow> s_target = TargetsShow.Table.PickForJson(
+        "kind owner name address status up admin weight backup connections max_connections maxconn total_connections "
+            + "bytes_in bytes_out connect_errors lastError role timeline lagSeconds late check downs check_failures "
+            + "since downSeconds rate"
+    );
+
+    private readonly ClusterPoller _clusterPoller = new(control.ClusterManager, control.Host.Log, clock);
 
     internal byte[] Write() => JsonObjects.Write(Write);
 
@@ -20,22 +35,20 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
     {
         var host = control.Host;
         WriteProcess(json);
-        var pools = host
-            .Pools.All.OrderBy(pool => pool.Database.Name, StringComparer.Ordinal)
-            .ThenBy(pool => pool.User.Name, StringComparer.Ordinal);
-        json.WriteObjects("pools", pools, WritePool);
-        var databases = host.Registry.Databases.OrderBy(database => database.Name, StringComparer.Ordinal);
-        json.WriteObjects("databases", databases, WriteDatabase);
+        json.WriteObjects("pools", Show.SortPools(host.Pools.All), WritePool);
+        json.WriteObjects("databases", DatabaseRow.ReadAll(host.Registry), DatabasesShow.Table.WriteJson);
         control.Diagnostics.MarkWatched();
         Problem[] problems = [.. host.Log.Problems.All.Where(problem => problem.EndedAt is null)];
         json.WriteStartArray("problems");
         foreach (var problem in problems)
             json.WriteStringValue(problem.Text);
         json.WriteEndArray();
-        json.WriteObjects("diagnoses", problems.Where(problem => problem.Advice is not null), WriteDiagnosis);
-        _targetWriter.Write(json);
-        _clusterWriter.Write(json, control.Cluster);
-        json.WriteObjects("closes", host.Log.CloseCounts.All, WriteCloseCount);
+        var diagnoses = problems.Where(problem => problem.Advice is not null);
+        json.WriteObjects("diagnoses", diagnoses, ProblemsShow.Table.WriteJson);
+        json.WriteObjects("targets", TargetRow.ReadAll(control, clock), WriteTarget);
+        json.WriteObjects("frontends", control.Frontends.All.Select(FrontendRow.From), FrontendsShow.Table.WriteJson);
+        json.WriteObject("cluster", control.Cluster, WriteCluster);
+        json.WriteObjects("closes", host.Log.CloseCounts.All, ClosesShow.Table.WriteJson);
     }
 
     private void WriteProcess(Utf8JsonWriter json)
@@ -66,32 +79,10 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
 
     private void WritePool(Utf8JsonWriter json, Pool pool)
     {
-        var snapshot = pool.Snapshot();
-        var counters = Counters.Sum(pool.CountersByReactor);
-        var maxWait = snapshot.OldestWaitSince is { } since ? clock.GetElapsedTime(since) : TimeSpan.Zero;
-        json.WriteString("database", pool.Database.Name);
-        json.WriteString("user", pool.User.Name);
-        json.WriteString("mode", ValueKinds.PoolMode.Format(pool.Settings.PoolMode));
-        json.WriteNumber("size", pool.Size);
-        json.WriteNumber("active", Math.Max(0, pool.ClientCount - snapshot.WaitingCount));
-        json.WriteNumber("waiting", snapshot.WaitingCount);
-        json.WriteNumber("maxWaitMs", Math.Round(Math.Max(0, maxWait.TotalMilliseconds), 1));
-        json.WriteStartObject("servers");
-        json.WriteNumber("active", snapshot.ActiveCount);
-        json.WriteNumber("idle", snapshot.IdleCount);
-        json.WriteNumber("used", snapshot.NeedsCheckCount);
-        json.WriteNumber("tested", snapshot.TestedCount);
-        json.WriteNumber("login", snapshot.LoginCount);
-        json.WriteNumber("canceled", snapshot.BeingCanceledCount);
-        json.WriteEndObject();
-        json.WriteNumber("transactions", counters.Transactions);
-        json.WriteNumber("queries", counters.Queries);
-        json.WriteNumber("received", counters.BytesReceived);
-        json.WriteNumber("sent", counters.BytesSent);
-        json.WriteNumber("questions", counters.StateProbes);
-        json.WriteNumber("cleanings", counters.ServerResets);
-        json.WriteNumber("restores", counters.SettingsRestores);
-        json.WriteNumber("ownAnswers", counters.LocalResponses);
+        var row = PoolRow.From(pool, clock);
+        s_pool.WriteJson(json, row);
+        json.WriteObject("servers", row, s_poolServers.WriteJson);
+        StateCostsShow.Table.WriteJson(json, PoolTotals.From(pool));
         json.WriteStartObject("latency");
         foreach (var kind in Latencies.Kinds)
             WriteLatency(json, kind, pool.GetLatencies(kind));
@@ -114,25 +105,43 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
         json.WriteEndArray();
     }
 
-    private static void WriteDiagnosis(Utf8JsonWriter json, Problem problem)
+    private static void WriteTarget(Utf8JsonWriter json, TargetRow target)
     {
-        json.WriteString("kind", problem.Kind.ToLabel());
-        json.WriteString("subject", problem.Subject);
-        json.WriteString("text", problem.Text);
-        json.WriteString("advice", problem.Advice);
+        s_target.WriteJson(json, target);
+        json.WriteObjects("history", target.Report?.History ?? [], (json, result) =>
+        {
+            json.WriteBoolean("ok", result.Passed);
+            json.WriteString("text", TargetsShow.Describe(result));
+            json.WriteNumber("ms", Math.Round(result.Duration.TotalMilliseconds, 1));
+            json.WriteNumber("at", result.CompletedAt.ToUnixTimeMilliseconds());
+        });
     }
 
-    private static void WriteDatabase(Utf8JsonWriter json, Database database)
+    private void WriteCluster(Utf8JsonWriter json, IClusterControl cluster)
     {
-        json.WriteString("name", database.Name);
-        json.WriteBoolean("paused", database.IsPaused);
-        json.WriteBoolean("disabled", database.IsDisabled);
-    }
-
-    private static void WriteCloseCount(Utf8JsonWriter json, (CloseSide Side, string Reason, long Count) close)
-    {
-        json.WriteString("side", close.Side.ToLabel());
-        json.WriteString("reason", close.Reason);
-        json.WriteNumber("count", close.Count);
+        var managerState = _clusterPoller.GetLatest();
+        json.WriteBooleanOrNull("quorum", cluster.HasQuorum);
+        json.WriteObject("manager", managerState, (json, manager) =>
+        {
+            json.WriteString("coordinator", manager.Coordinator);
+            json.WriteBoolean("quorum", manager.HasQuorum);
+            json.WriteBoolean("fencing", manager.IsFencingEnabled);
+            json.WriteBoolean("maintenance", manager.IsInMaintenance);
+        });
+        json.WriteObjects("nodes", cluster.Nodes, (json, node) =>
+        {
+            NodesShow.Table.WriteJson(json, node);
+            var managedNode = managerState?.Nodes.FirstOrDefault(found => found.Name == node.Name);
+            json.WriteString("managed", managedNode?.State);
+            json.WriteBooleanOrNull("database", managedNode?.ReachesDatabase);
+        });
+        json.WriteObjects("addresses", managerState?.Addresses ?? [], (json, address) =>
+        {
+            json.WriteString("name", address.Name);
+            json.WriteString("address", address.Address);
+            json.WriteString("node", address.Node);
+            json.WriteString("problem", address.Problem);
+        });
+        json.WriteObjects("budgets", cluster.Budgets, BudgetShow.Table.WriteJson);
     }
 }

@@ -1,3 +1,5 @@
+using Dcp.Server.Telemetry;
+
 namespace Dcp.Server.Web.Exporters;
 
 /// <summary>
@@ -32,3 +34,24 @@ internal sealed record MetricFamily(string Name, string Unit, MetricType Type, s
 
     internal void Add(double value, params (string, string)[] labels) => Points.Add(new MetricPoint(labels, value));
 }
+
+internal enum MetricType
+{
+    /// <summary>A value that only grows.</summary>
+    Counter,
+
+    /// <summary>
+    /// A value that grows and shrinks, and can be summed over pools and nodes. Prometheus calls it a gauge.
+    /// </summary>
+    UpDownCounter,
+    Gauge,
+    Histogram,
+}
+
+/// <summary>One value of a metric.</summary>
+/// <param name="Histogram">The histogram, which replaces the value.</param>
+internal sealed record MetricPoint(
+    IReadOnlyList<(string Name, string Value)> Labels,
+    double Value,
+    LatencyStats? Histogram = null
+);

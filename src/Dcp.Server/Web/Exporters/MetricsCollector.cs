@@ -1,4 +1,7 @@
 using Dcp.Server.Admin;
+using Dcp.Server.Pools;
+using Dcp.Server.QueryStats;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Web.Exporters;
 
@@ -8,15 +11,113 @@ internal static class MetricsCollector
     internal static IReadOnlyList<MetricFamily> Collect(IPoolerControl control, TimeProvider clock) =>
         [
             .. ProcessMetrics.Collect(control, clock),
-            .. ProblemMetrics.Collect(control.Host.Log.Problems),
-            .. SpanMetrics.Collect(control.Host.Spans),
+            .. CollectProblems(control.Host.Log.Problems),
+            CollectSpans(control.Host.Spans),
             .. PoolMetrics.Collect(control, clock),
             .. TargetMetrics.Collect(control, clock),
-            .. HostMetrics.Collect(control.Host.Registry.HostLimits),
-            .. ClusterMetrics.Collect(
+            .. CollectHosts(control.Host.Registry.HostLimits),
+            .. CollectCluster(
                 control.Cluster is { } cluster ? cluster.HasQuorum == true : null,
                 control.ClusterManager?.ReadHealth()
             ),
-            CertificateMetrics.Collect(control.LoadedFiles.CertificateExpiries),
+            CollectCertificates(control.LoadedFiles.CertificateExpiries),
         ];
+
+    /// <summary>The metrics of problems on this host.</summary>
+    private static MetricFamily[] CollectProblems(Problems problems)
+    {
+        MetricFamily activeProblems = new(
+            "dcp.problem.count",
+            "{problem}",
+            MetricType.UpDownCounter,
+            "Current problems, as listed by SHOW PROBLEMS."
+        );
+        foreach (var kind in Enum.GetValues<ProblemKind>())
+            activeProblems.Add(problems.GetActiveCount(kind), ("kind", kind.ToLabel()));
+        MetricFamily lostLines = new(
+            "dcp.log.lost",
+            "{line}",
+            MetricType.Counter,
+            "Log lines that could not be written."
+        );
+        lostLines.Add(problems.GetTotalCount(ProblemKind.Log));
+        return [activeProblems, lostLines];
+    }
+
+    /// <summary>The metrics of statements that are sent as spans.</summary>
+    private static MetricFamily CollectSpans(SpanQueue spans)
+    {
+        MetricFamily family = new(
+            "dcp.statement.spans",
+            "{span}",
+            MetricType.Counter,
+            "Statement spans sent to otlp_traces_endpoint or dropped."
+        );
+        family.Add(spans.SentCount, ("result", "sent"));
+        family.Add(spans.DroppedCount, ("result", "lost"));
+        return family;
+    }
+
+    /// <summary>The metrics of database hosts that have a connection limit (max_host_connections).</summary>
+    private static MetricFamily[] CollectHosts(HostLimits hosts)
+    {
+        MetricFamily limit = new(
+            "dcp.host.connection.limit",
+            "{connection}",
+            MetricType.Gauge,
+            "Connection limit of a database host (max_host_connections)."
+        );
+        MetricFamily used = new(
+            "dcp.host.connection.count",
+            "{connection}",
+            MetricType.UpDownCounter,
+            "Connections to a host with a limit, by database."
+        );
+        foreach (var host in hosts.All)
+        {
+            limit.Add(host.TotalLimit.Max, ("host", host.Name));
+            foreach (var (database, connections, _) in host.UsageByDatabase)
+                used.Add(connections, ("host", host.Name), ("database", database));
+        }
+
+        return [limit, used];
+    }
+
+    /// <summary>The metrics of the cluster as this node sees it. They have no points outside a cluster.</summary>
+    internal static MetricFamily[] CollectCluster(bool? hasQuorum, ClusterHealth? health)
+    {
+        MetricFamily quorum = new("dcp.cluster.quorum", "", MetricType.Gauge, "1 while this node has quorum.");
+        if (hasQuorum is not null)
+            quorum.Add(hasQuorum.Value ? 1 : 0);
+        MetricFamily vips = new("dcp.cluster.vip.up", "", MetricType.Gauge, "1 while any node holds the VIP.");
+        MetricFamily problems = new(
+            "dcp.cluster.problem.count",
+            "{problem}",
+            MetricType.UpDownCounter,
+            "Current problems, as listed by dcp cluster status."
+        );
+        if (health is not null)
+        {
+            foreach (var (vip, node) in health.Vips)
+                vips.Add(node is null ? 0 : 1, ("vip", vip));
+            foreach (var (kind, count) in health.Problems)
+                problems.Add(count, ("kind", kind));
+        }
+
+        return [quorum, vips, problems];
+    }
+
+    /// <summary>The metrics of the certificates that dcp has loaded.</summary>
+    internal static MetricFamily CollectCertificates(IEnumerable<(string File, DateTimeOffset NotAfter)> certificates)
+    {
+        MetricFamily expiry = new(
+            "dcp.certificate.expiry.timestamp",
+            "s",
+            MetricType.Gauge,
+            "Unix time at which a loaded certificate or its chain expires."
+        );
+        foreach (var (file, notAfter) in certificates)
+            expiry.Add(notAfter.ToUnixTimeSeconds(), ("file", file));
+        return expiry;
+    }
 }

@@ -1,4 +1,5 @@
 using Dcp.Server.Admin;
+using Dcp.Server.Admin.Shows;
 using Dcp.Server.Pools;
 using Dcp.Server.Telemetry;
 using static Dcp.Server.Web.Exporters.MetricType;
@@ -52,14 +53,9 @@ internal static class PoolMetrics
             "{connection}",
             UpDownCounter,
             "Logged-in clients by state.",
-            ByLabel("state", p =>
-                [
-                    ("active", Math.Max(0, p.Pool.ClientCount - p.Snapshot.WaitingCount)),
-                    ("waiting", p.Snapshot.WaitingCount),
-                ]
-            )
+            ByLabel("state", p => [("active", p.Row.ActiveClientCount), ("waiting", p.Snapshot.WaitingCount)])
         ),
-        new("dcp.pool.wait.max", "s", Gauge, "Wait time of the oldest queued client.", p => p.MaxWaitSeconds),
+        new("dcp.pool.wait.max", "s", Gauge, "Wait time of the oldest queued client.", p => p.Row.MaxWait.TotalSeconds),
         new("dcp.pool.paused", "", Gauge, "1 while the database is paused.", p => p.IsPaused ? 1 : 0),
         new(
             "dcp.pool.size.best",
@@ -210,17 +206,9 @@ internal static class PoolMetrics
         (PoolSample, (string, string)[])[] pools =
         [
             .. from pool in control.Host.Pools.All
-            let snapshot = pool.Snapshot()
-            let waitSeconds = snapshot.OldestWaitSince is { } since ? clock.GetElapsedTime(since).TotalSeconds : 0
             let isPaused = pool.Database.IsPaused || control.Host.Pools.IsAllPaused
             select (
-                new PoolSample(
-                    pool,
-                    snapshot,
-                    Counters.Sum(pool.CountersByReactor),
-                    Math.Max(0, waitSeconds),
-                    isPaused
-                ),
+                new PoolSample(pool, PoolRow.From(pool, clock), Counters.Sum(pool.CountersByReactor), isPaused),
                 new[]
                 {
                     ("db.client.connection.pool.name", $"{pool.Database.Name}/{pool.User.Name}"),
@@ -245,11 +233,8 @@ internal static class PoolMetrics
     private static Action<MetricFamily, PoolSample, (string, string)[]> LatencyPoints(LatencyKind kind) =>
         (family, sample, labels) => family.Points.Add(new MetricPoint(labels, 0, sample.Pool.GetLatencies(kind)));
 
-    private sealed record PoolSample(
-        Pool Pool,
-        PoolSnapshot Snapshot,
-        Counters Totals,
-        double MaxWaitSeconds,
-        bool IsPaused
-    );
+    private sealed record PoolSample(Pool Pool, PoolRow Row, Counters Totals, bool IsPaused)
+    {
+        internal PoolSnapshot Snapshot => Row.Snapshot!;
+    }
 }

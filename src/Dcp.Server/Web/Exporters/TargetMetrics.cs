@@ -1,6 +1,6 @@
 using Dcp.Server.Admin;
+using Dcp.Server.Admin.Shows;
 using Dcp.Server.Frontends;
-using Dcp.Server.Targets;
 using static Dcp.Server.Web.Exporters.MetricType;
 
 namespace Dcp.Server.Web.Exporters;
@@ -23,32 +23,26 @@ internal static class TargetMetrics
         new("dcp.frontend.retries", "{attempt}", Counter, "Connection retries.", f => f.Retries),
     ];
 
-    private static readonly Metric<(TargetState Member, TimeProvider Clock)>[] s_targetMetrics =
+    private static readonly Metric<TargetRow>[] s_targetMetrics =
     [
-        new("dcp.target.up", "", Gauge, "1 while the target is up.", t => t.Member.IsServing ? 1 : 0),
+        new("dcp.target.up", "", Gauge, "1 while the target is up.", t => t.Target.IsServing ? 1 : 0),
         new("dcp.target.connection.count", "{connection}", Gauge, "Current connections to the target.", t =>
-            t.Member.ConnectionCount
+            t.Target.ConnectionCount
         ),
-        new("dcp.target.weight", "", Gauge, "Effective weight, including slow start.", t =>
-            t.Member.GetEffectiveWeight(t.Clock, t.Clock.GetTimestamp())
-        ),
+        new("dcp.target.weight", "", Gauge, "Effective weight, including slow start.", t => t.Weight),
         new("dcp.target.connections", "{connection}", Counter, "Connections assigned to the target.", t =>
-            t.Member.ChosenCount
+            t.Target.ChosenCount
         ),
         new("dcp.target.connect_errors", "{attempt}", Counter, "Failed connection attempts.", t =>
-            t.Member.ConnectErrors
+            t.Target.ConnectErrors
         ),
-        new("dcp.target.check.failures", "{check}", Counter, "Failed health checks.", t =>
-            t.Member.Health?.Report.FailureCount
-        ),
-        new("dcp.target.downs", "{event}", Counter, "Times that the target was marked down.", t =>
-            t.Member.Health?.Report.DownCount
-        ),
+        new("dcp.target.check.failures", "{check}", Counter, "Failed health checks.", t => t.Report?.FailureCount),
+        new("dcp.target.downs", "{event}", Counter, "Times that the target was marked down.", t => t.Report?.DownCount),
         new("dcp.target.check.duration", "s", Gauge, "Duration of the last health check.", t =>
-            t.Member.Health?.Report.LastResult?.Duration.TotalSeconds
+            t.Report?.LastResult?.Duration.TotalSeconds
         ),
         new("dcp.target.lag", "s", Gauge, "Replication lag of the standby, if measured.", t =>
-            t.Member.Lag.Status.Lag?.TotalSeconds
+            t.Target.Lag.Status.Lag?.TotalSeconds
         ),
     ];
 
@@ -60,19 +54,13 @@ internal static class TargetMetrics
             let snapshot = frontend.Snapshot()
             select (snapshot, new[] { ("frontend", snapshot.Config.Name) }),
         ];
-        ((TargetState, TimeProvider), (string, string)[])[] targets =
+        (TargetRow, (string, string)[])[] targets =
         [
-            .. from owner in TargetSets.GetAll(control)
-            from member in owner.Set.States
+            .. from row in TargetRow.ReadAll(control, clock)
+            let address = row.Target.EndPoint?.ToString() ?? ""
             select (
-                (member, clock),
-                new[]
-                {
-                    ("kind", owner.Kind),
-                    ("owner", owner.Set.Name),
-                    ("target", member.Name),
-                    ("address", member.EndPoint?.ToString() ?? ""),
-                }
+                row,
+                new[] { ("kind", row.Kind), ("owner", row.Set.Name), ("target", row.Target.Name), ("address", address) }
             ),
         ];
         return

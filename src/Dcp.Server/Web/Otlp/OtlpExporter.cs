@@ -67,7 +67,7 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
     {
         if (config.OtlpEndpoint is not { } endpoint)
             return;
-        var resource = OtlpResource.Create(control, config);
+        var resource = CreateResource(config);
         using OtlpSender sender = new(
             "metrics",
             endpoint,
@@ -100,7 +100,7 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
     {
         if (config.TracesEndpoint is not { } endpoint)
             return;
-        var resource = OtlpResource.Create(control, config);
+        var resource = CreateResource(config);
         var interval = config.OtlpInterval < s_spanInterval ? config.OtlpInterval : s_spanInterval;
         using OtlpSender sender = new("spans", endpoint, interval, config, control.Version, control.Host.Log, clock);
         List<StatementSpan> batch = [];
@@ -149,5 +149,25 @@ internal sealed class OtlpExporter(IPoolerControl control, TimeProvider clock) :
                 batch.Clear();
             }
         }
+    }
+
+    /// <summary>
+    /// The description of this process for receivers, by OpenTelemetry's conventions for resources. Values from the
+    /// configuration take precedence.
+    /// </summary>
+    private KeyValuePair<string, string>[] CreateResource(MetricsConfig config)
+    {
+        Dictionary<string, string> attributes = new(StringComparer.Ordinal)
+        {
+            ["service.name"] = "dcp",
+            ["service.version"] = OtlpMessage.GetVersionNumber(control.Version),
+
+            // The id stays the same after a restart, and differs between processes on a host.
+            ["service.instance.id"] = $"{Environment.MachineName}:{control.Host.Settings.ListenPort}",
+            ["host.name"] = Environment.MachineName,
+        };
+        foreach (var (name, value) in config.Attributes)
+            attributes[name] = value;
+        return [.. attributes];
     }
 }
