@@ -134,6 +134,13 @@ internal sealed class SettingLog
         ReplyQueue replies
     )
     {
+        // A failed transaction runs nothing before the statement that ends it.
+        if (
+            replies is { Status: TransactionStatus.Failed, IsBusy: false }
+            && analysis.Steps is not [{ Kind: StepKind.End or StepKind.RollbackToSavepoint }, ..]
+        )
+            return [];
+
         // The portal before this statement has run, or may run at any later time.
         IsIncomplete |= _hasBoundChange;
         _hasBoundBegin = false;

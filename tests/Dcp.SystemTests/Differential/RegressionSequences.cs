@@ -39,6 +39,15 @@ internal static class RegressionSequences
 
         yield return [Connect(Setting.Role), Send("set role none"), Send("begin; reset role; rollback")];
 
+        // A failed transaction does not run the RESET.
+        yield return
+        [
+            Connect(Setting.Tenant),
+            Send(new Query("select public.set_any('app.tenant', '')"), new Query("begin; select 1 / 0")),
+            Send("begin; select public.reset_all()"),
+            Send("commit"),
+        ];
+
         // The second Parse fails, so the name still stands for the first statement.
         yield return
         [
@@ -107,6 +116,10 @@ internal static class RegressionSequences
     /// <summary>Names that are in use, by SQL or by the protocol.</summary>
     private static IEnumerable<Step[]> NameSequences()
     {
+        const string ListSql = "select name from pg_prepared_statements order by 1";
+        yield return [Send(new Parse("s", ListSql)), Send("execute s")];
+        yield return [Send(new Parse("s", "select 1")), Send($"prepare p as {ListSql}"), Send("execute p")];
+
         var execute = new Execute("s", "");
         yield return [Send("prepare p as select 1; prepare p as select 2"), Send("execute p"), Send("execute p")];
         yield return [Send("prepare s as select 1"), Send(new Run("s", StateSql)), Send(execute)];
