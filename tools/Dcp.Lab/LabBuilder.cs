@@ -62,11 +62,17 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         var cib = Cib.CreateDocument(LabPlan.CreateClusterModel(info)).ToString();
         var authKey = AuthKey.Create();
         ClusterBundle
-            .Create(corosyncConf, authKey, cib, LabPlan.CreatePoolerConfig(info), LabPlan.CreateNodes(info.Nodes))
+            .Create(
+                corosyncConf,
+                authKey,
+                cib,
+                LabPlan.CreatePoolerConfig(lab.Name, info),
+                LabPlan.CreateNodes(info.Nodes)
+            )
             .Write(lab.BundleFile);
         foreach (var host in hosts.Nodes)
         {
-            host.Install(corosyncConf, authKey, cib, LabPlan.CreatePoolerConfig(info));
+            host.Install(corosyncConf, authKey, cib, LabPlan.CreatePoolerConfig(lab.Name, info));
             await host.SetPacemakerPermissionsAsync();
         }
 

@@ -92,7 +92,7 @@ internal static class LabPlan
         };
 
     /// <summary>dcp's configuration for each host. The lab does not test authentication.</summary>
-    internal static string CreatePoolerConfig(LabInfo info) =>
+    internal static string CreatePoolerConfig(string labName, LabInfo info) =>
         $"""
             [databases]
             {DatabaseName} = {FormatDatabaseEntry(info)}
@@ -113,7 +113,9 @@ internal static class LabPlan
             insecure = no-auth, no-tls
 
             [cluster]
-            name = lab
+            name = {labName}
+            token = {info.TokenMs}ms
+            drain = {CreateClusterModel(info).DrainSeconds}s
             {string.Join('\n', CreateNodes(info.Nodes).Select(node => $"node {node.Name} = {node.Addresses[0]}"))}
             {string.Join(
                 '\n',

@@ -63,7 +63,9 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
                 await SetAttributeAsync(ResourceNames.ReachabilityAttribute, reachability, DampeningDelay)
                     .ConfigureAwait(false);
         }
-        var cannotServe = record.HasMissingFiles || nodeReport is { HasNoUsers: true } or { IsConfigBehind: true };
+        var cannotServe =
+            record.HasMissingFiles
+            || nodeReport is { HasNoUsers: true } or { IsConfigBehind: true } or { LacksClientPort: true };
         var port = (cannotServe ? 0 : record.Port).ToString(CultureInfo.InvariantCulture);
         var digest = file.ComputeDigest() ?? InvalidConfigDigest;
         if (!force && record.LastReport == $"{port} {digest} {nodeReport}")

@@ -17,6 +17,7 @@ internal static class MemberReport
             Digests = [.. servedConfig?.ListSharedDigests(file.Config, ConfigDirectory.Default) ?? []],
             HasNoUsers = servedConfig?.HasNoUsers ?? file.HasNoUsers,
             IsConfigBehind = HelperProcess.IsConfigBehind,
+            Version = ConfigStore.Default.Installed.Version,
         };
         if (file.Config is not { } config)
             return report;

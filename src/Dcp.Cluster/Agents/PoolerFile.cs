@@ -36,6 +36,19 @@ internal sealed record PoolerFile
         var (config, problems) = isForStart
             ? LoadWithSocketDirectory(() => ConfigLoader.Load(path))
             : ConfigLoader.Load(path);
+        return From(path, config, problems);
+    }
+
+    /// <summary>Accepts a missing socket directory, which a start would create, but does not create it.</summary>
+    internal static PoolerFile ReadForTrial(string path)
+    {
+        var (config, problems) = ConfigLoader.Load(path);
+        var missingText = $"unix_socket_dir: directory {config?.Pooler.UnixSocketDir} does not exist";
+        return From(path, config, [.. problems.Where(problem => problem.Text != missingText)]);
+    }
+
+    private static PoolerFile From(string path, DcpConfig? config, IReadOnlyList<ConfigProblem> problems)
+    {
         if (config is null)
             return new PoolerFile { Path = path, LoadError = JoinProblems(ProblemSeverity.Error) };
         return config.Pooler.UnixSocketDir.Length == 0

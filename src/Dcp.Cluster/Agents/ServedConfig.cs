@@ -34,12 +34,20 @@ internal sealed record ServedConfig(
     /// <param name="config">The configuration on disk; null if it is invalid.</param>
     internal IEnumerable<(string Name, string Digest)> ListSharedDigests(DcpConfig? config, ConfigDirectory directory)
     {
-        // A certificate that the nodes do not share may rightly differ.
+        // Certificates and includes that the nodes do not share may rightly differ, and so may the includes' settings.
         var ruleFiles = config is null ? [] : ConfigFiles.NonTlsFiles(config).ToHashSet();
+        var localIncludes =
+            config is null || directory.GetSharedName(config.Files[0]) is null
+                ? []
+                : config.Files.Where(file => directory.GetSharedName(file) is null).ToHashSet();
+        ruleFiles.ExceptWith(localIncludes);
         return FileDigests
             .Where(file => ruleFiles.Contains(file.Key) || directory.GetSharedName(file.Key) is not null)
-            .Select(file => (file.Key, file.Value))
-            .Concat(SettingDigests.Select(setting => (setting.Key, setting.Value)));
+            .Concat(SettingDigests.Where(setting => !IsLocal(setting.Key)))
+            .Select(entry => (entry.Key, entry.Value));
+
+        bool IsLocal(string setting) =>
+            config?.SettingPositions.TryGetValue(setting, out var at) == true && localIncludes.Contains(at.File);
     }
 
     /// <summary>The files and settings that a reload would change.</summary>

@@ -23,6 +23,7 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
 
     // All steps of a stop must fit into Pacemaker's timeout, which is the drain timeout plus 20 s.
     private static readonly TimeSpan s_resetStepTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan s_stopMargin = TimeSpan.FromSeconds(15);
 
     internal static string Metadata =>
         AgentMetadata.Write(
@@ -114,13 +115,16 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
         if (FindCurrentInterface() is not { } device)
             return OcfCode.Success;
 
+        var startedAt = clock.GetTimestamp();
+
         // If no database can be reached, no transaction can end, and waiting would only extend the outage. The same
         // applies to a dcp that did not answer the last monitor. Otherwise the agent waits, because a slow dcp must not
         // lose its transactions.
         var drainTimeout = PoolerRecord.HasAnyLostDatabase(context.StateDirectory)
             ? TimeSpan.Zero
             : context.GetDuration("drain", s_defaultDrainTimeout)!.Value;
-        if (!PoolerRecord.IsAnyUnresponsive(context.StateDirectory))
+        var isResponsive = !PoolerRecord.IsAnyUnresponsive(context.StateDirectory);
+        if (isResponsive)
             await RunCommandAsync(
                     $"DRAIN \"{Address} {(long)drainTimeout.TotalMilliseconds}\"",
                     drainTimeout + s_drainMargin
@@ -128,9 +132,14 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
                 .ConfigureAwait(false);
         await ResetConnectionsAsync(device).ConfigureAwait(false);
         var removeResult = await RunIpAsync("del", device).ConfigureAwait(false);
-        return removeResult.Ok || FindCurrentInterface() is null
-            ? OcfCode.Success
-            : context.Fail(OcfCode.GenericError, removeResult.ErrorMessage);
+        if (!removeResult.Ok && FindCurrentInterface() is not null)
+            return context.Fail(OcfCode.GenericError, removeResult.ErrorMessage);
+
+        // The drain is over. Otherwise this healthy standby would not be ready until the address returns.
+        var timeLeft = drainTimeout + s_stopMargin - clock.GetElapsedTime(startedAt);
+        if (isResponsive && timeLeft > s_resetStepTimeout)
+            await RunCommandAsync($"ACCEPT \"{Address}\"", s_resetStepTimeout).ConfigureAwait(false);
+        return OcfCode.Success;
     }
 
     internal int Monitor() => FindCurrentInterface() is null ? OcfCode.NotRunning : OcfCode.Success;

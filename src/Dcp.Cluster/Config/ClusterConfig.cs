@@ -42,5 +42,7 @@ internal sealed record ClusterConfig
             FencingTimeoutSeconds = FencingTimeoutSeconds,
             Port = Port,
             DrainSeconds = DrainSeconds,
+            CoordinatorWait =
+                Nodes.Count > 2 || QuorumDevice is not null ? ClusterModel.BootGrace : ClusterModel.NoBootGrace,
         };
 }

@@ -1,5 +1,7 @@
+using System.Text;
 using Dcp.Cluster.Config;
 using Dcp.Cluster.Corosync;
+using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Provisioning;
 using Dcp.Server.Config;
 
@@ -9,40 +11,81 @@ namespace Dcp.Cluster.Distribution;
 /// The part of a push that changes [cluster]. It takes the steps of <c>apply</c> and <c>join</c>, in the order that
 /// keeps the cluster running.
 /// </summary>
-internal sealed class ClusterSectionChange(ClusterConfig cluster)
+internal sealed class ClusterSectionChange
 {
     private readonly ClusterMember _member = new();
+    private readonly ClusterConfig _cluster;
+    private readonly ClusterBundle _bundle;
 
-    /// <summary>Corosync's node list differs from that of the new configuration.</summary>
-    internal bool ChangesNodes =>
-        !NodeIds
-            .Parse(_member.ReadCorosyncConf() ?? "")
-            .Keys.ToHashSet()
-            .SetEquals(cluster.Nodes.Select(node => node.Name));
-
-    internal bool ChangesCorosync => CreateBundle().CorosyncConf != _member.ReadCorosyncConf();
-
-    /// <exception cref="ClusterInputException">The text has no valid [cluster].</exception>
-    internal static ClusterSectionChange From(string poolerConfigText)
+    /// <exception cref="ClusterInputException">The set has no valid [cluster].</exception>
+    internal ClusterSectionChange(ConfigSet set)
     {
-        var (config, problems) = ConfigLoader.LoadText(poolerConfigText, ClusterBundle.PoolerConfigPath);
+        _cluster = ReadCluster(set, ConfigDirectory.Default);
+        var text = Encoding.UTF8.GetString(set.Files[ConfigSet.MainFile]);
+        _bundle = ClusterBundle.Create(_cluster, text, _member.ReadKey(_cluster.Name));
+    }
+
+    private bool ChangesCorosync => _bundle.CorosyncConf != _member.ReadCorosyncConf();
+
+    /// <summary>Reads [cluster] from the set, whatever the shared files on disk are now.</summary>
+    /// <exception cref="ClusterInputException">The set has no valid [cluster].</exception>
+    internal static ClusterConfig ReadCluster(ConfigSet set, ConfigDirectory directory)
+    {
+        var (config, problems) = ConfigLoader.LoadText(
+            Encoding.UTF8.GetString(set.Files[ConfigSet.MainFile]),
+            directory.MainFile
+        );
         ClusterConfig? cluster = null;
         if (config is not null)
             (cluster, problems) = ClusterConfigReader.Read(config);
-        return new ClusterSectionChange(cluster ?? throw new ClusterInputException(string.Join('\n', problems)));
+        return cluster ?? throw new ClusterInputException(string.Join('\n', problems));
     }
 
-    /// <param name="nodes">The nodes that take part in the push.</param>
-    /// <exception cref="ClusterInputException">The cluster cannot make this change now.</exception>
-    internal async Task CheckAsync(IReadOnlyCollection<string> nodes)
+    /// <inheritdoc cref="IClusterNode.PlanClusterAsync"/>
+    internal async Task<ClusterPlan?> PlanAsync(bool isEdited, IReadOnlyCollection<string> nodes)
     {
-        var bundle = CreateBundle();
-        _member.RequireSameCluster(bundle);
-        var conf = _member.ReadCorosyncConf()!;
-        if (NodeIds.ValidateChange(conf, bundle.CorosyncConf) is { } conflict)
+        var conf = _member.ReadCorosyncConf() ?? "";
+        var resources = await MemberChange.ReadResourcesAsync().ConfigureAwait(false);
+        var differences = ClusterDrift.Find(_cluster, resources, conf);
+        if (!isEdited && differences.Count == 0)
+            return null;
+        await CheckAsync(conf, nodes).ConfigureAwait(false);
+        return new ClusterPlan(
+            ChangesCorosync,
+            [.. NodeIds.Parse(conf).Keys.Except(_cluster.Nodes.Select(node => node.Name))],
+            [
+                .. from vip in _cluster.Vips.Select((_, index) => ResourceNames.Vip(index)).Intersect(differences)
+                where resources.Elements().Any(resource => (string?)resource.Attribute("id") == vip)
+                select $"Pacemaker restarts {vip} for this change, which disconnects its clients",
+            ]
+        );
+    }
+
+    internal Task<IReadOnlyList<string>> UpdatePacemakerAsync() => CibUpdater.ApplyAsync(_bundle, force: true);
+
+    /// <summary>
+    /// Runs on each node in turn, after it has installed the set. Returns a line for each saved edit.
+    /// </summary>
+    internal async Task<IReadOnlyList<string>> UpdateCorosyncAsync()
+    {
+        if (!ChangesCorosync)
+            return [];
+        var lines = await _member.JoinAsync(_bundle, force: true, CancellationToken.None).ConfigureAwait(false);
+        return
+        [
+            .. lines.Where(line =>
+                line.StartsWith(ConfigStore.SavedPrefix + ConfigDirectory.Default.Root, StringComparison.Ordinal)
+            ),
+        ];
+    }
+
+    private async Task CheckAsync(string conf, IReadOnlyCollection<string> nodes)
+    {
+        _member.RequireSameCluster(_bundle);
+        if (NodeIds.ValidateChange(conf, _bundle.CorosyncConf) is { } conflict)
             throw new ClusterInputException(conflict);
         var currentNodes = NodeIds.Parse(conf).Keys.ToList();
-        var desiredNodes = cluster.Nodes.Select(node => node.Name).ToList();
+        var desiredNodes = _cluster.Nodes.Select(node => node.Name).ToList();
         await MemberChange.RequireOfflineAsync(currentNodes.Except(desiredNodes)).ConfigureAwait(false);
 
         // An offline node gets dcp's files when it returns, but it needs Corosync's configuration to return.
@@ -53,24 +96,10 @@ internal sealed class ClusterSectionChange(ClusterConfig cluster)
             throw new ClusterInputException(
                 $"this change of [cluster] needs all nodes, but {string.Join(", ", offlineNodes)} is offline"
             );
-        foreach (var device in cluster.FenceDevices)
+        foreach (var device in _cluster.FenceDevices)
             await FenceMetadata.CheckAsync(device).ConfigureAwait(false);
-        await Watchdog.CheckAsync(bundle, isClusterRunning: true).ConfigureAwait(false);
-        ClusterDaemons.CheckQuorumDevice(bundle);
-        await AddressCheck.CheckAsync(bundle, isMember: true).ConfigureAwait(false);
+        await Watchdog.CheckAsync(_bundle, isClusterRunning: true).ConfigureAwait(false);
+        ClusterDaemons.CheckQuorumDevice(_bundle);
+        await AddressCheck.CheckAsync(_bundle, isMember: true).ConfigureAwait(false);
     }
-
-    internal Task<IReadOnlyList<string>> UpdatePacemakerAsync() => CibUpdater.ApplyAsync(CreateBundle(), force: true);
-
-    /// <summary>Runs on each node in turn, after it has installed the configuration.</summary>
-    internal static async Task UpdateCorosyncAsync(CancellationToken cancellation)
-    {
-        var text = await File.ReadAllTextAsync(ClusterBundle.PoolerConfigPath, cancellation).ConfigureAwait(false);
-        var change = From(text);
-        if (change.ChangesCorosync)
-            await change._member.JoinAsync(change.CreateBundle(text), force: true, cancellation).ConfigureAwait(false);
-    }
-
-    private ClusterBundle CreateBundle(string poolerConfigText = "") =>
-        ClusterBundle.Create(cluster, poolerConfigText, _member.ReadKey(cluster.Name));
 }

@@ -1,17 +1,19 @@
 using Dcp.Cluster.Provisioning;
 using Dcp.Server.Config;
+using Microsoft.Win32.SafeHandles;
 
 namespace Dcp.Cluster.Distribution;
 
 /// <summary>
 /// The directory with dcp's configuration. The nodes share the files in it that the configuration names. Files
-/// elsewhere and symbolic links belong to one node.
+/// elsewhere and symbolic links belong to one node, and are neither read nor written through this class.
 /// </summary>
-internal sealed class ConfigDirectory(string root)
+internal sealed class ConfigDirectory(string root, Disk disk)
 {
     private const UnixFileMode GroupFileMode = ClusterFiles.OwnerOnly | UnixFileMode.GroupRead;
 
-    internal static ConfigDirectory Default { get; } = new(Path.GetDirectoryName(ClusterBundle.PoolerConfigPath)!);
+    internal static ConfigDirectory Default { get; } =
+        new(Path.GetDirectoryName(ClusterBundle.PoolerConfigPath)!, Disk.Local);
 
     internal string Root => root;
 
@@ -19,7 +21,10 @@ internal sealed class ConfigDirectory(string root)
 
     /// <exception cref="ClusterInputException">The name leads out of the directory.</exception>
     internal string GetPath(string name) =>
-        Path.GetFullPath(name, root) is var path && path == $"{root}/{name}"
+        !name.Any(char.IsControl)
+        && !name.EndsWith('/')
+        && Path.GetFullPath(name, root) is var path
+        && path == $"{root}/{name}"
             ? path
             : throw new ClusterInputException($"'{name}' is not a file in {root}");
 
@@ -31,13 +36,32 @@ internal sealed class ConfigDirectory(string root)
         var fullPath = Path.GetFullPath(path);
         if (!fullPath.StartsWith($"{root}/", StringComparison.Ordinal))
             return null;
-        return ListPathAndParents(fullPath).Any(part => new FileInfo(part).LinkTarget is not null)
-            ? null
-            : fullPath[(root.Length + 1)..];
+        return FindLink(fullPath) is null ? fullPath[(root.Length + 1)..] : null;
     }
 
-    /// <summary>Null if the file is missing.</summary>
-    internal byte[]? ReadFile(string name) => File.Exists(GetPath(name)) ? File.ReadAllBytes(GetPath(name)) : null;
+    /// <summary>The symbolic link that a path in this directory is, or leads through; null if there is none.</summary>
+    internal string? FindLink(string path) =>
+        ListPathAndParents(path).LastOrDefault(part => new FileInfo(part).LinkTarget is not null);
+
+    /// <summary>Null if the file is missing, or belongs to this node alone.</summary>
+    internal byte[]? ReadFile(string name) => FindLink(GetPath(name)) is null ? ReadSnapshot(name)?.Content : null;
+
+    /// <summary>Checks that this node could take the set's files. Writes nothing.</summary>
+    /// <exception cref="ClusterInputException">A name leads out of the directory, or through a link.</exception>
+    /// <exception cref="IOException">A file that would change is read-only.</exception>
+    internal void RequireWritable(ConfigSet set)
+    {
+        foreach (var (name, content) in set.Files)
+        {
+            if (FindLink(GetPath(name)) is { } link)
+                throw new ClusterInputException(
+                    $"cannot write {GetPath(name)}, because {link} is a symbolic link on this node; use a link on all "
+                        + "nodes or on none"
+                );
+            if (ReadFile(name) is not { } current || !current.AsSpan().SequenceEqual(content))
+                disk.RequireWritable(GetPath(name));
+        }
+    }
 
     /// <summary>The shared files. If they are too large for a set, the largest are left out.</summary>
     internal ConfigSet ReadSharedFiles(DcpConfig config)
@@ -46,8 +70,8 @@ internal sealed class ConfigDirectory(string root)
         long size = 0;
         foreach (var name in ListShared(config).OrderBy(name => new FileInfo(GetPath(name)).Length))
         {
-            if ((size += new FileInfo(GetPath(name)).Length) <= ConfigSet.MaxSize)
-                files[name] = File.ReadAllBytes(GetPath(name));
+            if ((size += new FileInfo(GetPath(name)).Length) <= ConfigSet.MaxSize && ReadFile(name) is { } content)
+                files[name] = content;
         }
 
         return new ConfigSet(files);
@@ -76,15 +100,25 @@ internal sealed class ConfigDirectory(string root)
     /// <summary>Writes a file that only root can change, and only root and dcp's account can read.</summary>
     internal void Write(ClusterFiles files, string name, byte[] content, PoolerAccount? account)
     {
-        var path = GetPath(name);
-        files.Write(
-            path,
-            content,
-            account is null ? ClusterFiles.OwnerOnly : GroupFileMode,
-            account is null ? null : new FileOwner(0, account.GroupId)
-        );
+        var oldFile = ReadSnapshot(name);
+        if (oldFile is null || !oldFile.Content.AsSpan().SequenceEqual(content))
+        {
+            var (mode, owner) = account is null
+                ? (ClusterFiles.OwnerOnly, (FileOwner?)null)
+                : (GroupFileMode, new FileOwner(0, account.GroupId));
+            Change(name, path => ClusterFiles.WriteAtomically(path, content, mode, owner));
+            files.Track(GetPath(name), () => Change(name, path => FileSnapshot.Restore(path, oldFile)));
+        }
+
         if (account is not null)
-            GrantReadAccess(path, account);
+            GrantReadAccess(name, account);
+    }
+
+    internal void Remove(ClusterFiles files, string name)
+    {
+        var oldFile = ReadSnapshot(name);
+        Change(name, File.Delete);
+        files.Track(GetPath(name), () => Change(name, path => FileSnapshot.Restore(path, oldFile)));
     }
 
     /// <summary>Lets dcp's account read the files in this directory that the configuration names.</summary>
@@ -93,25 +127,73 @@ internal sealed class ConfigDirectory(string root)
         foreach (var path in PoolerAccount.ListInputFiles(config).Where(File.Exists))
         {
             if (GetSharedName(path) is { } name)
-                GrantReadAccess(GetPath(name), account);
+                GrantReadAccess(name, account);
         }
     }
 
-    private void GrantReadAccess(string path, PoolerAccount account)
+    private void GrantReadAccess(string name, PoolerAccount account)
     {
         // Leave files owned by dcp's account unchanged: another job of that account may renew them.
-        if (FileOwner.Of(path).UserId == account.UserId)
+        using var file = OpenFile(name);
+        if (file?.SafeFileHandle is not { } handle || FileOwner.Of(handle).UserId == account.UserId)
             return;
-        ClusterFiles.SetMode(path, GroupFileMode);
-        new FileOwner(FileOwner.Of(path).UserId, account.GroupId).Apply(path);
-        foreach (var directory in ListPathAndParents(path).Skip(1).Append(root))
+        Share(handle, GroupFileMode);
+        using var parent = OpenParent(name, create: false, onOpened: directory =>
         {
-            var mode = ClusterFiles.GetMode(directory);
-            if (mode.HasFlag(UnixFileMode.OtherRead | UnixFileMode.OtherExecute))
-                continue;
-            new FileOwner(FileOwner.Of(directory).UserId, account.GroupId).Apply(directory);
-            ClusterFiles.SetMode(directory, mode | UnixFileMode.GroupRead | UnixFileMode.GroupExecute);
+            var mode = ClusterFiles.GetMode(directory.Handle);
+            if (!mode.HasFlag(UnixFileMode.OtherRead | UnixFileMode.OtherExecute))
+                Share(directory.Handle, mode | UnixFileMode.GroupRead | UnixFileMode.GroupExecute);
+        });
+
+        void Share(SafeFileHandle entry, UnixFileMode mode)
+        {
+            ClusterFiles.SetMode(entry, mode);
+            (FileOwner.Of(entry) with { GroupId = account.GroupId }).Apply(entry);
         }
+    }
+
+    private FileSnapshot? ReadSnapshot(string name)
+    {
+        using var file = OpenFile(name);
+        return file is null ? null : FileSnapshot.Read(file);
+    }
+
+    private FileStream? OpenFile(string name)
+    {
+        using var parent = OpenParent(name, create: false);
+        return parent?.OpenFile(Path.GetFileName(name));
+    }
+
+    private void Change(string name, Action<string> change)
+    {
+        disk.RequireWritable(GetPath(name));
+        using var parent = OpenParent(name, create: true) ?? throw new IOException($"cannot create {GetPath(name)}");
+        parent.Change(Path.GetFileName(name), change);
+    }
+
+    /// <summary>Opens each directory from the root down to that of the file. Null if one is missing.</summary>
+    private DirectoryHandle? OpenParent(string name, bool create, Action<DirectoryHandle>? onOpened = null)
+    {
+        var parts = GetPath(name)[(root.Length + 1)..].Split('/')[..^1];
+        if (create)
+            Directory.CreateDirectory(root);
+        var directory = DirectoryHandle.Open(root);
+        foreach (var part in parts)
+        {
+            using var parent = directory;
+            if (parent is null)
+                return null;
+            onOpened?.Invoke(parent);
+            directory = parent.OpenDirectory(part);
+            if (directory is not null || !create)
+                continue;
+            parent.Change(part, path => Directory.CreateDirectory(path));
+            directory = parent.OpenDirectory(part);
+        }
+
+        if (directory is not null)
+            onOpened?.Invoke(directory);
+        return directory;
     }
 
     /// <summary>The path and its parents below the root.</summary>

@@ -10,23 +10,23 @@ internal sealed class ConfigInstaller(ConfigDirectory directory, ConfigStore sto
     /// <param name="knownHashes">Hashes of files that the pushing node has served, which do not count as local
     /// edits.</param>
     internal IReadOnlyList<string> FindLocalEdits(ConfigSet set, IReadOnlyCollection<string> knownHashes) =>
-        [
-            .. from file in set.Files
-            where directory.ReadFile(file.Key) is { } content && !content.AsSpan().SequenceEqual(file.Value)
-            where IsLocalEdit(file.Key, knownHashes)
-            select directory.GetPath(file.Key),
-        ];
+        [.. ListReplaced(set).Where(name => IsLocalEdit(name, knownHashes)).Select(directory.GetPath)];
 
     /// <summary>Installs a version. Returns a line for each local edit of which it kept a copy.</summary>
     internal IReadOnlyList<string> Install(ConfigVersion version, ConfigSet set, DateTimeOffset now)
     {
-        List<string> notes = [.. FindLocalEdits(set, []).Select(store.SaveCopy)];
-        Write(set, name =>
-        {
-            if (IsLocalEdit(name, []))
-                notes.Add(store.SaveCopy(directory.GetPath(name)));
-        });
+        directory.RequireWritable(set);
+
+        // A rollback does not bring back a version that the cluster has bypassed, as after a partition.
+        var installed = store.Installed;
+        var isBypassed =
+            installed.Version > 0 && installed.Digest != version.Digest && installed.Digest != version.PreviousDigest;
+        List<string> notes = [];
+        foreach (var name in ListReplaced(set))
+            SaveIfEdited(name);
+        Write(set, SaveIfEdited);
         store.SetServed(set);
+        store.IsReloadPending = true;
 
         // This comes last, so that a node that crashes in between installs the version again.
         store.Installed = new InstalledFiles(
@@ -37,8 +37,15 @@ internal sealed class ConfigInstaller(ConfigDirectory directory, ConfigStore sto
         )
         {
             PreviousDigest = version.PreviousDigest,
+            SavedCopies = notes,
         };
         return notes;
+
+        void SaveIfEdited(string name)
+        {
+            if ((isBypassed || IsLocalEdit(name, [])) && directory.ReadFile(name) is { } content)
+                notes.Add(store.SaveCopy(directory.GetPath(name), content));
+        }
     }
 
     /// <summary>Writes all files or none, and removes files outside the set that dcp would still read.</summary>
@@ -56,7 +63,7 @@ internal sealed class ConfigInstaller(ConfigDirectory directory, ConfigStore sto
             foreach (var name in config is null ? [] : directory.ListDiscovered(config).Except(set.Files.Keys).ToList())
             {
                 onRemove?.Invoke(name);
-                files.Remove(directory.GetPath(name));
+                directory.Remove(files, name);
             }
         }
         catch
@@ -66,8 +73,13 @@ internal sealed class ConfigInstaller(ConfigDirectory directory, ConfigStore sto
         }
     }
 
+    private IEnumerable<string> ListReplaced(ConfigSet set) =>
+        from file in set.Files
+        where directory.ReadFile(file.Key) is { } content && !content.AsSpan().SequenceEqual(file.Value)
+        select file.Key;
+
     private bool IsLocalEdit(string name, IReadOnlyCollection<string> knownHashes) =>
-        ConfigSet.Hash(directory.ReadFile(name)!) is var hash
+        ConfigSet.Hash(directory.ReadFile(name) ?? []) is var hash
         && !knownHashes.Contains(hash)
         && store.Installed.Files.GetValueOrDefault(directory.GetPath(name)) != hash;
 }

@@ -28,6 +28,10 @@ internal sealed record ConfigSet(IReadOnlyDictionary<string, byte[]> Files)
             )
         );
 
+    /// <summary>A name with the digest's separators could give another set the same digest.</summary>
+    [JsonIgnore]
+    internal bool IsWellFormed => Files.All(file => file.Value is not null && !file.Key.Any(char.IsControl));
+
     internal Dictionary<string, string> HashFiles() => Files.ToDictionary(file => file.Key, file => Hash(file.Value));
 
     internal static string Hash(byte[] content) => Convert.ToHexStringLower(SHA256.HashData(content))[..32];

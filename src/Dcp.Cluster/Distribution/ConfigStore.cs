@@ -19,9 +19,14 @@ internal sealed record InstalledFiles(
     /// <summary>The set that a rollback of that version returns to.</summary>
     public string? PreviousDigest { get; init; }
 
+    /// <summary>
+    /// A line for each edit that the version replaced on this node; null if an older dcp installed it.
+    /// </summary>
+    public IReadOnlyList<string>? SavedCopies { get; init; }
+
     internal static InstalledFiles None { get; } = new(0, "", default, new Dictionary<string, string>());
 
-    /// <summary>A version with a lower number comes from a node that missed a push, and is ignored.</summary>
+    /// <summary>A version with a lower number comes from a node that missed a push, and is not installed.</summary>
     internal bool IsBehind(ConfigVersion version) =>
         Version < version.Number || (Version == version.Number && Digest != version.Digest);
 }
@@ -29,13 +34,19 @@ internal sealed record InstalledFiles(
 /// <summary>
 /// This node's recent versions of the configuration, and copies of edits that were replaced. Root only.
 /// </summary>
-internal sealed class ConfigStore(string root)
+internal sealed class ConfigStore(string root, Disk disk)
 {
+    internal const string SavedPrefix = "saved the previous ";
+
     private const int MaxVersions = 10;
     private const string SetExtension = ".set";
+    private const string StagedExtension = ".staged";
+    private const string ReloadMarker = "reload";
 
     /// <summary>Next to Pacemaker's configuration, which refers to these versions.</summary>
-    internal static ConfigStore Default { get; } = new("/var/lib/pacemaker/dcp");
+    internal static ConfigStore Default { get; } = new("/var/lib/pacemaker/dcp", Disk.Local);
+
+    internal string SavedDirectory => $"{root}/saved";
 
     internal InstalledFiles Installed
     {
@@ -43,11 +54,17 @@ internal sealed class ConfigStore(string root)
         set => Write("installed", value, SyncJson.Default.InstalledFiles);
     }
 
-    /// <summary>The set that this node checked last, stored before the cluster commits to it.</summary>
-    internal ConfigSet? Staged
+    /// <summary>dcp has not loaded the installed files yet. This outlasts the helper, which may be killed.</summary>
+    internal bool IsReloadPending
     {
-        get => Read("staged", SyncJson.Default.ConfigSet);
-        set => Write("staged", value!, SyncJson.Default.ConfigSet);
+        get => File.Exists($"{root}/{ReloadMarker}");
+        set
+        {
+            if (value)
+                Write($"{root}/{ReloadMarker}", []);
+            else
+                Delete($"{root}/{ReloadMarker}");
+        }
     }
 
     /// <summary>The digest of the set that dcp last served here; null if it never ran.</summary>
@@ -59,14 +76,29 @@ internal sealed class ConfigStore(string root)
             return;
         Add(set);
         Write("served", set.Digest, SyncJson.Default.String);
-        Prune();
+        Delete($"{root}/{set.Digest}{StagedExtension}");
+        var installed = Installed;
+        Prune(SetExtension, [installed.Digest, installed.PreviousDigest]);
     }
+
+    /// <summary>
+    /// Keeps a set that the cluster may commit to. Each has a file of its own, because pushes may overlap.
+    /// </summary>
+    internal void Stage(ConfigSet set)
+    {
+        Write(set.Digest + StagedExtension, set, SyncJson.Default.ConfigSet);
+        Prune(StagedExtension, [set.Digest]);
+    }
+
+    /// <exception cref="IOException">The store is read-only.</exception>
+    internal void RequireWritable() => disk.RequireWritable($"{root}/installed");
 
     internal ConfigSet? Find(string? digest)
     {
         if (digest is null || !digest.All(char.IsAsciiHexDigit))
             return null;
-        var found = Read(digest + SetExtension, SyncJson.Default.ConfigSet) ?? Staged;
+        var found = Read(digest + SetExtension, SyncJson.Default.ConfigSet)
+            ?? Read(digest + StagedExtension, SyncJson.Default.ConfigSet);
         return found?.Digest == digest ? found : null;
     }
 
@@ -75,18 +107,16 @@ internal sealed class ConfigStore(string root)
     /// <summary>The hashes of all files that this node has served recently.</summary>
     internal IReadOnlyList<string> ListKnownHashes() =>
         [
-            .. ListSets()
+            .. ListSets(SetExtension)
                 .Select(file => Read(file.Name, SyncJson.Default.ConfigSet) ?? ConfigSet.Empty)
                 .SelectMany(set => set.HashFiles().Values)
                 .Distinct(),
         ];
 
     /// <summary>Removes the oldest sets, except those that the cluster refers to.</summary>
-    private void Prune()
+    private void Prune(string extension, string?[] neededDigests)
     {
-        var installed = Installed;
-        string?[] neededDigests = [installed.Digest, installed.PreviousDigest];
-        foreach (var file in ListSets().OrderByDescending(file => file.LastWriteTimeUtc).Skip(MaxVersions))
+        foreach (var file in ListSets(extension).OrderByDescending(file => file.LastWriteTimeUtc).Skip(MaxVersions))
         {
             if (!neededDigests.Contains(Path.GetFileNameWithoutExtension(file.Name)))
                 file.Delete();
@@ -94,12 +124,11 @@ internal sealed class ConfigStore(string root)
     }
 
     /// <summary>Keeps a copy of a file that is about to be replaced, and returns a line that says where.</summary>
-    internal string SaveCopy(string path)
+    internal string SaveCopy(string path, byte[] content)
     {
-        var content = File.ReadAllBytes(path);
-        var copyPath = $"{root}/saved/{Path.GetFileName(path)}.{ConfigSet.Hash(content)[..8]}";
+        var copyPath = $"{SavedDirectory}/{Path.GetFileName(path)}.{ConfigSet.Hash(content)[..8]}";
         Write(copyPath, content);
-        return $"saved the previous {path} as {copyPath}";
+        return $"{SavedPrefix}{path} as {copyPath}";
     }
 
     /// <summary>Removes everything except the saved copies.</summary>
@@ -109,7 +138,8 @@ internal sealed class ConfigStore(string root)
             File.Delete(file);
     }
 
-    private FileInfo[] ListSets() => Directory.Exists(root) ? new DirectoryInfo(root).GetFiles($"*{SetExtension}") : [];
+    private FileInfo[] ListSets(string extension) =>
+        Directory.Exists(root) ? new DirectoryInfo(root).GetFiles($"*{extension}") : [];
 
     /// <summary>Null if the file is missing or damaged.</summary>
     private T? Read<T>(string name, JsonTypeInfo<T> type)
@@ -125,11 +155,18 @@ internal sealed class ConfigStore(string root)
         }
     }
 
+    private void Delete(string path)
+    {
+        disk.RequireWritable(path);
+        File.Delete(path);
+    }
+
     private void Write<T>(string name, T value, JsonTypeInfo<T> type) =>
         Write($"{root}/{name}", JsonSerializer.SerializeToUtf8Bytes(value, type));
 
     private void Write(string path, byte[] content)
     {
+        disk.RequireWritable(path);
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         ClusterFiles.SetMode(root, ClusterFiles.OwnerOnly | UnixFileMode.UserExecute);
         ClusterFiles.WriteAtomically(path, content, ClusterFiles.OwnerOnly);

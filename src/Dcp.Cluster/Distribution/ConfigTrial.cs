@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Dcp.Cluster.Agents;
 using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Processes;
@@ -9,7 +10,7 @@ namespace Dcp.Cluster.Distribution;
 
 /// <summary>
 /// Loads a configuration as dcp would on this node: with this node's program and local files, and under dcp's account.
-/// That takes a process of its own, <c>dcp cluster trial</c>.
+/// That takes a process of its own, <c>dcp cluster trial</c>. It changes nothing on the node.
 /// </summary>
 internal static class ConfigTrial
 {
@@ -30,19 +31,24 @@ internal static class ConfigTrial
 
     /// <summary>Tries the installed files. Null if the account can use them; otherwise the reason.</summary>
     internal static Task<string?> TryInstalledAsync(PoolerAccount account) =>
-        RunProcessAsync([.. SelfCommand.Arguments, "cluster", CommandName, account.Name]);
+        RunProcessAsync([.. SelfCommand.Arguments, "cluster", CommandName, account.Name], []);
 
-    /// <summary>Tries <see cref="ConfigStore.Staged"/>. Null if dcp could serve it; otherwise the reason.</summary>
-    internal static Task<string?> TryStagedAsync() =>
-        RunProcessAsync([
-            .. (string[])["unshare", "--mount", "--propagation", "private", "sh", "-ec", RunOnCopyScript, CommandName],
-            ConfigDirectory.Default.Root,
-            $"{StatusSnapshot.RunDirectory}/{CommandName}",
-            .. SelfCommand.Arguments,
-            .. (string[])["cluster", CommandName, StagedOption],
-        ]);
+    /// <summary>Tries a set. Null if dcp could serve it; otherwise the reason.</summary>
+    internal static Task<string?> TryAsync(ConfigSet set) =>
+        RunProcessAsync(
+            [
+                .. (string[])
+                    ["unshare", "--mount", "--propagation", "private", "sh", "-ec", RunOnCopyScript, CommandName],
+                ConfigDirectory.Default.Root,
+                $"{StatusSnapshot.RunDirectory}/{CommandName}",
+                .. SelfCommand.Arguments,
+                .. (string[])["cluster", CommandName, StagedOption],
+            ],
+            JsonSerializer.SerializeToUtf8Bytes(set, SyncJson.Default.ConfigSet)
+        );
 
     /// <summary>Runs the trial in this process, which cannot regain root afterwards.</summary>
+    /// <param name="isStaged">First install the set from standard input, in the copy of the directory.</param>
     /// <exception cref="ClusterInputException">The configuration has problems.</exception>
     internal static void Run(bool isStaged, string? accountName)
     {
@@ -50,21 +56,19 @@ internal static class ConfigTrial
         if (isStaged)
         {
             var account = PoolerAccount.ReadCurrent();
-            var set = ConfigStore.Default.Staged ?? throw new ClusterException("no configuration is staged");
+            using var input = Console.OpenStandardInput();
+            var set = JsonSerializer.Deserialize(input, SyncJson.Default.ConfigSet)!;
             new ConfigInstaller(directory, ConfigStore.Default, account).Write(set);
             accountName = account?.Name;
-        }
 
-        // As at a start, root creates the socket's directory and lets the account read its files.
-        var (configAsRoot, _) = PoolerFile.LoadWithSocketDirectory(() => ConfigLoader.Load(directory.MainFile));
-        if (accountName is not null)
-        {
-            if (configAsRoot is not null && PoolerAccount.Find(accountName) is { } account)
+            // As at a start, root lets the account read its files.
+            if (account is not null && ConfigLoader.Load(directory.MainFile).Config is { } configAsRoot)
                 directory.GrantReadAccess(configAsRoot, account);
-            SystemAccount.SwitchTo(accountName);
         }
 
-        var file = PoolerFile.Read(directory.MainFile, isForStart: false);
+        if (accountName is not null)
+            SystemAccount.SwitchTo(accountName);
+        var file = PoolerFile.ReadForTrial(directory.MainFile);
         if ((file.LoadError ?? file.Fault) is { } problem)
             throw new ClusterInputException(problem);
         if (isStaged && file.HasNoUsers)
@@ -73,9 +77,9 @@ internal static class ConfigTrial
             File.OpenRead(path).Dispose();
     }
 
-    private static async Task<string?> RunProcessAsync(IReadOnlyList<string> command)
+    private static async Task<string?> RunProcessAsync(IReadOnlyList<string> command, byte[] input)
     {
-        var result = await ExternalTool.RunAsync(command, s_timeout).ConfigureAwait(false);
+        var result = await ExternalTool.RunAsync(command, input, s_timeout).ConfigureAwait(false);
         return result.Ok ? null : result.ErrorMessage.Replace("dcp: ", "", StringComparison.Ordinal);
     }
 }

@@ -36,12 +36,6 @@ internal sealed record ConfigVersion(int Number, string Digest, string? Previous
     public override string ToString() =>
         $"{Number} {Digest} {PreviousDigest ?? NoPreviousWord}{(IsClusterPending ? $" {PendingWord}" : "")}";
 
-    /// <exception cref="ClusterException">The cluster's version is no longer the expected one.</exception>
-    internal async Task CommitAsync(ConfigVersion? expected)
-    {
-        if (
-            !await ClusterProperty.TryReplaceAsync(PropertyName, expected?.ToString(), ToString()).ConfigureAwait(false)
-        )
-            throw new ClusterException("another push has changed the cluster meanwhile; see 'dcp cluster status'");
-    }
+    /// <summary>Both come from the same push, whether or not it has finished with [cluster].</summary>
+    internal bool IsSamePush(ConfigVersion? other) => Number == other?.Number && Digest == other.Digest;
 }

@@ -1,5 +1,6 @@
 using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Processes;
+using Dcp.Cluster.Provisioning;
 
 namespace Dcp.Cluster.Distribution;
 
@@ -9,6 +10,7 @@ namespace Dcp.Cluster.Distribution;
 internal static class HelperProcess
 {
     internal const string CommandName = "helper";
+    internal const string FinishCommandName = "finish";
 
     private const string LockFile = $"{StatusSnapshot.RunDirectory}/helper.lock";
     private const string BehindFile = $"{StatusSnapshot.RunDirectory}/behind";
@@ -32,8 +34,21 @@ internal static class HelperProcess
     internal static bool IsExecutableReplaced =>
         new FileInfo("/proc/self/exe").LinkTarget?.EndsWith(" (deleted)", StringComparison.Ordinal) == true;
 
+    /// <summary>Runs the helper until Pacemaker or Corosync stops, or the program is upgraded.</summary>
+    internal static async Task RunAsync(CancellationToken cancellation)
+    {
+        using var instanceLock = TryLock();
+        if (instanceLock is null)
+            return;
+        LocalNode node = new();
+        using var channel = node.OpenChannel();
+        var nodeName = await node.GetNameAsync().ConfigureAwait(false);
+        await LeaveCheck.ClearMarkAsync(nodeName).ConfigureAwait(false);
+        await new NodeHelper(nodeName, node, channel).RunAsync(cancellation).ConfigureAwait(false);
+    }
+
     /// <summary>Null if a helper is running.</summary>
-    internal static FileStream? TryLock()
+    private static FileStream? TryLock()
     {
         StatusSnapshot.CreateRunDirectory();
         try

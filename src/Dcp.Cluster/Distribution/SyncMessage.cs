@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Dcp.Server.Cluster;
 
 namespace Dcp.Cluster.Distribution;
 
@@ -15,7 +16,7 @@ internal enum SyncAction
     /// </summary>
     FetchServed,
 
-    /// <summary>Tries a set without changing anything.</summary>
+    /// <summary>Tries a set, and keeps it in case the cluster commits to it.</summary>
     Check,
 
     /// <summary>Installs the cluster's version, and reloads dcp.</summary>
@@ -45,6 +46,23 @@ internal sealed record SyncMessage(Guid Id, SyncAction Action)
     public IReadOnlyList<string>? KnownHashes { get; init; }
 
     public bool Force { get; init; }
+
+    /// <summary>The set will not be committed, so the node does not keep it.</summary>
+    public bool IsDryRun { get; init; }
+
+    /// <summary>
+    /// Random numbers of helper processes. A reply has that of its sender, and a request those of its receivers. So a
+    /// recorded request is useless after a helper has restarted, and forgotten which requests it has seen.
+    /// </summary>
+    public IReadOnlyList<Guid>? Challenges { get; init; }
+
+    /// <summary>The sender has the cluster's key, so it is root on a node. Set by the receiver.</summary>
+    [JsonIgnore]
+    public bool IsSigned { get; init; }
+
+    /// <summary>The process that sent the message. Set by the receiver.</summary>
+    [JsonIgnore]
+    public GroupMember Sender { get; init; }
 
     public string? Error { get; init; }
 

@@ -26,7 +26,7 @@ internal static class Cib
     private static readonly Dictionary<string, string[]> s_managedValues = new()
     {
         ["no-quorum-policy"] = ["stop"],
-        ["dc-deadtime"] = ["1s", "200ms"],
+        ["dc-deadtime"] = ["1s", "200ms", ClusterModel.BootGrace],
         ["cluster-recheck-interval"] = ["60s"],
         ["stonith-timeout"] = ["20s", .. HostKind.All.Select(kind => $"{kind.FencingTimeoutSeconds}s")],
         ["resource-stickiness"] = [StickinessScore],

@@ -24,17 +24,17 @@ internal sealed class ClusterDiagnosis
     /// <param name="quorum">Corosync's state on this host; null if it does not answer.</param>
     /// <param name="hasWatchdog">Hosts reset themselves when they have lost contact to the others.</param>
     /// <param name="isNewNode">This node has never run dcp in this cluster.</param>
-    /// <param name="isPushPending">A push has committed its files, but not finished with [cluster].</param>
     internal static IReadOnlyList<ClusterFinding> Analyze(
         ClusterView view,
         QuorumView? quorum,
         bool hasWatchdog = false,
         bool isNewNode = false,
-        bool isPushPending = false
+        WantedState? wanted = null
     )
     {
+        wanted ??= new WantedState();
         ClusterDiagnosis diagnosis = new(view, quorum, hasWatchdog);
-        if (view.Coordinator is null && view.HasQuorum)
+        if (view.Coordinator is null && (view.HasQuorum || quorum is { IsQuorate: true }))
         {
             diagnosis.AddFinding(
                 ClusterFinding.Quorum,
@@ -58,12 +58,11 @@ internal sealed class ClusterDiagnosis
         if (view.Coordinator is null)
             return diagnosis._findings;
         diagnosis.CheckLostHosts();
+        diagnosis.CheckNewNodes(wanted.Nodes);
         diagnosis.CheckVips();
         diagnosis.CheckPoolers();
         diagnosis.CheckFencing();
-        if (isPushPending)
-            diagnosis._findings.Add(ConfigDiagnosis.PendingPushFinding);
-        diagnosis._findings.AddRange(ConfigDiagnosis.Analyze(view));
+        diagnosis._findings.AddRange(ConfigDiagnosis.Analyze(view, wanted));
         diagnosis.CheckOtherResources();
         diagnosis.CheckMaintenanceMode();
         return diagnosis._findings;
@@ -106,7 +105,9 @@ internal sealed class ClusterDiagnosis
 
     private void CheckLostHosts()
     {
-        foreach (var node in _view.Nodes.Where(node => !node.IsOnline || node.IsUnclean))
+        foreach (
+            var node in _view.Nodes.Where(node => node.IsUnclean || (!node.IsOnline && _view.Members.Contains(node)))
+        )
         {
             // Confirming a node as off is dangerous. It achieves nothing without quorum, or while fencing may succeed.
             if (node.IsUnclean && _view is { IsFencingEnabled: true, HasQuorum: true })
@@ -132,6 +133,18 @@ internal sealed class ClusterDiagnosis
                 ClusterFinding.Node,
                 $"{node.Name} is in standby and runs no resources",
                 $"crm_standby --node {node.Name} --delete"
+            );
+    }
+
+    /// <summary>Corosync counts such a node's vote as missing, although Pacemaker may not even list it.</summary>
+    private void CheckNewNodes(IEnumerable<string> wantedNodes)
+    {
+        var knownNodes = _view.Members.Concat(_view.Nodes.Where(node => node.IsUnclean)).Select(node => node.Name);
+        foreach (var name in wantedNodes.Union(_view.NewNodes).Except(knownNodes))
+            AddFinding(
+                ClusterFinding.Node,
+                $"{name} has not joined, but counts towards quorum",
+                $"dcp cluster init; then on {name}: dcp cluster join BUNDLE"
             );
     }
 

@@ -3,6 +3,12 @@ namespace Dcp.Cluster.Pacemaker;
 /// <summary>Everything for Pacemaker's configuration: the resources, their hosts, and the fencing.</summary>
 internal sealed record ClusterModel
 {
+    /// <summary>The first coordinator fences the nodes that it has not seen, so they get this long to boot.</summary>
+    internal const string BootGrace = "30s";
+
+    /// <summary>Two nodes without a quorum device wait for each other anyway.</summary>
+    internal const string NoBootGrace = "1s";
+
     public required IReadOnlyList<string> Nodes { get; init; }
 
     public required IReadOnlyList<Vip> Vips { get; init; }
@@ -32,5 +38,5 @@ internal sealed record ClusterModel
     /// Time for which a starting host waits for the others' coordinator before it has one elected, in Pacemaker's
     /// format.
     /// </summary>
-    public string CoordinatorWait { get; init; } = "1s";
+    public string CoordinatorWait { get; init; } = NoBootGrace;
 }

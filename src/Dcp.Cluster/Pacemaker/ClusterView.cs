@@ -28,6 +28,11 @@ internal sealed record ClusterView
     /// <summary>The result of the latest attempt to fence each host.</summary>
     public IReadOnlyDictionary<string, string> FencingResults { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>The nodes that are in [cluster] but have never joined. crm_mon does not tell.</summary>
+    public IReadOnlyList<string> NewNodes { get; init; } = [];
+
+    internal IEnumerable<NodeView> Members => Nodes.Where(node => node.IsOnline || !NewNodes.Contains(node.Name));
+
     internal bool LastFencingFailed(string node) => FencingResults.GetValueOrDefault(node) == "failed";
 
     /// <summary>The host that runs a resource; null if there is none or the resource is changing.</summary>

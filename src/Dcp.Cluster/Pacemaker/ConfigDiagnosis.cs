@@ -12,19 +12,36 @@ internal static class ConfigDiagnosis
 
     private const string PushCommand = "dcp cluster push";
 
-    internal static ClusterFinding PendingPushFinding { get; } =
-        CreateFinding("a push has not finished changing [cluster]", $"unless it is still running: {PushCommand}");
-
-    internal static IEnumerable<ClusterFinding> Analyze(ClusterView view)
+    internal static IEnumerable<ClusterFinding> Analyze(ClusterView view, WantedState? wanted = null)
     {
+        if (wanted is { Version.IsClusterPending: true })
+            yield return CreateFinding(
+                "a push has not finished changing [cluster]",
+                $"start all nodes. If this remains, see journalctl -t dcp-cluster, then: {PushCommand}"
+            );
+        else if (wanted is { Unapplied.Count: > 0 } && view.Resources.Count > 0)
+            yield return CreateFinding(
+                $"the running cluster differs from this node's [cluster] in {string.Join(", ", wanted.Unapplied)}",
+                PushCommand
+            );
+
         // A node keeps its last report after its dcp has stopped.
-        var nodes = view.Nodes.Where(node =>
-            node is { IsOnline: true, IsStarting: false } && view.RunsPooler(node.Name)
+        var nodes = view
+            .Nodes.Where(node => node is { IsOnline: true, IsStarting: false } && view.RunsPooler(node.Name))
+            .ToList();
+
+        // A frozen helper cannot report that it is behind. In maintenance mode, no monitor updates the reports.
+        var behindNodes = nodes.FindAll(node =>
+            node.Report is { } report
+            && (report.IsConfigBehind || (report.Version < wanted?.Version?.Number && !view.IsInMaintenance))
         );
-        return nodes.SelectMany(CheckNode).Concat(CompareNodes([.. nodes]));
+        foreach (var finding in nodes.SelectMany(node => CheckNode(node, behindNodes.Contains(node))))
+            yield return finding;
+        foreach (var finding in CompareNodes([.. nodes.Except(behindNodes)]))
+            yield return finding;
     }
 
-    private static IEnumerable<ClusterFinding> CheckNode(NodeView node)
+    private static IEnumerable<ClusterFinding> CheckNode(NodeView node, bool isBehind)
     {
         var (name, report) = (node.Name, node.Report ?? new NodeReport());
         if (node.ConfigDigest == HostReporter.InvalidConfigDigest)
@@ -32,7 +49,12 @@ internal static class ConfigDiagnosis
                 $"dcp's configuration on {name} is invalid: dcp keeps running, but would fail to restart",
                 $"on {name}: {CheckCommand}"
             );
-        if (report.IsConfigBehind)
+        if (report.FailedListeners.Count > 0)
+            yield return CreateFinding(
+                $"dcp on {name} cannot listen on {string.Join(", ", report.FailedListeners)}",
+                $"on {name}: dcp admin --config {ClusterBundle.PoolerConfigPath} SHOW PROBLEMS"
+            );
+        if (isBehind)
             yield return CreateFinding(
                 $"{name} has not received the cluster's configuration, and serves an older one",
                 $"start a node that has it, or see why on {name}: journalctl -t dcp-cluster"
@@ -42,7 +64,7 @@ internal static class ConfigDiagnosis
                 $"no user can log in on {name}",
                 $"add the users to auth_file on any node, then there: {PushCommand}"
             );
-        else if (node.PortAttribute == "0")
+        else if (node.PortAttribute == "0" && report.FailedListeners.Count == 0)
             yield return CreateFinding($"dcp on {name} is not ready to serve clients", $"on {name}: {CheckCommand}");
         if (report.NamesNeedingReload.Count > 0)
             yield return CreateFinding(
@@ -86,6 +108,8 @@ internal static class ConfigDiagnosis
             yield break;
         }
 
+        // dcp 0.2.0 reports another choice of files, so during an upgrade a missing digest is no difference.
+        var isMixed = nodes.DistinctBy(node => node.Report!.Version is null).Count() > 1;
         string[] differingNames =
         [
             .. from name in nodes
@@ -93,7 +117,8 @@ internal static class ConfigDiagnosis
                 .Select(entry => entry.Name)
                 .Distinct()
                 .Except(restartSettings)
-            where nodes.Select(node => GetDigest(node, name)).Distinct().Count() > 1
+            let digests = nodes.Select(node => GetDigest(node, name)).ToList()
+            where digests.Distinct().Count(digest => digest.Length > 0 || !isMixed) > 1
             select name,
         ];
         if (differingNames.Length == 0)

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Net;
 using System.Text;
 using Dcp.Server.Config;
 
@@ -16,6 +18,8 @@ internal sealed record NodeReport
 
     private const string ReloadPrefix = "reload:";
     private const string RestartPrefix = "restart:";
+    private const string ListenPrefix = "listen:";
+    private const string VersionPrefix = "version:";
     private const string NoUsersWord = "no-users";
     private const string BehindWord = "behind";
     private const string RootWord = "root";
@@ -26,6 +30,15 @@ internal sealed record NodeReport
     internal IReadOnlyList<string> NamesNeedingReload { get; init; } = [];
 
     internal IReadOnlyList<string> NamesNeedingRestart { get; init; } = [];
+
+    /// <summary>The addresses on which dcp should listen, but cannot.</summary>
+    internal IReadOnlyList<string> FailedListeners { get; init; } = [];
+
+    /// <summary>The number of the installed version; null if the agent is too old to report it.</summary>
+    internal int? Version { get; init; }
+
+    /// <summary>Clients of a VIP would find a port closed. The dashboard's port does not count.</summary>
+    internal bool LacksClientPort => FailedListeners.Any(address => IPEndPoint.TryParse(address, out _));
 
     internal bool HasNoUsers { get; init; }
 
@@ -49,6 +62,14 @@ internal sealed record NodeReport
             ],
             NamesNeedingReload = GetNames(ReloadPrefix),
             NamesNeedingRestart = GetNames(RestartPrefix),
+            FailedListeners = GetNames(ListenPrefix),
+            Version = int.TryParse(
+                GetNames(VersionPrefix).FirstOrDefault(),
+                CultureInfo.InvariantCulture,
+                out var number
+            )
+                ? number
+                : null,
             HasNoUsers = words.Contains(NoUsersWord),
             IsConfigBehind = words.Contains(BehindWord),
             RunsAsRoot = words.Contains(RootWord),
@@ -76,8 +97,10 @@ internal sealed record NodeReport
 
         words.AddRange(NamesNeedingReload.Take(MaxNames).Select(name => ReloadPrefix + Escape(name)));
         words.AddRange(NamesNeedingRestart.Take(MaxNames).Select(name => RestartPrefix + Escape(name)));
+        words.AddRange(FailedListeners.Take(MaxNames).Select(name => ListenPrefix + Escape(name)));
         (bool IsSet, string Word)[] flags =
         [
+            (Version is not null, $"{VersionPrefix}{Version}"),
             (HasNoUsers, NoUsersWord),
             (IsConfigBehind, BehindWord),
             (RunsAsRoot, RootWord),

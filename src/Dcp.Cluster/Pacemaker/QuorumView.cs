@@ -8,6 +8,8 @@ namespace Dcp.Cluster.Pacemaker;
 /// <param name="WaitsForAll">There is no quorum because this host has not seen all others since its start.</param>
 internal sealed partial record QuorumView(int Votes, int ExpectedVotes, int RequiredVotes, bool WaitsForAll)
 {
+    internal bool IsQuorate => Votes >= RequiredVotes && !WaitsForAll;
+
     internal bool HasDevice { get; init; }
 
     /// <summary>The quorum device does not vote for this part of the cluster.</summary>

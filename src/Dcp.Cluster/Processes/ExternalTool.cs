@@ -15,8 +15,17 @@ internal static class ExternalTool
 
     /// <param name="timeout">Time after which the program and its children are killed.</param>
     /// <exception cref="ClusterException">The program is not installed.</exception>
+    internal static Task<ToolResult> RunAsync(
+        IReadOnlyList<string> command,
+        TimeSpan timeout,
+        CancellationToken cancellation = default
+    ) => RunAsync(command, [], timeout, cancellation);
+
+    /// <param name="input">Standard input. Secrets go here, because every account can read a command line.</param>
+    /// <inheritdoc cref="RunAsync(IReadOnlyList{string}, TimeSpan, CancellationToken)"/>
     internal static async Task<ToolResult> RunAsync(
         IReadOnlyList<string> command,
+        byte[] input,
         TimeSpan timeout,
         CancellationToken cancellation = default
     )
@@ -34,7 +43,7 @@ internal static class ExternalTool
         {
             var outputTask = process.StandardOutput.ReadToEndAsync(timeoutSource.Token);
             var errorTask = process.StandardError.ReadToEndAsync(timeoutSource.Token);
-            process.StandardInput.Close();
+            await WriteInputAsync(process, input).WaitAsync(timeoutSource.Token).ConfigureAwait(false);
             await process.WaitForExitAsync(timeoutSource.Token).ConfigureAwait(false);
             return new ToolResult(
                 process.ExitCode,
@@ -85,6 +94,19 @@ internal static class ExternalTool
         (Environment.GetEnvironmentVariable("PATH") ?? "")
             .Split(':', StringSplitOptions.RemoveEmptyEntries)
             .Any(directory => File.Exists(Path.Combine(directory, program)));
+
+    private static async Task WriteInputAsync(Process process, byte[] input)
+    {
+        try
+        {
+            await using var stream = process.StandardInput.BaseStream;
+            await stream.WriteAsync(input).ConfigureAwait(false);
+        }
+        catch (IOException)
+        {
+            // The program has ended without reading it all. Its exit code and output say why.
+        }
+    }
 
     private static Process Start(ProcessStartInfo info)
     {

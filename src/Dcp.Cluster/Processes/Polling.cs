@@ -25,15 +25,23 @@ internal static class Polling
     /// is asked again.
     /// </summary>
     /// <exception cref="ClusterException">There is still no answer when the time is over.</exception>
-    internal static async Task<bool> UntilAsync(
+    internal static Task<bool> UntilAsync(
         Func<Task<bool>> check,
         TimeSpan timeout,
         CancellationToken cancellation = default
+    ) => UntilAsync(check, timeout, TimeProvider.System, cancellation);
+
+    /// <inheritdoc cref="UntilAsync(Func{Task{bool}}, TimeSpan, CancellationToken)"/>
+    internal static async Task<bool> UntilAsync(
+        Func<Task<bool>> check,
+        TimeSpan timeout,
+        TimeProvider clock,
+        CancellationToken cancellation = default
     )
     {
-        for (var startedAt = TimeProvider.System.GetTimestamp(); ; )
+        for (var startedAt = clock.GetTimestamp(); ; )
         {
-            var isLastAttempt = TimeProvider.System.GetElapsedTime(startedAt) > timeout;
+            var isLastAttempt = clock.GetElapsedTime(startedAt) > timeout;
             try
             {
                 if (await check().ConfigureAwait(false))
@@ -45,7 +53,7 @@ internal static class Polling
             }
             if (isLastAttempt)
                 return false;
-            await Task.Delay(s_interval, cancellation).ConfigureAwait(false);
+            await Task.Delay(s_interval, clock, cancellation).ConfigureAwait(false);
         }
     }
 }

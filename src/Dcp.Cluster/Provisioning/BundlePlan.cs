@@ -16,6 +16,8 @@ internal sealed class BundlePlan(ConfigStore store, DateTimeOffset bundleCreated
 
     internal IReadOnlyList<string> Notes => _notes;
 
+    internal void AddNote(string note) => _notes.Add(note);
+
     /// <summary>True if the bundle's content is to be used, and false if the node keeps its own.</summary>
     /// <param name="isOwnedByBundle">All versions of <c>join</c> have written this file.</param>
     /// <param name="isExample">The present file is that of a package, and was never used in this cluster.</param>
@@ -51,7 +53,8 @@ internal sealed class BundlePlan(ConfigStore store, DateTimeOffset bundleCreated
     }
 
     /// <summary>Keeps a copy of each file that will be replaced, unless <c>join</c> or <c>push</c> wrote it.</summary>
-    internal void SaveCopies() => _notes.AddRange(_pathsToSave.Select(store.SaveCopy));
+    internal void SaveCopies() =>
+        _notes.AddRange(_pathsToSave.Select(path => store.SaveCopy(path, File.ReadAllBytes(path))));
 
     /// <summary>Notes what was written, for the next join.</summary>
     internal void RecordInstalled()

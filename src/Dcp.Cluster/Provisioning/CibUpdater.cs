@@ -1,3 +1,4 @@
+using System.Text;
 using System.Xml.Linq;
 using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Processes;
@@ -47,9 +48,7 @@ internal static class CibUpdater
     internal static async Task<IReadOnlyList<string>> ApplyAsync(ClusterBundle bundle, bool force)
     {
         await Watchdog.CheckAsync(bundle, isClusterRunning: true).ConfigureAwait(false);
-        var configuration = XElement.Parse(
-            await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "configuration"]).ConfigureAwait(false)
-        );
+        var configuration = await ClusterControl.ReadConfigurationAsync().ConfigureAwait(false);
         var changes = Reconcile(configuration, XElement.Parse(bundle.Cib).Element("configuration")!);
         var appliedAt = ClusterProperty.Find(configuration, AppliedAtProperty);
         var createdAt = bundle.CreatedAt.UtcDateTime.ToString("O");
@@ -66,14 +65,15 @@ internal static class CibUpdater
                     .Select(line => line[RemovedFencePrefix.Length..])
             )
             .ConfigureAwait(false);
-        if (changes.Count == 0)
+        var hasNewNodes = NewNodes.Update(configuration, bundle.Members.Select(member => member.Name));
+        if (changes.Count == 0 && !hasNewNodes)
             return changes;
-        var xml = configuration.ToString(SaveOptions.DisableFormatting);
-        var result = await ExternalTool
-            .RunAsync(["cibadmin", "--replace", "--scope", "configuration", "--xml-text", xml], s_responseTimeout)
-            .ConfigureAwait(false);
 
-        // The message leaves out the command, which has the fence devices' passwords.
+        // The configuration has the fence devices' passwords.
+        var xml = Encoding.UTF8.GetBytes(configuration.ToString(SaveOptions.DisableFormatting));
+        var result = await ExternalTool
+            .RunAsync(["cibadmin", "--replace", "--scope", "configuration", "--xml-pipe"], xml, s_responseTimeout)
+            .ConfigureAwait(false);
         if (!result.Ok)
             throw new ClusterException($"cibadmin --replace: {result.ErrorMessage}");
         await ClusterProperty.TryReplaceAsync(AppliedAtProperty, appliedAt, createdAt).ConfigureAwait(false);

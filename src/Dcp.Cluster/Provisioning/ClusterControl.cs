@@ -1,4 +1,5 @@
 using System.Text;
+using System.Xml.Linq;
 using Dcp.Cluster.Distribution;
 using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Processes;
@@ -24,14 +25,23 @@ internal static class ClusterControl
         (await ExternalTool.GetOutputAsync(["crm_node", "--name"]).ConfigureAwait(false)).Trim();
 
     /// <summary>The cluster's problems as this node sees them, the worst first.</summary>
-    internal static async Task<IReadOnlyList<ClusterFinding>> DiagnoseAsync(ClusterView view) =>
-        ClusterDiagnosis.Analyze(
-            view,
+    internal static async Task<IReadOnlyList<ClusterFinding>> DiagnoseAsync(ClusterView view)
+    {
+        var cib = view.Coordinator is null ? null : await ReadConfigurationAsync().ConfigureAwait(false);
+        return ClusterDiagnosis.Analyze(
+            cib is null ? view : view with { NewNodes = NewNodes.Read(cib) },
             await QuorumView.ReadAsync().ConfigureAwait(false),
             view.IsFencingEnabled && await Watchdog.IsRunningAsync().ConfigureAwait(false),
             ConfigStore.Default is { ServedDigest: null, Installed.Files.Count: > 0 },
-            view.Coordinator is not null
-                && await ConfigVersion.ReadAsync().ConfigureAwait(false) is { IsClusterPending: true }
+            cib is null ? null : WantedState.Read(cib)
+        );
+    }
+
+    /// <summary>Pacemaker's configuration, with the fence devices' passwords.</summary>
+    /// <inheritdoc cref="GetViewAsync"/>
+    internal static async Task<XElement> ReadConfigurationAsync() =>
+        XElement.Parse(
+            await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "configuration"]).ConfigureAwait(false)
         );
 
     /// <inheritdoc cref="GetViewAsync"/>

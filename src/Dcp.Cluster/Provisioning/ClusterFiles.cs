@@ -1,3 +1,5 @@
+using Microsoft.Win32.SafeHandles;
+
 namespace Dcp.Cluster.Provisioning;
 
 /// <summary>Files that are written together or not at all. If a later step fails, the old ones are restored.</summary>
@@ -6,11 +8,9 @@ internal sealed class ClusterFiles
     internal const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     internal const UnixFileMode WorldReadable = OwnerOnly | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
-    private readonly List<(string Path, OldFile? Before)> _undoLog = [];
+    private readonly List<Action> _undoLog = [];
 
     private readonly HashSet<string> _changedPaths = [];
-
-    private sealed record OldFile(byte[] Content, UnixFileMode Mode, FileOwner Owner, DateTime WrittenAt);
 
     /// <summary>The paths of written files.</summary>
     internal IReadOnlySet<string> ChangedPaths => _changedPaths;
@@ -23,8 +23,7 @@ internal sealed class ClusterFiles
             return;
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         WriteAtomically(path, content, mode, owner);
-        _undoLog.Add((path, oldFile));
-        _changedPaths.Add(path);
+        Track(path, () => FileSnapshot.Restore(path, oldFile));
     }
 
     /// <summary>Removes a file, if it exists.</summary>
@@ -32,22 +31,32 @@ internal sealed class ClusterFiles
     {
         if (ReadOldFile(path) is not { } oldFile)
             return;
-        _undoLog.Add((path, oldFile));
+        _undoLog.Add(() => FileSnapshot.Restore(path, oldFile));
         File.Delete(path);
+    }
+
+    /// <summary>Notes a change that the caller has made, and how to undo it.</summary>
+    internal void Track(string path, Action undo)
+    {
+        _undoLog.Add(undo);
+        _changedPaths.Add(path);
     }
 
     internal void Rollback()
     {
-        foreach (var (path, oldFile) in _undoLog.AsEnumerable().Reverse())
-        {
-            if (oldFile is null)
-                File.Delete(path);
-            else
-                WriteAtomically(path, oldFile.Content, oldFile.Mode, oldFile.Owner, oldFile.WrittenAt);
-        }
-
+        foreach (var undo in _undoLog.AsEnumerable().Reverse())
+            undo();
         _undoLog.Clear();
         _changedPaths.Clear();
+    }
+
+    internal static UnixFileMode GetMode(SafeFileHandle file) =>
+        OperatingSystem.IsWindows() ? default : File.GetUnixFileMode(file);
+
+    internal static void SetMode(SafeFileHandle file, UnixFileMode mode)
+    {
+        if (!OperatingSystem.IsWindows() && GetMode(file) != mode)
+            File.SetUnixFileMode(file, mode);
     }
 
     internal static UnixFileMode GetMode(string path) =>
@@ -79,16 +88,18 @@ internal sealed class ClusterFiles
             options.UnixCreateMode = OwnerOnly;
         try
         {
+            // These use the handle, because the directory's owner could replace the new file by a link.
             using (FileStream file = new(tempPath, options))
             {
                 file.Write(content);
+                file.Flush();
+                owner?.Apply(file.SafeFileHandle);
+                SetMode(file.SafeFileHandle, mode);
+                if (writtenAt is { } time)
+                    File.SetLastWriteTimeUtc(file.SafeFileHandle, time);
                 file.Flush(flushToDisk: true);
             }
 
-            owner?.Apply(tempPath);
-            SetMode(tempPath, mode);
-            if (writtenAt is { } time)
-                File.SetLastWriteTimeUtc(tempPath, time);
             File.Move(tempPath, path, overwrite: true);
         }
         catch
@@ -96,10 +107,15 @@ internal sealed class ClusterFiles
             File.Delete(tempPath);
             throw;
         }
+
+        // Otherwise a power loss could undo this rename, and keep a later one.
+        using var directory = DirectoryHandle.Open(Path.GetDirectoryName(Path.GetFullPath(path))!)!;
+        RandomAccess.FlushToDisk(directory.Handle);
     }
 
-    private static OldFile? ReadOldFile(string path) =>
-        File.Exists(path)
-            ? new OldFile(File.ReadAllBytes(path), GetMode(path), FileOwner.Of(path), File.GetLastWriteTimeUtc(path))
-            : null;
+    private static FileSnapshot? ReadOldFile(string path)
+    {
+        using var file = File.Exists(path) ? File.OpenRead(path) : null;
+        return file is null ? null : FileSnapshot.Read(file);
+    }
 }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.NetworkInformation;
 using System.Text;
 using System.Text.RegularExpressions;
+using System.Xml.Linq;
 using Dcp.Cluster.Agents;
 using Dcp.Cluster.Distribution;
 using Dcp.Cluster.Pacemaker;
@@ -141,6 +142,10 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
     internal byte[]? ReadKey(string? clusterName) =>
         CurrentClusterName == clusterName && File.Exists(KeyPath) ? File.ReadAllBytes(KeyPath) : null;
 
+    /// <summary>The installed key, whichever cluster this host is a member of.</summary>
+    /// <exception cref="IOException">This host is not a member.</exception>
+    internal byte[] ReadKey() => File.ReadAllBytes(KeyPath);
+
     /// <summary>Restores the old files, and the previous state of the daemons.</summary>
     private async Task RollbackAsync(ClusterFiles files, DaemonChange daemonChange)
     {
@@ -170,7 +175,9 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
         // Only before Pacemaker's first start. Later, the configuration belongs to the cluster and not to this host.
         if (File.Exists(cibPath))
             return;
-        files.Write(cibPath, Encoding.UTF8.GetBytes(bundle.Cib), ClusterFiles.OwnerOnly);
+        var cib = XElement.Parse(bundle.Cib);
+        NewNodes.Write(cib, [.. bundle.Members.Select(member => member.Name)]);
+        files.Write(cibPath, Encoding.UTF8.GetBytes(cib.ToString()), ClusterFiles.OwnerOnly);
         cancellation.ThrowIfCancellationRequested();
         await SetCibOwnerAsync().ConfigureAwait(false);
     }

@@ -23,7 +23,8 @@ internal sealed class PoolerFiles
         _acceptedFiles =
         [
             .. bundle.Extras.Files.Where(file =>
-                plan.Accept(
+                IsShared(file.Key)
+                && plan.Accept(
                     _directory.GetPath(file.Key),
                     file.Value,
                     isOwnedByBundle: false,
@@ -32,8 +33,19 @@ internal sealed class PoolerFiles
             ),
         ];
         var mainContent = Encoding.UTF8.GetBytes(bundle.PoolerConfig);
-        if (plan.Accept(_directory.MainFile, mainContent, isOwnedByBundle: true, isExample))
+        if (
+            IsShared(ConfigSet.MainFile)
+            && plan.Accept(_directory.MainFile, mainContent, isOwnedByBundle: true, isExample)
+        )
             _acceptedFiles.Add(KeyValuePair.Create(ConfigSet.MainFile, mainContent));
+
+        bool IsShared(string name)
+        {
+            if (_directory.FindLink(_directory.GetPath(name)) is not { } link)
+                return true;
+            plan.AddNote($"kept {_directory.GetPath(name)}, because {link} is a symbolic link");
+            return false;
+        }
     }
 
     /// <summary>Writes the files, and checks them on this host. Returns lines for the operator.</summary>

@@ -28,6 +28,19 @@ public sealed class VipAgentTests : IDisposable
         ip address show dev node; ip route show table local; ip -6 route show table local
         """;
 
+    private const string ReadyAfterStopScript = """
+        set -e; cd "$HA_RSCTMP"
+        mount -t sysfs sysfs /sys
+        ip link set lo up; ip link add node up type veth peer other; ip address add 10.9.9.1/24 dev node
+        printf '[pgbouncer]\nlisten_addr = *\nauth_type = any\nunix_socket_dir = %s\n' "$PWD" >dcp.ini
+        printf '[web]\nlisten = 127.0.0.1:8404\n' >>dcp.ini
+        "$DCP" serve dcp.ini 2>dcp.log &
+        ready() { curl --silent --noproxy '*' http://127.0.0.1:8404/ready; }
+        until ready; do sleep 0.05; done
+        "$DCP" ocf vip start; "$DCP" ocf vip stop
+        ready
+        """;
+
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-test-vip-").FullName;
 
     [Theory]
@@ -35,11 +48,29 @@ public sealed class VipAgentTests : IDisposable
     [InlineData("fd09::7", "64", "nodad")]
     public async Task A_client_that_waits_for_a_response_is_reset(string address, string prefixLength, string flags)
     {
-        await using var lab = await LabScope.CreateAsync();
+        var result = await RunAsync(RemoveDuringLoginScript, address, prefixLength, flags);
 
-        var result = await Tool.RunAsync(
+        var lines = result.EnsureSuccess().Output.Split('\n');
+        Assert.Contains("server closed the connection unexpectedly", lines[0], StringComparison.Ordinal);
+        Assert.DoesNotContain(lines[1..], line => line.Contains(address, StringComparison.Ordinal));
+        Assert.Empty(result.Error);
+    }
+
+    [Fact]
+    public async Task A_node_is_ready_again_when_the_address_has_left() =>
+        Assert.Equal(
+            "ready\nready\n",
+            (await RunAsync(ReadyAfterStopScript, "10.9.9.7", "24", "")).EnsureSuccess().Output
+        );
+
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
+
+    private async Task<ToolResult> RunAsync(string script, string address, string prefixLength, string flags)
+    {
+        await using var lab = await LabScope.CreateAsync();
+        return await Tool.RunAsync(
             "unshare",
-            ["--net", "--mount-proc", "--pid", "--fork", "--kill-child", "sh", "-c", RemoveDuringLoginScript],
+            ["--net", "--mount-proc", "--pid", "--fork", "--kill-child", "sh", "-c", script],
             environment: new Dictionary<string, string>
             {
                 ["DCP"] = await DcpBinary.GetPathAsync(),
@@ -51,12 +82,5 @@ public sealed class VipAgentTests : IDisposable
                 ["OCF_RESKEY_drain"] = "0",
             }
         );
-
-        var lines = result.EnsureSuccess().Output.Split('\n');
-        Assert.Contains("server closed the connection unexpectedly", lines[0], StringComparison.Ordinal);
-        Assert.DoesNotContain(lines[1..], line => line.Contains(address, StringComparison.Ordinal));
-        Assert.Empty(result.Error);
     }
-
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
 }

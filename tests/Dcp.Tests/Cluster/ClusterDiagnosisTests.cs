@@ -1,3 +1,4 @@
+using Dcp.Cluster.Distribution;
 using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Provisioning;
 
@@ -48,6 +49,10 @@ public sealed class ClusterDiagnosisTests
     [InlineData("listen_port=2", "listen_port=1 restart:listen_port", "ha2 needs a restart for listen_port", "restart")]
     [InlineData("a=1", "a=1 no-users", "no user can log in on ha2", "dcp cluster push")]
     [InlineData("a=1", "a=1 behind", "ha2 has not received", "journalctl")]
+    [InlineData("a=1", "a=2 behind", "ha2 has not received", "journalctl")]
+    [InlineData("a=1 version:3", "a=2 version:2", "ha2 has not received", "journalctl")]
+    [InlineData("a=1", "a=1 listen:0.0.0.0%3A5433", "ha2 cannot listen on 0.0.0.0:5433", "SHOW PROBLEMS")]
+    [InlineData("a=1 /etc/dcp/key=1 version:3", "a=2", "different versions of a:", "push --force")]
     [InlineData("a=1", "a=1 root from-a-later-version", "dcp on ha2 runs as root", "on ha2: dcp cluster restart")]
     public void Differences_between_node_reports_are_diagnosed(
         string firstReport,
@@ -70,7 +75,9 @@ public sealed class ClusterDiagnosisTests
             ],
         };
 
-        var finding = Assert.Single(ClusterDiagnosis.Analyze(view, null));
+        WantedState wanted = new() { Version = new ConfigVersion(3, "aa", null) };
+
+        var finding = Assert.Single(ClusterDiagnosis.Analyze(view, null, wanted: wanted));
 
         Assert.Contains(text, finding.Text, StringComparison.Ordinal);
         Assert.Contains(command, finding.Command, StringComparison.Ordinal);
@@ -133,10 +140,46 @@ public sealed class ClusterDiagnosisTests
         );
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_node_that_has_not_joined_is_reported_once(bool isListedByPacemaker)
+    {
+        var view = ClusterView.Parse(HealthyXml);
+        if (isListedByPacemaker)
+            view = view with { Nodes = [.. view.Nodes, new NodeView("ha3", false, false, null)], NewNodes = ["ha3"] };
+
+        var findings = ClusterDiagnosis.Analyze(
+            view,
+            null,
+            hasWatchdog: true,
+            wanted: new WantedState { Nodes = ["ha1", "ha2", "ha3"] }
+        );
+
+        Assert.Equal(
+            ("ha3 has not joined, but counts towards quorum", ClusterFinding.Node),
+            (Assert.Single(findings).Text, findings[0].Kind)
+        );
+    }
+
+    [Fact]
+    public void Waiting_for_the_other_nodes_to_boot_is_not_reported_as_a_loss_of_quorum()
+    {
+        var view = ClusterView.Parse(HealthyXml) with { Coordinator = null, HasQuorum = false };
+
+        var finding = Assert.Single(ClusterDiagnosis.Analyze(view, new QuorumView(2, 3, 2, false)));
+
+        Assert.StartsWith("Pacemaker is starting", finding.Text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void An_interrupted_push_is_reported_with_the_advice_to_push_again()
     {
-        var findings = ClusterDiagnosis.Analyze(ClusterView.Parse(HealthyXml), null, isPushPending: true);
+        var findings = ClusterDiagnosis.Analyze(
+            ClusterView.Parse(HealthyXml),
+            null,
+            wanted: new WantedState { Version = new ConfigVersion(1, "aa", null, IsClusterPending: true) }
+        );
 
         Assert.EndsWith("dcp cluster push", Assert.Single(findings).Command, StringComparison.Ordinal);
     }

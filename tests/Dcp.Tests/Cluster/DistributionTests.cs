@@ -21,8 +21,8 @@ public sealed class DistributionTests : IDisposable
 
     public DistributionTests()
     {
-        _directory = new ConfigDirectory(Directory.CreateDirectory($"{_root}/etc").FullName);
-        _store = new ConfigStore($"{_root}/store");
+        _directory = new ConfigDirectory(Directory.CreateDirectory($"{_root}/etc").FullName, Disk.Local);
+        _store = new ConfigStore($"{_root}/store", Disk.Local);
         _installer = new ConfigInstaller(_directory, _store, null);
         Write("users", "\"app\" \"old\"\n");
         Write("dcp.ini", $"[databases]\napp = host=db\n[pgbouncer]\nauth_file = {_root}/etc/users\n");
@@ -48,12 +48,75 @@ public sealed class DistributionTests : IDisposable
     [InlineData("../outside")]
     [InlineData("a/../../outside")]
     [InlineData("/outside")]
+    [InlineData("a\0b")]
     public void A_set_with_a_name_outside_the_directory_writes_nothing(string name)
     {
         Assert.Throws<ClusterInputException>(() => _installer.Write(CreateConfigSet(("users", "new"), (name, ""))));
 
         Assert.Equal("\"app\" \"old\"\n", Read("users"));
         Assert.False(File.Exists($"{_root}/outside"));
+    }
+
+    [Theory]
+    [InlineData("certs", "../own", "certs/key")]
+    [InlineData("certs", "../own", "certs/new/key")]
+    [InlineData("key", "../own/key", "key")]
+    public void No_write_follows_a_link_even_if_it_appears_after_the_check(string link, string target, string name)
+    {
+        var ownKey = $"{Directory.CreateDirectory($"{_root}/own")}/key";
+        File.WriteAllText(ownKey, "private");
+        File.CreateSymbolicLink($"{_root}/etc/{link}", target);
+        var set = CreateConfigSet(("users", "new"), (name, "pushed"));
+
+        Assert.Throws<ClusterInputException>(() => _directory.RequireWritable(set));
+        Assert.Throws<IOException>(() => _installer.Write(set));
+
+        Assert.Null(_directory.ReadFile(name));
+        Assert.Equal([ownKey], Directory.GetFileSystemEntries($"{_root}/own"));
+        Assert.Equal(("private", "\"app\" \"old\"\n"), (File.ReadAllText(ownKey), Read("users")));
+    }
+
+    [Fact]
+    public void A_trial_accepts_a_missing_socket_directory_without_creating_it()
+    {
+        File.AppendAllText(_directory.MainFile, $"unix_socket_dir = {_root}/run\n");
+
+        Assert.NotNull(PoolerFile.Read(_directory.MainFile, isForStart: false).Fault);
+        Assert.Null(PoolerFile.ReadForTrial(_directory.MainFile).Fault);
+        Assert.False(Directory.Exists($"{_root}/run"));
+    }
+
+    [Fact]
+    public void A_version_that_the_cluster_has_bypassed_is_kept_as_a_copy()
+    {
+        var (first, own, other) = (
+            CreateConfigSet(("users", "1")),
+            CreateConfigSet(("users", "own")),
+            CreateConfigSet(("users", "2"))
+        );
+        Install(1, first);
+        Install(2, own);
+
+        var note = Assert.Single(_installer.Install(new ConfigVersion(2, other.Digest, first.Digest), other, s_noon));
+
+        Assert.Equal("own", File.ReadAllText(note.Split(' ')[^1]));
+    }
+
+    [Fact]
+    public void An_include_that_belongs_to_one_node_is_not_compared()
+    {
+        File.WriteAllText($"{_root}/local.ini", "listen_backlog = 7\n");
+        File.AppendAllText(_directory.MainFile, $"%include {_root}/local.ini\n");
+        ServedConfig served = new(
+            ConfigFingerprint.DigestFiles(Config),
+            ConfigFingerprint.DigestSettings(Config),
+            false
+        );
+
+        Assert.Equal(
+            [_directory.MainFile, $"{_root}/etc/users", "auth_file"],
+            served.ListSharedDigests(Config, _directory).Select(entry => entry.Name)
+        );
     }
 
     [Fact]
@@ -265,7 +328,7 @@ public sealed class DistributionTests : IDisposable
     }
 
     private IReadOnlyList<string> Install(int version, ConfigSet set) =>
-        _installer.Install(new ConfigVersion(version, set.Digest, null), set, s_noon);
+        _installer.Install(new ConfigVersion(version, set.Digest, _store.ServedDigest), set, s_noon);
 
     private static ConfigSet CreateConfigSet(params (string Name, string Text)[] files) =>
         new(files.ToDictionary(file => file.Name, file => Encoding.UTF8.GetBytes(file.Text)));

@@ -21,6 +21,7 @@ internal static class ClusterCommand
             CreateMaintenance(),
             CreateLeave(),
             ClusterPushCommand.CreateHelper(),
+            ClusterPushCommand.CreateFinish(),
             ClusterPushCommand.CreateTrial(),
         };
 

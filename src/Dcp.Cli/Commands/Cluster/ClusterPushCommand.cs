@@ -26,14 +26,26 @@ internal static class ClusterPushCommand
         new Command(HelperProcess.CommandName, "Install pushed files on this node.") { Hidden = true }.WithAction(
             async (_, cancellation) =>
             {
-                await NodeHelper.RunAsync(TimeProvider.System, cancellation);
+                await HelperProcess.RunAsync(cancellation);
+                return ExitCode.Success;
+            }
+        );
+
+    internal static Command CreateFinish() =>
+        new Command(HelperProcess.FinishCommandName, "Complete an interrupted push.") { Hidden = true }.WithAction(
+            async (_, cancellation) =>
+            {
+                await Rollout.FinishAsync(new LocalNode(), cancellation);
                 return ExitCode.Success;
             }
         );
 
     internal static Command CreateTrial()
     {
-        Option<bool> stagedOption = new(ConfigTrial.StagedOption) { Description = "Install the staged files first." };
+        Option<bool> stagedOption = new(ConfigTrial.StagedOption)
+        {
+            Description = "Install the files from standard input first.",
+        };
         Argument<string?> account = new("account") { Description = "dcp's account.", Arity = ArgumentArity.ZeroOrOne };
         Command command = new(ConfigTrial.CommandName, "Load this node's configuration as dcp would.")
         {
@@ -60,7 +72,12 @@ internal static class ClusterPushCommand
             async (parsed, cancellation) =>
             {
                 ClusterCommand.RequireRoot();
-                using ConfigPush push = new(Console.WriteLine, parsed.GetValue(force), parsed.GetValue(dryRun));
+                ConfigPush push = new(
+                    new LocalNode(),
+                    Console.WriteLine,
+                    parsed.GetValue(force),
+                    parsed.GetValue(dryRun)
+                );
                 await action(push, cancellation);
                 return ExitCode.Success;
             }

@@ -1,0 +1,35 @@
+using System.Xml.Linq;
+using Dcp.Cluster.Config;
+using Dcp.Cluster.Distribution;
+using Dcp.Cluster.Provisioning;
+using Dcp.Server.Config;
+
+namespace Dcp.Cluster.Pacemaker;
+
+/// <summary>The operator's wishes, which the diagnosis compares with what runs.</summary>
+internal sealed record WantedState
+{
+    /// <summary>The last pushed version; null if there is none.</summary>
+    internal ConfigVersion? Version { get; init; }
+
+    /// <summary>The nodes in Corosync's configuration, each of which has a vote.</summary>
+    internal IReadOnlyList<string> Nodes { get; init; } = [];
+
+    /// <summary>The parts of this node's [cluster] that Pacemaker or Corosync does not have.</summary>
+    internal IReadOnlyList<string> Unapplied { get; init; } = [];
+
+    internal static WantedState Read(XElement cib)
+    {
+        var corosyncConf = new ClusterMember().ReadCorosyncConf() ?? "";
+
+        // The agent reports a file that is invalid.
+        var config = ConfigLoader.Load(ClusterBundle.PoolerConfigPath).Config;
+        var cluster = config is null ? null : ClusterConfigReader.Read(config).Config;
+        return new WantedState
+        {
+            Version = ConfigVersion.Parse(ClusterProperty.Find(cib, ConfigVersion.PropertyName)),
+            Nodes = [.. Corosync.NodeIds.Parse(corosyncConf).Keys],
+            Unapplied = cluster is null ? [] : ClusterDrift.Find(cluster, cib, corosyncConf),
+        };
+    }
+}
