@@ -27,6 +27,7 @@ internal static class MemberReport
             {
                 NamesNeedingReload = [.. servedConfig?.ListNeedingReload(config) ?? []],
                 NamesNeedingRestart = [.. servedConfig?.ListNeedingRestart(config) ?? []],
+                FailedListeners = [.. servedConfig?.ListFailedListeners(config) ?? []],
                 RunsAsRoot = RunsAsRoot(config, supervisorPid),
             };
 

@@ -1,3 +1,5 @@
+using System.Net;
+using Dcp.Cluster.Config;
 using Dcp.Cluster.Distribution;
 using Dcp.Server.Config;
 using Dcp.Server.Config.Schema;
@@ -15,6 +17,9 @@ internal sealed record ServedConfig(
 {
     internal const string Query = "SHOW FINGERPRINT";
 
+    /// <summary>The addresses on which dcp cannot listen.</summary>
+    internal IReadOnlyList<string> FailedListeners { get; init; } = [];
+
     /// <summary>Null without rows, as outside a cluster.</summary>
     internal static ServedConfig? From(IReadOnlyList<string?[]> rows)
     {
@@ -24,7 +29,10 @@ internal sealed record ServedConfig(
                 GetDigests(ConfigFingerprint.FileKind),
                 GetDigests(ConfigFingerprint.SettingKind),
                 GetDigests(ConfigFingerprint.UsersKind).ContainsValue(ConfigFingerprint.NoUsers)
-            );
+            )
+            {
+                FailedListeners = [.. GetDigests(ConfigFingerprint.ListenerKind).Keys.Order(StringComparer.Ordinal)],
+            };
 
         Dictionary<string, string> GetDigests(string kind) =>
             rows.Where(row => row[0] == kind).ToDictionary(row => row[1] ?? "", row => row[2] ?? "");
@@ -49,6 +57,13 @@ internal sealed record ServedConfig(
         bool IsLocal(string setting) =>
             config?.SettingPositions.TryGetValue(setting, out var at) == true && localIncludes.Contains(at.File);
     }
+
+    /// <summary>Leaves out the listeners of VIPs, because only one node has such an address.</summary>
+    internal IEnumerable<string> ListFailedListeners(DcpConfig config) =>
+        FailedListeners.Where(name =>
+            !IPEndPoint.TryParse(name, out var endPoint)
+            || ClusterConfigReader.Read(config).Config?.Vips.Any(vip => vip.Address.Equals(endPoint.Address)) != true
+        );
 
     /// <summary>The files and settings that a reload would change.</summary>
     internal IEnumerable<string> ListNeedingReload(DcpConfig config) =>

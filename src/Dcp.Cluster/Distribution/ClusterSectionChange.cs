@@ -31,10 +31,8 @@ internal sealed class ClusterSectionChange
     /// <exception cref="ClusterInputException">The set has no valid [cluster].</exception>
     internal static ClusterConfig ReadCluster(ConfigSet set, ConfigDirectory directory)
     {
-        var (config, problems) = ConfigLoader.LoadText(
-            Encoding.UTF8.GetString(set.Files[ConfigSet.MainFile]),
-            directory.MainFile
-        );
+        var files = set.Files.ToDictionary(file => directory.GetPath(file.Key), file => file.Value);
+        var (config, problems) = ConfigLoader.LoadCluster(directory.MainFile, files.GetValueOrDefault);
         ClusterConfig? cluster = null;
         if (config is not null)
             (cluster, problems) = ClusterConfigReader.Read(config);

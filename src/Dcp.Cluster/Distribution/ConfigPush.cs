@@ -1,4 +1,6 @@
 using Dcp.Cluster.Agents;
+using Dcp.Server.Config;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Cluster.Distribution;
 
@@ -96,6 +98,8 @@ internal sealed class ConfigPush(IClusterNode node, Action<string> print, bool f
             print($"version {installed.Version} has replaced an edit on this node, and {line}");
         foreach (var path in directory.ListLocal(file.Config!))
             print($"{path} is not copied, because it is a symbolic link or outside {directory.Root}");
+        foreach (var path in ConfigFiles.Named(file.Config!, FileRole.Credential).Distinct())
+            print($"{path} is not copied, because each node renews its own");
         return set;
     }
 

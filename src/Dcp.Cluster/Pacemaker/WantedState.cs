@@ -23,7 +23,7 @@ internal sealed record WantedState
         var corosyncConf = new ClusterMember().ReadCorosyncConf() ?? "";
 
         // The agent reports a file that is invalid.
-        var config = ConfigLoader.Load(ClusterBundle.PoolerConfigPath).Config;
+        var config = ConfigLoader.LoadCluster(ClusterBundle.PoolerConfigPath).Config;
         var cluster = config is null ? null : ClusterConfigReader.Read(config).Config;
         return new WantedState
         {

@@ -2,6 +2,7 @@ using System.Text;
 using Dcp.Cluster.Distribution;
 using Dcp.Cluster.Processes;
 using Dcp.Server.Config;
+using Dcp.Server.Config.Schema;
 using Dcp.Server.Hosting;
 
 namespace Dcp.Cluster.Provisioning;
@@ -44,12 +45,7 @@ internal sealed record PoolerAccount(string Name, uint UserId, uint GroupId)
 
     /// <summary>The files that dcp reads, at a reload or at a login.</summary>
     internal static IEnumerable<string> ListInputFiles(DcpConfig config) =>
-        ConfigFiles.ExpandPerUserFiles(
-            ConfigFiles
-                .All(config)
-                .Concat(config.Entries.Select(entry => entry.PasswordSource.File).OfType<string>())
-                .Concat(config.Pooler.KrbServerKeyFile is { Length: > 0 } keytab ? [keytab] : [])
-        );
+        ConfigFiles.ExpandPerUserFiles(ConfigFiles.All(config).Concat(ConfigFiles.Named(config, FileRole.Credential)));
 
     /// <summary>Chooses the account for dcp's next start. Returns a line for the operator, or null.</summary>
     /// <param name="isRunning">dcp already runs here, so a change of account could break logins that work.</param>

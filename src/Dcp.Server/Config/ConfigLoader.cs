@@ -80,6 +80,29 @@ public static class ConfigLoader
         return (problems.HasErrors ? null : draft.Pooler, problems.ToList(reader.Files));
     }
 
+    /// <summary>
+    /// Reads only [cluster] and listen_port, so the files that other settings name need not exist. Null exactly when a
+    /// problem is an error.
+    /// </summary>
+    /// <param name="findContent">See <see cref="IniReader.FindContent"/>.</param>
+    internal static (DcpConfig? Config, IReadOnlyList<ConfigProblem> Problems) LoadCluster(
+        string path,
+        Func<string, byte[]?>? findContent = null
+    )
+    {
+        ProblemList problems = new();
+        IniReader reader = new(problems, Sections.Validate) { FindContent = findContent };
+        reader.ReadFile(path);
+        ConfigDraft draft = new(path, problems);
+        foreach (var entry in reader.Entries)
+        {
+            if (entry is { Section: Sections.Cluster } or { Section: Sections.Pooler, Name: "listen_port" })
+                draft.Add(entry);
+        }
+
+        return (problems.HasErrors ? null : draft.Build(UserList.Empty, reader.Files), problems.ToList(reader.Files));
+    }
+
     /// <summary>The configuration after a reload: settings that need a restart keep their value and origin.</summary>
     internal static DcpConfig MergeReloaded(DcpConfig running, DcpConfig loaded)
     {

@@ -63,6 +63,42 @@ public sealed class PushTests
     }
 
     [Fact]
+    public async Task Status_compares_what_is_wanted_with_what_runs_and_a_rollback_restores_it()
+    {
+        await using var lab = await LabScope.UpAsync();
+        await RunAsync(
+            lab,
+            "ha1",
+            """
+            cd /etc/dcp
+            sed -n '/^.cluster/,$p' dcp.ini >cluster.ini; sed -i '/^.cluster/,$d' dcp.ini
+            echo '%include /etc/dcp/cluster.ini' >>dcp.ini
+            $DCP cluster push
+            sed -i 's/plug=ha2/& pcmk_password=wrong-secret/' cluster.ini
+            """
+        );
+        await WaitAsync(lab, "ha1", "$DCP cluster status | grep 'running cluster differs .* in fence-ha2 '");
+        await RunAsync(
+            lab,
+            "ha1",
+            $"{WrapCibadmin}\n$DCP cluster push; grep replace /run/wrap/log; ! grep wrong-secret /run/wrap/log"
+        );
+        await WaitAsync(lab, "ha2", "cibadmin --query | grep wrong-secret");
+
+        await RunAsync(lab, "ha2", "$DCP cluster rollback; cibadmin --query >/run/cib; ! grep wrong-secret /run/cib");
+        await WaitAsync(lab, "ha1", "$DCP cluster status");
+
+        // Only ha1 has this address.
+        await RunAsync(
+            lab,
+            "ha1",
+            "sed -i 's/^app = .*/&\\nextra = host=10.77.0.200 user=app listen=10.77.0.1:7000/' /etc/dcp/dcp.ini; $DCP cluster push"
+        );
+        await WaitAsync(lab, "ha1", "$DCP cluster status | grep 'dcp on ha2 cannot listen on 10.77.0.1:7000'");
+        await WaitAsync(lab, "ha1", "$DCP cluster status | grep 'ha1: .* vip1'");
+    }
+
+    [Fact]
     public async Task A_trial_changes_nothing_and_follows_no_link()
     {
         await using var lab = await LabScope.UpAsync();

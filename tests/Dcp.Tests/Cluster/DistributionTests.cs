@@ -77,6 +77,57 @@ public sealed class DistributionTests : IDisposable
     }
 
     [Fact]
+    public void A_version_has_the_identity_key_but_no_credential_that_a_node_renews()
+    {
+        Write("identity.key", new string('a', 64));
+        Write("token", "short-lived");
+        File.AppendAllText(
+            _directory.MainFile,
+            $"pool_mode = transaction\n[databases]\nrows = host=db user=pool password_file={_root}/etc/token "
+                + $"identity_setting=app.user identity_key_file={_root}/etc/identity.key\n"
+        );
+
+        Assert.Equal(["dcp.ini", "identity.key", "users"], _directory.ReadSharedFiles(Config).Files.Keys.Order());
+        Assert.Contains($"{_root}/etc/token", PoolerAccount.ListInputFiles(Config));
+    }
+
+    [Fact]
+    public void The_cluster_section_of_a_version_is_read_without_the_files_on_disk()
+    {
+        const string Section = "[cluster]\nname = shop\nnode a = 10.0.0.1\nnode b = 10.0.0.2\nfence = none\nvip = ";
+        Write("cluster.ini", $"{Section}10.0.0.251/24");
+        var set = CreateConfigSet(
+            (
+                "dcp.ini",
+                $"[pgbouncer]\nlisten_port = 7000\nclient_tls_sslmode = require\nclient_tls_cert_file = {_root}/etc/deleted.crt\n%include {_root}/etc/cluster.ini"
+            ),
+            ("cluster.ini", $"{Section}10.0.0.250/24")
+        );
+
+        var cluster = ClusterSectionChange.ReadCluster(set, _directory);
+
+        Assert.Equal(("10.0.0.250", 7000), ($"{Assert.Single(cluster.Vips).Address}", cluster.Port));
+    }
+
+    [Fact]
+    public void A_failed_listener_counts_unless_its_address_is_a_VIP()
+    {
+        File.AppendAllText(
+            _directory.MainFile,
+            "[cluster]\nname = a\nnode a = 10.0.0.1\nnode b = 10.0.0.2\nfence = none\nvip = 10.0.0.9/24"
+        );
+        var served = ServedConfig.From([
+            ["listener", "10.0.0.9:5433", ""],
+            ["listener", "0.0.0.0:5434", ""],
+            ["listener", "[web]", ""],
+        ])!;
+
+        Assert.Equal(["0.0.0.0:5434", "[web]"], served.ListFailedListeners(Config));
+        Assert.True(new NodeReport { FailedListeners = ["0.0.0.0:5434"] }.LacksClientPort);
+        Assert.False(new NodeReport { FailedListeners = ["[web]"] }.LacksClientPort);
+    }
+
+    [Fact]
     public void A_trial_accepts_a_missing_socket_directory_without_creating_it()
     {
         File.AppendAllText(_directory.MainFile, $"unix_socket_dir = {_root}/run\n");

@@ -1,4 +1,5 @@
 using Dcp.Server.Config;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin.Shows;
 
@@ -52,8 +53,10 @@ internal sealed class FingerprintShow() : Show<(string Kind, string Name, string
 {
     private static readonly Table<(string Kind, string Name, string Digest)> s_table =
     [
-        Text("kind", "file, setting or users; rows appear only for administrators, in a cluster", f => f.Kind),
-        Text("name", "path of the file, or name of the setting", f => f.Name),
+        Text("kind", "file, setting, users or listener; rows appear only for administrators, in a cluster", f =>
+            f.Kind
+        ),
+        Text("name", "path of the file, name of the setting, or address on which dcp cannot listen", f => f.Name),
         Text("digest", "of the loaded content; for users, none if no user can log in", f => f.Digest),
     ];
 
@@ -68,6 +71,11 @@ internal sealed class FingerprintShow() : Show<(string Kind, string Name, string
             yield return (ConfigFingerprint.SettingKind, name, digest);
         if (config is { HasNoUsers: true, Frontends.Count: 0 })
             yield return (ConfigFingerprint.UsersKind, "", ConfigFingerprint.NoUsers);
+        foreach (var problem in context.Host.Log.Problems.All)
+        {
+            if (problem is { Kind: ProblemKind.Listen, EndedAt: null })
+                yield return (ConfigFingerprint.ListenerKind, problem.Subject, "");
+        }
     }
 }
 

@@ -50,6 +50,9 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
     /// <summary>A second directory for relative includes, after the working directory; null for none.</summary>
     public string? FallbackDirectory { get; init; }
 
+    /// <summary>Returns the content to use in place of a file's own, or null. Receives the full path.</summary>
+    public Func<string, byte[]?>? FindContent { get; init; }
+
     public void ReadFile(string path) => ReadFile(path, null);
 
     public void ReadText(string text, string file)
@@ -69,7 +72,9 @@ internal sealed class IniReader(ProblemList problems, Func<string, string?> vali
             return;
         }
         HashSet<int> invalidLines = [];
-        var text = TextFile.Read(path, TextFile.MaxConfigSize, out var at, out error!, invalidLines);
+        var text = FindContent?.Invoke(fullPath) is { } content
+            ? TextFile.Decode(content, path, out var at, out error!, invalidLines)
+            : TextFile.Read(path, TextFile.MaxConfigSize, out at, out error!, invalidLines);
         if (text is null)
         {
             // A missing include is reported at the line that names it, and a problem within it at its own line.

@@ -1,3 +1,5 @@
+using Dcp.Server.Config.Schema;
+
 namespace Dcp.Server.Config;
 
 /// <summary>Lists the files of a configuration, including those that are missing.</summary>
@@ -5,16 +7,28 @@ internal static class ConfigFiles
 {
     /// <summary>Every file that a reload reads.</summary>
     internal static IEnumerable<string> All(DcpConfig config) =>
-        NonTlsFiles(config).Concat(TlsFiles(config)).Distinct();
+        NonTlsFiles(config).Concat(Named(config, FileRole.Tls)).Distinct();
 
-    /// <summary>The files with settings, users and access rules.</summary>
-    internal static IEnumerable<string> NonTlsFiles(DcpConfig config)
+    /// <summary>The files with settings, users, access rules and signing keys.</summary>
+    internal static IEnumerable<string> NonTlsFiles(DcpConfig config) =>
+        config.Files.Concat(config.Hba.Files).Concat(Named(config, FileRole.Shared)).Distinct();
+
+    /// <summary>The files that settings name, according to the settings' declarations.</summary>
+    internal static IEnumerable<string> Named(DcpConfig config, FileRole role)
     {
-        var settings = config.Pooler;
-        return config
-            .Files.Concat(config.Hba.Files)
-            .Concat(NonEmpty(settings.AuthFile, settings.AuthHbaFile, settings.AuthIdentFile, settings.PeerKey?.File))
-            .Distinct();
+        return NonEmpty([
+            .. Find(SettingsTable.All, [config.Pooler]),
+            .. Find(DatabaseKeys.All, config.Entries),
+            .. Find(UserKeys.All, config.Users.Values),
+            .. Find(PeerKeys.All, config.Peers.Values),
+            .. Find(FrontendKeys.All, config.Frontends),
+            .. Find(WebKeys.All, [config.Web]),
+            .. Find(MetricsKeys.All, [config.Metrics]),
+        ]);
+
+        IEnumerable<string?> Find<TModel>(IEnumerable<Key<TModel>> keys, IEnumerable<TModel?> models)
+            where TModel : class =>
+            keys.Where(key => key.FileRole == role).SelectMany(key => models.OfType<TModel>().Select(key.GetFile));
     }
 
     /// <summary>dcp's own certificates, without those of authorities.</summary>
@@ -24,18 +38,6 @@ internal static class ConfigFiles
     /// <summary>Replaces each name with <c>%u</c> by the files that exist for it.</summary>
     internal static IEnumerable<string> ExpandPerUserFiles(IEnumerable<string> files) =>
         files.SelectMany(file => UserFile.IsPerUser(file) ? FindPerUser(file) : [file]).Distinct();
-
-    private static IEnumerable<string> TlsFiles(DcpConfig config) =>
-        Certificates(config)
-            .Concat(
-                NonEmpty(
-                    config.Pooler.ClientTlsKeyFile,
-                    config.Pooler.ClientTlsCaFile,
-                    config.Pooler.ServerTlsKeyFile,
-                    config.Pooler.ServerTlsCaFile,
-                    config.Web?.TlsKeyFile
-                )
-            );
 
     private static string[] FindPerUser(string file)
     {

@@ -17,6 +17,9 @@ internal static class ConfigFingerprint
     internal const string UsersKind = "users";
     internal const string NoUsers = "none";
 
+    /// <summary>The kind of an entry for an address on which dcp cannot listen.</summary>
+    internal const string ListenerKind = "listener";
+
     private const int DigestLength = 8;
 
     /// <summary>Returns a digest of each file's current content, by path.</summary>

@@ -26,9 +26,13 @@ internal static class IdentityKeys
         ),
         Key(
             "identity_key_file",
-            new ParsedKind<SigningKey>("a readable file containing 64 to 128 hexadecimal digits", SigningKey.Read),
+            new ParsedKind<SigningKey>("a readable file containing 64 to 128 hexadecimal digits", SigningKey.Read)
+            {
+                FileRole = FileRole.Shared,
+            },
             (i, v) => i with { Key = v },
-            "Key that signs the identity."
+            "Key that signs the identity.",
+            database => database.Identity.Key?.File
         ),
     ];
 
@@ -36,6 +40,14 @@ internal static class IdentityKeys
         string name,
         ValueKind<T> kind,
         Func<IdentityConfig, T, IdentityConfig> set,
-        string description
-    ) => new(name, kind, (database, value) => database with { Identity = set(database.Identity, value) }, description);
+        string description,
+        Func<DatabaseConfig, string?>? getFile = null
+    ) =>
+        new(
+            name,
+            kind,
+            (database, value) => database with { Identity = set(database.Identity, value) },
+            description,
+            getFile
+        );
 }

@@ -24,6 +24,11 @@ public abstract class Key<TModel>
     /// <summary>The model with the new value, or null if <paramref name="text"/> is not valid for this key.</summary>
     public abstract TModel? Apply(TModel model, string text);
 
+    internal virtual FileRole FileRole => FileRole.None;
+
+    /// <summary>The file that a key with a <see cref="FileRole"/> names in a model; null or empty for none.</summary>
+    internal virtual string? GetFile(TModel model) => null;
+
     internal string DescribeInvalidValue(string value) =>
         $"invalid value \"{SettingsTable.Truncate(StripCredentials(value))}\" for {Name}; expected {AllowedValues}";
 

@@ -16,9 +16,10 @@ internal static class PasswordKeys
         ),
         Key(
             "password_file",
-            ValueKinds.File,
+            ValueKinds.CredentialFile,
             (s, v) => s with { File = v },
-            "File from which each new server connection reads its password. `%u` expands to the user."
+            "File from which each new server connection reads its password. `%u` expands to the user.",
+            database => database.PasswordSource.File
         ),
         Key(
             "password_lifetime",
@@ -38,12 +39,14 @@ internal static class PasswordKeys
         string name,
         ValueKind<T> kind,
         Func<PasswordSource, T, PasswordSource> set,
-        string description
+        string description,
+        Func<DatabaseConfig, string?>? getFile = null
     ) =>
         new(
             name,
             kind,
             (database, value) => database with { PasswordSource = set(database.PasswordSource, value) },
-            description
+            description,
+            getFile
         );
 }

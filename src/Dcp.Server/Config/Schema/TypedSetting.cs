@@ -16,6 +16,10 @@ internal class TypedSetting<T>(
 
     public override string? Format(PoolerSettings settings) => kind.Format(get(settings));
 
+    internal override FileRole FileRole => kind.FileRole;
+
+    internal override string? GetFile(PoolerSettings model) => Format(model);
+
     public override bool HasSameValue(PoolerSettings left, PoolerSettings right) =>
         EqualityComparer<T>.Default.Equals(get(left), get(right));
 

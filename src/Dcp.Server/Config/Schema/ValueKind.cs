@@ -6,6 +6,8 @@ internal abstract class ValueKind<T>
     /// <summary>Description of the allowed texts, for messages and the documentation: <c>0 to 65535</c>.</summary>
     public abstract string AllowedValues { get; }
 
+    public FileRole FileRole { get; init; }
+
     /// <summary>Reads a value. False if the text is not allowed. Never throws.</summary>
     public abstract bool TryParse(string text, out T value);
 

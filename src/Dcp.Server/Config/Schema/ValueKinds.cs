@@ -30,7 +30,10 @@ internal static class ValueKinds
     );
 
     public static readonly TextKind Text = new("any text");
-    public static readonly TextKind File = new("a file name");
+    public static readonly TextKind SharedFile = new("a file name") { FileRole = FileRole.Shared };
+    public static readonly TextKind TlsFile = new("a file name") { FileRole = FileRole.Tls };
+    public static readonly TextKind CredentialFile = new("a file name") { FileRole = FileRole.Credential };
+    public static readonly TextKind UnreadFile = new("a file name") { FileRole = FileRole.Unread };
     public static readonly TextKind Query = new("an SQL query");
     public static readonly ParsedKind<NameList> Names = new("a comma-separated list of names", text => new(text));
     public static readonly ParsedKind<IReadOnlyList<BindAddress>> Binds = new(

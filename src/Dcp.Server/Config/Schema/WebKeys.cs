@@ -17,15 +17,17 @@ internal static class WebKeys
         ),
         Key(
             "tls_cert_file",
-            ValueKinds.File,
+            ValueKinds.TlsFile,
             (w, v) => w with { TlsCertFile = v ?? "" },
-            "Certificate (PEM), followed by any intermediate certificates."
+            "Certificate (PEM), followed by any intermediate certificates.",
+            w => w.TlsCertFile
         ),
         Key(
             "tls_key_file",
-            ValueKinds.File,
+            ValueKinds.TlsFile,
             (w, v) => w with { TlsKeyFile = v ?? "" },
-            "Private key, if not in tls_cert_file."
+            "Private key, if not in tls_cert_file.",
+            w => w.TlsKeyFile
         ),
         Key(
             "insecure",

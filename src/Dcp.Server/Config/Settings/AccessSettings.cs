@@ -61,21 +61,21 @@ internal static class AccessSettings
         ),
         new TypedSetting<string?>(
             "auth_file",
-            ValueKinds.File,
+            ValueKinds.SharedFile,
             s => s.AuthFile,
             (s, v) => s with { AuthFile = v },
             "File of user names and passwords or hashes."
         ),
         new TypedSetting<string?>(
             "auth_hba_file =",
-            ValueKinds.File,
+            ValueKinds.SharedFile,
             s => s.AuthHbaFile,
             (s, v) => s with { AuthHbaFile = v ?? "" },
             "HBA file for `auth_type = hba`."
         ),
         new TypedSetting<string?>(
             "auth_ident_file",
-            ValueKinds.File,
+            ValueKinds.SharedFile,
             s => s.AuthIdentFile,
             (s, v) => s with { AuthIdentFile = v },
             "User name maps for the HBA file."
@@ -114,7 +114,7 @@ internal static class AccessSettings
         ),
         new TypedSetting<string?>(
             "krb_server_keyfile =",
-            ValueKinds.File,
+            ValueKinds.CredentialFile,
             s => s.KrbServerKeyFile,
             (s, v) => s with { KrbServerKeyFile = v ?? "" },
             "Kerberos keytab for `gss` rules. Default: the system keytab. See docs/kerberos.md."

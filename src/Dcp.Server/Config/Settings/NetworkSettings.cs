@@ -91,21 +91,21 @@ internal static class NetworkSettings
         ),
         new TypedSetting<string?>(
             "client_tls_key_file =",
-            ValueKinds.File,
+            ValueKinds.TlsFile,
             s => s.ClientTlsKeyFile,
             (s, v) => s with { ClientTlsKeyFile = v ?? "" },
             "dcp's private key (PEM)."
         ),
         new TypedSetting<string?>(
             "client_tls_cert_file =",
-            ValueKinds.File,
+            ValueKinds.TlsFile,
             s => s.ClientTlsCertFile,
             (s, v) => s with { ClientTlsCertFile = v ?? "" },
             "dcp's certificate (PEM)."
         ),
         new TypedSetting<string?>(
             "client_tls_ca_file =",
-            ValueKinds.File,
+            ValueKinds.TlsFile,
             s => s.ClientTlsCaFile,
             (s, v) => s with { ClientTlsCaFile = v ?? "" },
             "CA certificates for verifying clients."
@@ -170,21 +170,21 @@ internal static class NetworkSettings
         ),
         new TypedSetting<string?>(
             "server_tls_ca_file =",
-            ValueKinds.File,
+            ValueKinds.TlsFile,
             s => s.ServerTlsCaFile,
             (s, v) => s with { ServerTlsCaFile = v ?? "" },
             "CA certificates for verifying the database."
         ),
         new TypedSetting<string?>(
             "server_tls_key_file =",
-            ValueKinds.File,
+            ValueKinds.TlsFile,
             s => s.ServerTlsKeyFile,
             (s, v) => s with { ServerTlsKeyFile = v ?? "" },
             "Private key for server_tls_cert_file. `%u` expands to the database user."
         ),
         new TypedSetting<string?>(
             "server_tls_cert_file =",
-            ValueKinds.File,
+            ValueKinds.TlsFile,
             s => s.ServerTlsCertFile,
             (s, v) => s with { ServerTlsCertFile = v ?? "" },
             "Client certificate presented to the database. `%u` expands to the database user."

@@ -151,7 +151,7 @@ internal static class ProcessSettings
         ),
         new TypedSetting<string?>(
             "logfile =",
-            ValueKinds.File,
+            ValueKinds.UnreadFile,
             s => s.LogFile,
             (s, v) => s with { LogFile = v ?? "" },
             "Log file, opened for appending."
@@ -173,7 +173,7 @@ internal static class ProcessSettings
         ),
         new TypedSetting<string?>(
             "pidfile =",
-            ValueKinds.File,
+            ValueKinds.UnreadFile,
             s => s.PidFile,
             (s, v) => s with { PidFile = v ?? "" },
             "File in which to write the process ID."
@@ -194,14 +194,14 @@ internal static class ProcessSettings
         ).RequireRestart(),
         new TypedSetting<string?>(
             "conffile",
-            ValueKinds.File,
+            ValueKinds.UnreadFile,
             s => s.ConfFile,
             (s, v) => s with { ConfFile = v },
             "Configuration file that RELOAD reads."
         ),
         new TypedSetting<string?>(
             "resolv_conf =",
-            ValueKinds.File,
+            ValueKinds.UnreadFile,
             s => s.ResolvConf,
             (s, v) => s with { ResolvConf = v ?? "" },
             "Path of a custom resolv.conf."
