@@ -7,6 +7,9 @@ namespace Dcp.Server.Config.HaproxyImport;
 /// <param name="Port">The port specified in the check; null if none.</param>
 internal sealed record HaproxyCheck(string Method, string Options, string? Port, bool IsTls)
 {
+    internal const string NoExternalChecks =
+        "dcp does not run external checks, so check only connects; use check=query or agent_port";
+
     private static readonly HaproxyCheck s_tcpCheck = new("tcp", "", null, false);
 
     internal static HaproxyCheck From(HaproxySection section, ImportNotes notes)
@@ -26,6 +29,9 @@ internal sealed record HaproxyCheck(string Method, string Options, string? Port,
             case "tcp-check":
                 var (method, port) = HaproxyTcpCheck.Read(section, checkOptions, notes);
                 return new(method, checkOptions.ToString(), port, false);
+            case "external-check":
+                notes.ReportRouting(option, NoExternalChecks);
+                return s_tcpCheck;
             default:
                 return s_tcpCheck;
         }
@@ -43,7 +49,7 @@ internal sealed record HaproxyCheck(string Method, string Options, string? Port,
     {
         if (sections.Find("healthcheck", name) is not { } healthcheck)
         {
-            notes.ReportIgnored(
+            notes.ReportRouting(
                 referenceLine,
                 $"healthcheck {name}",
                 "no such section; the check only connects, so it cannot tell a standby from a primary"

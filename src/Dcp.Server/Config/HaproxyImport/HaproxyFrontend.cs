@@ -40,6 +40,10 @@ internal static class HaproxyFrontend
             return false;
         }
 
+        notes.HasSeveralHosts =
+            backend.Lines.Count(line => line.Keyword == "server") > 1
+            || backend.Lines.Exists(line => line.Keyword == "server-template")
+            || section.Lines.Exists(line => line.Keyword == "use_backend");
         foreach (var line in backend == section ? section.Lines : section.Lines.Concat(backend.Lines))
             HaproxyProxy.ReportIfUntranslated(line, isInDefaults: false, notes);
         output.Append("\n[frontend ").Append(section.Name).Append("]\n");

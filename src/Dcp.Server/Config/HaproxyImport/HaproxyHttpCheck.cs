@@ -12,6 +12,16 @@ internal static class HaproxyHttpCheck
     internal static bool IsTranslated(HaproxyLine line) =>
         line[1] is "send" or "connect" || GetExpectedStatus(line) is not null;
 
+    /// <summary>Reports a line that is not <see cref="IsTranslated"/>.</summary>
+    internal static void ReportUntranslated(HaproxyLine line, ImportNotes notes)
+    {
+        const string Reason = "checks send a GET and test only the status: check_status, or 200 to 399 by default";
+        if (line[1] == "expect")
+            notes.ReportRouting(line, Reason);
+        else
+            notes.ReportIgnored(line, Reason);
+    }
+
     /// <summary>The path of the request, the port if it is named here, and whether the request uses TLS.</summary>
     /// <param name="checkOptions">Receives check options in dcp's syntax, each with a space before it.</param>
     internal static (string Path, string? Port, bool IsTls) Read(
@@ -34,6 +44,8 @@ internal static class HaproxyHttpCheck
             );
         foreach (var line in backend.FindAll("http-check"))
         {
+            if (!IsTranslated(line))
+                ReportUntranslated(line, notes);
             if (GetExpectedStatus(line) is { } status)
                 checkOptions.Append(CultureInfo.InvariantCulture, $" check_status={status}");
             for (var i = 2; line[1] == "connect" && i < line.Words.Count; i++)
@@ -44,6 +56,12 @@ internal static class HaproxyHttpCheck
                     isTls = true;
                 else if (line[i] == "send-proxy")
                     checkOptions.Append(" check-send-proxy");
+                else if (line[i] == "addr")
+                    notes.ReportRouting(
+                        line.Number,
+                        $"addr {line[++i]} of http-check connect",
+                        "checks connect to the server's address"
+                    );
                 else if (line[i] is not ("default" or "linger"))
                     notes.ReportIgnored(
                         line.Number,

@@ -71,6 +71,12 @@ public static class HaproxyImporter
                 );
             if (section.Kind is "frontend" or "listen")
                 frontendCount += HaproxyFrontend.TryWrite(section, sections, output, notes) ? 1 : 0;
+            else if (section.Kind == "resolvers" && section.Find("nameserver") is { } nameServer)
+                notes.ReportIgnored(
+                    nameServer.Number,
+                    $"{nameServer} of {title}",
+                    "dcp uses the system resolver; make sure that it gives the same addresses for these names"
+                );
             else if (section.Kind == "resolvers")
                 notes.ReportUnneeded(
                     section.LineNumber,

@@ -3,6 +3,8 @@ namespace Dcp.Server.Config.HaproxyImport;
 /// <summary>Reports the lines of defaults, frontend and backend sections that are not translated.</summary>
 internal static class HaproxyProxy
 {
+    private const string NoRoutingRules = "dcp has no routing rules; all clients of a frontend use the same servers";
+
     private static readonly string[] s_translatedTimeouts = ["connect", "client", "server", "queue", "tunnel", "check"];
 
     /// <summary>Reports a line as ignored or unnecessary, unless it is translated elsewhere.</summary>
@@ -24,8 +26,10 @@ internal static class HaproxyProxy
             notes.ReportUnneeded(line, "dcp always tries the next server when one is unreachable");
         else if (line.StartsWith("option", "dontlognull"))
             notes.ReportIgnored(line, "dcp also logs connections that transfer no data");
-        else if (line.StartsWith("mode", "tcp") || line.Keyword.StartsWith('.'))
+        else if (line.StartsWith("mode", "tcp"))
             return;
+        else if (line.Keyword.StartsWith('.'))
+            ReportCondition(line, notes);
         else if (line.Keyword == "hash-type")
             notes.ReportUnneeded(line, "balance source always uses consistent hashing");
         else if (
@@ -35,15 +39,9 @@ internal static class HaproxyProxy
         )
             notes.ReportUnneeded(line, "it tunes HAProxy internals");
         else if (line.Keyword == "http-check")
-            notes.ReportIgnored(
-                line,
-                "checks send a GET and test only the status: check_status, or 200 to 399 by default"
-            );
+            HaproxyHttpCheck.ReportUntranslated(line, notes);
         else if (line.StartsWith("option", "external-check") || line.Keyword == "external-check")
-            notes.ReportIgnored(
-                line,
-                "dcp does not run external checks, so check only connects; use check=query or agent_port"
-            );
+            notes.ReportRouting(line, HaproxyCheck.NoExternalChecks);
         else if (line.Keyword == "option" && line[1].EndsWith("-check", StringComparison.Ordinal))
             notes.ReportIgnored(line, "only PostgreSQL and HTTP checks are supported, so check only connects");
         else if (
@@ -63,19 +61,19 @@ internal static class HaproxyProxy
                 line,
                 "dcp has no access rules and forwards every client; bind to a private address or use a firewall"
             );
-        else if (
-            line.Keyword
-            is "use_backend"
-                or "acl"
-                or "tcp-request"
-                or "tcp-response"
-                or "stick-table"
-                or "stick"
-                or "use-server"
-        )
-            notes.ReportIgnored(line, "dcp has no routing rules; all clients of a frontend use the same servers");
+        else if (line.Keyword is "use_backend" or "stick" or "use-server")
+            notes.ReportRouting(line, NoRoutingRules);
+        else if (line.Keyword is "acl" or "tcp-request" or "tcp-response" or "stick-table")
+            notes.ReportIgnored(line, NoRoutingRules);
         else
             notes.ReportIgnored(line, "dcp has no equivalent");
+    }
+
+    /// <summary><see cref="UnevaluatedSyntax"/> warns of all conditions. Among servers, they are worse.</summary>
+    private static void ReportCondition(HaproxyLine line, ImportNotes notes)
+    {
+        if (line.Keyword == ".if" && notes.HasSeveralHosts)
+            notes.ReportRouting(line, "conditions are not evaluated");
     }
 
     private static bool IsTranslated(HaproxyLine line) =>

@@ -59,9 +59,10 @@ internal static class HaproxyServers
                 HealthcheckName = defaultOptions.HealthcheckName,
             };
             TranslateOptions(line, addressIndex + 1, serverOptions, notes);
+            ReportUndoneDefaults(line, defaultServerLines, notes);
             if (GetRejectionReason(line[addressIndex]) is { } reason)
             {
-                notes.ReportIgnored(line.Number, $"{line.Keyword} {line[1]} {line[addressIndex]}", reason);
+                notes.ReportRouting(line.Number, $"{line.Keyword} {line[1]} {line[addressIndex]}", reason);
                 continue;
             }
 
@@ -111,6 +112,21 @@ internal static class HaproxyServers
             : "a server address must be host:port or a path";
     }
 
+    /// <summary>In dcp, a server cannot turn off a flag of default_server.</summary>
+    private static void ReportUndoneDefaults(HaproxyLine line, List<HaproxyLine> defaultServerLines, ImportNotes notes)
+    {
+        foreach (var word in line.Words.Where(word => word is "no-backup" or "enabled" or "no-disabled"))
+        {
+            var flag = word == "no-backup" ? "backup" : "disabled";
+            if (defaultServerLines.Exists(defaults => defaults.Words.Contains(flag)))
+                notes.ReportRouting(
+                    line.Number,
+                    $"{word} of {line[1]}",
+                    $"move {flag} from default-server to its servers"
+                );
+        }
+    }
+
     private static void TranslateOptions(HaproxyLine line, int start, HaproxyServerOptions options, ImportNotes notes)
     {
         for (var i = start; i < line.Words.Count; i++)
@@ -157,8 +173,10 @@ internal static class HaproxyServers
                 );
             else if (word == "ssl")
                 notes.ReportIgnored(line.Number, word, "TLS is passed through; clients negotiate it with the server");
+            else if (word is "addr" or "agent-addr" or "agent-send")
+                notes.ReportRouting(line.Number, $"{word} {line[++i]}", "dcp has no equivalent server option");
             else if (word == "track")
-                notes.ReportIgnored(
+                notes.ReportRouting(
                     line.Number,
                     $"{word} {line[++i]}",
                     "dcp cannot track another server; a server without check counts as up"

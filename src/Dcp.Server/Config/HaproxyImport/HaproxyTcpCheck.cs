@@ -32,10 +32,10 @@ internal static class HaproxyTcpCheck
             return (check.Method, port);
         }
 
-        var expectWarning = steps.Exists(line => line[1] == "expect")
-            ? "; the expect rules are ignored, so a standby would pass as a primary"
-            : "";
-        notes.ReportIgnored(
+        var hasExpect = steps.Exists(line => line[1] == "expect");
+        var expectWarning = hasExpect ? "; the expect rules are ignored, so a standby would pass as a primary" : "";
+        Action<int, string, string> report = hasExpect ? notes.ReportRouting : notes.ReportIgnored;
+        report(
             steps[0].Number,
             steps.Count == 1 ? steps[0].ToString() : $"the sequence of {steps.Count} tcp-check lines that begins here",
             "the check only connects; use check=pgsql to test logins or check=query to test the result of "

@@ -5,6 +5,28 @@ internal sealed class ImportNotes(string file, ProblemList problems)
 {
     private readonly HashSet<(int Line, string Subject)> _reportedSubjects = [];
 
+    private readonly HashSet<(int Line, string Subject)> _refusedSubjects = [];
+
+    /// <summary>The frontend that is being translated has more than one host to choose from.</summary>
+    internal bool HasSeveralHosts { get; set; }
+
+    internal void ReportRouting(HaproxyLine line, string reason) => ReportRouting(line.Number, line.ToString(), reason);
+
+    /// <summary>
+    /// Reports a line that dcp cannot translate and that may decide which host gets a client. Without it, writes could
+    /// go to a standby, so it is an error.
+    /// </summary>
+    internal void ReportRouting(int line, string subject, string reason)
+    {
+        if (!HasSeveralHosts)
+            ReportIgnored(line, subject, reason);
+        else if (_refusedSubjects.Add((line, subject)))
+            problems.Error(
+                new Position(file, line),
+                $"cannot import {subject} ({reason}). It may decide which host gets the writes, so replace or remove it"
+            );
+    }
+
     internal void ReportIgnored(HaproxyLine line, string reason) => ReportIgnored(line.Number, line.ToString(), reason);
 
     internal void ReportUnneeded(HaproxyLine line, string reason) =>

@@ -17,6 +17,8 @@ internal sealed class ImportedFrontend
     private readonly List<BindAddress> _binds = [];
     private readonly List<Target> _servers = [];
     private readonly List<(string Option, string Reason)> _ignoredOptions = [];
+    private readonly List<(string Option, string Reason)> _routingOptions = [];
+    private readonly List<Target> _backups = [];
 
     /// <param name="line">The first line of its section in the haproxy.cfg.</param>
     internal ImportedFrontend(string section, int line, IReadOnlyList<IniEntry> entries)
@@ -42,6 +44,7 @@ internal sealed class ImportedFrontend
         }
 
         Role = GetRole(DatabaseOptions);
+        AddBackups(usesAll: entries.Any(entry => entry.Name == "allbackups"));
     }
 
     internal string SectionName { get; }
@@ -66,6 +69,9 @@ internal sealed class ImportedFrontend
     /// <summary>Options that database entries do not support, each with the reason.</summary>
     internal IEnumerable<(string Option, string Reason)> IgnoredOptions => _ignoredOptions.Distinct();
 
+    /// <summary>Such options that decide which host gets a client.</summary>
+    internal IEnumerable<(string Option, string Reason)> RoutingOptions => _routingOptions.Distinct();
+
     /// <summary>Returns true if both frontends have the same servers and options.</summary>
     internal bool IsEquivalentTo(ImportedFrontend other) =>
         _servers.SequenceEqual(other._servers) && DatabaseOptions.ToHashSet().SetEquals(other.DatabaseOptions);
@@ -83,34 +89,57 @@ internal sealed class ImportedFrontend
         var words = entry.Value.Split(' ', 2);
         if (BindAddress.Parse(words[0]) is not { } address)
             return;
-        _servers.Add(address.Target);
-        foreach (var (key, value) in FilterSupported(words.Length > 1 ? words[1] : ""))
+        var optionsText = words.Length > 1 ? words[1] : "";
+        var isBackup = WordReader.Read(optionsText, out _)?.Any(option => option.Key == "backup") == true;
+        (isBackup ? _backups : _servers).Add(address.Target);
+        foreach (var (key, value) in FilterSupported(optionsText, skipsBackup: true))
         {
             if (!DatabaseOptions.TryAdd(key, value) && DatabaseOptions[key] != value)
-                _ignoredOptions.Add(
+                (DecidesHost(key, value) ? _routingOptions : _ignoredOptions).Add(
                     ($"{key}={value} of {entry.Name}", "all hosts of a database entry share the same options")
                 );
         }
     }
 
     /// <summary>Returns the options that database entries support too, and records the rest as ignored.</summary>
-    private IEnumerable<(string Key, string Value)> FilterSupported(string optionsText)
+    private IEnumerable<(string Key, string Value)> FilterSupported(string optionsText, bool skipsBackup = false)
     {
         foreach (var (word, value) in WordReader.Read(optionsText, out _) ?? [])
         {
             var key = word.Replace('-', '_');
             if (s_supportedKeys.Contains(key))
                 yield return (key, value);
-            else
-                _ignoredOptions.Add((word, GetIgnoreReason(key)));
+            else if (!(skipsBackup && key == "backup"))
+                (DecidesHost(key, value) ? _routingOptions : _ignoredOptions).Add((word, GetIgnoreReason(key)));
         }
     }
+
+    /// <summary>
+    /// Adds the backup servers behind the others. "The first host that is up" means the same if one server is no
+    /// backup. If the check asks for a role, the order decides nothing about writes.
+    /// </summary>
+    private void AddBackups(bool usesAll)
+    {
+        if (_backups.Count == 0)
+            return;
+        if (_servers.Count <= 1 && (!usesAll || _backups.Count == 1))
+            DatabaseOptions["load_balance_hosts"] = "first";
+        else
+            (Role is null ? _routingOptions : _ignoredOptions).Add(
+                ("backup", "a database entry uses either all its hosts or the first one that is up")
+            );
+        _servers.AddRange(_backups);
+    }
+
+    private static bool DecidesHost(string key, string value) =>
+        key is "backup" or "disabled" or "agent_port" or "check" or "check_status" or "check_query" or "check_expect"
+        || (key, value) is ("weight", "0");
 
     private static string GetIgnoreReason(string key) =>
         key switch
         {
             "maxconn" => "the pool size limits connections",
-            "backup" => "load_balance_hosts=first uses the first host that is up",
+
             "send_proxy" or "send_proxy_v2" or "check_send_proxy" => "there is no longer a proxy behind dcp",
             _ => "database hosts have no equivalent option",
         };

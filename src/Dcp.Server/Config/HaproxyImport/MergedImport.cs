@@ -85,7 +85,10 @@ public sealed class MergedImport
                 Text = $"the generated configuration is invalid: {problem.Text}",
             },
         ];
-        return (errors.Count > 0 ? null : $"{result}", [.. importProblems, .. mergeProblems, .. errors]);
+        return (
+            errors.Count > 0 || import._problems.HasErrors ? null : $"{result}",
+            [.. importProblems, .. mergeProblems, .. errors]
+        );
     }
 
     private static IEnumerable<ImportedFrontend> ReadFrontends(string translation, HaproxySections sections)
@@ -244,6 +247,9 @@ public sealed class MergedImport
 
         foreach (var (option, reason) in frontend.IgnoredOptions)
             _notes.ReportIgnored(frontend.LineNumber, option, reason);
+        _notes.HasSeveralHosts = frontend.Servers.Count > 1;
+        foreach (var (option, reason) in frontend.RoutingOptions)
+            _notes.ReportRouting(frontend.LineNumber, option, reason);
     }
 
     /// <summary>Adds the frontends' addresses to an entry.</summary>

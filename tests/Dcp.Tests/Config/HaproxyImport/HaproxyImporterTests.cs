@@ -173,9 +173,8 @@ public sealed class HaproxyImporterTests
                 default_backend shared
             backend shared from db
                 option tcp-check
-                tcp-check expect string x
+                tcp-check send x
                 server-template pgb 3 pgb.local:6432 check
-                server portless 10.0.0.2
             backend unused
                 server a 10.0.0.1:1
             resolvers dns
@@ -211,11 +210,10 @@ public sealed class HaproxyImporterTests
                 "15: not imported: from nowhere",
                 "19: not needed: name four of bind",
                 "19: not imported: interface eth0 of bind",
-                "26: not imported: tcp-check expect string x",
+                "26: not imported: tcp-check send x",
                 "27: not needed: 3 of server-template",
-                "28: not imported: server portless 10.0.0.2",
-                "29: not imported: backend unused",
-                "31: not needed: resolvers dns",
+                "28: not imported: backend unused",
+                "31: not imported: nameserver one 10.0.0.53:53 of resolvers dns",
             ],
             problems.Select(problem => $"{problem.Line}: {problem.Text.Split(" (")[0]}")
         );
@@ -238,20 +236,19 @@ public sealed class HaproxyImporterTests
             listen pg
                 bind "*:1" # "$NOT"
                 server a '10.0.0.1':5432 check check-via-socks4
-                server b "${PGB_2}:5432"
+                description "${PGB_2}"
             .endif
             """,
             "h.cfg"
         );
 
         Assert.Contains("server a = 10.0.0.1:5432 check=tcp\n", text, StringComparison.Ordinal);
-        Assert.DoesNotContain("server b", text, StringComparison.Ordinal);
         Assert.Equal(
             [
                 "1: not imported: .if defined(PRIMARY)",
                 "4: not imported: check-via-socks4",
                 "5: not imported: $PGB_2",
-                "5: not imported: server b ${PGB_2}:5432",
+                "5: not imported: description ${PGB_2}",
                 "6: not imported: .endif",
             ],
             problems
@@ -442,13 +439,11 @@ public sealed class HaproxyImporterTests
                 server a 10.0.0.1:5432 check port 8008
                 server b 10.0.0.2:5432 check healthcheck primary
                 server c 10.0.0.3:5432 check healthcheck login port 5433
-                server d 10.0.0.4:5432 check healthcheck gone
                 server e 10.0.0.5:5432 check healthcheck mail
             healthcheck primary
                 type httpchk GET /primary
                 http-check connect port 9999 ssl
                 http-check expect status 204
-                http-check expect string x
             healthcheck login
                 type pgsql-check user checker
             healthcheck mail
@@ -463,7 +458,6 @@ public sealed class HaproxyImporterTests
             server a = 10.0.0.1:5432 check=http://:8008/any check_status=200
             server b = 10.0.0.2:5432 check=https://:9999/primary check_status=204
             server c = 10.0.0.3:5432 check=pgsql://:5433 check_user=checker
-            server d = 10.0.0.4:5432 check=tcp
             server e = 10.0.0.5:5432 check=tcp
 
             """,
@@ -471,12 +465,7 @@ public sealed class HaproxyImporterTests
             StringComparison.Ordinal
         );
         Assert.Equal(
-            [
-                "1: not needed: traces",
-                "12: not imported: healthcheck gone",
-                "18: not imported: http-check expect string x",
-                "22: not imported: type smtpchk",
-            ],
+            ["1: not needed: traces", "20: not imported: type smtpchk"],
             problems.Select(problem => $"{problem.Line}: {problem.Text.Split(" (")[0]}")
         );
     }
@@ -534,7 +523,6 @@ public sealed class HaproxyImporterTests
             listen in
                 bind mptcp@*:1,mptcp6@:::2,abnsz@x,quic4@:443
                 server a mptcp4@10.0.0.1:5432
-                server b rhttp@x
             """,
             "h.cfg"
         );
@@ -542,7 +530,7 @@ public sealed class HaproxyImporterTests
         Assert.Contains("bind = *:1\nbind = [::]:2\ntimeout_connect", text, StringComparison.Ordinal);
         Assert.Contains("server a = 10.0.0.1:5432\n", text, StringComparison.Ordinal);
         Assert.Equal(
-            ["4: not imported: bind abnsz@x", "4: not imported: bind quic4@:443", "6: not imported: server b rhttp@x"],
+            ["4: not imported: bind abnsz@x", "4: not imported: bind quic4@:443"],
             problems.Select(problem => $"{problem.Line}: {problem.Text.Split(" (")[0]}")
         );
     }
@@ -576,5 +564,45 @@ public sealed class HaproxyImporterTests
         );
 
         Assert.Contains("default_server = check-send-proxy\n", text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("option httpchk GET /role\n http-check expect string primary", "http-check expect string primary")]
+    [InlineData("option httpchk\n http-check expect ! status 503", "http-check expect ! status 503")]
+    [InlineData("option httpchk\n http-check connect addr 10.0.0.9", "addr 10.0.0.9 of http-check connect")]
+    [InlineData("option tcp-check\n tcp-check expect string x", "tcp-check expect string x")]
+    [InlineData("option external-check", "option external-check")]
+    [InlineData("use-server a if { src 10.0.0.0/8 }", "use-server a if { src 10.0.0.0/8 }")]
+    [InlineData("use_backend other if FALSE", "use_backend other if FALSE")]
+    [InlineData("stick on dst", "stick on dst")]
+    [InlineData(".if defined(X)\n server c 10.0.0.3:1\n .endif", ".if defined(X)")]
+    [InlineData("server c 10.0.0.3:1 check healthcheck gone", "healthcheck gone")]
+    [InlineData("server c 10.0.0.3:1 track roles/c", "track roles/c")]
+    [InlineData("server c 10.0.0.3:1 check addr 10.0.0.9", "addr 10.0.0.9")]
+    [InlineData("default-server backup\n server c 10.0.0.3:1 no-backup", "no-backup of c")]
+    [InlineData("server c 10.0.0.3", "server c 10.0.0.3")]
+    [InlineData("server c rhttp@x", "server c rhttp@x")]
+    [InlineData("server c \"${HOST}:5432\"", "server c ${HOST}:5432")]
+    public void A_line_that_may_decide_which_host_gets_the_writes_is_refused(string lines, string subject)
+    {
+        var (text, problems) = HaproxyImporter.TranslateText(
+            $"listen in\n bind *:1\n {lines}\n server a 10.0.0.1:5432 check\n server b 10.0.0.2:5432 check\n",
+            "h.cfg"
+        );
+
+        Assert.Null(text);
+        var error = Assert.Single(problems, problem => problem.Severity == ProblemSeverity.Error);
+        Assert.StartsWith($"cannot import {subject} (", error.Text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("option httpchk\n http-check expect string primary")]
+    [InlineData("option external-check")]
+    public void A_check_in_the_defaults_is_refused_only_for_several_hosts(string check)
+    {
+        var oneHost = $"defaults\n {check}\nlisten in\n bind *:1\n server a 10.0.0.1:5432 check\n";
+
+        Assert.NotNull(HaproxyImporter.TranslateText(oneHost, "h.cfg").Text);
+        Assert.Null(HaproxyImporter.TranslateText($"{oneHost} server b 10.0.0.2:5432 check\n", "h.cfg").Text);
     }
 }

@@ -46,6 +46,35 @@ public sealed class MergedImportTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
+    [Theory]
+    [InlineData("backup", "", "host=10.0.0.2,10.0.0.1 port=5432 load_balance_hosts=first")]
+    [InlineData("backup", "server c 10.0.0.3:5432", null)]
+    [InlineData("backup", "option allbackups\n server c 10.0.0.3:5432 backup", null)]
+    [InlineData("disabled", "", null)]
+    [InlineData("weight 0", "", null)]
+    public void A_host_that_HAProxy_spares_stays_spared_or_the_import_is_refused(
+        string option,
+        string line,
+        string? entry
+    )
+    {
+        var (text, problems) = MergedImport.Translate(
+            _folder.Write(
+                "pgbouncer.ini",
+                "[databases]\napp = host=127.0.0.1 port=5000\n[pgbouncer]\nauth_type = md5\n"
+            ),
+            _folder.Write(
+                "haproxy.cfg",
+                $"listen in\n bind *:5000\n server a 10.0.0.1:5432 {option}\n server b 10.0.0.2:5432\n {line}\n"
+            )
+        );
+
+        if (entry is null)
+            Assert.Contains(problems, problem => problem.Text.StartsWith("cannot import", StringComparison.Ordinal));
+        Assert.Equal(entry is null, text is null);
+        Assert.Contains(entry ?? "", text ?? "", StringComparison.Ordinal);
+    }
+
     [Fact]
     public void HAProxy_behind_PgBouncer_gives_the_entry_its_servers_and_ports()
     {
