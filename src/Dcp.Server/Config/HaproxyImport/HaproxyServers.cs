@@ -82,14 +82,8 @@ internal static class HaproxyServers
             var checkText = serverOptions.HasCheck
                 ? $" check={serverCheck.Format(serverOptions)}{(allUseBackendCheck ? "" : serverCheck.Options)}"
                 : "";
-            output
-                .Append("server ")
-                .Append(line[1])
-                .Append(" = ")
-                .Append(HaproxyAddress.StripPrefix(line[addressIndex]))
-                .Append(checkText)
-                .Append(serverOptions.Text)
-                .Append('\n');
+            var address = HaproxyAddress.StripPrefix(line[addressIndex]);
+            output.Append($"server {line[1]} = {address}{checkText}{serverOptions.Text}\n");
         }
     }
 
