@@ -105,9 +105,13 @@ public sealed class RollingRestartTests(PostgresFixture postgres)
         await pooler.WaitForLogAsync($"server app/{cluster.Nodes[1].Address} is DOWN");
         await load.WaitForTransactionsAsync(200);
         Assert.InRange(load.Errors.Count, 0, connectionCount);
-        
-// A read may have crashed its node, so it is not repeated. Only dcp's analysis says that it wrote nothing.
-Assert.All(load.Errors, error => Assert.Matches(error.IsSingleRead ? @"^08006 .*server conn crashed\?$|^08007 " : @"^08006 .*\(rolled back\)|^08007 ", $"{error.State} {error.Text}")
+
+        // A read may have crashed its node, so it is not repeated. Only dcp's analysis says that it wrote nothing.
+        Assert.All(load.Errors, error =>
+            Assert.Matches(
+                error.IsSingleRead ? @"^08006 .*server conn crashed\?$|^08007 " : @"^08006 .*\(rolled back\)|^08007 ",
+                $"{error.State} {error.Text}"
+            )
         );
 
         cluster.Nodes[1].Start();

@@ -82,7 +82,9 @@ internal sealed class TransactionLoad : IAsyncDisposable
             }
             catch (NpgsqlException error)
             {
-                Errors.Enqueue(((error as PostgresException)?.SqlState ?? "none", error.Message, clientNumber % 2 == 0));
+                Errors.Enqueue(
+                    ((error as PostgresException)?.SqlState ?? "none", error.Message, clientNumber % 2 == 0)
+                );
                 if (connection is not null)
                     await connection.DisposeAsync();
                 connection = null;

@@ -36,9 +36,9 @@ public sealed class LaterStatementTests(PostgresFixture postgres)
         ["in a pipeline's second batch"] = sql =>
             Batch(2, [.. Run("begin"), Send.Sync, .. Run("savepoint a"), .. Run(sql), .. Run("commit"), Send.Sync]),
         ["after a ROLLBACK in a batch"] = sql =>
-            Batch(2, [Send.Query("begin; do $$begin raise 'x'; end$$"), .. Run("rollback"), .. Run(sql), Send.Sync]),
+            Batch(2, [Send.Query("begin; select 1 / 0"), .. Run("rollback"), .. Run(sql), Send.Sync]),
         ["after a ROLLBACK in a query"] = sql =>
-            Batch(2, [Send.Query("begin; do $$begin raise 'x'; end$$"), Send.Query($"rollback; {sql}")]),
+            Batch(2, [Send.Query("begin; select 1 / 0"), Send.Query($"rollback; {sql}")]),
         ["in a query that ends a batch"] = sql => Batch(2, [.. Run("begin"), Send.Query($"commit; {sql}"), Send.Sync]),
         ["in a long query"] = sql => Request.Query($"begin {s_padding}; commit; {sql}"),
         ["in a long Parse"] = sql => Batch(1, [.. Run("begin"), .. Run(s_padding + sql), .. Run("commit"), Send.Sync]),

@@ -61,6 +61,9 @@ internal static class HaproxyProxy
                 line,
                 "dcp has no access rules and forwards every client; bind to a private address or use a firewall"
             );
+        // Sticking to a client's address only chooses among the hosts that are up. Other keys prevent a failback.
+        else if (line is { Keyword: "stick", Words: [.., "src"] })
+            notes.ReportIgnored(line, NoRoutingRules);
         else if (line.Keyword is "use_backend" or "stick" or "use-server")
             notes.ReportRouting(line, NoRoutingRules);
         else if (line.Keyword is "acl" or "tcp-request" or "tcp-response" or "stick-table")

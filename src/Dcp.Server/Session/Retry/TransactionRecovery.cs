@@ -97,7 +97,7 @@ internal static class TransactionRecovery
             case TransactionReplay.Outcome.ServerLost:
                 return RelayResult.ServerLost;
             case TransactionReplay.Outcome.Same:
- return RelayResult.NextRequest;
+                return RelayResult.NextRequest;
         }
 
         // The server may have statements for tables that the rollback removes.
