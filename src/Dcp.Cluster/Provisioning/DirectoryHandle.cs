@@ -11,7 +11,6 @@ namespace Dcp.Cluster.Provisioning;
 internal sealed class DirectoryHandle : IDisposable
 {
     private const int NoSuchFileErrno = 2;
-    private const int NonBlocking = 0x800;
 
     private static readonly bool s_isArm = RuntimeInformation.ProcessArchitecture == Architecture.Arm64;
 
@@ -42,7 +41,7 @@ internal sealed class DirectoryHandle : IDisposable
     /// <exception cref="IOException">The entry is a link or a pipe.</exception>
     internal FileStream? OpenFile(string name)
     {
-        if (Open(GetPath(name), s_noFollowFlag | NonBlocking, $"{_path}/{name}") is not { } handle)
+        if (Open(GetPath(name), s_noFollowFlag | NativeFile.NonBlocking, $"{_path}/{name}") is not { } handle)
             return null;
         FileStream file = new(handle, FileAccess.Read, bufferSize: 0);
         if (file.CanSeek)
@@ -71,12 +70,11 @@ internal sealed class DirectoryHandle : IDisposable
     private static SafeFileHandle? Open(string path, int flags, string displayPath)
     {
         var handle = NativeFile.Open(path, flags | NativeFile.CloseOnExec, 0);
-        var errno = Marshal.GetLastPInvokeError();
-
-        // open returns 32 bits, so -1 does not always arrive as the invalid handle.
-        if ((int)handle.DangerousGetHandle() >= 0)
+        if (!handle.IsInvalid)
             return handle;
-        handle.SetHandleAsInvalid();
+
+        var errno = Marshal.GetLastPInvokeError();
+        handle.Dispose();
         return errno == NoSuchFileErrno
             ? null
             : throw new IOException($"{displayPath}: {Marshal.GetPInvokeErrorMessage(errno)}");

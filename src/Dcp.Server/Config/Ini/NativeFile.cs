@@ -7,8 +7,14 @@ namespace Dcp.Server.Config.Ini;
 internal static partial class NativeFile
 {
     internal const int CloseOnExec = 0x80000;
+    internal const int NonBlocking = 0x800;
     internal const short Readable = 1;
     internal const short Writable = 4;
+
+    /// <summary>The handle is invalid after an error, whose number is the last P/Invoke error.</summary>
+    internal static SafeFileHandle Open(string path, int flags, int mode) =>
+        // open returns 32 bits, so an import that returns a handle would not always see -1.
+        new(OpenDescriptor(path, flags, mode), ownsHandle: true);
 
     /// <summary>Waits for one of the events. False if the time is over; -1 is no limit.</summary>
     internal static bool Wait(int descriptor, short events, int timeoutMs)
@@ -19,7 +25,7 @@ internal static partial class NativeFile
 
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    internal static partial SafeFileHandle Open(string path, int flags, int mode);
+    private static partial int OpenDescriptor(string path, int flags, int mode);
 
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
