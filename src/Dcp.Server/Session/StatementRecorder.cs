@@ -42,6 +42,8 @@ internal static class StatementRecorder
         if (analysis.IsPlain)
             return;
 
+        if (isBound)
+            session.StartupDefaults?.OnBind(server, analysis, bind, session.LexerRules);
         session.TrackedStatements?.RecordEffects(analysis);
         if ((analysis.AllEffects & StateEffects.ReadsCurrval) != 0)
             session.Lease.Sequences.OnRead(session, analysis, sql, bind);
@@ -160,8 +162,11 @@ internal static class StatementRecorder
         var hasName = StatementHeader.TryRead(FrontendCode.Bind, body, out var header);
         session.Lease.Observer?.OnUntrackedBind(header.Name, body);
         var analysis = hasName ? session.UntrackedStatements?.Find(header.Name) : null;
-        if (analysis is not null && session.StartupDefaults is not null)
+        if (analysis is not null && session.StartupDefaults is { } defaults)
+        {
             RecordSettings(session, analysis.Value, bind: default, isBound: true, session.Reported.Rules);
+            defaults.OnBind(server, analysis.Value, body, session.Reported.Rules);
+        }
 
         // An unnamed statement of this batch was recorded at its Parse.
         if (!hasName || !header.Name.IsEmpty || !server.Replies.IsBatchOpen)

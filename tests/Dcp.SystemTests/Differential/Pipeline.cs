@@ -133,7 +133,7 @@ internal sealed record Pipeline(params Message[] Messages)
             }
 
             isInBatch = message is not Message.Sync && (isInBatch || message is not Message.Query);
-            if (isInBatch && message.Statements.Any(statement => statement.MayReset || statement.CopyData is not null))
+            if (isInBatch && message.Statements.Any(statement => statement.EndsBatch || statement.CopyData is not null))
             {
                 yield return new Message.Sync();
                 isInBatch = false;

@@ -20,10 +20,11 @@ internal static class RegressionSequences
             "reads" => ReadRoutingSequences(),
             "retries" => ReplaySequences(),
             "cockroach" => CockroachSequences(),
-            "session" => SessionPoolingSequences(),
+            "session" => [.. SessionPoolingSequences(), .. UndoneResetSequences()],
             _ =>
             [
                 .. ResetSequences(),
+                .. UndoneResetSequences(),
                 .. PreparedSequences(),
                 .. NameSequences(),
                 .. DeallocationSequences(),
@@ -88,6 +89,36 @@ internal static class RegressionSequences
             Send(new Run("", "select 1"), new Run("", "reset all"), new Sync(), new Query(StateSql)),
         ];
     }
+
+    /// <summary>The client chooses the database's default, which no query can tell from the result of a RESET.</summary>
+    private static IEnumerable<Step[]> UndoneResetSequences() =>
+        from setting in (Setting[])[Setting.Tenant, Setting.Role]
+        let set = setting == Setting.Role ? "set role none" : "set app.tenant = ''"
+        from reset in (string[])["reset all", "discard all", $"reset {setting.Name}"]
+        from script in (string[])
+            [
+                $"select 1; {reset}",
+                $"{reset}; {StateSql}",
+                $"{reset}; {set}",
+                $"{reset}; select 1 / 0",
+                $"select 1 / 0; {reset}",
+                $"{reset}; {set}; select 1 / 0",
+                $"begin; {reset}; rollback",
+                $"begin; {reset}; select 1 / 0",
+                $"begin; {reset}; {set}; rollback",
+                $"begin; savepoint s; {reset}; rollback to s; commit",
+                $"begin; commit; {reset}; select 1 / 0",
+                $"{reset}; begin; commit; {set}; select 1 / 0",
+            ]
+        from toRequest in (Func<string, Message[]>[])
+            [sql => [new Query(sql)], sql => [.. sql.Split("; ").Select(one => new Run("", one)), new Sync()]]
+        from steps in (Step[][])
+            [
+                [Send(toRequest(set)), Send(toRequest(script))],
+                [Send([.. toRequest(set), .. toRequest(script)])],
+                [Send(toRequest($"{set}; commit; {script}"))],
+            ]
+        select (Step[])[Connect(setting), .. steps];
 
     private static IEnumerable<Step[]> PreparedSequences()
     {

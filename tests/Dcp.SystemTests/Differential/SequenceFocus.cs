@@ -60,6 +60,8 @@ internal sealed record SequenceFocus(Setting[] Settings, Features Features)
         || Settings.Contains(Setting.TempBuffers)
         || Settings.Contains(Setting.Tracing);
 
+    internal bool HasPrivilegedSetting => Settings.Contains(Setting.Revocable) || Settings.Contains(Setting.Privileged);
+
     /// <summary>The query for the state of the chosen settings and features.</summary>
     internal string StateQuery =>
         $"select {string.Join(", ", Settings.Select(setting => setting.ReadSql))}, current_user"

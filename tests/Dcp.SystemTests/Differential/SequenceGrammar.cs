@@ -6,7 +6,7 @@ namespace Dcp.SystemTests.Differential;
 /// <summary>Random sequences: the clients, the operator, and the messages in which statements are sent.</summary>
 internal sealed partial class SequenceGrammar
 {
-    /// <summary>The name of a prepared RESET, which must end its batch whenever it runs.</summary>
+    /// <summary>The name of a prepared RESET that must end its batch whenever it runs.</summary>
     private const string ResetStatementName = "r";
 
     /// <summary>
@@ -268,9 +268,8 @@ internal sealed partial class SequenceGrammar
         Statement[] queryStatements = [.. statements];
 
         // The rest of the Query would see the database's value in place of a startup parameter.
-        var isPrivileged = _focus.Settings.Contains(Setting.Revocable) || _focus.Settings.Contains(Setting.Privileged);
         var resetIndex = Array.FindIndex(queryStatements, one =>
-            one.ResetsInFunction || (one.MayReset && isPrivileged)
+            one.ResetsInFunction || (one.MayReset && _focus.HasPrivilegedSetting)
         );
         return new Message.Query(resetIndex < 0 ? queryStatements : queryStatements[..(resetIndex + 1)]);
     }
@@ -323,7 +322,7 @@ internal sealed partial class SequenceGrammar
             return new Message.Run("", statement);
 
         name =
-            statement.MayReset ? ResetStatementName
+            statement.EndsBatch ? ResetStatementName
             : statement.Sql.Split(' ')[0] == "select" ? _statementGrammar.NextStatementName()
             : UtilityStatementName;
         _parsedStatements.TryAdd((client, name), statement);

@@ -12,11 +12,10 @@ internal sealed record Statement(string Sql)
     /// <summary>The rows that follow a COPY FROM STDIN. If empty, the client sends CopyFail.</summary>
     public string? CopyData { get; init; }
 
-    /// <summary>
-    /// May reset a setting, so a Sync must follow. Otherwise the rest of the batch would see the database's value (a
-    /// documented limit).
-    /// </summary>
     public bool MayReset { get; init; }
+
+    /// <summary>A Sync must follow, or the batch would miss a startup parameter (a documented limit).</summary>
+    public bool EndsBatch { get; init; }
 
     /// <summary>
     /// The only name that it is prepared under, for a statement that <see cref="SequenceRun"/> must recognize in an

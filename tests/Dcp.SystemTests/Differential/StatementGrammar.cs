@@ -279,7 +279,15 @@ internal sealed class StatementGrammar(Random random, SequenceFocus focus, Profi
         return (setting.Name, Pick(setting.Values));
     }
 
-    private static Statement AsReset(string sql) => new(sql) { MayReset = true };
+    private Statement AsReset(string sql) =>
+        new(sql)
+        {
+            MayReset = true,
+            EndsBatch =
+                sql.StartsWith("select", StringComparison.Ordinal)
+                || focus.HasPrivilegedSetting
+                || profile.CockroachVersion is not null,
+        };
 
     private T Pick<T>(params T[] choices) => choices[random.Next(choices.Length)];
 }

@@ -22,6 +22,16 @@ public sealed class GuestTests(PostgresFixture postgres)
         create function set_any(name text, value text) returns text language sql
             as $$ select set_config(name, value, false) $$;
         create function nothing() returns text language sql as $$ select null $$;
+        create function log_out() returns text language sql as $$ select public.enter('') $$;
+        create function enter_or_leave(name text) returns text language sql
+            as $$ select set_config('app.tenant', coalesce(name, ''), false) $$;
+        create function enter_checked(name text) returns text language plpgsql
+            as $$ begin if name = '' then raise 'empty'; end if; return public.enter(nullif(name, '')); end $$;
+        create function on_exit() returns trigger language plpgsql
+            as $$ declare name text := ''; begin perform public.enter(name); return null; end $$;
+        create table exits(n int);
+        create trigger on_exit after insert on exits execute function on_exit();
+        grant all on exits to public;
         """;
 
     private const string StateSql =
@@ -173,6 +183,13 @@ public sealed class GuestTests(PostgresFixture postgres)
     [InlineData("select public.enter(null)")]
     [InlineData("select public.enter('')")]
     [InlineData("select public.leave()")]
+    [InlineData("select public.log_out()")]
+    [InlineData("select public.enter(public.nothing())")]
+    [InlineData("select public.enter(coalesce(null, ''))")]
+    [InlineData("select public.enter(nullif('', ''))")]
+    [InlineData("select public.enter_or_leave(null)")]
+    [InlineData("select public.enter_checked(null)")]
+    [InlineData("insert into public.exits values (null)")]
     [InlineData("select public.use_schema(null)")]
     [InlineData("select public.use_schema('\"$user\", public')")]
     [InlineData("select public.set_any('role', null)")]
@@ -225,10 +242,7 @@ public sealed class GuestTests(PostgresFixture postgres)
 
     private async Task<Setup> StartAsync(string sql, string encoding, params (string Name, string Value)[] settings)
     {
-        var database = $"guest_{Guid.NewGuid():N}";
-        await using (var admin = await postgres.ConnectAsync("postgres", Users.Admin))
-            await admin.ExecuteAsync($"create database {database} encoding '{encoding}' locale 'C' template template0");
-
+        var database = await postgres.CreateDatabaseAsync(encoding);
         using (var admin = await RawClient.LogInAsync(postgres.Port, database, Users.Admin))
             Assert.Empty(await admin.QueryAsync($"create role {_role}; grant {_role} to {Users.Trust}; {sql}"));
 

@@ -27,10 +27,10 @@ public sealed class PostgresFixture : IAsyncLifetime
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     /// <summary>Makes a database that no other test uses.</summary>
-    public async Task<string> CreateDatabaseAsync()
+    public async Task<string> CreateDatabaseAsync(string? encoding = null)
     {
         var name = $"test{Interlocked.Increment(ref _databaseCount)}";
-        await Server.CreateDatabaseAsync(name);
+        await Server.CreateDatabaseAsync(name, encoding);
         return name;
     }
 

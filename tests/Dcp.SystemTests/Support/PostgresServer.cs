@@ -166,11 +166,12 @@ public sealed class PostgresServer : IAsyncDisposable
         );
     }
 
-    public async Task CreateDatabaseAsync(string name)
+    public async Task CreateDatabaseAsync(string name, string? encoding = null)
     {
+        var options = encoding is null ? "" : $"encoding '{encoding}' locale 'C'";
         await using var connection = await ConnectAsync("postgres", Users.Admin);
         // No client ever connects to this template; autovacuum may connect to the other one.
-        await connection.ExecuteAsync($"create database \"{name}\" template template0");
+        await connection.ExecuteAsync($"create database \"{name}\" template template0 {options}");
         await using var newDatabase = await ConnectAsync(name, Users.Admin);
         await newDatabase.ExecuteAsync("grant all on schema public to public");
     }

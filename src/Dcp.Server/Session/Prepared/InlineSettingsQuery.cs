@@ -24,9 +24,19 @@ internal abstract class InlineSettingsQuery(ServerConnection server) : ResponseR
         return ForwardError(client, body);
     }
 
+    /// <summary>SET LOCAL warns outside of a transaction block, although it lasts for the batch.</summary>
+    internal override bool ShouldHide(BackendCode code, ReadOnlySpan<byte> body) => code == BackendCode.NoticeResponse;
+
     /// <summary>The SQL expressions for the present values of these settings.</summary>
     protected static string FormatCurrentValues(IEnumerable<string> names) =>
         string.Join(',', names.Select(name => $"pg_catalog.current_setting({Quote.Literal(name)})"));
+
+    protected void Run(string sql)
+    {
+        OpenPortal(sql);
+        Fetch(0);
+        ClosePortal();
+    }
 
     protected void OpenPortal(string sql)
     {

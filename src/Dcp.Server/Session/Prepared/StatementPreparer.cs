@@ -363,19 +363,12 @@ internal sealed class ParseSettingsOverride : InlineSettingsQuery
         ClosePortal();
     }
 
-    /// <summary>SET LOCAL warns outside of a transaction block, although it lasts for the batch.</summary>
-    internal override bool ShouldHide(BackendCode code, ReadOnlySpan<byte> body) => code == BackendCode.NoticeResponse;
-
     private void SetLocal((string Name, string? Value)[] settings)
     {
         foreach (var (name, value) in settings)
         {
-            if (SetSql.Format(name, value, isLocal: true, mayRespell: true) is not { } sql)
-                continue;
-
-            OpenPortal(sql);
-            Fetch(0);
-            ClosePortal();
+            if (SetSql.Format(name, value, isLocal: true, mayRespell: true) is { } sql)
+                Run(sql);
         }
     }
 }

@@ -59,7 +59,7 @@ internal static class QueryRewriter
             session.TrackedStatements?.PrepareDeallocation(server, analysis.DeallocatedNames);
             FrontendMessages.WriteQuery(server.Connection!, rewrite.Sql);
             StatementRecorder.OnQuerySent(session, server, analysis, sql, rewrite);
-            session.StartupDefaults.OnRewrite(rewrite);
+            session.StartupDefaults.OnRestoredInRequest(rewrite.RestoredNames);
         }
         else
         {

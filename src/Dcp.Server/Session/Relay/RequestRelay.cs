@@ -14,8 +14,8 @@ namespace Dcp.Server.Session;
 /// and puts them in another. Bodies are streamed, whatever their length.
 /// </summary>
 /// <remarks>
-/// Of all features, it knows only the reply queue and the names of prepared statements. It stops before each request,
-/// and before each later statement that is not plain, so that the caller can plan it.
+/// Of all features, it knows only the reply queue, the names of prepared statements and <see cref="BatchReset"/>. It
+/// stops before each request, and before each later statement that is not plain, so that the caller can plan it.
 /// </remarks>
 internal partial struct RequestRelay(int maxLength, bool rejectsQueries = false)
 {
@@ -130,6 +130,12 @@ internal partial struct RequestRelay(int maxLength, bool rejectsQueries = false)
                     : RelayResult.NextRequest;
                 if (result != RelayResult.Accepted)
                     break;
+
+                if (session.StartupDefaults is { HasBatchReset: true } defaults && server is not null)
+                {
+                    cursor.Flush();
+                    defaults.OnNextMessage(server, rest);
+                }
 
                 if (server is not null && (FrontendCode)rest[0] is FrontendCode.Query or FrontendCode.Parse)
                     analysis = Analyze(session, rest, isFirstMessage);

@@ -226,10 +226,9 @@ internal static class InterceptedRequest
         if (result != RelayResult.ResponseComplete)
             return result;
         var events = session.ToClient.TakeEvents();
+        if (session.ToClient.HasLastRequestFailed && server.Dialect.HasTransactionalSet)
+            session.StartupDefaults?.OnRequestFailed(session.Overrides, server, events);
         Relay.ApplyEvents(session, events);
-        var hasCommitted = (events & ServerEvents.Committed) != 0;
-        if (session.ToClient.HasLastRequestFailed && !hasCommitted && server.Dialect.HasTransactionalSet)
-            session.StartupDefaults?.OnRolledBack(session.Overrides, server);
 
         if (session.Lease.IsInReadOnlyRepeat && !await ReadOnlyRepeat.EndAsync(session, server))
             return RelayResult.SessionEnded;

@@ -5,7 +5,7 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// A computed value of set_config may be NULL, which resets the setting. For a role or a custom setting, no query tells
-/// that from a change to the database's default, as in <c>set_tenant('')</c>. Only the client's statement can.
+/// that from a change to the database's default, as in <c>set_tenant('')</c>. Only the statement and its code can.
 /// </summary>
 internal static class ComputedNull
 {
@@ -37,9 +37,34 @@ internal static class ComputedNull
             && SettingNames.AreEqual(stepName, name)
         );
 
+    /// <summary>
+    /// If the statement leaves this role or custom setting at the database's default, it has passed NULL. Where both
+    /// NULL and an empty string occur, the empty string counts, because no tenant is safer than an earlier one.
+    /// </summary>
+    internal static bool IsLikely(
+        ClientSession session,
+        string name,
+        in SqlAnalysis analysis,
+        ReadOnlySpan<byte> sql,
+        ReadOnlySpan<byte> bind
+    )
+    {
+        var rules = session.LexerRules;
+        var defaultValue = session.Lease.Server!.Defaults[name]
+            ?? (SettingNames.IsCustom(name) ? "" : SettingNames.NoRole);
+        if (defaultValue.Length == 0 && analysis.HasAny(SqlTraits.PassesEmptyString))
+            return false;
+
+        if (Mentions(sql, bind, rules, null))
+            return true;
+
+        var hasChosenDefault = Mentions(sql, bind, rules, defaultValue) || session.Overrides[name] == defaultValue;
+        return !hasChosenDefault && (Names(analysis, name) || Mentions(sql, bind, rules, name));
+    }
+
     /// <summary>The statement's text or parameters have this value.</summary>
     /// <param name="value">Null for NULL.</param>
-    internal static bool Mentions(
+    private static bool Mentions(
         ReadOnlySpan<byte> sql,
         ReadOnlySpan<byte> bind,
         LexerRules rules,

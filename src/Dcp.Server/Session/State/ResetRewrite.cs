@@ -76,6 +76,16 @@ internal sealed class ResetRewrite : ResponseRewriter
         return copiedOffset > 0 ? rewrite : null;
     }
 
+    /// <summary>The statements that set these parameters again.</summary>
+    internal static IEnumerable<string> FormatRestore(ParameterValues lostParameters, bool isLocal, bool mayRespell) =>
+        from item in lostParameters.Items.ToArray()
+        let arguments = $"{Quote.Literal(item.Key)},{Quote.Literal(item.Value)},{(isLocal ? "true" : "false")}"
+        select SetSql.Format(item.Key, item.Value, isLocal, mayRespell) ?? $"SELECT pg_catalog.set_config({arguments})";
+
+    /// <summary>The parameter is ASCII, so it can stand in a text of any client_encoding.</summary>
+    internal static bool CanRestore(ParameterValues parameters, string name) =>
+        Ascii.IsValid(name) && Ascii.IsValid(parameters[name]);
+
     internal override bool WriteError(Connection client, RequestKind failedRequest, ReadOnlySpan<byte> body)
     {
         if (
@@ -121,13 +131,7 @@ internal sealed class ResetRewrite : ResponseRewriter
     private void Insert(ReadOnlySpan<byte> precedingSql, ParameterValues lostParameters, bool isLocal, bool mayRespell)
     {
         _sql.Write(precedingSql);
-        var isLocalSql = isLocal ? "true" : "false";
-        var restoreSql = string.Concat(
-            from item in lostParameters.Items.ToArray()
-            let arguments = $"{Quote.Literal(item.Key)},{Quote.Literal(item.Value)},{isLocalSql}"
-            let setSql = SetSql.Format(item.Key, item.Value, isLocal, mayRespell)
-            select $"{setSql ?? $"SELECT pg_catalog.set_config({arguments})"};"
-        );
+        var restoreSql = string.Concat(FormatRestore(lostParameters, isLocal, mayRespell).Select(sql => $"{sql};"));
         _insertedCounts[^1] = lostParameters.Count;
         _insertions.Add((CountCharacters(_sql.WrittenSpan), restoreSql.Length));
         _sql.Write(Encoding.ASCII.GetBytes(restoreSql));
@@ -159,8 +163,7 @@ internal sealed class ResetRewrite : ResponseRewriter
         var resetName = reset.Name == "session_authorization" ? "role" : reset.Name;
         var lostParameters = startupParameters.Where(name =>
             (resetName?.Equals(name, StringComparison.OrdinalIgnoreCase) ?? !ParameterValues.IsRoleSetting(name))
-            && Ascii.IsValid(name)
-            && Ascii.IsValid(startupParameters[name])
+            && CanRestore(startupParameters, name)
         );
         return (lostParameters, reset.IsLocal);
     }

@@ -17,6 +17,7 @@ namespace Dcp.Server.Session;
 internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bool canQueryServer)
 {
     private bool _requestMayReset;
+    private BatchReset? _batchReset;
 
     /// <summary>A local value hides the result of a RESET until the end of the present transaction block.</summary>
     private bool _hasHiddenReset;
@@ -36,6 +37,8 @@ internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bo
     /// A statement that may reset parameters was sent, and no <see cref="InterceptedRequest"/> has ended since.
     /// </summary>
     internal bool HasPendingReset { get; set; }
+
+    internal bool HasBatchReset => _batchReset is not null;
 
     /// <summary>The parameters, in the database's spelling.</summary>
     internal ParameterValues Values => values;
@@ -65,28 +68,74 @@ internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bo
             )
             : null;
 
+    /// <summary>Records a Bind. If it is that of a reset, the rest of its batch must see the parameters too.</summary>
+    /// <param name="bind">Its body; empty if it has not arrived whole.</param>
+    internal void OnBind(ServerConnection server, in SqlAnalysis analysis, ReadOnlySpan<byte> bind, LexerRules rules)
+    {
+        if (
+            !(canQueryServer && analysis.MayReset && server.Dialect.HasTransactionalSet)
+            || analysis.Steps is not [var step]
+            || SettingChange.From(step, bind, rules) is not { IsDirectReset: true, IsSilentReset: false } reset
+            || reset is { Kind: StepKind.Reset, Name: null }
+        )
+            return;
+
+        var lost = values.Where(name =>
+            reset.MayReset(name, server.Dialect)
+            && ResetRewrite.CanRestore(values, name)
+            && !server.Pool.Database.Schema.Effects.NeedsPrivilege(name)
+        );
+        if (lost.Count == 0)
+            return;
+
+        // DISCARD ALL commits at once, so a later error must not undo these statements either.
+        var sql = ResetRewrite.FormatRestore(lost, reset.IsLocal == true, server.Pool.RefusesSetConfig);
+        _batchReset = new(
+            server,
+            bind[..(bind.IndexOf((byte)0) + 1)].ToArray(),
+            lost,
+            reset.Kind == StepKind.DiscardAll ? ["BEGIN", .. sql, "COMMIT"] : [.. sql]
+        );
+    }
+
+    /// <summary>Must be called before each message of the client while <see cref="HasBatchReset"/>.</summary>
+    internal void OnNextMessage(ServerConnection server, ReadOnlySpan<byte> input)
+    {
+        if (
+            server.Replies is not { IsBatchOpen: true, IsIgnoringRequests: false }
+            || !_batchReset!.OnNextMessage(input, this)
+        )
+            _batchReset = null;
+    }
+
     /// <summary>
-    /// Records that a rewritten query was sent. It sets these parameters again in the transaction of their RESET, so
-    /// they are not lost, whether that commits or not.
+    /// Records that the present request sets these parameters again in the transaction of their RESET, so they are not
+    /// lost, whether that commits or not.
     /// </summary>
-    internal void OnRewrite(ResetRewrite rewrite)
+    internal void OnRestoredInRequest(IEnumerable<string> names)
     {
         // If a restore is due, a function may have reset them too.
-        foreach (var name in NeedsRestore ? [] : rewrite.RestoredNames)
+        foreach (var name in NeedsRestore ? [] : names)
             log.OnRestored(name);
 
         log.MarkIncomplete();
     }
 
     /// <summary>
-    /// Records a request that has failed without a commit. If the client had set a parameter to the database's default
-    /// before, that value is its own again, and not the result of a RESET.
+    /// Records a request that has failed, before its events. If the client had set a parameter to the database's
+    /// default, that value may be its own again, and not the result of a RESET.
     /// </summary>
-    internal void OnRolledBack(ParameterValues overrides, ServerConnection server)
+    internal void OnRequestFailed(ParameterValues overrides, ServerConnection server, ServerEvents events)
     {
+        var hasCommitted = (events & (ServerEvents.Committed | ServerEvents.DiscardedAll)) != 0;
+        var hasReset = (events & (ServerEvents.Reset | ServerEvents.DiscardedAll)) != 0;
+        var mayHaveLost = NeedsRestore || _hasHiddenReset || (hasCommitted && hasReset);
         foreach (var (name, _) in values.Items)
         {
-            if (overrides[name] is { } value && server.Defaults.IsDefault(name, value))
+            if (
+                (!mayHaveLost && SettingNames.IsUnlisted(name) && ResetRewrite.CanRestore(values, name))
+                || (!hasCommitted && overrides[name] is { } value && server.Defaults.IsDefault(name, value))
+            )
                 log.OnRestored(name);
         }
     }
@@ -116,8 +165,10 @@ internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bo
     internal void OnEvents(ServerEvents events)
     {
         var hasReset = (events & ServerEvents.Reset) != 0 || (_requestMayReset && (events & ServerEvents.Set) != 0);
+
+        // A COMMIT shows that the batch has continued after its DISCARD ALL, perhaps with a SET.
         if ((events & ServerEvents.DiscardedAll) != 0)
-            MarkLost(values);
+            MarkLost((events & ServerEvents.Committed) == 0 ? values : null);
         else if (hasReset && _resetByRequest is not { Count: 0 })
             MarkLost(_resetByRequest);
 
@@ -135,7 +186,7 @@ internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bo
         ReadOnlySpan<byte> bind
     )
     {
-        var (server, rules) = (session.Lease.Server!, session.LexerRules);
+        var server = session.Lease.Server!;
         if (
             !server.Dialect.CanQueryDefaults
             || (server.Replies is { Status: TransactionStatus.Failed, IsBusy: false } && !analysis.MayLeaveFailure)
@@ -147,20 +198,11 @@ internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bo
             if (!ComputedNull.MayAffect(analysis, name))
                 continue;
 
-            var isNamed = ComputedNull.Names(analysis, name);
-            if (SettingNames.IsUnlisted(name) && !ComputedNull.Mentions(sql, bind, rules, null))
-            {
-                // The client has chosen the database's default, now or before, or changes another setting.
-                var defaultValue = server.Defaults[name] ?? (SettingNames.IsCustom(name) ? "" : SettingNames.NoRole);
-                if (
-                    ComputedNull.Mentions(sql, bind, rules, defaultValue)
-                    || session.Overrides[name] == defaultValue
-                    || !(isNamed || ComputedNull.Mentions(sql, bind, rules, name))
-                )
-                    continue;
-            }
+            var isUnlisted = SettingNames.IsUnlisted(name);
+            if (isUnlisted && !ComputedNull.IsLikely(session, name, analysis, sql, bind))
+                continue;
 
-            if (SettingNames.IsUnlisted(name) || (isNamed && !ComputedNull.IsAlsoSet(analysis, name)))
+            if (isUnlisted || (ComputedNull.Names(analysis, name) && !ComputedNull.IsAlsoSet(analysis, name)))
                 log.OnPossibleReset(name);
 
             log.MarkIncomplete();

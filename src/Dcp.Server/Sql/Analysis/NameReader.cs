@@ -46,6 +46,9 @@ internal struct NameReader
     /// <summary>The position after the last symbol that was part of an operator.</summary>
     private int _operatorEnd;
 
+    /// <summary>The statement has NULLIF, so its empty string is probably only compared.</summary>
+    private bool _hasNullIf;
+
     private bool _isAfterDot;
     private bool _isAfterColon;
 
@@ -112,6 +115,9 @@ internal struct NameReader
         if (lexer.IsString && analyzer.RoutesReads && HostDependentNames.IsReadOnlySetting(lexer.Token))
             analyzer.Traits |= HostDependentNames.Traits;
 
+        if (IsEmptyValue(lexer) && !_hasNullIf)
+            analyzer.Traits |= SqlTraits.PassesEmptyString;
+
         if (lexer.Kind == SqlTokenKind.Symbol && analyzer.LooksUpAllNames)
             VisitSymbol(lexer, ref analyzer);
 
@@ -144,6 +150,11 @@ internal struct NameReader
         _operatorEnd = lexer.TokenEnd;
     }
 
+    /// <summary>An empty string at the end of an argument, an assignment or a branch of CASE.</summary>
+    private static bool IsEmptyValue(scoped in SqlLexer lexer) =>
+        lexer is { IsString: true, Token.IsEmpty: true }
+        && (",);:"u8.Contains(lexer.NextByte) || lexer.IsFollowedBy("else"u8) || lexer.IsFollowedBy("end"u8));
+
     private static bool MayBeginWrite(SqlLexer lexer) =>
         lexer.Read()
         && lexer.Kind == SqlTokenKind.Word
@@ -156,6 +167,9 @@ internal struct NameReader
         var isRoutine = (_context & NameContext.Routine) != 0;
         switch (keyword)
         {
+            case Keyword.Other:
+                _hasNullIf |= lexer.Is("nullif"u8);
+                break;
             case Keyword.CallPrefix:
                 _hasPrefixKeyword = true;
                 break;

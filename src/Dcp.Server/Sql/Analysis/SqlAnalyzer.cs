@@ -396,6 +396,9 @@ internal struct SqlAnalyzer
         if ((traits & (SqlTraits.Dml | SqlTraits.Query)) == SqlTraits.Dml)
             traits &= ~SqlTraits.HostDependent;
 
+        if ((traits & SqlTraits.SetsComputedValue) == 0)
+            traits &= ~SqlTraits.PassesEmptyString;
+
         if (
             _locallyAnswerableCount > 0
             && _locallyAnswerableCount == _statementCount

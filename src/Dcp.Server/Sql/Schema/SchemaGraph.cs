@@ -32,6 +32,9 @@ internal sealed class SchemaGraph
 
     /// <summary>The keys that depend on a value of the session.</summary>
     private readonly HashSet<ulong> _sessionReaders = [];
+
+    /// <summary>These get their trait only if they reach set_config. Any trait slows a caller's analysis.</summary>
+    private readonly HashSet<ulong> _emptyStringFunctions = [];
     private readonly HashSet<ulong> _harmlessFunctions;
     private readonly HashSet<ulong> _readFunctions;
     private readonly bool _routesReads;
@@ -143,6 +146,9 @@ internal sealed class SchemaGraph
             ?? function.DirectEffect;
         if (key == function.Key)
             Effects.TryAdd(key, Keywords.Classify(key) > Keyword.Then ? effect with { } : NameEffect.None);
+
+        if ((effect.Traits & SqlTraits.PassesEmptyString) != 0)
+            _emptyStringFunctions.Add(key);
 
         Merge(Effects, key, effect, effect.Description);
         foreach (var name in hasNewBody ? function.UsedNames : [])
@@ -359,6 +365,11 @@ internal sealed class SchemaGraph
         var (effects, traits) = (effect.Effects & ~StateEffects.ReadsCurrval, effect.Traits & SqlTraits.Inherited);
         if ((traits & SqlTraits.ChangesSchema) != 0)
             traits |= SqlTraits.CalledCodeWrites;
+        if ((traits & SqlTraits.SetsComputedValue) == 0)
+            traits &= ~SqlTraits.PassesEmptyString;
+        else if (_emptyStringFunctions.Contains(key))
+            traits |= SqlTraits.PassesEmptyString;
+
         if (key is NameKey.EveryStatement or NameKey.SchemaChange)
             effects &= ~StateEffects.ChangesScope;
 
@@ -373,6 +384,7 @@ internal sealed class SchemaGraph
         traits &=
             SqlTraits.Compiled
             | SqlTraits.SetsComputedValue
+            | SqlTraits.PassesEmptyString
             | NameKey.GetUse(key) switch
             {
                 NameUse.Call => traits,
