@@ -294,6 +294,8 @@ internal static class RegressionSequences
                 Send(new Query(InsertTrail(setting)))
             );
             yield return [Connect(setting), Send("begin"), insert, set, insert, SendRetried(conflict), commit];
+            var resetAndInsert = Send(new Run("", $"reset {setting.Name}"), new Run("", InsertTrail(setting)));
+            yield return [Connect(setting), Send("begin"), set, resetAndInsert, SendRetried(conflict), commit];
             yield return
             [
                 Connect(setting),

@@ -176,7 +176,8 @@ internal struct BufferedResponse
                 return false;
         }
 
-        if (hash is null)
+        // Peek cannot tell dcp's own SET from the client's. One that fails still shows by its error.
+        if (hash is null || (code == BackendCode.CommandComplete && CommandTag.IsSet(body)))
             return true;
         Span<byte> header = stackalloc byte[MessageScanner.HeaderSize];
         header[0] = (byte)code;
