@@ -205,8 +205,10 @@ internal sealed class StatementGrammar(Random random, SequenceFocus focus, Profi
         var setting = Pick(focus.Settings);
         var (name, suffix, value) = (setting.Name, setting.RoutineSuffix, Text.QuoteLiteral(Pick(setting.Values)));
 
-        // In session pooling, a function's RESET does not restore a startup parameter.
-        var mayReset = !profile.IsSessionPooling || !focus.HasAny(Features.Startup);
+        // In session pooling, a function's RESET does not restore a startup parameter. The fake would undo that RESET
+        // in a rollback, as PostgreSQL does, but keep dcp's SET after it, as CockroachDB does.
+        var mayReset =
+            profile is { IsSessionPooling: false, CockroachVersion: null } || !focus.HasAny(Features.Startup);
         return random.Next(setting == Setting.SessionUser ? 4 : 13) switch
         {
             0 => $"do $$ begin perform set_config('{name}', {value}, {Pick("false", "true")}); end $$",

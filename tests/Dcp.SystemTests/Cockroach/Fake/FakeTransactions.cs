@@ -20,6 +20,7 @@ namespace Dcp.SystemTests.Cockroach.Fake;
 internal sealed partial class FakeTransactions(FakeVersion version)
 {
     private const string InternalStatementName = "dcp_stand_in_commit";
+    private const string InlineReplayMarker = "replay";
 
     private readonly Dictionary<string, string> _sqlByStatement = [];
     private readonly Dictionary<string, string> _sqlByPortal = [];
@@ -77,7 +78,7 @@ internal sealed partial class FakeTransactions(FakeVersion version)
     internal bool ShouldForward(ReadOnlySpan<byte> message)
     {
         var type = (char)message[0];
-        if (type == 'S' && (_needsSettingReplay || _isReplayingSettings))
+        if (type == 'S' && (_needsSettingReplay || _isReplayingSettings || _heldParameterStatuses.Count > 0))
         {
             _heldParameterStatuses[FakeMessages.ReadText(message, 5)] = message.ToArray();
             return false;
@@ -141,7 +142,17 @@ internal sealed partial class FakeTransactions(FakeVersion version)
             translated.Add(
                 !_isInBlock && SetLocalRegex().IsMatch(statement) ? "SET LOCAL crdb.ignored = 1" : statement
             );
+            var hadFailed = _hasFailed;
             ExpectCommandTag(translated[^1]);
+
+            // The rest of the query must already see the settings that the error has undone.
+            foreach (var change in hadFailed && !_hasFailed && statements.Length > 1 ? _settingChanges : [])
+            {
+                translated.Add(
+                    SetsConfigRegex().IsMatch(change) ? $"DO $x$ BEGIN PERFORM ({change}); END $x$" : change
+                );
+                _expectedResponses.Enqueue((InlineReplayMarker, true));
+            }
         }
 
         return translated.SequenceEqual(statements) ? sql : string.Join("\n;", translated);
@@ -178,6 +189,7 @@ internal sealed partial class FakeTransactions(FakeVersion version)
 
     private void OnCommandComplete(string statement, string tag)
     {
+        _needsSettingReplay &= statement != InlineReplayMarker;
         _needsSettingReplay |= tag == "ROLLBACK" && _settingChanges.Count > 0;
         if (
             (tag is "SET" or "RESET" && ChangesSessionRegex().IsMatch(statement))
