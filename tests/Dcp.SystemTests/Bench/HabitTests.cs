@@ -1,4 +1,5 @@
 using Dcp.Bench;
+using Dcp.SystemTests.Differential;
 using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Bench;
@@ -72,16 +73,63 @@ public sealed class HabitTests(PostgresFixture postgres)
     {
         var habit = Habit.Find(name)!;
         var database = await postgres.CreateDatabaseAsync();
-        await using (var admin = await postgres.ConnectAsync(database, Users.Admin))
-        {
-            await admin.ExecuteAsync(
-                "create table pgbench_accounts(aid int primary key, abalance int); create table pgbench_branches(bid int);"
-                    + habit.SetupSql
-            );
-        }
-
+        await CreateTablesAsync(database, habit.SetupSql);
         await using CountingRelay relay = new(postgres.Port);
         await using var pooler = await DcpProcess.StartAsync(CreateSingleServerConfig(relay, database));
+
+        await AssertWithinBudgetAsync(habit, pooler, relay, database);
+    }
+
+    [Theory]
+    [InlineData("hardened")]
+    [InlineData("extensions")]
+    [InlineData("latin1")]
+    public async Task The_budgets_hold_in_other_kinds_of_databases(string kind)
+    {
+        var database = await postgres.CreateDatabaseAsync(kind == "latin1" ? "LATIN1" : null);
+        if (kind == "extensions")
+            await InstalledExtensions.CreateAsync(postgres.Server, database);
+
+        // Without set_config, the habits that call it fail on a direct connection too.
+        var isHardened = kind == "hardened";
+        var habits = Habit
+            .All.Where(habit =>
+                !isHardened || !(habit.Script + habit.SetupSql).Contains("set_config", StringComparison.Ordinal)
+            )
+            .ToList();
+        await CreateTablesAsync(
+            database,
+            string.Concat(habits.Select(habit => habit.SetupSql)) + (isHardened ? Schema.HardeningSql : "")
+        );
+        await using CountingRelay relay = new(postgres.Port);
+        await using var pooler = await DcpProcess.StartAsync(CreateSingleServerConfig(relay, database));
+
+        // Until dcp has read a large catalog, it probes after every statement.
+        await using (var client = await pooler.ConnectAsync(database, Users.Trust))
+            await Eventually.TrueAsync(async () =>
+            {
+                await client.ExecuteAsync("select 1");
+                return relay.ReadAndResetCounts() == (1, 1);
+            });
+
+        foreach (var habit in habits)
+        {
+            // A computed table name may be that of PostGIS's topology, whose code dcp cannot read. The probe and the
+            // reset share the request's round trip.
+            var mayReachTopology = kind == "extensions" && habit.Name is "dynamic-sql" or "audited-insert";
+            await AssertWithinBudgetAsync(habit, pooler, relay, database, extraStatements: mayReachTopology ? 6 : 0);
+        }
+    }
+
+    private static async Task AssertWithinBudgetAsync(
+        Habit habit,
+        PoolerProcess pooler,
+        CountingRelay relay,
+        string database,
+        int extraStatements = 0
+    )
+    {
+        TestContext.Current.TestOutputHelper!.WriteLine(habit.Name);
         var script = Path.Combine(pooler.Directory, "habit.sql");
         await File.WriteAllTextAsync(script, habit.Script, TestContext.Current.CancellationToken);
 
@@ -96,7 +144,7 @@ public sealed class HabitTests(PostgresFixture postgres)
                         $"-M{habit.Mode}",
                         $"-f{script}",
                         .. Habit.GetVariables(scale: 1),
-                        pooler.Conninfo(database, Users.Admin),
+                        pooler.Conninfo(database, Users.Trust),
                     ]
                 )
             ).EnsureSuccess();
@@ -109,11 +157,27 @@ public sealed class HabitTests(PostgresFixture postgres)
 
         var (roundTrips, statements) = relay.ReadAndResetCounts();
         const int totalIterations = ClientCount * IterationsPerClient;
-        Assert.InRange(roundTrips, totalIterations, (s_maxCosts[name].RoundTrips * totalIterations) + SetupAllowance);
+        Assert.InRange(
+            roundTrips,
+            totalIterations,
+            (s_maxCosts[habit.Name].RoundTrips * totalIterations) + SetupAllowance
+        );
         Assert.InRange(
             statements,
             totalIterations,
-            (s_maxCosts[name].Statements * totalIterations) + (4 * SetupAllowance)
+            ((s_maxCosts[habit.Name].Statements + extraStatements) * totalIterations) + (4 * SetupAllowance)
+        );
+    }
+
+    private async Task CreateTablesAsync(string database, string? setupSql)
+    {
+        await using var admin = await postgres.ConnectAsync(database, Users.Admin);
+        await admin.ExecuteAsync(
+            $"""
+            create table pgbench_accounts(aid int primary key, abalance int); create table pgbench_branches(bid int);
+            {setupSql}
+            grant all on all tables in schema public to public; grant all on all sequences in schema public to public
+            """
         );
     }
 

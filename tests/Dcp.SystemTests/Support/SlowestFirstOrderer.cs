@@ -2,7 +2,9 @@ using Dcp.SystemTests.Bench;
 using Dcp.SystemTests.Cluster;
 using Dcp.SystemTests.Cockroach;
 using Dcp.SystemTests.Demo;
+using Dcp.SystemTests.Differential;
 using Dcp.SystemTests.Docs;
+using Dcp.SystemTests.Isolation;
 using Dcp.SystemTests.LoadBalancing;
 using Dcp.SystemTests.Pooler;
 using Dcp.SystemTests.Support;
@@ -26,7 +28,9 @@ public sealed class SlowestFirstOrderer : ITestCollectionOrderer
 {
     private static readonly Type[] s_slowestClasses =
     [
+        typeof(IsolationFixture),
         typeof(LabTests),
+        typeof(DifferentialTests),
         typeof(JoinAndLeaveTests),
         typeof(ReportPageTests),
         typeof(TrainTests),
@@ -64,7 +68,8 @@ public sealed class SlowestFirstOrderer : ITestCollectionOrderer
         where TTestCollection : ITestCollection
     {
         var rank = Array.FindIndex(s_slowestClasses, type =>
-            collection.TestCollectionDisplayName.Contains($"{type.FullName} ", StringComparison.Ordinal)
+            collection.TestCollectionDisplayName == type.Name
+            || collection.TestCollectionDisplayName.Contains($"{type.FullName} ", StringComparison.Ordinal)
         );
         return rank < 0 ? s_slowestClasses.Length : rank;
     }
