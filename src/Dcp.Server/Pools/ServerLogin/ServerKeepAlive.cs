@@ -30,6 +30,8 @@ internal sealed class ServerKeepAlive(ServerConnection server)
 
     /// <summary>
     /// The clients of a dead node are back on another one in seconds, and need the old row locks released.
+    /// That can take twice as long, whatever the probes' timing. A session that waits for a lock outlives the holder if
+    /// its last packet came later. It then gets the lock, and its response starts tcp_user_timeout again.
     /// </summary>
     private static readonly TimeSpan s_clusterTimeout = TimeSpan.FromSeconds(10);
 
