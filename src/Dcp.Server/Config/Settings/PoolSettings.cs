@@ -68,9 +68,14 @@ public sealed partial record PoolerSettings
             ? new SizeBounds(Math.Min(Math.Max(MinPoolSize, AutoPoolSizeMin), AutoPoolSizeMax), AutoPoolSizeMax)
             : null;
 
+    /// <summary>
+    /// Clients keep only the parameters that PgBouncer tracks. dcp then restores them as PgBouncer does: with SET, in a
+    /// round trip of their own, which needs no BEGIN and COMMIT.
+    /// </summary>
+    public bool RestoresLikePgBouncer => SessionStateMode == SessionStateMode.Ignore && !AcceptsAnyStartupParameter;
+
     /// <summary>A feature is on that needs the catalog for a client's first statement.</summary>
-    public bool UsesCatalog =>
-        SessionStateMode != SessionStateMode.Ignore || AcceptsAnyStartupParameter || RetriesUnstarted || HasRetries;
+    public bool UsesCatalog => !RestoresLikePgBouncer || RetriesUnstarted || HasRetries;
 
     /// <summary>Number of servers that a pool keeps open: never more than its size.</summary>
     public int MinServers => PoolSize > 0 ? Math.Min(MinPoolSize, PoolSize) : MinPoolSize;

@@ -36,7 +36,8 @@ internal readonly record struct RestoreStep(
 /// <summary>
 /// Writes the statements that change a server's settings, prepended to a client's request or in a round trip of their
 /// own. Values are bound to set_config. They may be secrets, and each would otherwise be another text in the database's
-/// statement statistics. SET is used where the database may refuse that function (<see cref="SetSql"/>).
+/// statement statistics. SET is used where the database may refuse that function (<see cref="SetSql"/>), and with
+/// PgBouncer's defaults.
 /// </summary>
 internal static class SettingsRestore
 {
@@ -121,11 +122,11 @@ internal static class SettingsRestore
     /// <summary>Puts the steps into a form that this server accepts, and reads without changing a value.</summary>
     internal static void Adapt(ServerConnection server, List<RestoreStep> steps)
     {
-        var (refusesSetConfig, isAscii) = (server.Pool.RefusesSetConfig, true);
+        var (usesSet, isAscii) = (server.Pool.RefusesSetConfig || server.Pool.Settings.RestoresLikePgBouncer, true);
         for (var i = 0; i < steps.Count; i++)
         {
             isAscii &= IsAscii(steps[i]);
-            if (refusesSetConfig)
+            if (usesSet)
                 steps[i] = steps[i].AsSet();
         }
 
@@ -268,10 +269,13 @@ internal static class SettingsRestore
     {
         Adapt(server, steps);
 
+        // SET and RESET take no snapshot, so the session's transaction modes do not affect them.
+        var takesSnapshot = steps.Exists(step => step is { Sql: null, SetText: null });
+
         // Outside of a block, SET LOCAL puts a warning into the database's log.
         var needsTransaction =
             server.Replies.Status == TransactionStatus.Idle
-            && (OwnTransaction.NeedsIsolation(server) || steps.Exists(step => step.IsLocal));
+            && ((takesSnapshot && OwnTransaction.NeedsIsolation(server)) || steps.Exists(step => step.IsLocal));
         if (needsTransaction)
             steps = [new(OwnTransaction.GetBeginSql(server)), .. steps, new("COMMIT")];
 

@@ -47,6 +47,7 @@ internal sealed class PrependedSync
     {
         var (desired, current) = (session.Overrides, server.Overrides);
         return server.Dialect.CanPipelineReset
+            && !server.Pool.Settings.RestoresLikePgBouncer
             && session
                 is {
                     Mode: not PoolMode.Session,
