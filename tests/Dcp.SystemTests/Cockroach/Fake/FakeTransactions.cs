@@ -146,16 +146,23 @@ internal sealed partial class FakeTransactions(FakeVersion version)
             ExpectCommandTag(translated[^1]);
 
             // The rest of the query must already see the settings that the error has undone.
-            foreach (var change in hadFailed && !_hasFailed && statements.Length > 1 ? _settingChanges : [])
+            foreach (var change in hadFailed && !_hasFailed && statements.Length > 1 ? GetInlineReplay() : [])
             {
-                translated.Add(
-                    SetsConfigRegex().IsMatch(change) ? $"DO $x$ BEGIN PERFORM ({change}); END $x$" : change
-                );
+                translated.Add(change);
                 _expectedResponses.Enqueue((InlineReplayMarker, true));
             }
         }
 
         return translated.SequenceEqual(statements) ? sql : string.Join("\n;", translated);
+    }
+
+    /// <summary>The changes as statements without rows. Outside of a block, they are committed.</summary>
+    private string[] GetInlineReplay()
+    {
+        var changes = _settingChanges.ConvertAll(change =>
+            SetsConfigRegex().IsMatch(change) ? $"DO $x$ BEGIN PERFORM ({change}); END $x$" : change
+        );
+        return _isInBlock || changes.Count == 0 ? [.. changes] : ["BEGIN", .. changes, "COMMIT"];
     }
 
     private bool TryAutocommitBefore(string statement)
@@ -189,6 +196,9 @@ internal sealed partial class FakeTransactions(FakeVersion version)
 
     private void OnCommandComplete(string statement, string tag)
     {
+        if (statement == InlineReplayMarker && tag == "COMMIT")
+            _settingChanges.Clear();
+
         _needsSettingReplay &= statement != InlineReplayMarker;
         _needsSettingReplay |= tag == "ROLLBACK" && _settingChanges.Count > 0;
         if (
