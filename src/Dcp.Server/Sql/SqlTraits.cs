@@ -83,7 +83,7 @@ internal enum SqlTraits
     /// <summary>The text or its code passes a computed value to set_config. If it is NULL, that is a RESET.</summary>
     SetsComputedValue = 1 << 19,
 
-    /// <summary>The text or its code passes or assigns an empty string, which may become such a computed value.</summary>
+    /// <summary>The text or its code passes or assigns an empty string, which may become such a value.</summary>
     PassesEmptyString = 1 << 20,
 
     /// <summary>The traits that a caller gets from the functions that it calls.</summary>

@@ -90,7 +90,7 @@ internal static class RegressionSequences
         ];
     }
 
-    /// <summary>The client chooses the database's default, which no query can tell from the result of a RESET.</summary>
+    /// <summary>The client chooses the database's default, which no query can tell from a RESET.</summary>
     private static IEnumerable<Step[]> UndoneResetSequences() =>
         from setting in (Setting[])[Setting.Tenant, Setting.Role]
         let set = setting == Setting.Role ? "set role none" : "set app.tenant = ''"
