@@ -49,12 +49,14 @@ internal sealed class RunbookHosts : IAsyncDisposable
     /// <summary>The node haN.</summary>
     internal DebianHost this[int node] => _nodes[node];
 
-    /// <summary>The manual's dcp.ini, with a log file, and with timeouts for a busy test machine.</summary>
+    /// <summary>The manual's dcp.ini, with metrics, a log file, and timeouts for a busy test machine.</summary>
     internal static string GetExampleConfig(string logFile) =>
-        Sample
+        $"[web]\nlisten = {NodeMetrics.Address}\n"
+        + Sample
             .Parse("", ReadDocPage("high-availability.md"))
             .First(sample => sample.Language == "ini")
-            .Text.Replace("pool_mode", $"logfile = {logFile}\npool_mode", StringComparison.Ordinal) + "token = 10s\n";
+            .Text.Replace("pool_mode", $"logfile = {logFile}\npool_mode", StringComparison.Ordinal)
+        + "token = 10s\n";
 
     internal static async Task<RunbookHosts> StartAsync()
     {
@@ -144,6 +146,13 @@ internal sealed class RunbookHosts : IAsyncDisposable
     }
 
     internal Task WaitUntilHealthyAsync() => WaitForStatusAsync(1, status => status.ExitCode == 0);
+
+    /// <summary>Waits until <c>status</c> finds no problem, and asserts that the alerts agree.</summary>
+    internal async Task AssertNoAlertsAsync(int nodeCount = 2)
+    {
+        await WaitUntilHealthyAsync();
+        await Task.WhenAll(Enumerable.Range(1, nodeCount).Select(node => NodeMetrics.WaitForAlertsAsync(this[node])));
+    }
 
     internal Task WaitForProblemAsync(int node, string text) =>
         WaitForStatusAsync(node, status => status.Output.Contains($"PROBLEM: {text}", StringComparison.Ordinal));

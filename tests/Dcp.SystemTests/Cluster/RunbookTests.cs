@@ -29,7 +29,7 @@ public sealed class RunbookTests
         """;
 
     [Fact]
-    public async Task Routine_tasks_fail_no_client()
+    public async Task Routine_tasks_fail_no_client_and_leave_no_alert()
     {
         await using var hosts = await RunbookHosts.StartAsync();
         await SetUpAsync(hosts);
@@ -47,21 +47,18 @@ public sealed class RunbookTests
         await StopLoadAsync(hosts);
         await hosts[1].RunAsync("dcp cluster move vip1");
         Assert.Equal("1", await hosts.QueryAsync(RunbookHosts.Vip, "reports", "new"));
+        await hosts.AssertNoAlertsAsync();
     }
 
     private static async Task SetUpAsync(RunbookHosts hosts)
     {
         await hosts.RunSectionAsync(1, "Set up");
         await hosts.RunSectionAsync(2, "Set up");
-        await hosts.PlanEditAsync(
-            1,
-            "dcp.ini",
-            $"echo '[web]\nlisten = 127.0.0.1:8404\n{RunbookHosts.GetExampleConfig(LogFile)}' >$1"
-        );
+        await hosts.PlanEditAsync(1, "dcp.ini", $"echo '{RunbookHosts.GetExampleConfig(LogFile)}' >$1");
         await hosts.PlanEditAsync(1, "userlist.txt", """printf '"app" "secret"\n"reports" "old"\n' >>$1""");
         var output = await hosts.RunSectionAsync(1, "Set up", block: 1);
         Assert.DoesNotMatch("--confirm|cancel_wait_for_all", output);
-        await hosts.WaitUntilHealthyAsync();
+        await hosts.AssertNoAlertsAsync();
         await hosts.AssertUnprivilegedAsync();
         await WaitForMetricAsync(hosts[2], "dcp_cluster_vip_up{vip=\"vip1\"} 1");
         await WaitForMetricAsync(hosts[2], "dcp_cluster_quorum 1");
@@ -81,11 +78,13 @@ public sealed class RunbookTests
             StringComparison.Ordinal
         );
         await hosts.RunOnBothAsync($"{ShowLimitCommand} | grep 1234");
+        await hosts.AssertNoAlertsAsync();
 
         // A repeated push does not become the previous version.
         Assert.Contains("no file changes", await hosts[2].RunAsync("dcp cluster push"), StringComparison.Ordinal);
         await hosts.RunSectionAsync(1, "Change a setting", block: 1);
         await hosts.RunOnBothAsync($"{ShowLimitCommand} | grep 1000");
+        await hosts.AssertNoAlertsAsync();
     }
 
     private static async Task RotatePasswordAsync(RunbookHosts hosts)
@@ -103,6 +102,8 @@ public sealed class RunbookTests
                 StringComparison.Ordinal
             );
         }
+
+        await hosts.AssertNoAlertsAsync();
     }
 
     private static async Task RotateCertificateAsync(RunbookHosts hosts)
@@ -126,6 +127,7 @@ public sealed class RunbookTests
         );
         Assert.Equal("640 root dcp", await hosts[2].RunAsync("stat -c '%a %U %G' /etc/dcp/server.key"));
         await WaitForMetricAsync(hosts[2], "dcp_certificate_expiry_timestamp_seconds{file=\"/etc/dcp/server.crt\"}");
+        await hosts.AssertNoAlertsAsync();
     }
 
     private static async Task MakeConfigMistakesAsync(RunbookHosts hosts)
@@ -142,6 +144,7 @@ public sealed class RunbookTests
         await hosts[2].RunAsync("echo '\"guest\" \"x\"' >>/etc/dcp/userlist.txt && systemctl reload dcp");
         await hosts.WaitForProblemAsync(1, "the nodes serve different versions of /etc/dcp/userlist.txt");
         await WaitForMetricAsync(hosts[1], "dcp_cluster_problem_count{kind=\"config\"} 1");
+        await NodeMetrics.WaitForAlertsAsync(hosts[1], "DcpClusterConfigDiffers");
         Assert.Contains(
             "has its own changes",
             (await hosts[1].TryRunAsync("dcp cluster push")).Error,
@@ -149,7 +152,7 @@ public sealed class RunbookTests
         );
         await hosts[1].RunAsync("dcp cluster push --force");
         await hosts[2].RunAsync("! grep guest /etc/dcp/userlist.txt && grep -r guest /var/lib/pacemaker/dcp/saved");
-        await hosts.WaitUntilHealthyAsync();
+        await hosts.AssertNoAlertsAsync();
     }
 
     private static async Task UseWrongBundlesAsync(RunbookHosts hosts)
@@ -183,14 +186,14 @@ public sealed class RunbookTests
                 () => hosts[node].RunAsync(ShowLimitCommand),
                 row => row.Contains("888", StringComparison.Ordinal)
             );
-        await hosts.WaitUntilHealthyAsync();
+        await hosts.AssertNoAlertsAsync();
     }
 
     private static async Task ChangeNodesAsync(RunbookHosts hosts)
     {
         await hosts.PlanEditAsync(1, "dcp.ini", AddThirdNodeScript);
         await hosts.RunSectionAsync(1, "Add a node");
-        await hosts.WaitUntilHealthyAsync();
+        await hosts.AssertNoAlertsAsync(nodeCount: 3);
         Assert.Equal("1", await hosts.QueryAsync("10.0.0.3", "reports", "new"));
 
         // A node that is away during a push never serves the old files again.
@@ -203,7 +206,7 @@ public sealed class RunbookTests
             StringComparison.Ordinal
         );
         await hosts[3].RunAsync("systemctl start pacemaker");
-        await hosts.WaitUntilHealthyAsync();
+        await hosts.AssertNoAlertsAsync(nodeCount: 3);
         await hosts[3].RunAsync("journalctl -u dcp | grep max_client_conn | tail -n 1 | grep 777");
 
         await hosts.CutPowerAsync(3);
@@ -211,12 +214,12 @@ public sealed class RunbookTests
         await hosts.BootAsync(3);
         await hosts.RunSectionAsync(3, "Set up");
         await hosts.RunSectionAsync(1, "Replace a node");
-        await hosts.WaitUntilHealthyAsync();
+        await hosts.AssertNoAlertsAsync(nodeCount: 3);
         Assert.Equal("1", await hosts.QueryAsync("10.0.0.3", "reports", "new"));
 
         await hosts.PlanEditAsync(1, "dcp.ini", "sed -i '/ ha3 = /d' $1");
         await hosts.RunSectionAsync(1, "Remove a node");
-        await hosts.WaitUntilHealthyAsync();
+        await hosts.AssertNoAlertsAsync();
     }
 
     /// <summary>pgbench ends with an error if any of its clients gets one.</summary>
@@ -251,10 +254,7 @@ public sealed class RunbookTests
 
     private static Task<string> WaitForMetricAsync(DebianHost node, string line) =>
         Eventually.MatchAsync(
-            () =>
-                node.RunAsync(
-                    "python3 -c \"import urllib.request as r; print(r.urlopen('http://127.0.0.1:8404/metrics').read().decode())\""
-                ),
+            () => NodeMetrics.ScrapeAsync(node),
             page => page.Contains(line, StringComparison.Ordinal)
         );
 }

@@ -59,6 +59,8 @@ public sealed class UpgradeRunbookTests
             await hosts.WaitUntilHealthyAsync();
         }
 
+        await hosts.AssertNoAlertsAsync();
+
         // The earlier manual's upgrade also ran this.
         Assert.Contains(
             "kept /etc/dcp/dcp.ini",

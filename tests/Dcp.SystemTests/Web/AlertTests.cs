@@ -5,12 +5,8 @@ namespace Dcp.SystemTests.Web;
 /// <summary>
 /// Tests the alerts of docs/grafana with Prometheus' own tool, on metrics of a healthy dcp and of one with problems.
 /// </summary>
-public sealed class AlertTests : IDisposable
+public sealed class AlertTests
 {
-    private readonly string _directory = Directory.CreateTempSubdirectory("dcp-test-alerts-").FullName;
-
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
-
     [Fact]
     public Task No_alert_fires_for_a_healthy_node() =>
         AssertFiringAsync(
@@ -134,39 +130,9 @@ public sealed class AlertTests : IDisposable
     public Task An_alert_fires_when_no_node_is_left() =>
         AssertFiringAsync("2m", ["DcpAbsent"], [("up{job=\"else\"}", "1x240")]);
 
-    /// <summary>Asserts which alerts fire for series with one sample every 15 seconds.</summary>
-    private async Task AssertFiringAsync(
+    private static async Task AssertFiringAsync(
         string evalTime,
         string[] expectedAlerts,
         (string Series, string Values)[] inputSeries
-    )
-    {
-        var path = Path.Combine(_directory, "test.yml");
-        var expectedSamples =
-            expectedAlerts.Length == 0
-                ? "[]"
-                : string.Concat(
-                    expectedAlerts.Select(alert => $"\n          - {{ labels: '{{alertname=\"{alert}\"}}', value: 1 }}")
-                );
-        await File.WriteAllTextAsync(
-            path,
-            $"""
-            rule_files: ["{Path.Combine(DcpBinary.Root, "docs", "grafana", "alerts.yml")}"]
-            evaluation_interval: 15s
-            tests:
-              - interval: 15s
-                input_series: {string.Concat(
-                inputSeries.Select(series => $"\n      - {{ series: '{series.Series}', values: '{series.Values}' }}")
-            )}
-                promql_expr_test:
-                  - expr: count by (alertname) (ALERTS{"{alertstate=\"firing\"}"})
-                    eval_time: {evalTime}
-                    exp_samples: {expectedSamples}
-
-            """,
-            TestContext.Current.CancellationToken
-        );
-        var result = await Tool.RunAsync("promtool", ["test", "rules", path]);
-        Assert.True(result.ExitCode == 0, $"{result.Output}\n{result.Error}");
-    }
+    ) => (await AlertRules.TestAsync(evalTime, expectedAlerts, inputSeries)).EnsureSuccess();
 }

@@ -42,7 +42,7 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
             Path.Combine(directory, "prometheus.yml"),
             $$"""
             global: { scrape_interval: 500ms, evaluation_interval: 1s }
-            rule_files: [ {{Path.Combine(DcpBinary.Root, "docs", "grafana", "alerts.yml")}} ]
+            rule_files: [ {{AlertRules.FilePath}} ]
             scrape_configs:
               - job_name: dcp
                 authorization: { credentials: "{{Token}}" }
