@@ -23,6 +23,19 @@ public sealed class RunbookTests
         [ $? = 137 ]
         """;
 
+    /// <summary>Holds a push between the nodes' checks and its commit, for as long as /run/held exists.</summary>
+    private const string HeldPushScript = """
+        mkdir -p /run/holder
+        cat >/run/holder/cibadmin <<'END'
+        #!/bin/sh
+        [ "$1" != --modify ] || { rm "$0"; touch /run/held; }
+        while [ -e /run/held ]; do sleep 0.1; done
+        exec /usr/sbin/cibadmin "$@"
+        END
+        chmod 755 /run/holder/cibadmin
+        PATH=/run/holder:$PATH dcp cluster push
+        """;
+
     private const string AddThirdNodeScript = """
         echo 'node ha3 = 10.0.0.3' >>$1
         echo 'fence ha3 = fence_ipmilan ip=10.0.1.3 username=admin password=secret lanplus=1' >>$1
@@ -209,17 +222,47 @@ public sealed class RunbookTests
         await hosts.AssertNoAlertsAsync(nodeCount: 3);
         await hosts[3].RunAsync("journalctl -u dcp | grep max_client_conn | tail -n 1 | grep 777");
 
-        await hosts.CutPowerAsync(3);
+        await PushToReadOnlyNodeAsync(hosts);
+        await CutPowerDuringPushAsync(hosts);
         await hosts.WaitForProblemAsync(1, "ha3 is offline");
         await hosts.BootAsync(3);
         await hosts.RunSectionAsync(3, "Set up");
         await hosts.RunSectionAsync(1, "Replace a node");
         await hosts.AssertNoAlertsAsync(nodeCount: 3);
         Assert.Equal("1", await hosts.QueryAsync("10.0.0.3", "reports", "new"));
+        await hosts[3].RunAsync($"{ShowLimitCommand} | grep 555");
 
         await hosts.PlanEditAsync(1, "dcp.ini", "sed -i '/ ha3 = /d' $1");
         await hosts.RunSectionAsync(1, "Remove a node");
         await hosts.AssertNoAlertsAsync();
+    }
+
+    private static async Task PushToReadOnlyNodeAsync(RunbookHosts hosts)
+    {
+        await hosts[3].RunAsync("mount --bind --read-only /etc/dcp /etc/dcp");
+        await hosts[1].RunAsync("sed -i 's/^max_client_conn.*/max_client_conn = 666/' /etc/dcp/dcp.ini");
+
+        var push = await hosts[1].TryRunAsync("dcp cluster push");
+
+        Assert.Matches("(?s)ha3: .*nothing was changed", push.Error);
+        await hosts.RunOnBothAsync($"{ShowLimitCommand} | grep 777");
+        await hosts[1].RunAsync("grep 'max_client_conn = 666' /etc/dcp/dcp.ini");
+        await hosts[3].RunAsync("umount --lazy /etc/dcp");
+    }
+
+    private static async Task CutPowerDuringPushAsync(RunbookHosts hosts)
+    {
+        var push = hosts[1]
+            .RunAsync($"sed -i 's/^max_client_conn.*/max_client_conn = 555/' /etc/dcp/dcp.ini\n{HeldPushScript}");
+        await Eventually.CompletedOrTrueAsync(push, async () =>
+            (await hosts[1].TryRunAsync("ls /run/held")).ExitCode == 0
+        );
+
+        await hosts.CutPowerAsync(3);
+        await hosts[1].RunAsync("rm /run/held");
+
+        Assert.Matches("(?s)valid on ha1, ha2, ha3\n.* is active on ha1, ha2\nha3 is away", await push);
+        await hosts.RunOnBothAsync($"{ShowLimitCommand} | grep 555");
     }
 
     /// <summary>pgbench ends with an error if any of its clients gets one.</summary>
