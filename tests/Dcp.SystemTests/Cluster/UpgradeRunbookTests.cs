@@ -7,9 +7,6 @@ namespace Dcp.SystemTests.Cluster;
 [Trait("Category", "Slow")]
 public sealed class UpgradeRunbookTests
 {
-    /// <summary>The log file in the released manual's example.</summary>
-    private const string LogFile = "/var/log/dcp.log";
-
     /// <summary>
     /// Installs this checkout's package with a link to the last release's binary. An upgrade replaces the link.
     /// </summary>
@@ -50,7 +47,11 @@ public sealed class UpgradeRunbookTests
         );
         await using var hosts = await RunbookHosts.StartAsync();
         await Task.WhenAll(InstallAsync(hosts[1], releasedBinary), InstallAsync(hosts[2], releasedBinary));
-        await SetUpAsync(hosts);
+
+        // dcp 0.1.0 ran as root, and its manual's log file is one that dcp's own account cannot create.
+        var runsAsRoot = (await hosts[1].RunAsync("dcp --version")).StartsWith("dcp 0.1.", StringComparison.Ordinal);
+        var logFile = runsAsRoot ? "/var/log/dcp.log" : "/var/log/dcp/dcp.log";
+        await SetUpAsync(hosts, logFile);
         await hosts.DatabaseHost.RunAsync(StartLoadScript);
 
         foreach (var node in (int[])[1, 2])
@@ -69,7 +70,7 @@ public sealed class UpgradeRunbookTests
         );
         await hosts.RunOnBothAsync($"{RunbookHosts.ConsoleCommand} SHOW DATABASES | grep reports");
         await hosts.AssertUnprivilegedAsync();
-        await hosts.AssertLogRotatesAsync(LogFile);
+        await hosts.AssertLogRotatesAsync(logFile);
         await hosts[2].RunAsync("dcp cluster push");
 
         var outputLines = (await hosts.DatabaseHost.RunAsync(StopLoadScript)).Split('\n');
@@ -79,9 +80,9 @@ public sealed class UpgradeRunbookTests
         Assert.Equal(outputLines.Count(line => line == "BEGIN"), outputLines.Count(line => line == "COMMIT"));
     }
 
-    private static async Task SetUpAsync(RunbookHosts hosts)
+    private static async Task SetUpAsync(RunbookHosts hosts, string logFile)
     {
-        var config = RunbookHosts.GetExampleConfig(LogFile);
+        var config = RunbookHosts.GetExampleConfig(logFile);
         await hosts[1]
             .RunAsync(
                 $"set -e; cd /srv; echo '{config}' >dcp.ini; dcp cluster init dcp.ini; scp dcp-cluster.tar ha2:/srv"
