@@ -20,6 +20,12 @@ public sealed class UpgradeRunbookTests
         echo '"app" "secret"' >>/etc/dcp/userlist.txt
         """;
 
+    /// <summary>The service's sandbox suits the native executable, and stops a JIT compiler.</summary>
+    private const string AllowJitScript = """
+        mkdir -p /etc/systemd/system/dcp.service.d
+        printf '[Service]\nMemoryDenyWriteExecute=no\n' >/etc/systemd/system/dcp.service.d/jit.conf
+        """;
+
     /// <summary>Four clients that are in a transaction most of the time, and connect again after each.</summary>
     private const string StartLoadScript = """
         cat >/run/client <<'END'
@@ -104,6 +110,7 @@ public sealed class UpgradeRunbookTests
             await host.CopyAsync(directory, "/opt/released");
             await host.CopyAsync($"{dotnetRoot}/host", "/usr/share/dotnet/host");
             await host.CopyAsync($"{dotnetRoot}/shared", "/usr/share/dotnet/shared");
+            await host.RunAsync(AllowJitScript);
         }
         else
             await host.CopyAsync(releasedBinary, "/opt/released/dcp");
