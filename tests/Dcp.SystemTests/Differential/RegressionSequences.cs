@@ -82,6 +82,10 @@ internal static class RegressionSequences
         )
             yield return [Connect(Setting.DateStyle), Send(sql)];
 
+        // The client chooses the database's default, next to code that dcp cannot read.
+        foreach (var function in (string[])["set_timezone", "within_timezone"])
+            yield return [Connect(Setting.TimeZone), Send($"select public.{function}('utc'), public.run('select 1')")];
+
         // Later requests of a pipeline see the startup value.
         yield return
         [

@@ -18,7 +18,7 @@ internal static class ComputedNull
         );
 
     /// <summary>The statement or its code names this setting.</summary>
-    internal static bool Names(in SqlAnalysis analysis, string name)
+    private static bool Names(in SqlAnalysis analysis, string name)
     {
         foreach (ref readonly var step in analysis.Steps)
         {
@@ -30,7 +30,7 @@ internal static class ComputedNull
     }
 
     /// <summary>The text also sets a lasting value itself, which may be the default on purpose.</summary>
-    internal static bool IsAlsoSet(in SqlAnalysis analysis, string name) =>
+    private static bool IsAlsoSet(in SqlAnalysis analysis, string name) =>
         Array.Exists(analysis.Details?.Steps ?? [], step =>
             step is { Kind: StepKind.Set, Value.Text: not null, Name.Text: { } stepName }
             && step.IsLocal.GetBoolean(default) == false
@@ -38,8 +38,8 @@ internal static class ComputedNull
         );
 
     /// <summary>
-    /// If the statement leaves this role or custom setting at the database's default, it has passed NULL. Where both
-    /// NULL and an empty string occur, the empty string counts, because no tenant is safer than an earlier one.
+    /// If the statement leaves this setting at the database's default, it has passed NULL. Where both NULL and an
+    /// empty string occur, the empty string counts, because no tenant is safer than an earlier one.
     /// </summary>
     internal static bool IsLikely(
         ClientSession session,
@@ -50,6 +50,11 @@ internal static class ComputedNull
     )
     {
         var rules = session.LexerRules;
+
+        // pg_settings shows the reset of other settings, unless a local value hides it. That is rare.
+        if (!SettingNames.IsUnlisted(name))
+            return Names(analysis, name) && !IsAlsoSet(analysis, name) && Mentions(sql, bind, rules, null);
+
         var defaultValue = session.Lease.Server!.Defaults[name]
             ?? (SettingNames.IsCustom(name) ? "" : SettingNames.NoRole);
         if (defaultValue.Length == 0 && analysis.HasAny(SqlTraits.PassesEmptyString))

@@ -198,12 +198,10 @@ internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bo
             if (!ComputedNull.MayAffect(analysis, name))
                 continue;
 
-            var isUnlisted = SettingNames.IsUnlisted(name);
-            if (isUnlisted && !ComputedNull.IsLikely(session, name, analysis, sql, bind))
-                continue;
-
-            if (isUnlisted || (ComputedNull.Names(analysis, name) && !ComputedNull.IsAlsoSet(analysis, name)))
+            if (ComputedNull.IsLikely(session, name, analysis, sql, bind))
                 log.OnPossibleReset(name);
+            else if (SettingNames.IsUnlisted(name))
+                continue;
 
             log.MarkIncomplete();
             MarkLost(null);
