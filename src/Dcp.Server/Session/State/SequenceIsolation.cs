@@ -17,8 +17,8 @@ internal struct SequenceIsolation
 {
     private const string DiscardSql = "DISCARD SEQUENCES";
 
-    /// <summary>A query waits this often for the server of its client's last write to become free.</summary>
-    private const int MaxPauses = 10;
+    /// <summary>A query waits this long for the server of its client's last write to become free.</summary>
+    private static readonly TimeSpan s_maxWait = TimeSpan.FromMilliseconds(250);
 
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(2);
 
@@ -261,27 +261,38 @@ internal struct SequenceIsolation
     )
     {
         await (_pendingReturn ?? Task.CompletedTask);
-        for (var i = 0; i < MaxPauses && IsLastWriter(session) && _lastWriteServer!.State == ServerState.Active; i++)
-        {
-            Signal signal = new(session.Reactor);
-            using Deadline pause = new(signal, s_pause);
-            await signal.WaitAsync();
-        }
-
-        if (
-            !IsLastWriter(session)
-            || _lastWriteServer!.State != ServerState.Idle
-            || await _lastWriteServer.Pool.BorrowAsync(session.Reactor, s_pause * MaxPauses, _lastWriteServer.Id)
-                is not { } borrowed
-        )
+        if (await BorrowLastServerAsync(session) is not { } borrowed)
             return;
 
-        if (borrowed == _lastWriteServer && IsLastWriter(session) && values.HasSameNames(borrowed.Overrides))
+        if (IsLastWriter(session) && values.HasSameNames(borrowed.Overrides))
             await values.FetchAsync(borrowed, calls.Select(call => call.Text).OfType<string>());
         if (borrowed.IsUsable)
             borrowed.Pool.Return(borrowed);
         else
             borrowed.Pool.Discard(borrowed, CloseReason.ServerLost);
+    }
+
+    /// <summary>Waits in the pool's queue, because a server in a busy pool is hardly ever idle.</summary>
+    private readonly async Task<ServerConnection?> BorrowLastServerAsync(ClientSession session)
+    {
+        var (reactor, startedAt) = (session.Reactor, session.Reactor.Now);
+        while (
+            IsLastWriter(session)
+            && _lastWriteServer is { State: ServerState.Idle or ServerState.Active or ServerState.Tested } wanted
+            && s_maxWait - reactor.Elapsed(startedAt, reactor.Now) is { Ticks: > 0 } timeLeft
+            && await wanted.Pool.BorrowAsync(reactor, timeLeft, wanted.Id) is { } borrowed
+        )
+        {
+            if (borrowed == wanted)
+                return borrowed;
+
+            borrowed.Pool.Return(borrowed);
+            Signal signal = new(reactor);
+            using Deadline pause = new(signal, s_pause);
+            await signal.WaitAsync();
+        }
+
+        return null;
     }
 
     /// <summary>No other client has written on the server of the client's last write.</summary>
