@@ -63,6 +63,9 @@ public sealed class UpgradeRunbookTests
         foreach (var node in (int[])[1, 2])
         {
             await hosts.RunSectionAsync(node, "Upgrade");
+
+            // A real upgrade deletes the old binary, and not only a link to it. The root helper restarts only then.
+            await hosts[node].RunAsync("rm /opt/released/dcp");
             await hosts.WaitUntilHealthyAsync();
         }
 
