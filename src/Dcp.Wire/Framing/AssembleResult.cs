@@ -16,7 +16,8 @@ public enum AssembleResult : byte
     BadLength,
 
     /// <summary>
-    /// The body is longer than the assembler's limit, and nothing of it was stored. The stream cannot continue.
+    /// The body is longer than the assembler's limit, and nothing of it was stored. The stream can only continue with
+    /// <see cref="MessageAssembler.SkipBody"/>.
     /// </summary>
     TooLong,
 }

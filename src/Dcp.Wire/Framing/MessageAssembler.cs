@@ -28,6 +28,7 @@ public sealed class MessageAssembler : IDisposable
     private int _lengthBytesRead;
     private int _startupLength;
     private bool _inBody;
+    private bool _skipsBody;
 
     /// <param name="maxBodyLength">Longest body that is collected, in bytes.</param>
     /// <param name="pool">The pool for buffers; the shared one by default.</param>
@@ -66,10 +67,20 @@ public sealed class MessageAssembler : IDisposable
         }
         type = _scanner.Type;
         _scanner.Next(chunk[consumed..], out var partLength);
-        var result = Add(chunk.Slice(consumed, partLength), out body);
+        var part = chunk.Slice(consumed, partLength);
         consumed += partLength;
-        return result;
+        if (!_skipsBody)
+            return Add(part, out body);
+
+        _inBody = _skipsBody = !_scanner.AtBoundary;
+        return _inBody ? AssembleResult.NeedMore : AssembleResult.Message;
     }
+
+    /// <summary>
+    /// Continues after <see cref="Next"/> has returned <see cref="AssembleResult.TooLong"/>. It then returns that
+    /// message with an empty body.
+    /// </summary>
+    public void SkipBody() => _inBody = _skipsBody = true;
 
     /// <summary>
     /// Reads the next packet without type byte. Its body follows the length, beginning with the code. At most
@@ -171,7 +182,7 @@ public sealed class MessageAssembler : IDisposable
             buffer.AsSpan(0, _bodyBytesRead).Clear();
             _pool.Return(buffer);
         }
-        _inBody = false;
+        _inBody = _skipsBody = false;
         _bodyBytesRead = 0;
         _bodyLength = 0;
     }

@@ -17,6 +17,10 @@ internal static class ServerQuery
 {
     private const int MaxMessageLength = 1024 * 1024;
 
+    /// <summary>A row was dropped. Its size is up to a client, so the server stays usable.</summary>
+    internal static ErrorFields RowTooLongError { get; } =
+        ErrorFields.Error(SqlState.ProgramLimitExceeded, $"a row is longer than {MaxMessageLength >> 20} MB");
+
     /// <summary>Runs SQL without reading its rows. Null if it has succeeded.</summary>
     internal static Task<ErrorFields?> RunAsync(ServerConnection server, string sql, TimeSpan? timeout = null)
     {
@@ -220,6 +224,13 @@ internal static class ServerQuery
     {
         var connection = server.Connection!;
         var result = assembler.Next(connection.Input, out var consumed, out var type, out var body);
+        if (result == AssembleResult.TooLong && (BackendCode)type == BackendCode.DataRow)
+        {
+            assembler.SkipBody();
+            connection.Consume(consumed);
+            return false;
+        }
+
         var needsMoreData = result == AssembleResult.NeedMore;
         var isExpected =
             needsMoreData
@@ -246,6 +257,9 @@ internal static class ServerQuery
         {
             case BackendCode.ErrorResponse when error is null && !ErrorFields.TryParse(body, out error):
                 return false;
+            case BackendCode.DataRow when body.IsEmpty:
+                error ??= RowTooLongError;
+                break;
 
             case BackendCode.RowDescription
             or BackendCode.DataRow when result?.TryAdd(code, body) == false:

@@ -300,8 +300,8 @@ internal static class SessionStateCapture
     }
 
     /// <summary>
-    /// Handles a probe without a response. If the database only refuses it, the client keeps its server, and nothing
-    /// has to be known. Otherwise the session ends, and the result is false.
+    /// Handles a probe without a response. If the database only refuses it, or the state is too large, the client keeps
+    /// its server, and nothing has to be known. Otherwise the session ends, and the result is false.
     /// </summary>
     private static bool HandleProbeFailure(ClientSession session, ServerConnection server, ErrorFields? error)
     {
@@ -312,10 +312,12 @@ internal static class SessionStateCapture
                 error == NotificationRelay.ListenerSilentError ? CloseReason.ListenerNotResponding : null
             );
 
-        if (!server.Pool.Database.RejectsStateProbes)
+        if (error != ServerQuery.RowTooLongError && !server.Pool.Database.RejectsStateProbes)
+        {
             session.Host.Log.StateProbeFailed(server.LogName, error.Message);
+            server.Pool.Database.RejectsStateProbes = true;
+        }
 
-        server.Pool.Database.RejectsStateProbes = true;
         session.StateTracker!.PinPermanently();
         session.StartupDefaults?.MarkRestored();
         NotificationRelay.Attach(session, server);
@@ -385,7 +387,7 @@ internal static class SessionStateCapture
         }
 
         result ??= await ServerQuery.QueryAsync(server, probe.Sql);
-        if (result.Error is { IsFatal: false } && server.IsUsable)
+        if (result.Error is { IsFatal: false } && result.Error != ServerQuery.RowTooLongError && server.IsUsable)
         {
             // The retry uses no hash: it would include the changed statement_timeout, and a role may be unable to read
             // all settings.

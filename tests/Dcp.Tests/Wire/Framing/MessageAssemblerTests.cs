@@ -64,6 +64,31 @@ public sealed class MessageAssemblerTests
         Assert.Equal(0, pool.RentCount);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(4)]
+    [InlineData(100)]
+    public void The_stream_continues_after_a_skipped_body(int chunkSize)
+    {
+        using MessageAssembler assembler = new(2);
+        byte[] stream = [(byte)'D', 0, 0, 0, 9, 1, 2, 3, 4, 5, (byte)'Z', 0, 0, 0, 5, 6];
+        List<string> messages = [];
+        foreach (var chunk in stream.Chunk(chunkSize))
+        {
+            for (var offset = 0; offset < chunk.Length; )
+            {
+                var result = assembler.Next(chunk.AsSpan(offset), out var consumed, out var type, out var body);
+                offset += consumed;
+                if (result == AssembleResult.TooLong)
+                    assembler.SkipBody();
+                else if (result == AssembleResult.Message)
+                    messages.Add($"{(char)type}{Convert.ToHexString(body)}");
+            }
+        }
+
+        Assert.Equal(["D", "Z06"], messages);
+    }
+
     [Fact]
     public void A_negative_length_is_a_permanent_BadLength_error()
     {
