@@ -204,6 +204,7 @@ internal static class ServeCommand
         )
         {
             Syslog = settings.Syslog ? new Syslog(settings.SyslogIdent, settings.SyslogFacility) : null,
+            IsAsync = settings.LogAsync,
             Verbosity = Math.Max(settings.Verbose, verbose ? 1 : 0),
         };
 

@@ -26,6 +26,28 @@ public sealed class LineLoggerTests
     }
 
     [Fact]
+    public void Without_log_async_each_line_is_in_the_file_when_its_caller_continues()
+    {
+        using TempFolder folder = new();
+        using LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, folder["a.log"]);
+        PoolerLog log = new(logger, () => new LogSwitches(true, true, true));
+        log.Configure(
+            PoolerSettings.Default,
+            ConfigText.LoadSettings("defaults = pgbouncer") with
+            {
+                LogFile = folder["a.log"],
+            }
+        );
+
+        // More lines than the background thread would write without lingering.
+        for (var count = 1; count <= 300; count++)
+        {
+            log.ClientClosed("C-0x1", CloseReason.ClientCloseRequest, 0);
+            Assert.Equal(count, File.ReadAllLines(folder["a.log"]).Length);
+        }
+    }
+
+    [Fact]
     public void Verbose_shows_connections_that_are_not_logged_otherwise()
     {
         using TempFolder folder = new();

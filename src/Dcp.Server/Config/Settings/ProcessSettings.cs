@@ -17,6 +17,7 @@ public sealed partial record PoolerSettings
     public int PeerId { get; init; }
     public string LogFile { get; init; } = "";
     public LogFormat LogFormat { get; init; }
+    public bool LogAsync { get; init; }
     public ConsoleColumns ConsoleColumns { get; init; }
     public bool ObserveTraffic { get; init; }
     public string PidFile { get; init; } = "";
@@ -164,6 +165,12 @@ internal static class ProcessSettings
             (s, v) => s with { LogFormat = v },
             "`text` is PgBouncer's format; `json` writes one object per line."
         ).RequireRestart(),
+        new SwitchSetting(
+            "log_async = 1",
+            s => s.LogAsync,
+            (s, v) => s with { LogAsync = v },
+            "Writes the log in the background. With 0, no line is late, but a slow disk delays clients."
+        ).PgBouncerDefault("0"),
         new TypedSetting<ConsoleColumns>(
             "console_columns = auto",
             ValueKinds.ConsoleColumns,

@@ -10,7 +10,7 @@ namespace Dcp.Server.Hosting;
 /// Writes each log line directly to stderr and to logfile, in PgBouncer's format, <c>2026-01-31 12:00:00.123 UTC [pid]
 /// LEVEL text</c>, or as a JSON object (<see cref="JsonLine"/>). A line break in a message is followed by a tab, so
 /// that events can be distinguished. Other control characters are written as <c>\x1b</c>, because clients choose names,
-/// and a terminal would interpret them. Any thread; none waits for a disk or a reader (<see cref="LogSink"/>).
+/// and a terminal would interpret them. Any thread; with log_async, none waits for a disk or a reader.
 /// </summary>
 internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObserver, ILogOutput
 {
@@ -63,6 +63,9 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObs
     /// </summary>
     internal int Verbosity { get; set; }
 
+    /// <summary>Lines are written by the threads of the <see cref="LogSink"/>s, not by their callers.</summary>
+    internal bool IsAsync { get; set; } = true;
+
     public ILogger CreateLogger(string categoryName) => this;
 
     public IDisposable? BeginScope<TState>(TState state)
@@ -94,8 +97,14 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObs
                 ? JsonLine.Format(now, GetLevelName(logLevel), eventId.Id, message, state, exception)
                 : FormatTextLine(now, logLevel, text);
         var isRoutine = eventId.Id is PoolerLog.LoginEventId or PoolerLog.CloseEventId;
-        _stderrIfEnabled?.Write(line, isRoutine);
-        _fileSink?.Write(line, isRoutine);
+        foreach (var sink in (ReadOnlySpan<LogSink?>)[_stderrIfEnabled, _fileSink])
+        {
+            if (IsAsync)
+                sink?.Write(line, isRoutine);
+            else
+                sink?.WriteNow(line);
+        }
+
         SendToSyslog(logLevel, now, text);
     }
 
@@ -105,6 +114,7 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObs
     /// <inheritdoc/>
     public void Configure(PoolerSettings oldSettings, PoolerSettings newSettings)
     {
+        IsAsync = newSettings.LogAsync;
         if (newSettings.Verbose != oldSettings.Verbose)
             Verbosity = newSettings.Verbose;
         var (oldSink, syslog) = (_fileSink, Syslog);

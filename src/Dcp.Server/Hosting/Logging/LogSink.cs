@@ -38,6 +38,9 @@ internal sealed class LogSink : IDisposable
     private static readonly TimeSpan s_waitTimeout = TimeSpan.FromSeconds(1);
 
     private readonly object _lock = new();
+
+    /// <summary>Held while the writer is used. It is never taken under <see cref="_lock"/>.</summary>
+    private readonly Lock _writerLock = new();
     private readonly LogFileWriter _writer;
     private readonly ILogSinkObserver _observer;
     private readonly ArrayBufferWriter<byte> _batch = new(MaxWriteSize);
@@ -56,7 +59,7 @@ internal sealed class LogSink : IDisposable
     /// <summary>A token bucket: each write takes one token, and each <see cref="s_lingerTime"/> adds one.</summary>
     private double _burstTokens = MaxBurstWrites;
     private long _refilledAt = Stopwatch.GetTimestamp();
-    private bool _isDisposed;
+    private volatile bool _isDisposed;
 
     /// <param name="writer">The destination, which belongs to this object from now on.</param>
     internal LogSink(LogFileWriter writer, ILogSinkObserver observer)
@@ -87,6 +90,16 @@ internal sealed class LogSink : IDisposable
         }
 
         RecordLoss($"{Name} is not accepting log lines");
+    }
+
+    /// <summary>Writes a line on the caller's thread, which blocks as long as the destination does.</summary>
+    internal void WriteNow(byte[] line)
+    {
+        lock (_writerLock)
+        {
+            if (!_isDisposed)
+                TryWrite([line]);
+        }
     }
 
     /// <summary>Opens the file again, and waits a short time for that.</summary>
@@ -143,15 +156,22 @@ internal sealed class LogSink : IDisposable
         List<byte[]> lines = [];
         while (TryDequeue(ref lines, out var mustReopen))
         {
-            if (mustReopen)
-                TryReopen();
-            WriteInBatches(CollectionsMarshal.AsSpan(lines));
+            lock (_writerLock)
+            {
+                if (mustReopen)
+                    TryReopen();
+                WriteInBatches(CollectionsMarshal.AsSpan(lines));
+            }
+
             lines.Clear();
         }
 
-        if (Interlocked.Read(ref _lostLineCount) > 0)
-            TryWrite([]);
-        _writer.Dispose();
+        lock (_writerLock)
+        {
+            if (Interlocked.Read(ref _lostLineCount) > 0)
+                TryWrite([]);
+            _writer.Dispose();
+        }
     }
 
     /// <summary>The next lines. False at the end.</summary>
