@@ -113,20 +113,14 @@ public sealed class HabitTests(PostgresFixture postgres)
             });
 
         foreach (var habit in habits)
-        {
-            // A computed table name may be that of PostGIS's topology, whose code dcp cannot read. The probe and the
-            // reset share the request's round trip.
-            var mayReachTopology = kind == "extensions" && habit.Name is "dynamic-sql" or "audited-insert";
-            await AssertWithinBudgetAsync(habit, pooler, relay, database, extraStatements: mayReachTopology ? 6 : 0);
-        }
+            await AssertWithinBudgetAsync(habit, pooler, relay, database);
     }
 
     private static async Task AssertWithinBudgetAsync(
         Habit habit,
         PoolerProcess pooler,
         CountingRelay relay,
-        string database,
-        int extraStatements = 0
+        string database
     )
     {
         TestContext.Current.TestOutputHelper!.WriteLine(habit.Name);
@@ -165,7 +159,7 @@ public sealed class HabitTests(PostgresFixture postgres)
         Assert.InRange(
             statements,
             totalIterations,
-            ((s_maxCosts[habit.Name].Statements + extraStatements) * totalIterations) + (4 * SetupAllowance)
+            (s_maxCosts[habit.Name].Statements * totalIterations) + (4 * SetupAllowance)
         );
     }
 

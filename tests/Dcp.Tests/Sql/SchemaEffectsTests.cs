@@ -213,6 +213,28 @@ public sealed class SchemaEffectsTests
     }
 
     [Theory]
+    [InlineData("select 1::%I", true)]
+    [InlineData("select cast(1 as %I)", true)]
+    [InlineData("select %I $$1$$", true)]
+    [InlineData("select 1 is distinct from %I $$1$$", true)]
+    [InlineData("select substring($$a$$ from %I $$1$$)", true)]
+    [InlineData("select 1 from t where 1::%I > 0", true)]
+    [InlineData("select count(*) from %I", false)]
+    [InlineData("select 1 from t join public.%I using (id)", false)]
+    [InlineData("insert into %I values (1)", false)]
+    [InlineData("update %I set n = 1", false)]
+    [InlineData("delete from %I", false)]
+    public void A_computed_name_can_be_a_type_except_in_the_place_of_a_table(string template, bool mayBeType)
+    {
+        var schema = NewTenantSchema
+            .AddDomain("checked", "set_tenant")
+            .AddFunction("run", $"begin execute format('{template}', name); end")
+            .BuildEffects();
+
+        Assert.Equal(mayBeType ? StateEffects.Settings : StateEffects.None, GetEffects(schema, "select run('a')"));
+    }
+
+    [Theory]
     [InlineData("select fresh(1)")]
     [InlineData("select distinct on (a) fresh(a) from t")]
     [InlineData("select 1 operator(pg_catalog.+) fresh(1)")]

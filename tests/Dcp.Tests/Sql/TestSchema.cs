@@ -48,6 +48,9 @@ internal sealed class TestSchema
     internal TestSchema AddTrigger(string table, string function) =>
         AddDependency("t", table, "w", GetId($"f {function}"));
 
+    internal TestSchema AddDomain(string name, string function) =>
+        AddRow("y", GetId(name), name, GetId($"{name}[]"), GetId($"f {function}"));
+
     internal TestSchema AddOperator(string function) =>
         AddRow("o", GetId($"o {function}"), "=", "e", "23", "25", GetId($"f {function}"));
 

@@ -87,7 +87,7 @@ internal static class DdlReader
             return;
 
         var affectsAllStatements =
-            kind is ObjectKind.Implicit or ObjectKind.Extension || targets.Contains(NameKey.AnyTable);
+            kind is ObjectKind.Implicit or ObjectKind.Extension || targets.Contains(NameKey.AnyName);
         analyzer.AddSchemaChange(
             new SchemaChange(
                 affectsAllStatements ? [NameKey.EveryStatement] : [.. targets],
@@ -162,13 +162,13 @@ internal static class DdlReader
             isAfterAs = depth == 0 && lexer.Is("as"u8);
             isInTempSchema |= expectsTarget && targets.Count == 0 && lexer.IsNamed("pg_temp"u8);
             if (lexer.Kind == SqlTokenKind.EscapedWord)
-                targets.Add(NameKey.AnyTable);
+                targets.Add(NameKey.AnyName);
 
             if (expectsTarget && lexer.IsName && lexer.NextByte != '.' && !IsNoiseWord(lexer))
             {
                 targets.Add(
                     analyzer.Depth > 0 && DynamicSqlTemplate.IsPlaceholder(lexer)
-                        ? NameKey.AnyTable
+                        ? NameKey.AnyName
                         : NameKey.From(lexer.Token)
                 );
                 expectsTarget = false;

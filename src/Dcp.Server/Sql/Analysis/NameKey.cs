@@ -29,8 +29,11 @@ internal static class NameKey
     /// <summary>Stands for every change of the schema, which runs event triggers.</summary>
     internal const ulong SchemaChange = 7;
 
-    /// <summary>Stands for a table whose name is computed.</summary>
-    internal const ulong AnyTable = 8;
+    /// <summary>Stands for a computed name: of a table, a type, or a function that is written like a column.</summary>
+    internal const ulong AnyName = 8;
+
+    /// <summary>Stands for a computed name in a place where only a table or view can be.</summary>
+    internal const ulong AnyTable = 12;
 
     /// <summary>PostgreSQL cuts names after 63 bytes, or up to three bytes earlier to keep a character whole.</summary>
     private const int MaxNameLength = 60;
@@ -83,6 +86,9 @@ internal static class NameKey
 
     /// <summary>The key is that of a type, and not one of those that stand for many statements.</summary>
     internal static bool IsType(ulong key) => GetUse(key) == NameUse.Type && key > AnyTable;
+
+    /// <summary>The key is <see cref="AnyName"/> or <see cref="AnyTable"/>, with any use.</summary>
+    internal static bool IsComputed(ulong key) => WithUse(key, NameUse.Call) is AnyName or AnyTable;
 
     internal static ulong WithUse(ulong key, NameUse use) => (key & ~3UL) | (byte)use;
 

@@ -49,6 +49,9 @@ internal struct NameReader
     /// <summary>The statement has NULLIF, so its empty string is probably only compared.</summary>
     private bool _hasNullIf;
 
+    /// <summary>The current name, with all its parts, can only be a table or view. Known only within code.</summary>
+    private bool _isAtTable;
+
     private bool _isAfterDot;
     private bool _isAfterColon;
 
@@ -97,7 +100,10 @@ internal struct NameReader
 
         VisitTable(lexer, key, ref analyzer);
         if (nextByte != '.')
+        {
             (_previousKeyword, _isInTempSchema) = (keyword, false);
+            _isAtTable = analyzer.Depth > 0 && keyword != Keyword.None && PrecedesTable(lexer);
+        }
 
         _isAfterDot = false;
         return true;
@@ -135,8 +141,14 @@ internal struct NameReader
         var isBeforeName = lexer.IsSymbol(':') ? _isAfterColon : lexer.IsSymbol(')') && !_hasPrefixKeyword;
         _previousKeyword = isBeforeName ? Keyword.BeforeName : Keyword.None;
         _isAfterColon = lexer.IsSymbol(':') && lexer.Remaining is [(byte)':', ..];
-        _isInTempSchema = false;
+        _isInTempSchema = _isAtTable = false;
     }
+
+    /// <summary>In parentheses and after DISTINCT, FROM may precede an expression instead.</summary>
+    private readonly bool PrecedesTable(scoped in SqlLexer lexer) =>
+        lexer.Is("from"u8)
+            ? _depth == 0 && !_hasPrefixKeyword
+            : lexer.Is("join"u8) || lexer.Is("into"u8) || lexer.Is("update"u8);
 
     private void VisitSymbol(scoped in SqlLexer lexer, ref SqlAnalyzer analyzer)
     {
@@ -252,10 +264,10 @@ internal struct NameReader
     {
         var name = lexer.Token;
         var isWrite = (_context & NameContext.Writes) != 0;
-        analyzer.UseTable(
-            analyzer.Depth > 0 && DynamicSqlTemplate.IsPlaceholder(lexer) ? NameKey.AnyTable : key,
-            isWrite
-        );
+        if (analyzer.Depth > 0 && DynamicSqlTemplate.IsPlaceholder(lexer))
+            key = _isAtTable ? NameKey.AnyTable : NameKey.AnyName;
+
+        analyzer.UseTable(key, isWrite);
         if (name.Length < 5 || (name[0] | 0x20) is not ('p' or 't' or 'i' or 'l'))
             return;
 

@@ -171,6 +171,13 @@ internal sealed partial class BuiltIns
             : new(StateEffects.Unknown, VolatileTraits, "is volatile and not written in SQL or PL/pgSQL");
     }
 
+    /// <summary>
+    /// The function's dynamic SQL only selects from tables, although its text does not prove that. PostGIS installs
+    /// this trigger on a table of its own, so otherwise each write to a computed table would cost a probe and a reset.
+    /// </summary>
+    internal static bool SelectsDynamically(string name, string? extension) =>
+        extension == "postgis_topology" && name == "layertrigger";
+
     /// <summary>A volatile function may write, according to PostgreSQL.</summary>
     internal static SqlTraits GetTraits(string name, bool isVolatile, string? extension) =>
         isVolatile && !(s_knownExtensions.Contains(extension) && StandbySafePattern().IsMatch(name))

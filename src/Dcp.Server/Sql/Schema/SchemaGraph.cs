@@ -35,6 +35,7 @@ internal sealed class SchemaGraph
 
     /// <summary>These get their trait only if they reach set_config. Any trait slows a caller's analysis.</summary>
     private readonly HashSet<ulong> _emptyStringFunctions = [];
+    private readonly HashSet<ulong> _tableKeys;
     private readonly HashSet<ulong> _harmlessFunctions;
     private readonly HashSet<ulong> _readFunctions;
     private readonly bool _routesReads;
@@ -44,6 +45,7 @@ internal sealed class SchemaGraph
         _harmlessFunctions = FunctionDeclarations.ParseKeys(declarations.HarmlessFunctions);
         _readFunctions = FunctionDeclarations.ParseKeys(declarations.ReadFunctions);
         _routesReads = declarations.RoutesReads;
+        _tableKeys = [.. from relation in rows.Relations where !relation.IsType select relation.Key];
         AddTypeKeys(rows);
         FindExtensionOverloads(rows, builtIns);
         AddTypesAndOperators(rows, builtIns);
@@ -182,7 +184,7 @@ internal sealed class SchemaGraph
         foreach (var name in (string[])["pg_input_is_valid", "pg_input_error_info", "domain_in"])
         {
             _namesByKey[NameKey.From(name)] = name;
-            AddDependency(NameKey.WithUse(NameKey.AnyTable, NameUse.Read), NameKey.From(name));
+            AddDependency(NameKey.WithUse(NameKey.AnyName, NameUse.Read), NameKey.From(name));
         }
     }
 
@@ -319,9 +321,11 @@ internal sealed class SchemaGraph
         {
             var key = changedKeys[i];
             var effect = Find(effects, key);
-            var anyTable = NameKey.WithUse(NameKey.AnyTable, NameKey.GetUse(key));
-            if (NameKey.GetUse(key) is NameUse.Read or NameUse.Write && Merge(effects, anyTable, effect, effect.Reason))
-                changedKeys.Add(anyTable);
+            foreach (var computedKey in GetComputedKeys(key, mayBeNew: effects != Effects))
+            {
+                if (Merge(effects, computedKey, effect, effect.Reason))
+                    changedKeys.Add(computedKey);
+            }
 
             foreach (var nameKey in NameKey.IsType(key) ? GetTypeNameKeys(key) : [])
             {
@@ -335,6 +339,17 @@ internal sealed class SchemaGraph
                     changedKeys.Add(dependent);
             }
         }
+    }
+
+    /// <summary>The keys of the computed names that may turn out to be this one.</summary>
+    /// <param name="mayBeNew">The name may be that of a table which the catalog did not have.</param>
+    private ulong[] GetComputedKeys(ulong key, bool mayBeNew)
+    {
+        var use = NameKey.GetUse(key);
+        return use is not (NameUse.Read or NameUse.Write) ? []
+            : mayBeNew || _tableKeys.Contains(NameKey.WithUse(key, NameUse.Call))
+                ? [NameKey.WithUse(NameKey.AnyName, use), NameKey.WithUse(NameKey.AnyTable, use)]
+            : [NameKey.WithUse(NameKey.AnyName, use)];
     }
 
     /// <summary>The keys under which texts mention a type: its name, and that of its array.</summary>
@@ -373,10 +388,7 @@ internal sealed class SchemaGraph
         if (key is NameKey.EveryStatement or NameKey.SchemaChange)
             effects &= ~StateEffects.ChangesScope;
 
-        if (
-            key is NameKey.EveryStatement or NameKey.SchemaChange
-            || NameKey.WithUse(key, NameUse.Call) == NameKey.AnyTable
-        )
+        if (key is NameKey.EveryStatement or NameKey.SchemaChange || NameKey.IsComputed(key))
             effects = (effects & SevereEffects) == 0 ? effects : (effects & ~SevereEffects) | StateEffects.Unknown;
 
         // Without effects, a table matters only to standbys, or if reading it writes or sets. Otherwise every statement
@@ -418,7 +430,7 @@ internal sealed class SchemaGraph
             NameKey.GetUse(key) == NameUse.Call ? "a new function" : "a table"
         );
         return effect.WithUsage(
-            NameKey.WithUse(key, NameUse.Call) == NameKey.AnyTable ? "runs dynamic SQL on any table"
+            NameKey.IsComputed(key) ? "runs dynamic SQL on any table"
             : key == NameKey.EveryStatement ? "may use an operator, a cast or a domain"
             : key == NameKey.SchemaChange ? "fires an event trigger"
             : NameKey.IsType(key) ? $"uses the type {name}"

@@ -115,6 +115,13 @@ internal sealed class SchemaRows
         Body body
     )
     {
+        if (BuiltIns.SelectsDynamically(name, extension))
+            body = body with
+            {
+                Effect = body.Effect with { Effects = body.Effect.Effects & ~StateEffects.Unknown },
+                UsedNames = [.. body.UsedNames, NameKey.WithUse(NameKey.AnyTable, NameUse.Read)],
+            };
+
         // A BEGIN ATOMIC body has no text, so only its volatility tells whether it may write.
         var isVolatile = volatility == "v";
         var mayWriteUnseen = isVolatile && body.UsedNames is [] && language == "sql";
@@ -204,6 +211,7 @@ internal sealed class SchemaRows
                     relationKind == "f"
                 )
                 {
+                    IsType = relationKind == "c",
                     TypeOids = ParseUserTypes(columns.ElementAtOrDefault(2)),
                     ColumnsHash = columns.ElementAtOrDefault(3),
                 },
@@ -273,6 +281,9 @@ internal sealed class SchemaRows
     internal sealed record Relation(string Name, ulong Key, bool IsMaterialized, bool IsHostDependent, bool IsForeign)
         : Row
     {
+        /// <summary>A composite type only, which no statement can read.</summary>
+        internal bool IsType { get; init; }
+
         /// <summary>Its row type, and the array of that.</summary>
         internal uint[] TypeOids { get; init; } = [];
 
