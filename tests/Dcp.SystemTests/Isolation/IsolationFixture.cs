@@ -11,6 +11,13 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
     /// <summary>The number of clients per user that stay connected and would see leaked state.</summary>
     private const int LongLivedClientCount = 4;
 
+    private const int MaxReportedFailures = 3;
+
+    private static readonly Lock s_rolesLock = new();
+
+    /// <summary>Roles belong to the whole server, so only the first fixture creates them.</summary>
+    private static Task? s_roleCreation;
+
     private readonly Dictionary<string, List<TwinClient>> _longLivedClients = [];
     private readonly Dictionary<string, ObservedSession> _freshSessions = [];
     private readonly Dictionary<string, Stack<RawClient>> _idleDirectClients = [];
@@ -34,20 +41,16 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
+        lock (s_rolesLock)
+            s_roleCreation ??= RunOnServerAsync(ShopSchema.FormatRolesSql(Users.Trust));
+        await s_roleCreation;
         _directDatabase = await postgres.CreateDatabaseAsync();
         await using (var admin = await postgres.ConnectAsync(_directDatabase, Users.Admin))
-        {
-            await admin.ExecuteAsync(
-                _omitsImplicitCalls
-                    ? ShopSchema.Sql
-                    : ShopSchema.FormatRolesSql(Users.Trust) + ShopSchema.Sql + ShopSchema.ImplicitCallObjectsSql
-            );
-        }
+            await admin.ExecuteAsync(ShopSchema.Sql + (_omitsImplicitCalls ? "" : ShopSchema.ImplicitCallObjectsSql));
 
         // A copy, so that both databases have the same OIDs.
         _pooledDatabase = $"{_directDatabase}_pooled";
-        await using (var admin = await postgres.ConnectAsync("postgres", Users.Admin))
-            await admin.ExecuteAsync($"create database {_pooledDatabase} template {_directDatabase}");
+        await RunOnServerAsync($"create database {_pooledDatabase} template {_directDatabase}");
         foreach (var database in (string[])[_pooledDatabase, _directDatabase])
             await ChangeDirectlyAsync($"grant create on database {database} to public");
         foreach (var user in (string[])[Users.Admin, Users.Trust])
@@ -91,19 +94,52 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
             await _pooler.DisposeAsync();
     }
 
+    /// <summary>Creates a fixture that only this vector uses.</summary>
+    internal static async Task<IsolationFixture> CreateAsync(PostgresFixture postgres, LeakVector vector)
+    {
+        IsolationFixture fixture = new(postgres) { _omitsImplicitCalls = !vector.IsImplicitCall };
+        await fixture.InitializeAsync();
+        await fixture.WaitForSchemaAsync();
+        return fixture;
+    }
+
+    /// <summary>Frees the disk space of a disposed fixture.</summary>
+    internal async Task DropDatabasesAsync()
+    {
+        foreach (var database in (string[])[_pooledDatabase, _directDatabase])
+            await RunOnServerAsync($"drop database {database} with (force)");
+    }
+
     /// <summary>The fixture for a leak vector: if possible, one on which plain statements count as harmless.</summary>
     internal async Task<IsolationFixture> GetForVectorAsync(LeakVector vector)
     {
         if (vector.IsImplicitCall)
             return this;
-        if (_fixtureWithoutImplicitCalls is null)
-        {
-            _fixtureWithoutImplicitCalls = new(postgres) { _omitsImplicitCalls = true };
-            await _fixtureWithoutImplicitCalls.InitializeAsync();
-        }
-
+        _fixtureWithoutImplicitCalls ??= await CreateAsync(postgres, vector);
         await _fixtureWithoutImplicitCalls.WaitForSchemaAsync();
         return _fixtureWithoutImplicitCalls;
+    }
+
+    /// <summary>Runs cases of a vector. Returns a description of the failures; empty if there are none.</summary>
+    internal async Task<string> RunCasesAsync(LeakVector vector, int firstCase, int count)
+    {
+        SortedDictionary<int, string> failures = [];
+        for (var number = firstCase; number < firstCase + count; number++)
+        {
+            if (await new IsolationCase(this, vector, number).RunAsync() is { Length: > 0 } failure)
+                failures[number] = failure;
+        }
+
+        var findings = string.Join('\n', DrainAuditFindings());
+        return failures.Count == 0 && findings.Length == 0
+            ? ""
+            : $"{vector}: {failures.Count} of {count} cases failed: {string.Join(", ", failures.Keys)}\n\n{string.Join('\n', failures.Values.Take(MaxReportedFailures))}{findings}";
+    }
+
+    private async Task RunOnServerAsync(string sql)
+    {
+        await using var admin = await postgres.ConnectAsync("postgres", Users.Admin);
+        await admin.ExecuteAsync(sql);
     }
 
     /// <summary>Waits until the pooler has read the catalog, so that a plain query needs no probe.</summary>

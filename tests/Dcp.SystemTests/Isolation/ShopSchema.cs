@@ -11,7 +11,6 @@ internal static class ShopSchema
     /// <summary>Number of harmless functions that clients replace, one after the other.</summary>
     public const int SpareFunctionCount = 40;
 
-    /// <summary>Roles belong to the whole server: one test class makes them.</summary>
     public static string FormatRolesSql(string user) => $"create role shop_member; grant shop_member to {user};";
 
     public static string Sql { get; } = BuildSchema();

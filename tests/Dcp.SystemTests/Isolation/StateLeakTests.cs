@@ -5,16 +5,11 @@ namespace Dcp.SystemTests.Isolation;
 
 /// <summary>
 /// A client must find the same state on a server as after a new login, plus its own changes. A case has the name of its
-/// vector and a number; <c>DCP_ISOLATION_CASE=trigger/17</c> runs only that one. The slow cases begin at
-/// <c>DCP_ISOLATION_SEED</c>, and <c>DCP_ISOLATION_COUNT</c> is their number for each vector.
+/// vector and a number; <c>DCP_ISOLATION_CASE=trigger/17</c> runs only that one.
 /// </summary>
 [Collection(nameof(IsolationFixture))]
 public sealed class StateLeakTests(IsolationFixture rootFixture)
 {
-    private const int SlowCaseCount = 300;
-    private const int FirstSlowCase = 1000;
-    private const int MaxReportedFailures = 3;
-
     private static readonly string[]? s_selectedCase = Environment
         .GetEnvironmentVariable("DCP_ISOLATION_CASE")
         ?.Split('/');
@@ -66,41 +61,13 @@ public sealed class StateLeakTests(IsolationFixture rootFixture)
 
     [Theory]
     [MemberData(nameof(Vectors))]
-    public Task Session_state_reaches_no_other_client(string vector) =>
-        s_selectedCase is null
-            ? RunAsync(vector, 0, Effort.Scale(LeakVector.All.Single(candidate => candidate.Name == vector).CaseCount))
-            : RunAsync(vector, int.Parse(s_selectedCase[1], CultureInfo.InvariantCulture), 1);
-
-    [Theory]
-    [MemberData(nameof(Vectors))]
-    [Trait("Category", "Slow")]
-    public Task Session_state_reaches_no_other_client_in_many_random_cases(string vector)
-    {
-        Assert.SkipWhen(s_selectedCase is not null, "Only one case is asked for.");
-        var seed = Environment.GetEnvironmentVariable("DCP_ISOLATION_SEED");
-        var count = Environment.GetEnvironmentVariable("DCP_ISOLATION_COUNT");
-        return RunAsync(
-            vector,
-            seed is null ? FirstSlowCase : int.Parse(seed, CultureInfo.InvariantCulture),
-            count is null ? SlowCaseCount : int.Parse(count, CultureInfo.InvariantCulture)
-        );
-    }
-
-    private async Task RunAsync(string vectorName, int firstCase, int count)
+    public async Task Session_state_reaches_no_other_client(string vectorName)
     {
         var vector = LeakVector.All.Single(vector => vector.Name == vectorName);
         var fixture = await rootFixture.GetForVectorAsync(vector);
-        SortedDictionary<int, string> failures = [];
-        for (var number = firstCase; number < firstCase + count; number++)
-        {
-            if (await new IsolationCase(fixture, vector, number).RunAsync() is { Length: > 0 } failure)
-                failures[number] = failure;
-        }
-
-        var findings = string.Join('\n', fixture.DrainAuditFindings());
-        Assert.True(
-            failures.Count == 0 && findings.Length == 0,
-            $"{failures.Count} of {count} cases failed: {string.Join(", ", failures.Keys)}\n\n{string.Join('\n', failures.Values.Take(MaxReportedFailures))}{findings}"
-        );
+        var failures = s_selectedCase is null
+            ? await fixture.RunCasesAsync(vector, 0, Effort.Scale(vector.CaseCount))
+            : await fixture.RunCasesAsync(vector, int.Parse(s_selectedCase[1], CultureInfo.InvariantCulture), 1);
+        Assert.True(failures.Length == 0, failures);
     }
 }

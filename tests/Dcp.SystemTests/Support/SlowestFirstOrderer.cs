@@ -28,6 +28,7 @@ public sealed class SlowestFirstOrderer : ITestCollectionOrderer
 {
     private static readonly Type[] s_slowestClasses =
     [
+        typeof(FullLeakTests),
         typeof(IsolationFixture),
         typeof(LabTests),
         typeof(DifferentialTests),
