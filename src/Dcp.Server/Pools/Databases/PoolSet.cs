@@ -312,9 +312,9 @@ internal sealed class PoolSet(
             requester.Database.ServerLimit == limit ? requester.Database.ActivePools.GetActive()
             : requester.User.ServerLimit == limit ? requester.User.ActivePools.GetActive()
             : [];
-        EvictionCandidates candidates = new(competingPools, requester);
-        var evictsOnlyUnused =
-            requester.IsBackground && requester.WithLock(static scheduler => scheduler.EvictionInfo.Count > 0);
+        var hasServer = requester.WithLock(static scheduler => scheduler.EvictionInfo.Count > 0);
+        EvictionCandidates candidates = new(competingPools, requester, hasServer);
+        var evictsOnlyUnused = requester.IsBackground && hasServer;
         (evictsOnlyUnused ? candidates.PoolWithUnusedServer : candidates.AnyIdlePool)?.TryEvictOldestIdle(
             limit.EvictionReason
         );

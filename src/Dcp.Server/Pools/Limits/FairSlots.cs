@@ -122,6 +122,9 @@ internal sealed class FairSlots<T>(ConnectionLimit totalLimit, long priorityPeri
         _lastWaitAt = now;
     }
 
+    internal bool IsWaiting(T owner, long now) =>
+        _allocations.TryGetValue(owner, out var allocation) && IsWaiting(allocation, now);
+
     /// <summary>
     /// Finds the owner with the most slots, who must return one if it has at least two more than this owner. False if
     /// there is no such owner, or if a slot was requested a moment ago.

@@ -142,6 +142,13 @@ internal sealed class HostLimit
         HostLimit host;
         lock (s_lock)
         {
+            // The guarantee is the database's, so its own waiting clients come before a pool's minimum there too.
+            if (
+                priority < SlotPriority.Additional
+                && database.SharedHostLimit?._slots.IsWaiting(database, GetNowTicks(pool)) == true
+            )
+                reserved.SameDatabase = reserved.All;
+
             if (
                 database.SharedHostLimit?._slots.TryAcquire(
                     database,
@@ -232,14 +239,15 @@ internal sealed class HostLimit
             return;
         if (priority == SlotPriority.Background)
         {
-            FindEvictionCandidates(requester).PoolWithUnusedServer?.TryEvictOldestIdle(TotalLimit.EvictionReason);
+            FindEvictionCandidates(requester, priority)
+                .PoolWithUnusedServer?.TryEvictOldestIdle(TotalLimit.EvictionReason);
             return;
         }
 
         var now = GetNowTicks(requester);
         lock (s_lock)
             _slots.MarkWaiting(requester.Database, now);
-        var candidates = FindEvictionCandidates(requester);
+        var candidates = FindEvictionCandidates(requester, priority);
         var canEvictAny =
             priority == SlotPriority.FirstServer
             && (
@@ -276,7 +284,7 @@ internal sealed class HostLimit
     }
 
     /// <summary>Finds idle servers in the pool's own database, and in those with more than their guarantee.</summary>
-    private EvictionCandidates FindEvictionCandidates(Pool requester)
+    private EvictionCandidates FindEvictionCandidates(Pool requester, SlotPriority priority)
     {
         Database[] databases;
         lock (s_lock)
@@ -286,7 +294,11 @@ internal sealed class HostLimit
                     database == requester.Database || _slots.GetCount(database) > _slots.GetGuaranteedCount(database)
                 ),
             ];
-        return new EvictionCandidates(databases.SelectMany(database => database.ActivePools.GetActive()), requester);
+        return new EvictionCandidates(
+            databases.SelectMany(database => database.ActivePools.GetActive()),
+            requester,
+            hasServer: priority != SlotPriority.FirstServer
+        );
     }
 
     /// <summary>

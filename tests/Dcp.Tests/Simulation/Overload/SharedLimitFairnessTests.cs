@@ -22,6 +22,13 @@ public sealed class SharedLimitFairnessTests
     public Task Every_pool_gets_its_turn_under_any_limits_with_few_reconnects() =>
         Gen.Int[0, 999_999].Seeded().SampleAsync(RunScenarioAsync, iter: Effort.Scale(60), threads: 1);
 
+    [Theory]
+    [InlineData(563_742)] // A busy pool wants the only server of a steady one.
+    [InlineData(190_581)] // One pool's minimum competes with another's clients for a database's guarantee.
+    [InlineData(1042)] // Two busy pools find each other's servers idle between requests.
+    [InlineData(1444)]
+    public Task Pools_do_not_pass_a_slot_back_and_forth(int seed) => RunScenarioAsync(seed);
+
     [Fact]
     public async Task Min_pool_size_does_not_take_back_a_slot_that_was_freed_for_a_client()
     {
