@@ -62,8 +62,7 @@ internal sealed partial class OpaqueCode
         for (; lexer.Read(); isJoined = lexer.IsSymbol('|'))
         {
             if (lexer.IsString)
-                text.Append(isJoined || isAfterString ? "" : ";")
-                    .Append(Encoding.UTF8.GetString(lexer.TryGetString(out var value) ? value : lexer.Token));
+                text.Append(isJoined || isAfterString ? "" : ";").Append(StringSpelling.Approximate(lexer));
             else if (isAfterString && !lexer.IsSymbol('|'))
                 text.Append(Hole[0]);
 

@@ -434,7 +434,12 @@ internal struct SqlAnalyzer
         SqlLexer lexer = new(text, rules);
         while (lexer.Read())
         {
-            if (lexer.TryGetString(out var value) && OpaqueCode.MayBeStatement(value))
+            if (!lexer.IsString)
+                continue;
+
+            if (!lexer.TryGetString(out var value))
+                value = Encoding.UTF8.GetBytes(StringSpelling.Approximate(lexer));
+            if (OpaqueCode.MayBeStatement(value))
                 return true;
         }
 

@@ -50,6 +50,10 @@ internal ref struct SqlLexer(ReadOnlySpan<byte> sql, LexerRules rules = LexerRul
 
     internal readonly bool IsString => Kind is SqlTokenKind.PlainString or SqlTokenKind.EncodedString;
 
+    /// <summary>The current token begins with <c>U&amp;</c>.</summary>
+    internal readonly bool HasUnicodePrefix =>
+        ByteAt(TokenStart) is (byte)'u' or (byte)'U' && ByteAt(TokenStart + 1) == '&';
+
     /// <summary>The statement is over.</summary>
     internal readonly bool IsStatementEnd => Kind is SqlTokenKind.Semicolon or SqlTokenKind.End;
 

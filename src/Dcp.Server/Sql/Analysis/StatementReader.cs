@@ -231,8 +231,7 @@ internal static class StatementReader
     internal static void ReadOtherLanguage(scoped in SqlLexer body, string reason, ref SqlAnalyzer analyzer)
     {
         analyzer.AddEffects(StateEffects.Unknown, reason, isIndirect: true);
-        var code = body.TryGetString(out var text) ? text : body.Token;
-        analyzer.AddOpaqueCode(OpaqueCode.FromOtherLanguage(Encoding.UTF8.GetString(code)));
+        analyzer.AddOpaqueCode(OpaqueCode.FromOtherLanguage(StringSpelling.Approximate(body)));
     }
 
     private static void ReadExplain(ref SqlLexer lexer, ref SqlAnalyzer analyzer)
