@@ -13,10 +13,9 @@ namespace Dcp.SystemTests.Bench;
 public sealed partial class InstructionTests : IDisposable
 {
     private const int ShortRunTransactions = 2_000;
-    private const int LongRunTransactions = 12_000;
 
-    /// <summary>On a busy machine, runs differ by two million instructions. That must stay far below 5 %.</summary>
-    private const int ComparisonTransactions = 52_000;
+    /// <summary>On a busy machine, runs differ by two million instructions. That is 40 per transaction.</summary>
+    private const int LongRunTransactions = 52_000;
 
     private readonly string _tempDirectory = Directory.CreateTempSubdirectory("dcp-test-instructions-").FullName;
 
@@ -44,22 +43,17 @@ public sealed partial class InstructionTests : IDisposable
     [InlineData("prepared", "pool_mode=session")]
     public async Task Observing_adds_at_most_five_percent(string mode, string settings)
     {
-        var withoutObserving = await MeasureAsync(mode, clients: 16, settings, ComparisonTransactions);
+        var withoutObserving = await MeasureAsync(mode, clients: 16, settings);
 
         Assert.InRange(
-            await MeasureAsync(mode, clients: 16, $"{settings},observe_traffic=1", ComparisonTransactions),
+            await MeasureAsync(mode, clients: 16, $"{settings},observe_traffic=1"),
             0,
             withoutObserving * 1.05
         );
     }
 
     /// <summary>Returns the instructions per transaction.</summary>
-    private async Task<double> MeasureAsync(
-        string mode,
-        int clients,
-        string settings,
-        int transactions = LongRunTransactions
-    )
+    private async Task<double> MeasureAsync(string mode, int clients, string settings)
     {
         var dcpPath = await DcpBinary.GetPathAsync();
         Assert.SkipWhen(
@@ -71,9 +65,9 @@ public sealed partial class InstructionTests : IDisposable
         var isolatedBinary = Path.Combine(_tempDirectory, "dcp");
         File.Copy(dcpPath, isolatedBinary, overwrite: true);
         var shortRunCount = await CountInstructionsAsync(isolatedBinary, mode, clients, settings, ShortRunTransactions);
-        var longRunCount = await CountInstructionsAsync(isolatedBinary, mode, clients, settings, transactions);
+        var longRunCount = await CountInstructionsAsync(isolatedBinary, mode, clients, settings, LongRunTransactions);
 
-        var perTransaction = (longRunCount - shortRunCount) / (double)(transactions - ShortRunTransactions);
+        var perTransaction = (longRunCount - shortRunCount) / (double)(LongRunTransactions - ShortRunTransactions);
         TestContext.Current.SendDiagnosticMessage(
             string.Create(
                 CultureInfo.InvariantCulture,
