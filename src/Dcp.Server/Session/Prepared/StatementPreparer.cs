@@ -314,7 +314,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
 /// sets one setting for each row that is fetched: first to the earlier values, and after the Parse back again. The
 /// settings are transaction-local, so an error also restores them. Where set_config is refused, SET LOCAL is used.
 /// </summary>
-internal sealed class ParseSettingsOverride : InlineSettingsQuery
+internal sealed class ParseSettingsOverride : InlineQuery
 {
     private readonly int _settingCount;
 
@@ -377,7 +377,7 @@ internal sealed class ParseSettingsOverride : InlineSettingsQuery
 /// Asks the server for the settings with which it has just parsed a client's statement. dcp does not know them if a
 /// function may have changed one earlier in the transaction.
 /// </summary>
-internal sealed class ParseSettingsProbe : InlineSettingsQuery
+internal sealed class ParseSettingsProbe : InlineQuery
 {
     private readonly ClientStatement _statement;
     private readonly string[] _names;

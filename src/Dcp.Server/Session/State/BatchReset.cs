@@ -9,7 +9,7 @@ namespace Dcp.Server.Session;
 /// </summary>
 /// <param name="portal">The name with its terminator; empty if it is unknown.</param>
 internal sealed class BatchReset(ServerConnection server, byte[] portal, ParameterValues lost, string[] restoreSql)
-    : InlineSettingsQuery(server)
+    : InlineQuery(server)
 {
     private bool _isExecuted;
 

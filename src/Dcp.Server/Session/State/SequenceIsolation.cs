@@ -1,4 +1,3 @@
-using System.Text;
 using Dcp.Net;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
@@ -228,21 +227,9 @@ internal struct SequenceIsolation
 
     /// <summary>
     /// Makes the server forget all sequence values at this point of a batch. An earlier error would skip that, so the
-    /// server still counts as having them. The client's unnamed statement and portal stay.
+    /// server still counts as having them.
     /// </summary>
-    internal static void DiscardWithinBatch(ServerConnection server)
-    {
-        var output = server.Connection!;
-        var name = "PGBOUNCER_discard"u8;
-        FrontendMessages.WriteClose(output, ObjectKind.Statement, name);
-        FrontendMessages.WriteParse(output, name, [.. Encoding.ASCII.GetBytes(DiscardSql), 0, 0, 0]);
-        FrontendMessages.WriteBind(output, name, name, [0, 0, 0, 0, 0, 0]);
-        FrontendMessages.WriteExecute(output, name);
-        FrontendMessages.WriteClose(output, ObjectKind.Portal, name);
-        FrontendMessages.WriteClose(output, ObjectKind.Statement, name);
-        foreach (var kind in "CPBECC"u8)
-            server.Replies.OnSent(new PendingRequest { Kind = (RequestKind)kind, IsInternal = true });
-    }
+    internal static void DiscardWithinBatch(ServerConnection server) => new InlineQuery(server).Run(DiscardSql);
 
     /// <summary>The lease's first write is among the latest requests, on a server that others have used.</summary>
     private readonly bool IsWriteInDoubt(ClientSession session, ServerConnection server) =>

@@ -6,14 +6,21 @@ using Dcp.Wire;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// One of dcp's queries for settings, within a client's batch. Its statement and portal have a name, so that the
+/// One of dcp's own statements, within a client's batch. It and its portal have a name, so that the
 /// client's unnamed ones remain. The client sees only its errors.
 /// </summary>
-internal abstract class InlineSettingsQuery(ServerConnection server) : ResponseRewriter
+internal class InlineQuery(ServerConnection server) : ResponseRewriter
 {
-    private const string Name = "PGBOUNCER_settings";
+    private const string Name = "PGBOUNCER_inline";
 
-    private static ReadOnlySpan<byte> NameBytes => "PGBOUNCER_settings"u8;
+    private static ReadOnlySpan<byte> NameBytes => "PGBOUNCER_inline"u8;
+
+    internal void Run(string sql)
+    {
+        OpenPortal(sql);
+        Fetch(0);
+        ClosePortal();
+    }
 
     internal override bool WriteError(Connection client, RequestKind failedRequest, ReadOnlySpan<byte> body)
     {
@@ -30,13 +37,6 @@ internal abstract class InlineSettingsQuery(ServerConnection server) : ResponseR
     /// <summary>The SQL expressions for the present values of these settings.</summary>
     protected static string FormatCurrentValues(IEnumerable<string> names) =>
         string.Join(',', names.Select(name => $"pg_catalog.current_setting({Quote.Literal(name)})"));
-
-    protected void Run(string sql)
-    {
-        OpenPortal(sql);
-        Fetch(0);
-        ClosePortal();
-    }
 
     protected void OpenPortal(string sql)
     {
