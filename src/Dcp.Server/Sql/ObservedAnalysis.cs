@@ -13,11 +13,15 @@ internal static class ObservedAnalysis
     private const SqlTraits ReadTraits = SqlTraits.Ordinary | SqlTraits.Dml | SqlTraits.Query;
     private const SqlTraits WriteTraits =
         SqlTraits.Ordinary | SqlTraits.Dml | SqlTraits.UsesSequence | SqlTraits.RequiresPrimary;
+    private const SqlTraits UpdateTraits = WriteTraits | SqlTraits.UpdateOrDelete;
 
     /// <param name="withCatalog">The analysis of the text with the database's catalog.</param>
     internal static SqlAnalysis From(in SqlAnalysis withCatalog, ReadOnlySpan<byte> sql, LexerRules rules)
     {
-        if (withCatalog is { AllEffects: StateEffects.None, Details: null, Traits: ReadTraits or WriteTraits })
+        if (
+            withCatalog is
+            { AllEffects: StateEffects.None, Details: null, Traits: ReadTraits or WriteTraits or UpdateTraits }
+        )
             return withCatalog;
 
         var own = SqlAnalysis.Analyze(sql, rules, SchemaEffects.Untracked);

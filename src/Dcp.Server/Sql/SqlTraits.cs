@@ -86,6 +86,9 @@ internal enum SqlTraits
     /// <summary>The text or its code passes or assigns an empty string, which may become such a value.</summary>
     PassesEmptyString = 1 << 20,
 
+    /// <summary>One UPDATE or DELETE, which rarely advances a sequence, although a trigger may.</summary>
+    UpdateOrDelete = 1 << 22,
+
     /// <summary>The traits that a caller gets from the functions that it calls.</summary>
     Inherited =
         RequiresPrimary

@@ -29,7 +29,6 @@ public sealed class FullLeakTests(PostgresFixture postgres, ITestOutputHelper ou
             var fixture = await IsolationFixture.CreateAsync(postgres, vector);
             await using (fixture)
             {
-                await fixture.TeachSequenceReadsAsync();
                 var failure = await fixture.RunCasesAsync(vector, firstCase, count);
                 output.WriteLine(failure.Length == 0 ? $"{vector}: {count} cases passed" : failure);
                 if (failure.Length > 0)

@@ -103,19 +103,6 @@ public sealed class IsolationFixture(PostgresFixture postgres) : IAsyncLifetime
         return fixture;
     }
 
-    /// <summary>
-    /// The manual's limit applies to a pool's first observation: its write advances no sequence, and dcp does not know
-    /// yet that <c>lastval</c> follows it.
-    /// </summary>
-    internal async Task TeachSequenceReadsAsync()
-    {
-        foreach (var user in (string[])[Users.Admin, Users.Trust])
-        {
-            using var client = await ConnectNewClientAsync(user);
-            await ObservedSession.CaptureAsync(client, 0);
-        }
-    }
-
     /// <summary>Frees the disk space of a disposed fixture.</summary>
     internal async Task DropDatabasesAsync()
     {

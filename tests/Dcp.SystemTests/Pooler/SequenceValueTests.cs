@@ -97,6 +97,68 @@ public sealed class SequenceValueTests(PostgresFixture postgres)
         Assert.StartsWith("error 55000", (await client.QueryAsync("select lastval()"))[0], StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("create view v as select currval('orders_id_seq')", "table v")]
+    [InlineData("create view v as select currval('orders_id_seq')", "select * from v where lastval() > 0")]
+    [InlineData("create function f() returns int8 language sql as 'select lastval()'", "select f()")]
+    [InlineData("create function f() returns int8 stable return currval('orders_id_seq')", "select f()")]
+    [InlineData(
+        "create table items(o int); "
+            + "create function f() returns int language sql as 'insert into items values (lastval()) returning o'",
+        "select f()"
+    )]
+    [InlineData(
+        "create function f(sql text, out n int8) language plpgsql as 'begin execute sql into n; end'",
+        "select f('select lastval()')"
+    )]
+    [InlineData(
+        "create table items(o int default currval('orders_id_seq'))",
+        "insert into items default values returning o"
+    )]
+    public async Task Stored_code_gets_the_client_s_own_value_or_none(string definition, string sql)
+    {
+        var database = await CreateDatabaseAsync(definition);
+        await using var pooler = await StartAsync(poolSize: 1);
+        using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var other = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        await client.QueryAsync(InsertSql);
+        await other.QueryAsync(InsertSql);
+        Assert.StartsWith("error 55000", (await client.QueryAsync(sql))[0], StringComparison.Ordinal);
+
+        var id = await client.QueryAsync(InsertSql);
+        Assert.Equal(id, await client.QueryAsync(sql));
+    }
+
+    [Fact]
+    public async Task A_default_that_was_just_created_gets_no_other_client_s_value()
+    {
+        var database = await CreateDatabaseAsync();
+        await using var pooler = await StartAsync(poolSize: 1);
+        using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var other = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        await other.QueryAsync($"create table items(o int default lastval()); {InsertSql}");
+
+        var response = await client.QueryAsync("insert into items default values");
+
+        Assert.StartsWith("error 55000", Assert.Single(response), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("update orders set id = id")]
+    [InlineData("delete from orders where false")]
+    public async Task The_first_call_after_a_write_without_a_new_value_gets_no_other_client_s(string sql)
+    {
+        var database = await CreateDatabaseAsync();
+        await using var pooler = await StartAsync(poolSize: 1);
+        using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var other = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        await client.QueryAsync(InsertSql);
+        await other.QueryAsync(InsertSql);
+        await client.QueryAsync(sql);
+
+        Assert.StartsWith("error 55000", (await client.QueryAsync("select lastval()"))[0], StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_value_for_a_skipped_statement_does_not_reach_the_next_one()
     {
@@ -146,6 +208,28 @@ public sealed class SequenceValueTests(PostgresFixture postgres)
         Assert.Equal((10, 10), relay.ReadAndResetCounts());
     }
 
+    [Fact]
+    public async Task A_function_that_reads_the_value_of_its_own_write_needs_one_round_trip()
+    {
+        var database = await CreateDatabaseAsync(
+            "create function f() returns int8 language plpgsql as "
+                + "'begin insert into orders default values; return lastval(); end'"
+        );
+        await using CountingRelay relay = new(postgres.Port);
+        var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 1), ("server_tls_sslmode", "disable"));
+        config.Databases[database] = $"host=127.0.0.1 port={relay.Port}";
+        await using var pooler = await DcpProcess.StartAsync(config.WithoutBackgroundWork());
+        using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var other = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        for (var i = 0; i < 3; i++)
+            await other.QueryAsync("select f()");
+        relay.ReadAndResetCounts();
+
+        Assert.Equal(["4"], await client.QueryAsync("select f()"));
+
+        Assert.Equal(1, relay.ReadAndResetCounts().RoundTrips);
+    }
+
     private static Request Run(string name, string sql, params string[] values) =>
         Request.Create(
             sql,
@@ -158,11 +242,11 @@ public sealed class SequenceValueTests(PostgresFixture postgres)
             PoolerConfig.For(postgres.Server, ("default_pool_size", poolSize), ("server_round_robin", 1))
         );
 
-    private async Task<string> CreateDatabaseAsync()
+    private async Task<string> CreateDatabaseAsync(string definition = "")
     {
         var database = await postgres.CreateDatabaseAsync();
         await using var admin = await postgres.ConnectAsync(database, Users.Admin);
-        await admin.ExecuteAsync("create table orders(id serial)");
+        await admin.ExecuteAsync($"create table orders(id serial); {definition}");
         return database;
     }
 }

@@ -37,9 +37,17 @@ internal struct SequenceIsolation
     internal SequenceValues? Values { get; private set; }
 
     /// <summary>Records a statement that may call nextval.</summary>
-    internal void OnWrite(ClientSession session, ServerConnection server)
+    internal void OnWrite(ClientSession session, ServerConnection server, in SqlAnalysis analysis)
     {
-        server.Residue.OnSequenceUsed(session.Id);
+        // An UPDATE or DELETE probably leaves the server's values, which may be outdated or another client's.
+        var leavesOwnValues =
+            (analysis.Traits & (SqlTraits.UpdateOrDelete | SqlTraits.CalledCodeWrites)) != SqlTraits.UpdateOrDelete
+            || server.Residue.SequenceOwnerId == session.Id
+            || (
+                server.Residue.LastSequenceUserId == session.Id
+                && (_writeRequestNumber is not null || server == _lastWriteServer)
+            );
+        server.Residue.OnSequenceUsed(leavesOwnValues ? session.Id : 0);
         if (_writeRequestNumber is not null)
             return;
 

@@ -45,13 +45,20 @@ internal sealed class SequenceValues(ClientSession session)
     /// <summary>The lease has written, and a call is expected after it.</summary>
     internal bool IsFetchDue => _expectedCalls.Length > 0 && _areStale;
 
-    /// <summary>The text only reads, so it changes neither the values nor the meaning of a name.</summary>
+    /// <summary>
+    /// The text only reads, so it changes neither the values nor the meaning of a name. No call is in stored code.
+    /// </summary>
     internal static bool CanSupply(in SqlAnalysis analysis) =>
-        analysis.HasAny(SqlTraits.Query)
-            ? !analysis.HasAny(SqlTraits.UsesSequence)
-            : analysis.AllEffects == StateEffects.ReadsCurrval
-                && !analysis.HasAny(SqlTraits.UsesSequence | SqlTraits.CommitsByItself)
-                && Array.TrueForAll(analysis.Details?.Steps ?? [], step => step.Kind is StepKind.Begin or StepKind.End);
+        !analysis.HasAny(SqlTraits.UsesSequence)
+        && (analysis.IndirectEffects & StateEffects.ReadsCurrval) == 0
+        && (
+            analysis.HasAny(SqlTraits.Query)
+            || (
+                analysis.AllEffects == StateEffects.ReadsCurrval
+                && !analysis.HasAny(SqlTraits.CommitsByItself)
+                && Array.TrueForAll(analysis.Details?.Steps ?? [], step => step.Kind is StepKind.Begin or StepKind.End)
+            )
+        );
 
     /// <summary>Records the first text of a lease that may write. True if a call is expected after it.</summary>
     internal bool BeginLease(SequenceReadPredictor predictor, ReadOnlySpan<byte> sql)

@@ -177,7 +177,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         if (analysis.HasAny(SqlTraits.UsesSequence))
         {
             UsedSequence = true;
-            session.Lease.Sequences.OnWrite(session, session.Lease.Server!);
+            session.Lease.Sequences.OnWrite(session, session.Lease.Server!, analysis);
         }
 
         if (_requestsAdvisoryLock || analysis.HasAny(SqlTraits.UsesAdvisoryLock))

@@ -14,7 +14,8 @@ internal static class DdlReader
         | StateEffects.ExtensionState
         | StateEffects.NotRestorable
         | StateEffects.UnknownSettingName
-        | StateEffects.ChangesScope;
+        | StateEffects.ChangesScope
+        | StateEffects.ReadsCurrval;
 
     internal const string MayBeTemporaryReason = "creates an object that may be temporary";
 

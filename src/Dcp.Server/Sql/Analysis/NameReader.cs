@@ -31,6 +31,9 @@ internal enum NameContext : byte
 /// </summary>
 internal struct NameReader
 {
+    /// <summary>A call of currval in this statement is taken to ask for its own function's value.</summary>
+    private readonly bool _followsStoredWrite;
+
     private NameContext _context;
     private int _depth;
 
@@ -57,7 +60,7 @@ internal struct NameReader
 
     internal NameReader(NameContext context, ref SqlAnalyzer analyzer)
     {
-        _context = context;
+        (_context, _followsStoredWrite) = (context, analyzer.HasStoredCodeWritten);
         analyzer.UseName(NameKey.EveryStatement);
         if ((context & NameContext.Writes) != 0)
             RecordWrite(ref analyzer);
@@ -225,7 +228,8 @@ internal struct NameReader
         else if (keyword == Keyword.ExactEffectFunction)
         {
             var effect = BuiltIns.ExactEffects[key];
-            analyzer.AddEffects(effect.Effects, effect.Description);
+            var ownEffects = _followsStoredWrite ? StateEffects.ReadsCurrval : StateEffects.None;
+            analyzer.AddEffects(effect.Effects & ~ownEffects, effect.Description);
             analyzer.Traits |= effect.Traits;
         }
 

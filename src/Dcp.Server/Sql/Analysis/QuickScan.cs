@@ -38,7 +38,7 @@ internal static class QuickScan
                 when !schema.HasReadEffects && !(schema.RoutesReads && PrimaryKeywordScanner.MayContainKeyword(rest)): // select
                 return TryAnalyzeHarmless(rest, rules, schema, ReadTraits, ref analysis);
             case 0x757064617465 or 0x64656c657465 when !schema.HasWriteEffects: // update, delete
-                return TryAnalyzeHarmless(rest, rules, schema, WriteTraits, ref analysis);
+                return TryAnalyzeHarmless(rest, rules, schema, WriteTraits | SqlTraits.UpdateOrDelete, ref analysis);
             case 0x696e73657274 when !schema.HasWriteEffects: // insert
                 return TryAnalyzeHarmless(SkipInsertTable(rest), rules, schema, WriteTraits, ref analysis);
             case 0x626567696e when IsAtEnd(rest): // begin

@@ -71,6 +71,10 @@ internal struct SqlAnalyzer
     /// <summary>The current statement runs exactly once if the text succeeds.</summary>
     internal readonly bool IsTopLevel => Depth == 0 && DefinitionEffects is null;
 
+    /// <summary>The text is a stored function, and has had a statement that writes or calls nextval.</summary>
+    internal readonly bool HasStoredCodeWritten =>
+        _usedNameKeys is not null && (Traits & SqlTraits.CalledCodeWrites) != 0;
+
     /// <summary>Read routing may be on, so host-dependent names must be detected.</summary>
     internal readonly bool RoutesReads => _schema is not { RoutesReads: false };
 
@@ -113,7 +117,7 @@ internal struct SqlAnalyzer
         SqlAnalyzer analyzer = new() { _usedNameKeys = [] };
         analyzer.AnalyzeCode(body, arguments);
         analyzer.DetectDynamicReset(body);
-        var effects = analyzer._indirectEffects & ~(StateEffects.ReadsCurrval | StateEffects.ReadsPreparedList);
+        var effects = analyzer._indirectEffects & ~StateEffects.ReadsPreparedList;
         NameEffect directEffect = new(
             effects,
             analyzer.Traits & SqlTraits.Inherited,
@@ -161,6 +165,9 @@ internal struct SqlAnalyzer
         var effects = code.Effects;
         foreach (var name in code.CustomSettings)
             effects |= TryRegisterSetting(name) ? StateEffects.Settings : StateEffects.UnknownSettingName;
+
+        foreach (var key in code.CalledKeys.Where(BuiltIns.ExactEffects.ContainsKey))
+            effects |= BuiltIns.ExactEffects[key].Effects & StateEffects.ReadsCurrval;
 
         AddSettings([.. code.CustomSettings], effects, "may change a setting");
         foreach (var key in code.CalledKeys)

@@ -377,7 +377,7 @@ internal sealed class SchemaGraph
     /// <summary>The part of an effect that counts for this name.</summary>
     private NameEffect RestrictEffect(ulong key, NameEffect effect)
     {
-        var (effects, traits) = (effect.Effects & ~StateEffects.ReadsCurrval, effect.Traits & SqlTraits.Inherited);
+        var (effects, traits) = (effect.Effects, effect.Traits & SqlTraits.Inherited);
         if ((traits & SqlTraits.ChangesSchema) != 0)
             traits |= SqlTraits.CalledCodeWrites;
         if ((traits & SqlTraits.SetsComputedValue) == 0)
