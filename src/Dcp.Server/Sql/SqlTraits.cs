@@ -67,7 +67,8 @@ internal enum SqlTraits
     CommitsByItself = 1 << 16,
 
     /// <summary>
-    /// The text may call an IMMUTABLE function that reads a setting or the role. A cached plan keeps its result.
+    /// A cached plan may keep a part of the session: the result of an IMMUTABLE function that reads a setting or the
+    /// role, or the row type of a temporary table.
     /// </summary>
     PutsSessionInPlan = 1 << 17,
 
@@ -77,8 +78,11 @@ internal enum SqlTraits
     /// </summary>
     ResolvesTypesOnce = 1 << 18,
 
+    /// <summary>The text may call a function whose plan has a constant that depends on TimeZone or DateStyle.</summary>
+    PutsTimeInPlan = 1 << 21,
+
     /// <summary>The traits after which compiled code may be wrong for another client.</summary>
-    Compiled = PutsSessionInPlan | ResolvesTypesOnce,
+    Compiled = PutsSessionInPlan | ResolvesTypesOnce | PutsTimeInPlan,
 
     /// <summary>The text or its code passes a computed value to set_config. If it is NULL, that is a RESET.</summary>
     SetsComputedValue = 1 << 19,

@@ -276,6 +276,9 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
             return;
         }
 
+        if (server.Residue.PlanSettings is not null)
+            server.Residue.OnSessionInPlans();
+
         if (
             server is { Residue: { Dirty: not DirtyState.None } or { HasSessionInPlans: true }, IsUsable: true }
             && await ServerReset.RunAsync(server) is { } error

@@ -71,14 +71,78 @@ public sealed class StoredCodeTests(PostgresFixture postgres)
             """
         );
 
+    [Theory]
+    [InlineData("timezone", "Asia/Tokyo", "extract(epoch from '2020-01-01 00:00'::timestamptz)")]
+    [InlineData("timezone", "Asia/Tokyo", "extract(epoch from timestamptz 'January 8, 1999')")]
+    [InlineData("timezone", "Asia/Tokyo", "extract(epoch from '20200101'::timestamptz)")]
+    [InlineData("timezone", "Asia/Tokyo", "to_timestamp(0) > '1970-01-01'")]
+    [InlineData("timezone", "Asia/Tokyo", "timetz '12:00'")]
+    [InlineData("timezone", "Asia/Tokyo", "noon()")]
+    [InlineData("timezone", "Asia/Tokyo", "extract(epoch from inlined())")]
+    [InlineData("datestyle", "DMY", "extract(month from date '01/02/2020')")]
+    public Task A_cached_plan_does_not_keep_another_client_s_reading_of_a_time(
+        string name,
+        string value,
+        string expression
+    ) =>
+        AssertLikeDirectAsync(
+            $"""
+            admin: create function noon() returns text language sql immutable as 'select to_timestamp(0)::text'
+            admin: create function inlined() returns timestamptz language sql stable as $$select timestamptz '2020-01-01'$$
+            admin: create function f() returns text language plpgsql as $$begin return {expression}; end$$
+            a logs in with -c {name}={value}
+            a: select f()
+            b: select f()
+            c: set {name} = '{value}'
+            c: select f()»
+            d: begin; set local {name} = '{value}'; select f(); commit
+            b: select f()
+            d: begin; set local {name} = '{value}'; select f(); commit
+            e: set {name} = '{value}'; select f(); reset {name}
+            b: select f()
+            """
+        );
+
+    /// <summary>The random number is computed when the call is planned, because it is labeled IMMUTABLE.</summary>
+    [Fact]
+    public async Task Clients_in_one_time_zone_keep_their_plans()
+    {
+        var database = await CreateDatabaseAsync(
+            "create function planned(int) returns float8 immutable language sql as 'select random()'; "
+                + "create function f() returns text language plpgsql as "
+                + "$$begin return planned(1) || (now() > '2020-01-01')::text; end$$"
+        );
+        await using var pooler = await StartAsync();
+        var options = KeyValuePair.Create("options", "-c timezone=Asia/Tokyo");
+        using var anna = await RawClient.LogInAsync(pooler.Port, database, Users.Trust, options);
+        using var ben = await RawClient.LogInAsync(pooler.Port, database, Users.Trust, options);
+
+        await Eventually.TrueAsync(async () =>
+            (await anna.QueryAsync("select f()")).SequenceEqual(await ben.QueryAsync("select f()"))
+        );
+    }
+
+    [Theory]
+    [InlineData("scratch%rowtype")]
+    [InlineData("pg_temp.\"scratch\" % ROWTYPE")]
+    public Task A_cached_plan_does_not_keep_the_row_type_of_another_client_s_temporary_table(string type) =>
+        AssertLikeDirectAsync(
+            $"""
+            admin: set check_function_bodies = off
+            admin: create function f() returns text language plpgsql as 'declare r {type}; begin select * into r from scratch; return r::text; end'
+            a: create temp table scratch on commit drop as select 1; select f()
+            b: create temp table scratch on commit drop as select 'x'::text, 2; select f()
+            """
+        );
+
     /// <summary>No analysis can tell that this function reads the session.</summary>
     [Fact]
     public Task A_reset_between_clients_discards_plans() =>
         Scenario.AssertLikeDirectAsync(
             postgres.Server,
             """
-            admin: create function noon() returns text language sql immutable as 'select to_timestamp(0)::text'
-            admin: create function at() returns text language plpgsql as 'begin return noon(); end'
+            admin: create function noon(int) returns text language sql immutable as 'select to_timestamp($1)::text'
+            admin: create function at() returns text language plpgsql as 'begin return noon(0); end'
             a logs in with -c timezone=Asia/Tokyo
             b logs in with -c timezone=Europe/Oslo
             a: select at()

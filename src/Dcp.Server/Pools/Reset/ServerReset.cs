@@ -201,7 +201,7 @@ internal static class ServerReset
 
     private static async Task<ErrorFields?> RunOnPostgresAsync(ServerConnection server, bool keepSequences)
     {
-        var discardsPlans = server.Residue.HasSessionInPlans || (server.Residue.Dirty & DirtyState.Plans) != 0;
+        var discardsPlans = server.Residue.NeedsPlanDiscard;
         var discardSql = (keepSequences ? "" : "DISCARD SEQUENCES;") + (discardsPlans ? $"{DiscardPlansSql};" : "");
         var sql = $"{ResetSessionSql}{discardSql}SELECT pg_catalog.setseed({GenerateSeed()});{ListPreparedSql}";
         var result = await ServerQuery.QueryAsync(server, sql);

@@ -28,11 +28,16 @@ internal struct ResidualState
     /// <summary>A cached plan may contain a value of the last client's session.</summary>
     internal bool HasSessionInPlans { get; private set; }
 
+    /// <summary>The settings with which cached plans have read dates and times; null if they have none.</summary>
+    internal ParameterValues? PlanSettings { get; private set; }
+
     /// <summary>
     /// The scope in which functions have resolved the types of their variables; null if that does not matter. Only the
     /// end of the connection makes them forget it.
     /// </summary>
     internal TypeScope? TypeScope { get; private set; }
+
+    internal readonly bool NeedsPlanDiscard => HasSessionInPlans || (Dirty & DirtyState.Plans) != 0;
 
     /// <summary>An extension may have state that a reset does not remove.</summary>
     internal bool MayHaveExtensionState { get; set; }
@@ -69,9 +74,16 @@ internal struct ResidualState
     internal void MarkDirty(DirtyState state) => Dirty |= state;
 
     /// <summary>Records that the statements that remove <see cref="Dirty"/> have been sent.</summary>
-    internal void OnReset() => (Dirty, HasSessionInPlans) = (DirtyState.None, false);
+    internal void OnReset()
+    {
+        if (NeedsPlanDiscard)
+            PlanSettings = null;
+        (Dirty, HasSessionInPlans) = (DirtyState.None, false);
+    }
 
     internal void OnSessionInPlans() => HasSessionInPlans = true;
+
+    internal void OnTimeInPlans(ParameterValues settings) => PlanSettings ??= settings;
 
     internal void OnTypesResolved(TypeScope scope) => TypeScope = scope;
 

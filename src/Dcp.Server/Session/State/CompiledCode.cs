@@ -20,6 +20,12 @@ internal static class CompiledCode
         if ((traits & SqlTraits.PutsSessionInPlan) != 0)
             server.Residue.OnSessionInPlans();
 
+        if ((traits & SqlTraits.PutsTimeInPlan) != 0)
+        {
+            server.Residue.OnTimeInPlans(session.Parameters);
+            CheckPlanSettings(session, server);
+        }
+
         if ((traits & SqlTraits.ResolvesTypesOnce) == 0)
             return;
 
@@ -35,6 +41,18 @@ internal static class CompiledCode
         server.Residue.OnTypesResolved(
             isKnown && (server.Residue.TypeScope ?? scope) == scope ? scope : new(null, null, session.Id)
         );
+    }
+
+    /// <summary>Marks the server's plans for discarding if this client may read their dates differently.</summary>
+    internal static void CheckPlanSettings(ClientSession session, ServerConnection server)
+    {
+        var (planSettings, own) = (server.Residue.PlanSettings!, session.Parameters);
+        var differs = session.StateTracker!.MayChangeLiteralSettings;
+        foreach (var name in ReferenceEquals(planSettings, own) ? [] : SettingNames.LiteralSettings)
+            differs |= planSettings[name] != own[name];
+
+        if (differs)
+            server.Residue.OnSessionInPlans();
     }
 
     /// <summary>The client would have resolved the types as a server has.</summary>

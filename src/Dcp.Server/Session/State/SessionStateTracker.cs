@@ -69,6 +69,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     private bool _changesSchema;
     private bool _usesAdvisoryLocks;
     private bool _requestsAdvisoryLock;
+    private bool _setsLiteralSettingsLocally;
 
     internal SessionStateMode Mode => mode;
 
@@ -100,6 +101,11 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
 
     /// <summary>The client's last search_path, if that was for one transaction only.</summary>
     internal string? LastLocalSearchPath { get; private set; }
+
+    /// <summary>
+    /// The client has changed a setting such as TimeZone in this lease, or has done so for one transaction before.
+    /// </summary>
+    internal bool MayChangeLiteralSettings { get; private set; }
 
     /// <summary>The pending query for the client's advisory locks; null if it has not been put off.</summary>
     internal DeferredLockQuery? DeferredLockQuery { get; set; }
@@ -157,6 +163,9 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     {
         if (server.Residue.TypeScope is { } scope && !CompiledCode.CanUse(session, scope))
             return false;
+
+        if (server.Residue.PlanSettings is not null)
+            CompiledCode.CheckPlanSettings(session, server);
 
         var identity = server.Pool.Database.SignsIdentity ? SignedIdentity.GetOrCreate(session, server) : null;
         server.Residue.OnNextClient(identity?.Name ?? session.UserName, session.Id, server.Pool.ResetsBetweenClients);
@@ -346,6 +355,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             AdvisoryLocks.Remove(session);
 
         _usesAdvisoryLocks = _requestsAdvisoryLock = UsedSequence = false;
+        MayChangeLiteralSettings = _setsLiteralSettingsLocally;
         TakePendingEffects();
         OnTransactionEnded();
         var unverified = _unverifiedEffects;
@@ -421,15 +431,16 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     private void RecordEffects(in SqlAnalysis analysis, ReadOnlySpan<byte> bind, bool isBound)
     {
         var withTempObjects = analysis with { IndirectEffects = analysis.IndirectEffects | _tempObjectEffects };
-        var effects = (analysis.Effects & ~StepEffects) | withTempObjects.IndirectEffects;
-        if (analysis.HasAny(SqlTraits.Compiled) || (effects & (StateEffects.Unknown | StateEffects.Executes)) != 0)
-            CompiledCode.Record(session, analysis, effects);
-
+        var textEffects = (analysis.Effects & ~StepEffects) | withTempObjects.IndirectEffects;
+        var effects = textEffects;
         var rules = session.Reported.Rules | (MayChangeLexerRules ? LexerRules.Uncertain : LexerRules.Standard);
         foreach (
             ref readonly var change in StatementRecorder.RecordSettings(session, withTempObjects, bind, isBound, rules)
         )
             effects |= TrackSetting(change);
+
+        if (analysis.HasAny(SqlTraits.Compiled) || (textEffects & (StateEffects.Unknown | StateEffects.Executes)) != 0)
+            CompiledCode.Record(session, analysis, textEffects);
 
         if ((effects & StateEffects.Unknown) != 0)
             effects |= TrackParameters(bind);
@@ -494,6 +505,12 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     private StateEffects TrackSetting(in SettingChange change)
     {
         MayChangeLexerRules |= change.MayChangeLexerRules;
+        if (change.Name is null ? change.Source != ChangeSource.Code : SettingNames.AffectsLiterals(change.Name))
+        {
+            MayChangeLiteralSettings = true;
+            _setsLiteralSettingsLocally |= change.IsLocal == true;
+        }
+
         if (change.Name is not { } name)
             return GetUnnamedEffects(change);
 

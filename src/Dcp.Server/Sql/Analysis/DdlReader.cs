@@ -223,9 +223,16 @@ internal static class DdlReader
         if (body.Kind == SqlTokenKind.End)
             return;
 
-        if ((isSql || isPlpgsql) && body.TryGetString(out var code))
-            analyzer.AnalyzeCode(code, isSql ? null : RoutineArguments.None);
-        else
+        if (!(isSql || isPlpgsql) || !body.TryGetString(out var code))
+        {
             StatementReader.ReadOtherLanguage(body, "defines a function that dcp cannot analyze", ref analyzer);
+            return;
+        }
+
+        analyzer.AnalyzeCode(code, isSql ? null : RoutineArguments.None);
+
+        // Only the catalog shows whether its row types are temporary.
+        if (CompiledText.Scan(code) != CompiledText.None)
+            analyzer.Traits |= SqlTraits.PutsSessionInPlan;
     }
 }

@@ -76,6 +76,29 @@ internal static class CompiledFunctions
             select copies.First();
     }
 
+    /// <summary>The PL/pgSQL functions with a row of a table that only a client's session can have.</summary>
+    internal static IEnumerable<SchemaRows.Function> FindTempRowUsers(SchemaRows rows)
+    {
+        HashSet<ulong> permanentKeys =
+        [
+            .. from relation in rows.Relations where relation.ColumnsHash is not null select relation.Key,
+        ];
+        return rows.Functions.Where(function =>
+            !function.IsInExtension && !permanentKeys.IsSupersetOf(function.CompiledText.RowTypeKeys)
+        );
+    }
+
+    /// <summary>
+    /// The functions that may leave a date or a time in a plan: as a literal, or as their own result, because
+    /// PostgreSQL computes an IMMUTABLE function without arguments when it plans the call.
+    /// </summary>
+    internal static IEnumerable<SchemaRows.Function> FindTimeConstants(SchemaRows rows) =>
+        rows.Functions.Where(function =>
+            function
+                is { IsInExtension: false }
+                    and ({ CompiledText.HasTimeLiteral: true } or { IsImmutable: true, HasArguments: false })
+        );
+
     private static bool MayReadTables(SchemaRows.Function function) =>
         function.UsedNames is [] || function.UsedNames.Any(s_tableKeywords.Contains);
 }

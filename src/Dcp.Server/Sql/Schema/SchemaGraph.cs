@@ -201,13 +201,20 @@ internal sealed class SchemaGraph
     {
         foreach (var function in CompiledFunctions.FindSessionReaders(rows, builtIns, _dependents, _sessionReaders))
         {
-            Merge(Effects, function.Key, new NameEffect(StateEffects.None, SqlTraits.PutsSessionInPlan), null);
+            Add(function, SqlTraits.PutsSessionInPlan);
             if (!function.IsInExtension)
                 MislabeledFunctions.Add(function.Name);
         }
 
+        foreach (var function in CompiledFunctions.FindTempRowUsers(rows))
+            Add(function, SqlTraits.PutsSessionInPlan);
+        foreach (var function in CompiledFunctions.FindTimeConstants(rows))
+            Add(function, SqlTraits.PutsTimeInPlan);
         foreach (var function in CompiledFunctions.FindTypeResolvers(rows))
-            Merge(Effects, function.Key, new NameEffect(StateEffects.None, SqlTraits.ResolvesTypesOnce), null);
+            Add(function, SqlTraits.ResolvesTypesOnce);
+
+        void Add(SchemaRows.Function function, SqlTraits trait) =>
+            Merge(Effects, function.Key, new NameEffect(StateEffects.None, trait), null);
     }
 
     private void AddDependency(SchemaRows rows, BuiltIns builtIns, SchemaRows.Link link)

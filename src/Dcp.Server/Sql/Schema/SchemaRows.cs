@@ -92,8 +92,9 @@ internal sealed class SchemaRows
         if (language is "sql" or "plpgsql")
         {
             var arguments = language == "sql" ? null : ParseArguments(names, types);
-            var (effect, usedNames) = SqlAnalyzer.AnalyzeFunction(Encoding.UTF8.GetBytes(source), arguments);
-            return new(effect, usedNames, mentionedSettings);
+            var text = Encoding.UTF8.GetBytes(source);
+            var (effect, usedNames) = SqlAnalyzer.AnalyzeFunction(text, arguments);
+            return new(effect, usedNames, mentionedSettings, CompiledText.Scan(text));
         }
 
         var code = OpaqueCode.FromOtherLanguage(source);
@@ -147,6 +148,7 @@ internal sealed class SchemaRows
             IsImmutable = volatility == "i",
             IsInExtension = extension is not null,
             SetsSearchPath = flags.Contains('p'),
+            CompiledText = body.CompiledText ?? CompiledText.None,
             // A probe could not read the settings that only the function's owner may.
             MentionedSettings = extension is null && !flags.Contains('d') ? body.MentionedSettings : [],
         };
@@ -202,6 +204,7 @@ internal sealed class SchemaRows
                     Dependencies = GetDependencies(ids),
                     ArgumentTypes = ParseUserTypes(types),
                     InputTypes = ParseUserTypes(flags),
+                    HasArguments = !string.IsNullOrEmpty(types),
                 },
                 (CatalogQueries.RelationKind, [{ } name, { } relationKind, ..]) => new Relation(
                     name,
@@ -243,7 +246,12 @@ internal sealed class SchemaRows
     }
 
     /// <summary>The analysis of a function's text, which functions with the same text share.</summary>
-    private sealed record Body(NameEffect Effect, ulong[] UsedNames, string[] MentionedSettings);
+    private sealed record Body(
+        NameEffect Effect,
+        ulong[] UsedNames,
+        string[] MentionedSettings,
+        CompiledText? CompiledText = null
+    );
 
     /// <summary>A function, a procedure or an aggregate.</summary>
     /// <param name="DirectEffect">The effect of its code, without that of the names in it.</param>
@@ -268,6 +276,10 @@ internal sealed class SchemaRows
 
         /// <inheritdoc cref="OpaqueCode.FindMentionedSettings"/>
         internal string[] MentionedSettings { get; init; } = [];
+
+        internal CompiledText CompiledText { get; init; } = CompiledText.None;
+
+        internal bool HasArguments { get; init; }
 
         internal bool IsImmutable { get; init; }
 
