@@ -8,8 +8,7 @@ namespace Dcp.SystemTests.Isolation;
 /// after which it prepares the statement again: otherwise it would read the new rows as wrong data. Moving to another
 /// server must not hide that error.
 /// </summary>
-public sealed class AlteredTableTests(PostgresFixture postgres, TwoServerFixture twoServerPooler)
-    : IClassFixture<TwoServerFixture>
+public sealed class AlteredTableTests(TwoServerFixture twoServerPooler) : IClassFixture<TwoServerFixture>
 {
     private const string StatementName = "mine";
 
@@ -86,7 +85,13 @@ public sealed class AlteredTableTests(PostgresFixture postgres, TwoServerFixture
         string changeSql
     )
     {
-        var expected = await RunScenarioAsync(postgres.Port, setupSql, query, changeSql, bypassesPooler: false);
+        var expected = await RunScenarioAsync(
+            twoServerPooler.Postgres.Port,
+            setupSql,
+            query,
+            changeSql,
+            bypassesPooler: false
+        );
         Assert.StartsWith("error 0A000", expected[0], StringComparison.Ordinal);
 
         // The change comes from another client of the pooler, or from a direct connection that the pooler does not see.
@@ -114,7 +119,11 @@ public sealed class AlteredTableTests(PostgresFixture postgres, TwoServerFixture
         var database = await twoServerPooler.ResetDatabaseAsync();
         using var client = await RawClient.LogInAsync(port, database, Users.Trust);
         using var otherClient = await RawClient.LogInAsync(port, database, Users.Trust);
-        using var ddlClient = await RawClient.LogInAsync(bypassesPooler ? postgres.Port : port, database, Users.Trust);
+        using var ddlClient = await RawClient.LogInAsync(
+            bypassesPooler ? twoServerPooler.Postgres.Port : port,
+            database,
+            Users.Trust
+        );
         Assert.Empty(await client.QueryAsync(setupSql));
         var prepareRequest = Request.Create(
             "prepare",

@@ -13,8 +13,7 @@ namespace Dcp.SystemTests.Isolation;
 /// statement. Requests with » between them are sent together. The line "move" removes the server's statements, as if
 /// the clients had moved to another server.
 /// </remarks>
-public sealed class PreparedSemanticsTests(PostgresFixture postgres, TwoServerFixture twoServerPooler)
-    : IClassFixture<TwoServerFixture>
+public sealed class PreparedSemanticsTests(TwoServerFixture twoServerPooler) : IClassFixture<TwoServerFixture>
 {
     private const string SchemaSql = """
         drop schema if exists one, two cascade; create schema one; create schema two;
@@ -321,7 +320,7 @@ public sealed class PreparedSemanticsTests(PostgresFixture postgres, TwoServerFi
 
     private async Task CompareAsync(string script)
     {
-        var directTranscript = await RunScenarioAsync(postgres.Port, script);
+        var directTranscript = await RunScenarioAsync(twoServerPooler.Postgres.Port, script);
         Assert.DoesNotContain("error 42601", directTranscript, StringComparison.Ordinal);
         var pooledTranscript = await RunScenarioAsync(twoServerPooler.Port, script);
         Assert.True(
@@ -336,7 +335,7 @@ public sealed class PreparedSemanticsTests(PostgresFixture postgres, TwoServerFi
         using var a = await RawClient.LogInAsync(port, database, Users.Admin);
         using var b = await RawClient.LogInAsync(port, database, Users.Admin);
         using var c = await RawClient.LogInAsync(port, database, Users.Admin);
-        using var x = await RawClient.LogInAsync(postgres.Port, database, Users.Admin);
+        using var x = await RawClient.LogInAsync(twoServerPooler.Postgres.Port, database, Users.Admin);
         using var helperClient = await RawClient.LogInAsync(port, database, Users.Admin);
         using var serverHolder = await RawClient.LogInAsync(port, database, Users.Admin);
         Assert.Empty(await helperClient.QueryAsync(SchemaSql));

@@ -5,7 +5,7 @@ namespace Dcp.SystemTests.Isolation;
 /// <summary>
 /// The database checks each client's privileges, and state that dcp cannot restore or remove disconnects no client.
 /// </summary>
-public sealed class RestoreTests(PostgresFixture postgres)
+public sealed class RestoreTests(PostgresFixture postgres) : IClassFixture<PostgresFixture>
 {
     private const string CreateRoleSql = $"create role $db; grant $db to {Users.Trust}";
 

@@ -4,25 +4,29 @@ using Npgsql;
 namespace Dcp.SystemTests.Isolation;
 
 /// <summary>A pooler with two servers for each database, and a database that is emptied for each use.</summary>
-public sealed class TwoServerFixture(PostgresFixture postgres) : IAsyncLifetime
+public sealed class TwoServerFixture : IAsyncLifetime
 {
     private string _database = "";
     private NpgsqlConnection? _admin;
     private PoolerProcess? _pooler;
 
+    /// <summary>Not the shared one, on which other tests' DDL makes statements lose their plans.</summary>
+    public PostgresFixture Postgres { get; } = new();
+
     /// <summary>The pooler's port, or the database's if the tests bypass the pooler.</summary>
-    public int Port => _pooler?.Port ?? postgres.Port;
+    public int Port => _pooler?.Port ?? Postgres.Port;
 
     public async ValueTask InitializeAsync()
     {
-        _database = await postgres.CreateDatabaseAsync();
-        _admin = await postgres.ConnectAsync(_database, Users.Admin);
+        await Postgres.InitializeAsync();
+        _database = await Postgres.CreateDatabaseAsync();
+        _admin = await Postgres.ConnectAsync(_database, Users.Admin);
         await _admin.ExecuteAsync("set client_min_messages = error");
         if (ConnectionPath.IsDirect)
             return;
         _pooler = await DcpProcess.StartAsync(
             PoolerConfig.For(
-                postgres.Server,
+                Postgres.Server,
                 ("pool_mode", ConnectionPath.PoolMode),
                 ("default_pool_size", ConnectionPath.GetPoolSize(2))
             )
@@ -35,6 +39,7 @@ public sealed class TwoServerFixture(PostgresFixture postgres) : IAsyncLifetime
             await _admin.DisposeAsync();
         if (_pooler is not null)
             await _pooler.DisposeAsync();
+        await Postgres.DisposeAsync();
     }
 
     internal async Task<string> ResetDatabaseAsync()

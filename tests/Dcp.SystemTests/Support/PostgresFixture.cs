@@ -10,6 +10,10 @@ namespace Dcp.SystemTests.Support;
 /// <see cref="CreateDatabaseAsync"/>, and a test that stops the server needs its own server, from
 /// <see cref="PostgresServer.StartAsync"/>.
 /// </summary>
+/// <remarks>
+/// Much DDL in any database makes PostgreSQL analyze all prepared statements again, with the settings of that moment. A
+/// class that depends on their first analysis gets a server of its own, by naming this type as its class fixture.
+/// </remarks>
 public sealed class PostgresFixture : IAsyncLifetime
 {
     private static int _databaseCount;

@@ -5,7 +5,7 @@ using Dcp.SystemTests.Wire;
 namespace Dcp.SystemTests.Takeover;
 
 /// <summary>A prepared statement means the same after <c>-R</c>, although a new server has to parse it again.</summary>
-public sealed class PreparedTakeoverTests(PostgresFixture postgres)
+public sealed class PreparedTakeoverTests(PostgresFixture postgres) : IClassFixture<PostgresFixture>
 {
     [Theory]
     [InlineData("select extract(epoch from timestamptz '2020-01-01 00:00'), $1::int", "set timezone = 'Asia/Tokyo'")]
