@@ -10,17 +10,16 @@ internal static class ObservedAnalysis
     /// <summary>The code that the text runs may leave state. No other analysis has this trait.</summary>
     internal const SqlTraits HasCatalogEffects = (SqlTraits)(1 << 30);
 
-    private const SqlTraits ReadTraits = SqlTraits.Ordinary | SqlTraits.Dml | SqlTraits.Query;
-    private const SqlTraits WriteTraits =
-        SqlTraits.Ordinary | SqlTraits.Dml | SqlTraits.UsesSequence | SqlTraits.RequiresPrimary;
-    private const SqlTraits UpdateTraits = WriteTraits | SqlTraits.UpdateOrDelete;
-
     /// <param name="withCatalog">The analysis of the text with the database's catalog.</param>
     internal static SqlAnalysis From(in SqlAnalysis withCatalog, ReadOnlySpan<byte> sql, LexerRules rules)
     {
         if (
             withCatalog is
-            { AllEffects: StateEffects.None, Details: null, Traits: ReadTraits or WriteTraits or UpdateTraits }
+            {
+                AllEffects: StateEffects.None,
+                Details: null,
+                Traits: QuickScan.ReadTraits or QuickScan.WriteTraits or QuickScan.UpdateTraits
+            }
         )
             return withCatalog;
 

@@ -189,9 +189,7 @@ public sealed class SequenceValueTests(PostgresFixture postgres)
     {
         var database = await CreateDatabaseAsync();
         await using CountingRelay relay = new(postgres.Port);
-        var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 1), ("server_tls_sslmode", "disable"));
-        config.Databases[database] = $"host=127.0.0.1 port={relay.Port}";
-        await using var pooler = await DcpProcess.StartAsync(config.WithoutBackgroundWork());
+        await using var pooler = await StartBeforeAsync(relay, database);
         using var php = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
         using var worker = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
         for (var i = 0; i < 10; i++)
@@ -216,9 +214,7 @@ public sealed class SequenceValueTests(PostgresFixture postgres)
                 + "'begin insert into orders default values; return lastval(); end'"
         );
         await using CountingRelay relay = new(postgres.Port);
-        var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 1), ("server_tls_sslmode", "disable"));
-        config.Databases[database] = $"host=127.0.0.1 port={relay.Port}";
-        await using var pooler = await DcpProcess.StartAsync(config.WithoutBackgroundWork());
+        await using var pooler = await StartBeforeAsync(relay, database);
         using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
         using var other = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
         for (var i = 0; i < 3; i++)
@@ -241,6 +237,13 @@ public sealed class SequenceValueTests(PostgresFixture postgres)
         DcpProcess.StartAsync(
             PoolerConfig.For(postgres.Server, ("default_pool_size", poolSize), ("server_round_robin", 1))
         );
+
+    private Task<PoolerProcess> StartBeforeAsync(CountingRelay relay, string database)
+    {
+        var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 1), ("server_tls_sslmode", "disable"));
+        config.Databases[database] = $"host=127.0.0.1 port={relay.Port}";
+        return DcpProcess.StartAsync(config.WithoutBackgroundWork());
+    }
 
     private async Task<string> CreateDatabaseAsync(string definition = "")
     {

@@ -166,12 +166,13 @@ internal struct SqlAnalyzer
         foreach (var name in code.CustomSettings)
             effects |= TryRegisterSetting(name) ? StateEffects.Settings : StateEffects.UnknownSettingName;
 
-        foreach (var key in code.CalledKeys.Where(BuiltIns.ExactEffects.ContainsKey))
-            effects |= BuiltIns.ExactEffects[key].Effects & StateEffects.ReadsCurrval;
-
         AddSettings([.. code.CustomSettings], effects, "may change a setting");
         foreach (var key in code.CalledKeys)
+        {
             UseName(key);
+            if (BuiltIns.ExactEffects.TryGetValue(key, out var effect))
+                AddEffects(effect.Effects & StateEffects.ReadsCurrval, null, isIndirect: true);
+        }
     }
 
     /// <summary>Counts one of the text's own statements.</summary>

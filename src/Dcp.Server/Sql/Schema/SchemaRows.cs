@@ -94,7 +94,7 @@ internal sealed class SchemaRows
             var arguments = language == "sql" ? null : ParseArguments(names, types);
             var text = Encoding.UTF8.GetBytes(source);
             var (effect, usedNames) = SqlAnalyzer.AnalyzeFunction(text, arguments);
-            return new(effect, usedNames, mentionedSettings, CompiledText.Scan(text));
+            return new(effect, usedNames, mentionedSettings) { CompiledText = CompiledText.Scan(text) };
         }
 
         var code = OpaqueCode.FromOtherLanguage(source);
@@ -148,7 +148,7 @@ internal sealed class SchemaRows
             IsImmutable = volatility == "i",
             IsInExtension = extension is not null,
             SetsSearchPath = flags.Contains('p'),
-            CompiledText = body.CompiledText ?? CompiledText.None,
+            CompiledText = body.CompiledText,
             // A probe could not read the settings that only the function's owner may.
             MentionedSettings = extension is null && !flags.Contains('d') ? body.MentionedSettings : [],
         };
@@ -246,12 +246,10 @@ internal sealed class SchemaRows
     }
 
     /// <summary>The analysis of a function's text, which functions with the same text share.</summary>
-    private sealed record Body(
-        NameEffect Effect,
-        ulong[] UsedNames,
-        string[] MentionedSettings,
-        CompiledText? CompiledText = null
-    );
+    private sealed record Body(NameEffect Effect, ulong[] UsedNames, string[] MentionedSettings)
+    {
+        internal CompiledText CompiledText { get; init; } = CompiledText.None;
+    }
 
     /// <summary>A function, a procedure or an aggregate.</summary>
     /// <param name="DirectEffect">The effect of its code, without that of the names in it.</param>
