@@ -15,6 +15,7 @@ public sealed class LaterStatementTests(PostgresFixture postgres)
         create schema acme;
         create table acme.orders(like orders including all);
         create sequence attempts;
+        create function last_id() returns int8 language sql as 'select lastval()';
         create function conflict_once() returns void language plpgsql as
             $$begin if nextval('public.attempts') = 1 then raise serialization_failure; end if; end$$;
         grant usage on schema acme to public;
@@ -51,7 +52,7 @@ public sealed class LaterStatementTests(PostgresFixture postgres)
     public async Task No_client_reads_the_sequence_value_of_another(string position)
     {
         await using var pooler = await StartAsync(poolSize: 1);
-        foreach (var sql in (string[])["select lastval()", "select currval('orders_id_seq')"])
+        foreach (var sql in (string[])["select lastval()", "select currval('orders_id_seq')", "select last_id()"])
         {
             using var anna = await pooler.LogInAsync(KeyValuePair.Create("options", "-c work_mem=777"));
             using var ben = await pooler.LogInAsync();
