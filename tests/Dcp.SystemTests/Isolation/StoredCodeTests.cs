@@ -4,7 +4,8 @@ using Dcp.SystemTests.Wire;
 namespace Dcp.SystemTests.Isolation;
 
 /// <summary>Code in the database gives each client the results that a connection of its own would.</summary>
-public sealed class StoredCodeTests(PostgresFixture postgres)
+/// <remarks>It has its own server, because one test's many locks delay the end of every pin on it.</remarks>
+public sealed class StoredCodeTests(PostgresFixture postgres) : IClassFixture<PostgresFixture>
 {
     private const string ShowTenant = "select coalesce(current_setting('app.tenant', true), '')";
 
