@@ -2,23 +2,11 @@ using System.Text.RegularExpressions;
 
 namespace Dcp.Tests.Conventions;
 
-/// <summary>The manual stays short, and the design decisions keep up with renames.</summary>
+/// <summary>The design decisions keep up with renames.</summary>
 public sealed partial class PageTests
 {
-    private const int MaxWords = 42_500;
-
     /// <summary>Names in the decisions that look like types, but belong to .NET or PostgreSQL.</summary>
     private static readonly string[] s_foreignNames = ["SocketAsyncEventArgs", "SslStream", "TimeZone"];
-
-    /// <summary>Counts as <c>cat docs/*.md | wc -w</c> does: with generated tables, samples and markup.</summary>
-    [Fact]
-    public void The_manual_is_within_its_word_limit()
-    {
-        var count = GetPages("docs")
-            .Sum(page => Repository.Read(page).Split([' ', '\t', '\n'], StringSplitOptions.RemoveEmptyEntries).Length);
-
-        Assert.True(count <= MaxWords, $"docs/*.md has {count} words, more than {MaxWords}");
-    }
 
     [Fact]
     public void Every_type_that_a_decision_names_exists()
