@@ -11,6 +11,9 @@ namespace Dcp.Lab;
 /// </summary>
 internal sealed class LabBmc(LabDirectory lab, TimeProvider clock)
 {
+    /// <summary>A real device cuts the power seconds after a command, even if the sender is off by then.</summary>
+    internal static readonly TimeSpan SlowFencingTime = TimeSpan.FromSeconds(2);
+
     private static readonly TimeSpan s_rebootDelay = TimeSpan.FromSeconds(1);
 
     private readonly IReadOnlyList<string> _hostNames = LabPlan.NodeNames(lab.ReadInfo().Nodes);
@@ -60,6 +63,8 @@ internal sealed class LabBmc(LabDirectory lab, TimeProvider clock)
                     FenceEvent.Append(lab, new FenceEvent(clock.GetTimestamp(), name, WasExecuted: false));
                     return "error: refused";
                 case "off" or "reboot":
+                    if (File.Exists(lab.SlowFencingFile))
+                        await Task.Delay(SlowFencingTime, clock);
                     await host.PowerOffAsync();
                     FenceEvent.Append(lab, new FenceEvent(clock.GetTimestamp(), name, WasExecuted: true));
                     if (action == "reboot")

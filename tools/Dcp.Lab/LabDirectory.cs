@@ -45,6 +45,9 @@ internal sealed partial class LabDirectory
     /// <summary>While this file exists, the lab refuses to fence hosts.</summary>
     internal string RefuseFencingFile => $"{Root}/refuse-fencing";
 
+    /// <summary>While this file exists, fencing takes <see cref="LabBmc.SlowFencingTime"/>.</summary>
+    internal string SlowFencingFile => $"{Root}/slow-fencing";
+
     /// <summary>While this file exists, a node that is powered on stays off the network.</summary>
     internal string DelayBootFile => $"{Root}/delay-boot";
 

@@ -71,19 +71,7 @@ internal static class LabPlan
                         "eth0"
                     )),
             ],
-            FenceDevices =
-            [
-                .. NodeNames(info.Nodes)
-                    .Select(node => new FenceDevice(
-                        node,
-                        FenceAgent,
-                        [
-                            new("ip", BmcAddress.ToString()),
-                            new("ipport", BmcPort.ToString(CultureInfo.InvariantCulture)),
-                            new("plug", node),
-                        ]
-                    )),
-            ],
+            FenceDevices = FenceRace.Settle(CreateFenceDevices(info), NodeNames(info.Nodes), HostKind.Virtual),
             PoolerConfigPath = ClusterBundle.PoolerConfigPath,
             FencingTimeoutSeconds = 20,
             Port = PoolerPort,
@@ -121,9 +109,23 @@ internal static class LabPlan
                 '\n',
                 CreateClusterModel(info).Vips.Select(vip => $"vip = {vip.Address}/{vip.PrefixLength} {vip.Interface}")
             )}
-            {string.Join('\n', CreateClusterModel(info).FenceDevices.Select(FormatFenceLine))}
+            {string.Join('\n', CreateFenceDevices(info).Select(FormatFenceLine))}
 
             """;
+
+    private static IReadOnlyList<FenceDevice> CreateFenceDevices(LabInfo info) =>
+        [
+            .. NodeNames(info.Nodes)
+                .Select(node => new FenceDevice(
+                    node,
+                    FenceAgent,
+                    [
+                        new("ip", BmcAddress.ToString()),
+                        new("ipport", BmcPort.ToString(CultureInfo.InvariantCulture)),
+                        new("plug", node),
+                    ]
+                )),
+        ];
 
     private static string FormatDatabaseEntry(LabInfo info) =>
         $"host={string.Join(',', DatabaseHosts(info).Select(GetAddress))} port={DatabasePort} user={User} "

@@ -70,6 +70,13 @@ internal sealed class LabSwitch(LabDirectory lab)
     internal Task SetLinkAsync(string host, bool up) =>
         RunIpAsync(RequireInitPid(), ["link", "set", host, up ? "up" : "down"]);
 
+    /// <summary>Isolated hosts cannot reach each other, but still reach all other hosts and the BMC.</summary>
+    internal Task SetIsolatedAsync(string host, bool isIsolated) =>
+        RunIpAsync(
+            RequireInitPid(),
+            ["link", "set", host, "type", "bridge_slave", "isolated", isIsolated ? "on" : "off"]
+        );
+
     /// <summary>
     /// Builds a command that runs in the switch's network, but sees this machine's files and processes.
     /// </summary>

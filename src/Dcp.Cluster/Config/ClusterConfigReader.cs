@@ -295,6 +295,9 @@ internal sealed class ClusterConfigReader
             MinWatchdogSeconds,
             Math.Max(tokenTimeoutMs * 3 / 2, (quorumDevice?.SyncTimeoutMs ?? 0) * 4 / 3) / 1000
         );
+        IReadOnlyList<FenceDevice> devices = [.. _fenceDevices.Select(entry => entry.Device)];
+        if (quorumDevice is null)
+            devices = FenceRace.Settle(devices, [.. _nodes.Select(node => node.Name)], _hostKind);
         return new ClusterConfig
         {
             QuorumDevice = quorumDevice,
@@ -302,7 +305,7 @@ internal sealed class ClusterConfigReader
             Name = _name!,
             Nodes = _nodes,
             Vips = _vips,
-            FenceDevices = [.. _fenceDevices.Select(entry => entry.Device)],
+            FenceDevices = devices,
             Timing = CorosyncTiming.For(_nodes.Count, tokenTimeoutMs),
             FencingTimeoutSeconds = _hostKind.FencingTimeoutSeconds,
             Port = port,

@@ -19,6 +19,12 @@ internal static class ConfigDiagnosis
                 "a push has not finished changing [cluster]",
                 $"start all nodes. If this remains, see journalctl -t dcp-cluster, then: {PushCommand}"
             );
+        else if (wanted is { LacksFencingDelay: true })
+            yield return new ClusterFinding(
+                "no fencing delay is set: if their link breaks, both nodes may be powered off",
+                $"upgrade dcp on both nodes, then: {PushCommand}",
+                ClusterFinding.Fencing
+            );
         else if (wanted is { Unapplied.Count: > 0 } && view.Resources.Count > 0)
             yield return CreateFinding(
                 $"the running cluster differs from this node's [cluster] in {string.Join(", ", wanted.Unapplied)}",

@@ -18,6 +18,9 @@ internal sealed record WantedState
     /// <summary>The parts of this node's [cluster] that Pacemaker or Corosync does not have.</summary>
     internal IReadOnlyList<string> Unapplied { get; init; } = [];
 
+    /// <inheritdoc cref="FenceRace.IsUnsettled"/>
+    internal bool LacksFencingDelay { get; init; }
+
     internal static WantedState Read(XElement cib)
     {
         var corosyncConf = new ClusterMember().ReadCorosyncConf() ?? "";
@@ -30,6 +33,7 @@ internal sealed record WantedState
             Version = ConfigVersion.Parse(ClusterProperty.Find(cib, ConfigVersion.PropertyName)),
             Nodes = [.. Corosync.NodeIds.Parse(corosyncConf).Keys],
             Unapplied = cluster is null ? [] : ClusterDrift.Find(cluster, cib, corosyncConf),
+            LacksFencingDelay = cluster is { QuorumDevice: null } && FenceRace.IsUnsettled(cluster.FenceDevices, cib),
         };
     }
 }

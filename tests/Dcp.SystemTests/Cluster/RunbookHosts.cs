@@ -147,6 +147,16 @@ internal sealed class RunbookHosts : IAsyncDisposable
 
     internal Task WaitUntilHealthyAsync() => WaitForStatusAsync(1, status => status.ExitCode == 0);
 
+    /// <summary>A cluster of an older version may lack the fencing delay, which the upgrade's last step adds.</summary>
+    internal Task WaitUntilOnlyPushIsDueAsync() =>
+        WaitForStatusAsync(1, status =>
+            status.ExitCode == 0
+            || (
+                status.Output.Split("PROBLEM: ") is [_, var problem]
+                && problem.StartsWith("no fencing delay", StringComparison.Ordinal)
+            )
+        );
+
     /// <summary>Waits until <c>status</c> finds no problem, and asserts that the alerts agree.</summary>
     internal async Task AssertNoAlertsAsync(int nodeCount = 2)
     {

@@ -66,8 +66,10 @@ public sealed class UpgradeRunbookTests
 
             // A real upgrade deletes the old binary, and not only a link to it. The root helper restarts only then.
             await hosts[node].RunAsync("rm /opt/released/dcp");
-            await hosts.WaitUntilHealthyAsync();
+            await hosts.WaitUntilOnlyPushIsDueAsync();
         }
+
+        await hosts.RunSectionAsync(1, "Upgrade", block: 1);
 
         await hosts.AssertNoAlertsAsync();
 

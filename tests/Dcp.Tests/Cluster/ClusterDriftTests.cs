@@ -28,13 +28,13 @@ public sealed class ClusterDriftTests
     [InlineData("shop", "shop", "")]
     [InlineData("right", "wrong", "fence-ha1")]
     [InlineData("fence_x password=other", "fence_y password=other", "fence-ha2")]
-    [InlineData("other", "other pcmk_delay_base=2s", "fence-ha2")]
+    [InlineData("other", "other pcmk_delay_base=2s", "fence-ha1, fence-ha2")]
     [InlineData("250/24", "251/24", "vip1")]
     [InlineData("250/24", "250/24\nvip = 10.0.0.251/24", "vip2")]
     [InlineData("10.0.0.250/24", "none", "vip1")]
     [InlineData("shop", "shop\ntoken = 9s", "token")]
-    [InlineData("shop", "shop\nqnetd = 10.0.0.9", "qnetd")]
-    [InlineData("other\n", $"other\n{ThirdNode}", "fence-ha3, node addresses, node ha3")]
+    [InlineData("shop", "shop\nqnetd = 10.0.0.9", "fence-ha1, qnetd")]
+    [InlineData("other\n", $"other\n{ThirdNode}", "fence-ha1, fence-ha3, node addresses, node ha3")]
     public void An_edit_that_does_not_run_is_named(string before, string after, string expected)
     {
         var wanted = Read(Section.Replace(before, after, StringComparison.Ordinal));
@@ -81,6 +81,43 @@ public sealed class ClusterDriftTests
     [InlineData("qnetd = 10.0.0.9", "30s")]
     public void Nodes_get_time_to_boot_if_the_others_can_have_quorum_without_them(string lines, string expected) =>
         Assert.Equal(expected, Read(Section + lines).ToModel("").CoordinatorWait);
+
+    [Theory]
+    [InlineData("", "ha1 pcmk_delay_base=5s")]
+    [InlineData("\nhosts = cloud", "ha1 pcmk_delay_base=30s")]
+    [InlineData(" pcmk_delay_base=9s", "ha2 pcmk_delay_base=9s")]
+    [InlineData(" pcmk_delay_max=9s", "ha2 pcmk_delay_max=9s")]
+    [InlineData(" delay=9", "ha2 delay=9")]
+    [InlineData("\nqnetd = 10.0.0.9", "")]
+    [InlineData($"\n{ThirdNode}", "")]
+    public void Exactly_one_device_has_a_delay_if_the_nodes_could_fence_each_other(string ending, string expected) =>
+        Assert.Equal(
+            expected,
+            string.Join(
+                ", ",
+                from device in Read(Section.TrimEnd() + ending).FenceDevices
+                from pair in device.Parameters
+                where pair.Key != "password"
+                select $"{device.Node} {pair.Key}={pair.Value}"
+            )
+        );
+
+    [Fact]
+    public void A_cluster_without_the_delay_is_reported_until_a_push_adds_it()
+    {
+        var (cluster, cib) = (Read(Section), XElement.Parse(s_running.Cib));
+        cib.Descendants("nvpair").Where(pair => (string?)pair.Attribute("name") == "pcmk_delay_base").Remove();
+        Assert.True(FenceRace.IsUnsettled(cluster.FenceDevices, cib));
+        Assert.Equal(["fence-ha1"], ClusterDrift.Find(cluster, cib, s_running.CorosyncConf));
+
+        var changes = CibUpdater.Reconcile(
+            cib.Element("configuration")!,
+            XElement.Parse(s_running.Cib).Element("configuration")!
+        );
+
+        Assert.Equal(["changed fence-ha1"], changes);
+        Assert.False(FenceRace.IsUnsettled(cluster.FenceDevices, cib));
+    }
 
     private static ClusterConfig Read(string section) =>
         ClusterConfigReader

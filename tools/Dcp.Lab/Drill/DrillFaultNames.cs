@@ -14,6 +14,7 @@ internal static class DrillFaultNames
         [DrillFault.HostKilled] = "host-killed",
         [DrillFault.HostFrozen] = "host-frozen",
         [DrillFault.LinkCut] = "link-cut",
+        [DrillFault.Partition] = "partition",
         [DrillFault.DatabaseUnreachable] = "database-unreachable",
         [DrillFault.FencingRefused] = "fencing-refused",
         [DrillFault.DatabaseRestarted] = "database-restarted",

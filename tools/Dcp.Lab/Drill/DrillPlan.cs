@@ -25,11 +25,25 @@ internal sealed record DrillPlan
     /// <exception cref="ClusterInputException">The lab does not support a requested fault.</exception>
     internal static IReadOnlyList<DrillFault> SelectFaults(IReadOnlyList<DrillFault> requested, LabInfo lab)
     {
-        if (!requested.All(IsSupported))
-            throw new ClusterInputException("database-failover requires a lab created with 'dcp lab up --standby'");
-        return requested.Count > 0 ? requested : [.. Enum.GetValues<DrillFault>().Where(IsSupported)];
+        foreach (var fault in requested)
+        {
+            if (FindMissingOption(fault) is { } option)
+                throw new ClusterInputException(
+                    $"{DrillFaultNames.GetName(fault)} requires a lab created with 'dcp lab up {option}'"
+                );
+        }
 
-        bool IsSupported(DrillFault fault) => lab.HasStandby || fault != DrillFault.DatabaseFailover;
+        return requested.Count > 0
+            ? requested
+            : [.. Enum.GetValues<DrillFault>().Where(fault => FindMissingOption(fault) is null)];
+
+        string? FindMissingOption(DrillFault fault) =>
+            fault switch
+            {
+                DrillFault.DatabaseFailover when !lab.HasStandby => "--standby",
+                DrillFault.Partition when lab.Nodes != 2 => "--nodes 2",
+                _ => null,
+            };
     }
 }
 
@@ -45,6 +59,9 @@ internal enum DrillFault
     HostKilled,
     HostFrozen,
     LinkCut,
+
+    /// <summary>Two nodes lose only each other, and both reach a fence device that takes seconds.</summary>
+    Partition,
     DatabaseUnreachable,
     FencingRefused,
     DatabaseRestarted,

@@ -1,5 +1,6 @@
 using Dcp.Cluster;
 using Dcp.Cluster.Corosync;
+using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Processes;
 
 namespace Dcp.Lab.Drill;
@@ -35,7 +36,8 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
     /// happen within it.
     /// </summary>
     private TimeSpan FencingRefusalTime =>
-        CorosyncTiming.For(hosts.Info.Nodes, hosts.Info.TokenMs).DetectionTime + TimeSpan.FromSeconds(8);
+        CorosyncTiming.For(hosts.Info.Nodes, hosts.Info.TokenMs).DetectionTime
+        + TimeSpan.FromSeconds(HostKind.Virtual.FencingDelaySeconds + 4);
 
     /// <summary>Maximum age of a success that still proves the outage is over.</summary>
     private TimeSpan MaxSuccessAge => TimeSpan.FromTicks(Math.Max(s_maxSuccessAgeFloor.Ticks, _connectTimeout.Ticks));
@@ -189,6 +191,9 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
             case DrillFault.LinkCut:
                 await LabFaults.CutNetworkAsync(host, "link");
                 break;
+            case DrillFault.Partition:
+                await PartitionAsync(cancellation);
+                break;
             case DrillFault.DatabaseUnreachable:
                 await LabFaults.CutNetworkAsync(host, "db");
                 break;
@@ -205,6 +210,30 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
                 throw new InvalidOperationException(
                     $"{DrillFaultNames.GetName(fault)} cannot be injected by this method"
                 );
+        }
+    }
+
+    /// <summary>Separates the nodes until one is off, and any command that it sent has taken effect.</summary>
+    private async Task PartitionAsync(CancellationToken cancellation)
+    {
+        await using var slowFlag = CreateFlagFile(hosts.Lab.SlowFencingFile);
+        LabSwitch labSwitch = new(hosts.Lab);
+        var fencingCount = FenceEvent.Read(hosts.Lab).Count;
+        try
+        {
+            foreach (var node in hosts.Nodes)
+                await labSwitch.SetIsolatedAsync(node.Name, true);
+            var startedAt = clock.GetTimestamp();
+            while (
+                FenceEvent.Read(hosts.Lab).Count == fencingCount && clock.GetElapsedTime(startedAt) < s_recoveryTimeout
+            )
+                await Task.Delay(s_pollInterval, clock, cancellation);
+            await Task.Delay(LabBmc.SlowFencingTime, clock, cancellation);
+        }
+        finally
+        {
+            foreach (var node in hosts.Nodes.Where(node => node.InitPid is not null))
+                await labSwitch.SetIsolatedAsync(node.Name, false);
         }
     }
 
@@ -254,6 +283,13 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
             );
         if (finalReport.Committed == 0)
             violations.Add("no transaction was committed");
+        if (fault == DrillFault.Partition)
+        {
+            if (fencings.Count != 1)
+                violations.Add(fencings.Count == 0 ? "neither node was fenced" : "the nodes fenced each other");
+            return;
+        }
+
         foreach (var fencing in fencings.Where(fencing => fencing.Host != host.Name))
             violations.Add($"healthy host {fencing.Host} was fenced");
         if (fault is DrillFault.HostKilled or DrillFault.HostFrozen or DrillFault.LinkCut or DrillFault.FencingRefused)
