@@ -30,6 +30,8 @@ internal sealed unsafe class Block
 
     internal Block? Next { get; set; }
 
+    internal int Capacity => _memory.Length;
+
     internal int Length => End - Start;
 
     internal int FreeLength => _memory.Length - End;

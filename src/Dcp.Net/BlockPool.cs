@@ -28,6 +28,19 @@ public sealed class BlockPool
     /// <summary>The number of blocks out of the pool, minus those that came in from other pools.</summary>
     public int RentedCount { get; private set; }
 
+    /// <summary>The size of the blocks, rented or free. Only the sum over all pools matters. Any thread.</summary>
+    public long AllocatedBytes { get; private set; }
+
+    /// <summary>Leaves the free blocks to the garbage collector.</summary>
+    public void Trim()
+    {
+        foreach (ref var freeList in _freeLists.AsSpan())
+        {
+            AllocatedBytes -= (long)freeList.Count * freeList.BlockSize;
+            (freeList.First, freeList.Count) = (null, 0);
+        }
+    }
+
     /// <summary>
     /// A block with space for at least <paramref name="size"/> bytes. Beyond 128 KiB it has exactly that size, and is
     /// not kept.
@@ -41,14 +54,14 @@ public sealed class BlockPool
             if (size > freeList.BlockSize)
                 continue;
             if (freeList.First is not { } block)
-                return new Block(freeList.BlockSize, i);
+                return Allocate(freeList.BlockSize, i);
             freeList.First = block.Next;
             freeList.Count--;
             block.Next = null;
             return block;
         }
 
-        return new Block(size, -1);
+        return Allocate(size, -1);
     }
 
     internal void Return(Block block)
@@ -57,14 +70,29 @@ public sealed class BlockPool
         if (_overwritesReturnedBlocks)
             block.Overwrite();
         if (block.SizeClass < 0)
+        {
+            AllocatedBytes -= block.Capacity;
             return;
+        }
+
         ref var freeList = ref _freeLists[block.SizeClass];
         if (freeList.Count == freeList.MaxCount)
+        {
+            AllocatedBytes -= block.Capacity;
             return;
+        }
+
         block.Clear();
         block.Next = freeList.First;
         freeList.First = block;
         freeList.Count++;
+    }
+
+    private Block Allocate(int capacity, int sizeClass)
+    {
+        Block block = new(capacity, sizeClass);
+        AllocatedBytes += capacity;
+        return block;
     }
 
     /// <summary>Free blocks of one size, as a chain: the last one returned is the next one rented.</summary>

@@ -48,6 +48,7 @@ internal sealed unsafe class SslEngine : IDisposable
         GC.KeepAlive(context);
         if (_ssl == 0)
             throw new InvalidOperationException("OpenSSL could not allocate a connection");
+        TlsMemory.AddEngines(1);
         var bio = OpenSsl.NewBio(s_bioMethod.Value);
         OpenSsl.SetBioInitialized(bio, 1);
         OpenSsl.SetBio(_ssl, bio, bio);
@@ -56,7 +57,7 @@ internal sealed unsafe class SslEngine : IDisposable
     /// <summary>Cleans up after a handshake that never continues, because its connection was closed.</summary>
     ~SslEngine()
     {
-        OpenSsl.FreeSsl(_ssl);
+        Free();
         EraseSecrets();
     }
 
@@ -146,10 +147,18 @@ internal sealed unsafe class SslEngine : IDisposable
 
     public void Dispose()
     {
-        OpenSsl.FreeSsl(_ssl);
-        _ssl = 0;
+        Free();
         EraseSecrets();
         GC.SuppressFinalize(this);
+    }
+
+    private void Free()
+    {
+        if (_ssl == 0)
+            return;
+        OpenSsl.FreeSsl(_ssl);
+        TlsMemory.AddEngines(-1);
+        _ssl = 0;
     }
 
     /// <summary>Erases the secrets, because they are not needed here any more.</summary>

@@ -1,67 +1,107 @@
-using System.Text;
 using Dcp.Server.Sql;
 
 namespace Dcp.Server.PreparedStatements;
 
-/// <summary>A client's name for a statement.</summary>
-internal sealed class ClientStatement(
-    ClientStatements owner,
-    byte[] name,
-    Statement statement,
-    LexerRules parseRules = default
-)
+/// <summary>
+/// A client's name for a statement, while the client uses it. <see cref="ClientStatements.Pack"/> reuses the object for
+/// other clients, so it must not be kept beyond a lease.
+/// </summary>
+internal sealed class ClientStatement
 {
-    private CachedAnalysis _analysis = new(parseRules);
+    private StatementDefinition _definition;
+    private CachedAnalysis _analysis;
+    private byte[] _nameBuffer = [];
+    private int _nameLength;
 
-    internal ClientStatements Owner { get; } = owner;
+    internal ClientStatements Owner { get; private set; } = null!;
 
-    internal LexerRules ParseRules { get; } = parseRules;
+    internal ref readonly StatementDefinition Definition => ref _definition;
+
+    /// <summary>The definition when the statement was last packed; null if the store has none for it.</summary>
+    internal SharedDefinition? Shared { get; set; }
+
+    internal ref CachedAnalysis Analysis => ref Shared is null ? ref _analysis : ref Shared.Analysis;
+
+    /// <summary>The position among its owner's unpacked statements; -1 if the owner does not have it.</summary>
+    internal int Index { get; set; }
+
+    internal LexerRules ParseRules => _definition.ParseRules;
 
     /// <summary>The name as the client has sent it.</summary>
-    internal byte[] Name { get; } = name;
+    internal ReadOnlySpan<byte> Name => _nameBuffer.AsSpan(0, _nameLength);
+
+    internal int NameHash { get; private set; }
 
     /// <summary>The statement on servers. It is replaced when another one fits the client's session better.</summary>
-    internal Statement Statement { get; set; } = statement;
-
-    /// <inheritdoc cref="CachedAnalysis.Get"/>
-    internal SqlAnalysis GetAnalysis(LexerRules rules, SchemaEffects schema) =>
-        _analysis.Get(Statement.Body, rules, schema);
+    internal Statement Statement
+    {
+        get => _definition.Statement;
+        set => _definition.Statement = value;
+    }
 
     /// <summary>Length of the text and the parameter types that the client sent, in bytes.</summary>
-    internal int Length { get; } = statement.Body.Length;
+    internal int Length => _definition.Length;
 
     /// <summary>
     /// The <see cref="LogicalClock"/> value before which a server statement is too old for this client.
     /// </summary>
     internal long MinParseTick { get; set; }
 
-    /// <summary>The number of the request that prepared it; null if another process received that.</summary>
-    internal int? PreparedInRequest { get; init; }
+    /// <summary>The number of the request that prepared it. It may be null if that request is over.</summary>
+    internal int? PreparedInRequest { get; set; }
 
     /// <summary>
     /// A later request has tried to prepare the same name. That request must fail again if it is retried.
     /// </summary>
-    internal bool HasDuplicateParse { get; set; }
+    internal bool HasDuplicateParse
+    {
+        get => _definition.HasDuplicateParse;
+        set => _definition.HasDuplicateParse = value;
+    }
 
-    internal ParseDependencies Dependencies { get; set; }
+    internal ParseDependencies Dependencies
+    {
+        get => _definition.Dependencies;
+        set => _definition.Dependencies = value;
+    }
 
     /// <summary>The settings at the client's Parse; null if an older process has not passed them on.</summary>
-    internal ParseSettings? SettingsAtParse { get; set; }
+    internal ParseSettings? SettingsAtParse
+    {
+        get => _definition.SettingsAtParse;
+        set => _definition.SettingsAtParse = value;
+    }
 
     /// <summary>
     /// The settings that give the text its meaning. They differ from <see cref="SettingsAtParse"/> once it has run with
     /// another search_path. Null if an older process has not passed them on.
     /// </summary>
-    internal ParseSettings? SettingsAtLastAnalysis { get; set; }
+    internal ParseSettings? SettingsAtLastAnalysis
+    {
+        get => _definition.SettingsAtLastAnalysis;
+        set => _definition.SettingsAtLastAnalysis = value;
+    }
 
     /// <summary>The settings with which all clients run <see cref="Statement"/>.</summary>
-    internal ParseSettings? RunSettings { get; set; }
+    internal ParseSettings? RunSettings
+    {
+        get => _definition.RunSettings;
+        set => _definition.RunSettings = value;
+    }
 
     /// <summary>The <see cref="ResultShape"/> that the client has prepared.</summary>
-    internal long ShapeHash { get; set; }
+    internal long ShapeHash
+    {
+        get => _definition.ShapeHash;
+        set => _definition.ShapeHash = value;
+    }
 
     /// <inheritdoc cref="ServerStatement.ParameterTypes"/>
-    internal byte[] ParameterTypes { get; set; } = [];
+    internal byte[] ParameterTypes
+    {
+        get => _definition.ParameterTypes;
+        set => _definition.ParameterTypes = value;
+    }
 
     /// <summary>The client has prepared a statement without a result.</summary>
     internal bool HasNoColumns => ParameterTypes.Length > 0 && ShapeHash == ResultShape.FromParameters(ParameterTypes);
@@ -86,43 +126,30 @@ internal sealed class ClientStatement(
     /// DEALLOCATE ALL or DISCARD ALL has removed the statement. It does not come back if later requests are skipped.
     /// </summary>
     internal bool IsDeallocated { get; set; }
-}
 
-/// <summary>
-/// The analysis of a prepared text. It is repeated only when the schema or the lexer rules have changed.
-/// </summary>
-/// <param name="parseRules">The client's rules when it prepared the text.</param>
-internal struct CachedAnalysis(LexerRules parseRules)
-{
-    private SchemaEffects? _schema;
-    private LexerRules _rules;
-    private SqlAnalysis _analysis;
+    /// <inheritdoc cref="CachedAnalysis.Get"/>
+    internal SqlAnalysis GetAnalysis(LexerRules rules, SchemaEffects schema) =>
+        Analysis.Get(Statement.Body, rules, schema);
 
-    /// <summary>The most recent analysis.</summary>
-    internal readonly SqlAnalysis LastAnalysis => _analysis;
-
-    /// <param name="rules">The client's rules now. A server may have parsed the text with these or the original
-    /// rules.</param>
-    internal SqlAnalysis Get(ReadOnlySpan<byte> body, LexerRules rules, SchemaEffects schema)
+    internal void Initialize(
+        ClientStatements owner,
+        ReadOnlySpan<byte> name,
+        int hash,
+        in StatementDefinition definition
+    )
     {
-        if (!ReferenceEquals(schema, _schema) || rules != _rules)
-            Set(
-                SqlAnalysis.Analyze(
-                    body,
-                    IsAffectedByRules(body, rules ^ parseRules) ? rules | LexerRules.Uncertain : rules,
-                    schema
-                ),
-                rules,
-                schema
-            );
-
-        return _analysis;
+        if (_nameBuffer.Length < name.Length)
+            _nameBuffer = new byte[name.Length];
+        name.CopyTo(_nameBuffer);
+        (Owner, _nameLength, NameHash, Index) = (owner, name.Length, hash, -1);
+        _definition = definition;
+        _analysis = new CachedAnalysis(definition.ParseRules);
     }
 
-    internal void Set(in SqlAnalysis analysis, LexerRules rules, SchemaEffects schema) =>
-        (_analysis, _rules, _schema) = (analysis, rules, schema);
-
-    private static bool IsAffectedByRules(ReadOnlySpan<byte> body, LexerRules changedRules) =>
-        (changedRules & (LexerRules.BackslashEscapes | LexerRules.Uncertain)) != 0
-        || (changedRules != 0 && !Ascii.IsValid(body));
+    /// <summary>Forgets the client, and everything that would stay in memory because of this object.</summary>
+    internal void Reset()
+    {
+        (Owner, Shared, _definition, _analysis) = (null!, null, default, default);
+        (MinParseTick, PreparedInRequest, LastReparseRequestNumber, IsDeallocated) = (0, null, null, false);
+    }
 }

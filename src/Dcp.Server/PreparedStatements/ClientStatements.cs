@@ -8,67 +8,55 @@ namespace Dcp.Server.PreparedStatements;
 /// it changes when a request is sent, because later requests depend on it, and changes back if the request fails or is
 /// skipped. For the client's reactor.
 /// </summary>
-internal sealed class ClientStatements(long id)
+/// <remarks>
+/// Between leases, a name is packed: an entry in a <see cref="NameTable"/> with the id of a shared definition.
+/// <see cref="Find"/> unpacks it into a pooled <see cref="ClientStatement"/>, which requests can refer to and change.
+/// </remarks>
+/// <param name="catalog">As in <see cref="StatementDefinition.Catalog"/>.</param>
+internal sealed partial class ClientStatements(long id, StatementStore store, object? catalog = null)
 {
-    /// <summary>
-    /// An unnamed statement longer than this, in bytes, is stored in rented memory, which is returned when the
-    /// statement is replaced.
-    /// </summary>
-    private const int MaxUnpooledLength = 16 * 1024;
-
-    /// <summary>Approximate memory for a name in addition to its text, in bytes.</summary>
+    /// <summary>Approximate memory for an unpacked name in addition to its text, in bytes.</summary>
     private const int OverheadBytesPerName = 128;
 
-    /// <summary>Created with the first name, as most clients never have one.</summary>
-    private Dictionary<byte[], ClientStatement>? _byName;
+    /// <summary>Longer names are often a hash of the text, as with pgx, and so the same for all clients.</summary>
+    private const int MaxShortNameLength = 16;
+
+    private NameTable _names = new();
+    private ClientStatement[] _unpacked = [];
+    private int _unpackedCount;
 
     /// <summary>The statement that was found last, because one request asks for it several times.</summary>
     private ClientStatement? _lastFound;
 
-    private byte[] _unnamedBuffer = [];
-    private int _unnamedLength;
-    private bool _isBufferRented;
-    private bool _mayRunUnnamedLater;
+    /// <summary>The size of the statements that have no shared definition yet.</summary>
+    private long _unsharedBytes;
+    private long _chargedBytes;
+    private bool _needsPacking;
+
+    /// <summary>The requests of an earlier server may still refer to unpacked statements.</summary>
+    private bool _hasAbandonedRequests;
+    private bool _hasEnded;
 
     /// <summary>The client's id, which servers use to recognize its unnamed statement.</summary>
     internal long Id { get; } = id;
 
-    internal int Count => _byName?.Count ?? 0;
+    internal int Count => _names.Count;
 
     /// <summary>Size of all statements in bytes, as if none of them were shared.</summary>
     internal long SizeInBytes { get; private set; }
 
-    /// <summary>The number of the present unnamed statement; 0 if there is none.</summary>
-    internal long UnnamedVersion { get; private set; }
-
-    private long _lastUnnamedVersion;
-
-    /// <summary>The <see cref="ResultShape"/> of the unnamed statement that the client knows.</summary>
-    internal long UnnamedShapeHash { get; set; }
-
-    /// <summary><see cref="UnnamedBody"/> has the present unnamed statement, so it can be prepared again.</summary>
-    internal bool HasUnnamedBody { get; private set; }
-
-    /// <summary>
-    /// The unnamed statement is too long to be stored here, and the client did not run it in the same batch as its
-    /// Parse. The client probably runs it with its next request, which has to reach the same server.
-    /// </summary>
-    internal bool IsUnnamedOnlyOnServer => _mayRunUnnamedLater && UnnamedVersion != 0 && !HasUnnamedBody;
-
-    /// <summary>The part of Parse's body after the (empty) name.</summary>
-    internal ReadOnlySpan<byte> UnnamedBody => _unnamedBuffer.AsSpan(0, _unnamedLength);
-
-    internal IReadOnlyCollection<ClientStatement> All => _byName?.Values ?? (IReadOnlyCollection<ClientStatement>)[];
-
-    internal ClientStatement? Find(ReadOnlySpan<byte> name)
+    /// <summary>The statements in the order of their Parse. Only for reading, because packed ones are copies.</summary>
+    internal IEnumerable<ClientStatement> All
     {
-        if (_lastFound is { } last && name.SequenceEqual(last.Name))
-            return last;
-        if (_byName is null || !_byName.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(name, out var found))
-            return null;
-        _lastFound = found;
-        return found;
+        get
+        {
+            for (var position = _names.GetFollowing(0); position != 0; position = _names.GetFollowing(position))
+                yield return _names[position].Slot is < 0 and var slot ? _unpacked[~slot] : Read(position);
+        }
     }
+
+    internal ClientStatement? Find(ReadOnlySpan<byte> name) =>
+        _lastFound is { } last && name.SequenceEqual(last.Name) ? last : FindInTable(name);
 
     /// <summary>
     /// The client has all of these. Otherwise a statement that executes them fails with the server's error.
@@ -84,91 +72,202 @@ internal sealed class ClientStatements(long id)
         return true;
     }
 
-    internal void Add(ClientStatement statement)
+    /// <summary>Creates a statement for <see cref="Add"/>.</summary>
+    internal ClientStatement Create(ReadOnlySpan<byte> name, Statement statement, LexerRules rules = default)
     {
-        _lastFound = null;
-        _byName ??= new(StatementName.Comparer);
-        if (_byName.TryAdd(statement.Name, statement))
-            SizeInBytes += GetSize(statement);
+        var created = store.Rent();
+        StatementDefinition definition = new()
+        {
+            Statement = statement,
+            Length = statement.Body.Length,
+            ParseRules = rules,
+            ParameterTypes = [],
+            Catalog = catalog,
+            LongName =
+                name.Length > byte.MaxValue ? name.ToArray()
+                : name.Length > MaxShortNameLength ? statement.ShareClientName(name)
+                : null,
+        };
+        created.Initialize(this, name, StatementName.Comparer.GetHashCode(name), definition);
+        return created;
+    }
+
+    /// <summary>Adds a statement. False if its name is in use.</summary>
+    internal bool Add(ClientStatement statement)
+    {
+        if (_hasEnded || FindPosition(statement.Name, statement.NameHash) != 0)
+            return false;
+        var name = statement.Definition.LongName is null ? statement.Name : default;
+        _names.Add(statement.NameHash, AddUnpacked(statement), name);
+        SizeInBytes += GetSize(statement);
+        _unsharedBytes += GetSize(statement);
+        _needsPacking = true;
+        UpdateCharge();
+        return true;
     }
 
     /// <summary>Removes a name, if it still belongs to this statement.</summary>
     internal void Remove(ClientStatement statement)
     {
-        if (
-            _byName is null
-            || !_byName.TryGetValue(statement.Name, out var current)
-            || !ReferenceEquals(current, statement)
-        )
+        if (statement.Index < 0)
             return;
-        _lastFound = null;
-        _byName.Remove(statement.Name);
+        _names.Remove(statement.NameHash, ~statement.Index);
+        var last = _unpacked[--_unpackedCount];
+        if (last != statement)
+        {
+            _names.Get(last.NameHash, ~last.Index).Slot = ~statement.Index;
+            _unpacked[last.Index = statement.Index] = last;
+        }
+
+        (_unpacked[_unpackedCount], _lastFound, _needsPacking) = (null!, null, true);
         SizeInBytes -= GetSize(statement);
+        Detach(statement);
+        UpdateCharge();
     }
 
     internal void Clear()
     {
-        if (_byName is null)
-            return;
-        foreach (var statement in _byName.Values)
-            statement.IsDeallocated = true;
-        _lastFound = null;
-        _byName.Clear();
-        SizeInBytes = 0;
-    }
-
-    /// <summary>Stores a new unnamed statement of the client.</summary>
-    internal void SetUnnamed(ReadOnlySpan<byte> body)
-    {
-        SetUnnamedWithoutBody();
-        if (body.Length > StatementLimits.MaxLength)
-            return;
-        if (_unnamedBuffer.Length < body.Length)
+        for (var position = _names.GetFollowing(0); position != 0; position = _names.GetFollowing(position))
         {
-            _isBufferRented = body.Length > MaxUnpooledLength;
-            _unnamedBuffer = _isBufferRented ? ArrayPool<byte>.Shared.Rent(body.Length) : new byte[body.Length];
+            if (_names[position].Slot is >= 0 and var slot)
+                store.Release(store[slot]);
         }
 
-        body.CopyTo(_unnamedBuffer);
-        _unnamedLength = body.Length;
-        HasUnnamedBody = true;
+        foreach (var statement in _unpacked.AsSpan(0, _unpackedCount))
+        {
+            statement.IsDeallocated = true;
+            Detach(statement);
+        }
+
+        (_names, SizeInBytes) = (new(), 0);
+        ClearUnpacked();
     }
 
-    /// <summary>Records a new unnamed statement that is too long to be stored here.</summary>
-    internal void SetUnnamedWithoutBody()
+    /// <summary>Reduces the client's memory to what it needs while it is idle.</summary>
+    /// <param name="hasPendingRequests">The client leaves a server that has not answered everything.</param>
+    internal void OnLeaseEnded(bool hasPendingRequests)
     {
-        UnnamedVersion = ++_lastUnnamedVersion;
-        UnnamedShapeHash = ResultShape.Unknown;
-        _mayRunUnnamedLater = true;
-        ReleaseUnnamedBody();
-    }
-
-    /// <summary>Records that the unnamed statement runs in the batch that prepares it, as usual.</summary>
-    internal void MarkUnnamedUsedInBatch() => _mayRunUnnamedLater = false;
-
-    /// <summary>Forgets the unnamed statement of this version, which has failed.</summary>
-    internal void ClearUnnamed(long version)
-    {
-        if (UnnamedVersion == version)
-            ClearUnnamed();
-    }
-
-    internal void ClearUnnamed()
-    {
-        UnnamedVersion = 0;
-        ReleaseUnnamedBody();
-    }
-
-    private void ReleaseUnnamedBody()
-    {
-        HasUnnamedBody = false;
-        if (!_isBufferRented)
+        if (hasPendingRequests)
+        {
+            _hasAbandonedRequests = true;
             return;
-        _unnamedBuffer.AsSpan(0, _unnamedLength).Clear();
-        ArrayPool<byte>.Shared.Return(_unnamedBuffer);
-        _unnamedBuffer = [];
-        _isBufferRented = false;
+        }
+
+        if (_needsPacking)
+            Pack();
+        if (_largeBufferNode is { List: null } && (_hasUnnamedRun || !HasUnnamedBody))
+            store.IdleUnnamed.Add(_largeBufferNode);
     }
+
+    /// <summary>Packs all names. Their <see cref="ClientStatement"/> objects are invalid afterwards.</summary>
+    internal void Pack()
+    {
+        while (_unpackedCount > 0)
+        {
+            var statement = _unpacked[_unpackedCount - 1];
+            ref var entry = ref _names.Get(statement.NameHash, ~statement.Index);
+            if (statement.Shared is not { } shared || !shared.Value.Equals(statement.Definition))
+            {
+                shared = store.Acquire(statement);
+                Detach(statement);
+            }
+
+            (entry.Slot, entry.MinParseTick) = (shared.Id, statement.MinParseTick);
+            (_unpacked[--_unpackedCount], statement.Shared, statement.Index) = (null!, null, -1);
+            if (!_hasAbandonedRequests)
+                store.Return(statement);
+        }
+
+        _names.Trim();
+        _hasAbandonedRequests = false;
+        ClearUnpacked();
+    }
+
+    /// <summary>Frees everything at the end of the session. Late replies of its server have no effect.</summary>
+    internal void End()
+    {
+        _hasEnded = true;
+        Clear();
+        ClearUnnamed();
+        ShrinkUnnamed();
+    }
+
+    private ClientStatement? FindInTable(ReadOnlySpan<byte> name)
+    {
+        if (Count == 0 || FindPosition(name, StatementName.Comparer.GetHashCode(name)) is not (> 0 and var position))
+            return null;
+        ref var slot = ref _names[position].Slot;
+        if (slot >= 0)
+            slot = AddUnpacked(Read(position));
+        return _lastFound = _unpacked[~slot];
+    }
+
+    private int FindPosition(ReadOnlySpan<byte> name, int hash)
+    {
+        var position = _names.GetFirst(hash);
+        while (position != 0 && (_names[position].Hash != hash || !StatementName.AreEqual(name, GetName(position))))
+            position = _names[position].Next;
+        return position;
+    }
+
+    private ReadOnlySpan<byte> GetName(int position) =>
+        _names[position] switch
+        {
+            { NameLength: > 0 } => _names.GetName(position),
+            { Slot: < 0 and var slot } => _unpacked[~slot].Name,
+            { Slot: var slot } => store[slot].Value.LongName,
+        };
+
+    private ClientStatement Read(int position)
+    {
+        ref var entry = ref _names[position];
+        var (statement, shared) = (store.Rent(), store[entry.Slot]);
+        statement.Initialize(this, GetName(position), entry.Hash, shared.Value);
+        (statement.Shared, statement.MinParseTick) = (shared, entry.MinParseTick);
+        return statement;
+    }
+
+    /// <summary>Returns the statement's <see cref="NameTable.Entry.Slot"/>.</summary>
+    private int AddUnpacked(ClientStatement statement)
+    {
+        if (_unpackedCount == _unpacked.Length)
+        {
+            var larger = ArrayPool<ClientStatement>.Shared.Rent(_unpackedCount + 1);
+            _unpacked.CopyTo(larger, 0);
+            ArrayPool<ClientStatement>.Shared.Return(_unpacked, clearArray: true);
+            _unpacked = larger;
+        }
+
+        // A single statement stays unpacked, because many clients run the same one again.
+        _needsPacking |= _unpackedCount > 0;
+        _unpacked[statement.Index = _unpackedCount++] = statement;
+        return ~statement.Index;
+    }
+
+    private void ClearUnpacked()
+    {
+        const int MaxKeptLength = 16;
+        Array.Clear(_unpacked, 0, _unpackedCount);
+        if (_unpacked.Length > MaxKeptLength)
+        {
+            ArrayPool<ClientStatement>.Shared.Return(_unpacked);
+            _unpacked = [];
+        }
+
+        (_unpackedCount, _lastFound, _needsPacking) = (0, null, false);
+        UpdateCharge();
+    }
+
+    private void Detach(ClientStatement statement)
+    {
+        if (statement.Shared is { } shared)
+            store.Release(shared);
+        else
+            _unsharedBytes -= GetSize(statement);
+        (statement.Shared, statement.Index) = (null, -1);
+    }
+
+    private void UpdateCharge() => store.Memory.Update(ref _chargedBytes, _names.AllocatedBytes + _unsharedBytes);
 
     private static int GetSize(ClientStatement statement) =>
         statement.Name.Length + statement.Length + OverheadBytesPerName;

@@ -31,24 +31,41 @@ internal sealed class ParseSettings
         "backslash_quote"
     );
 
+    /// <summary>Recent objects by hash. Clients with equal settings share one, which makes comparing cheap.</summary>
+    private static readonly ParseSettings?[] s_recent = new ParseSettings?[256];
+
+    private readonly int _hash;
+
+    /// <summary>The results of <see cref="GetKey"/>. There are few different masks.</summary>
+    private (uint Mask, string? Key)[] _keys = [];
+
     /// <summary>Null for a setting that has the database's default.</summary>
     private readonly string?[] _values;
 
-    private ParseSettings(string?[] values) => _values = values;
+    private ParseSettings(string?[] values) => (_values, _hash) = (values, values.Aggregate(0, HashCode.Combine));
 
     internal static ParseSettings Defaults { get; } = new(new string?[s_names.Length]);
 
     /// <summary>The settings that do not have the database's default.</summary>
     internal KeyValuePair<string, string>[] ChosenValues =>
-        [
+        field ??= [
             .. GetItems(uint.MaxValue)
                 .Where(item => item.Value is not null)
                 .Select(item => KeyValuePair.Create(item.Name, item.Value!)),
         ];
 
     /// <summary>The inverse of <see cref="ChosenValues"/>.</summary>
-    internal static ParseSettings From(IReadOnlyList<KeyValuePair<string, string>> values) =>
-        Defaults.With([.. values.Select(pair => pair.Key)], [.. values.Select(pair => pair.Value)]);
+    internal static ParseSettings From(IReadOnlyList<KeyValuePair<string, string>> pairs)
+    {
+        var values = new string?[s_names.Length];
+        foreach (var (name, value) in pairs)
+        {
+            if (Array.IndexOf(s_names, name) is >= 0 and var index)
+                values[index] = value;
+        }
+
+        return Intern(values);
+    }
 
     /// <summary>The settings that matter for a text with this dependency.</summary>
     internal static uint GetMask(ParseDependencies dependencies) =>
@@ -69,11 +86,13 @@ internal sealed class ParseSettings
                 (values ??= [.. _values])[i] = value;
         }
 
-        return values is null ? this : new ParseSettings(values);
+        return values is null ? this : Intern(values);
     }
 
     internal ParseSettings With(string[] names, string?[] values) =>
-        new([.. s_names.Select((name, i) => Array.IndexOf(names, name) is >= 0 and var at ? values[at] : _values[i])]);
+        Intern([
+            .. s_names.Select((name, i) => Array.IndexOf(names, name) is >= 0 and var at ? values[at] : _values[i]),
+        ]);
 
     /// <summary>The mask of the settings whose values differ.</summary>
     internal uint GetDifferenceMask(ParseSettings other)
@@ -93,9 +112,7 @@ internal sealed class ParseSettings
     internal ParseSettings AfterRunWith(ParseSettings current) =>
         !HasOtherSearchPath(current)
             ? this
-            : new ParseSettings([
-                .. _values.Select((value, i) => IsBitSet(s_lexicalMask, i) ? value : current._values[i]),
-            ]);
+            : Intern([.. _values.Select((value, i) => IsBitSet(s_lexicalMask, i) ? value : current._values[i])]);
 
     /// <summary>The settings that decide which objects a text names.</summary>
     internal uint NameLookupMask =>
@@ -110,6 +127,20 @@ internal sealed class ParseSettings
     /// <summary>A text that is equal if the values of these settings are; null if all have their defaults.</summary>
     internal string? GetKey(uint mask)
     {
+        var known = _keys;
+        foreach (var entry in known)
+        {
+            if (entry.Mask == mask)
+                return entry.Key;
+        }
+
+        var key = FormatKey(mask);
+        _keys = [.. known, (mask, key)];
+        return key;
+    }
+
+    private string? FormatKey(uint mask)
+    {
         StringBuilder? key = null;
         for (var i = 0; i < s_names.Length; i++)
         {
@@ -118,6 +149,17 @@ internal sealed class ParseSettings
         }
 
         return key?.ToString();
+    }
+
+    public override bool Equals(object? obj) => obj is ParseSettings other && GetDifferenceMask(other) == 0;
+
+    public override int GetHashCode() => _hash;
+
+    private static ParseSettings Intern(string?[] values)
+    {
+        ParseSettings settings = new(values);
+        ref var slot = ref s_recent[settings._hash & (s_recent.Length - 1)];
+        return slot is { } recent && recent.Equals(settings) ? recent : slot = settings;
     }
 
     private static bool IsBitSet(uint mask, int index) => (mask & (1U << index)) != 0;

@@ -19,6 +19,9 @@ internal static class ResultShape
 
     private const int ColumnBytesAfterName = 18;
 
+    /// <summary>PostgreSQL's FirstNormalObjectId. Only lower OIDs are the same in every database.</summary>
+    private const uint FirstUserOid = 16384;
+
     /// <summary>A client that knows the first shape can use a statement with the second.</summary>
     internal static bool Matches(long knownShape, long otherShape) =>
         knownShape == otherShape || knownShape is Unknown or TooLong || otherShape == TooLong;
@@ -29,8 +32,9 @@ internal static class ResultShape
 
     /// <param name="shape">The hash of the parameters.</param>
     /// <param name="columns">The body of RowDescription. The columns' tables are ignored.</param>
-    internal static long WithColumns(long shape, ReadOnlySpan<byte> columns)
+    internal static long WithColumns(long shape, ReadOnlySpan<byte> columns, out bool hasUserType)
     {
+        hasUserType = false;
         if (shape == TooLong || columns.Length < sizeof(short))
             return TooLong;
         var rest = columns[sizeof(short)..];
@@ -41,11 +45,24 @@ internal static class ResultShape
                 return TooLong;
             var typeOid = BinaryPrimitives.ReadInt32BigEndian(rest[(nameLength + 6)..]);
             var typeModifier = BinaryPrimitives.ReadInt32BigEndian(rest[(nameLength + 12)..]);
+            hasUserType |= (uint)typeOid >= FirstUserOid;
             shape = Mix(Mix(MixBytes(shape, rest[..nameLength]), typeOid), typeModifier);
             rest = rest[(nameLength + ColumnBytesAfterName)..];
         }
 
         return shape;
+    }
+
+    /// <inheritdoc cref="FromParameters"/>
+    internal static bool HasUserType(ReadOnlySpan<byte> parameters)
+    {
+        for (var offset = sizeof(short); offset + sizeof(uint) <= parameters.Length; offset += sizeof(uint))
+        {
+            if (BinaryPrimitives.ReadUInt32BigEndian(parameters[offset..]) >= FirstUserOid)
+                return true;
+        }
+
+        return false;
     }
 
     private static long MixBytes(long shape, ReadOnlySpan<byte> bytes)

@@ -13,6 +13,9 @@ internal sealed class ServerStatement(Statement statement, long parseTick, long 
     /// <summary>The <see cref="ResultShape"/> that the server has described.</summary>
     internal long ShapeHash { get; set; }
 
+    /// <summary>A column has a type that is not built in.</summary>
+    internal bool HasUserTypeColumn { get; set; }
+
     /// <summary>The body of the server's ParameterDescription, as on the wire; empty if it is unknown.</summary>
     internal byte[] ParameterTypes { get; set; } = [];
 

@@ -18,6 +18,9 @@ internal sealed class ServerStatements
     /// Invalidated statements come first. The server may not have them, so they are closed and never used.
     /// </summary>
     private readonly LinkedList<ServerStatement> _lru = new();
+
+    /// <summary>The node that was found last, because one request asks for it several times.</summary>
+    private LinkedListNode<ServerStatement>? _lastFound;
     private long _epoch;
     private long _unnamedOwnerId;
     private long _unnamedVersion;
@@ -30,7 +33,7 @@ internal sealed class ServerStatements
     /// <summary>True if the server has the statement, which then counts as used.</summary>
     internal bool TryTouch(Statement statement)
     {
-        if (!_nodesByStatement.TryGetValue(statement, out var node) || IsInvalidated(node.Value))
+        if (FindNode(statement) is not { } node || IsInvalidated(node.Value))
             return false;
         if (node.Next is null)
             return true;
@@ -43,7 +46,7 @@ internal sealed class ServerStatements
 
     /// <summary>The server statement; null unless it certainly has one.</summary>
     internal ServerStatement? Find(Statement statement) =>
-        _nodesByStatement.TryGetValue(statement, out var node) && !IsInvalidated(node.Value) ? node.Value : null;
+        FindNode(statement) is { } node && !IsInvalidated(node.Value) ? node.Value : null;
 
     /// <summary>The clients' statement that the server parsed first; null if it has none.</summary>
     internal Statement? FirstParsed =>
@@ -63,6 +66,7 @@ internal sealed class ServerStatements
 
     internal void Remove(Statement statement)
     {
+        _lastFound = null;
         if (_nodesByStatement.Remove(statement, out var node))
             _lru.Remove(node);
     }
@@ -107,6 +111,7 @@ internal sealed class ServerStatements
     {
         _nodesByStatement.Clear();
         _lru.Clear();
+        _lastFound = null;
         _epoch++;
     }
 
@@ -141,6 +146,11 @@ internal sealed class ServerStatements
         if (HasNoUnnamed)
             _unnamedOwnerId = Unknown;
     }
+
+    private LinkedListNode<ServerStatement>? FindNode(Statement statement) =>
+        _lastFound?.Value.Statement == statement || _nodesByStatement.TryGetValue(statement, out _lastFound)
+            ? _lastFound
+            : null;
 
     private bool IsInvalidated(ServerStatement prepared) => prepared.Epoch != _epoch;
 

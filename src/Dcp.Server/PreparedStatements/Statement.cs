@@ -5,10 +5,13 @@ namespace Dcp.Server.PreparedStatements;
 
 /// <summary>
 /// A prepared statement that clients and servers share: one copy of its text in the process, and one name on all
-/// servers. Created by <see cref="StatementTable"/>. Immutable, except for <see cref="IsRetired"/>. Any thread.
+/// servers. Created by <see cref="StatementTable"/>. Its text and name never change. Any thread.
 /// </summary>
 internal sealed class Statement
 {
+    private int _definitionCount;
+    private byte[]? _clientName;
+
     /// <summary>
     /// The beginning of all names on servers, as with PgBouncer. Clients cannot use such names themselves.
     /// </summary>
@@ -20,6 +23,7 @@ internal sealed class Statement
         SettingsKey = settingsKey;
         SchemaVersion = schemaVersion;
         Body = body.ToArray();
+        BodyHash = Hash(body);
     }
 
     /// <summary>
@@ -42,6 +46,8 @@ internal sealed class Statement
     /// <summary>The part of Parse's body after the name, as on the wire: SQL and parameter types.</summary>
     internal byte[] Body { get; }
 
+    internal int BodyHash { get; }
+
     /// <summary>
     /// A change of the schema has made the statement useless. A client that prepares the text again gets a new
     /// statement. Clients that already have this one get the server's error, as they would without a pooler.
@@ -58,4 +64,18 @@ internal sealed class Statement
     /// <summary>The names of prepared statements in the text. Their meaning depends on the client.</summary>
     internal StatementReference[] StatementReferences =>
         field ??= SqlAnalysis.Analyze(Body, LexerRules.Standard, SchemaEffects.Untracked).StatementReferences;
+
+    internal static int Hash(ReadOnlySpan<byte> body)
+    {
+        HashCode hash = new();
+        hash.AddBytes(body);
+        return hash.ToHashCode();
+    }
+
+    /// <summary>Changes and returns the number of <see cref="SharedDefinition"/> objects with this statement.</summary>
+    internal int AddDefinitions(int count) => Interlocked.Add(ref _definitionCount, count);
+
+    /// <summary>The one copy of a client's name for the statement; null if the first client chose another.</summary>
+    internal byte[]? ShareClientName(ReadOnlySpan<byte> name) =>
+        (_clientName ??= name.ToArray()) is var first && name.SequenceEqual(first) ? first : null;
 }

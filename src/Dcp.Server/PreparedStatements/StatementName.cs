@@ -13,8 +13,9 @@ internal sealed class StatementName : IEqualityComparer<byte[]>, IAlternateEqual
 
     public int GetHashCode([DisallowNull] byte[] obj) => GetHashCode(obj.AsSpan());
 
-    public bool Equals(ReadOnlySpan<byte> alternate, byte[] other) =>
-        Truncate(alternate).SequenceEqual(Truncate(other));
+    public bool Equals(ReadOnlySpan<byte> alternate, byte[] other) => AreEqual(alternate, other);
+
+    internal static bool AreEqual(ReadOnlySpan<byte> x, ReadOnlySpan<byte> y) => Truncate(x).SequenceEqual(Truncate(y));
 
     public int GetHashCode(ReadOnlySpan<byte> alternate)
     {

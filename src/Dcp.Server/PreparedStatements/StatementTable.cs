@@ -41,6 +41,10 @@ internal sealed class StatementTable
             _schemaVersion++;
     }
 
+    /// <summary><see cref="Intern"/> would return this statement for its text and key.</summary>
+    internal bool IsCurrent(Statement statement) =>
+        !statement.IsPrivate && !statement.IsRetired && statement.SchemaVersion == Volatile.Read(ref _schemaVersion);
+
     /// <summary>The statement for this text and settings key; null if the table has none.</summary>
     internal Statement? Find(ReadOnlySpan<byte> body, string? settingsKey)
     {
@@ -111,22 +115,13 @@ internal sealed class StatementTable
     }
 
     private Statement? GetCurrent(Slot slot) =>
-        slot.Statement.TryGetTarget(out var statement)
-        && !statement.IsRetired
-        && statement.SchemaVersion == _schemaVersion
-            ? statement
-            : null;
+        slot.Statement.TryGetTarget(out var statement) && IsCurrent(statement) ? statement : null;
 
     private string NextNameSuffix() =>
         Interlocked.Increment(ref _lastNameNumber).ToString(CultureInfo.InvariantCulture);
 
-    private static int ComputeHash(ReadOnlySpan<byte> body, string? settingsKey)
-    {
-        HashCode hash = new();
-        hash.AddBytes(body);
-        hash.Add(settingsKey);
-        return hash.ToHashCode();
-    }
+    private static int ComputeHash(ReadOnlySpan<byte> body, string? settingsKey) =>
+        HashCode.Combine(Statement.Hash(body), settingsKey);
 
     /// <summary>One of the statements with the same hash.</summary>
     private sealed record Slot(WeakReference<Statement> Statement, Slot? Next);

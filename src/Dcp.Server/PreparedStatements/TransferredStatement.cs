@@ -19,7 +19,7 @@ internal sealed record TransferredStatement(byte[] Name, byte[] Body, string? Se
     internal byte[] ParameterTypes { get; init; } = [];
 
     internal static TransferredStatement From(ClientStatement source) =>
-        new(source.Name, source.Statement.Body, source.Statement.SettingsKey)
+        new(source.Name.ToArray(), source.Statement.Body, source.Statement.SettingsKey)
         {
             ParseRules = source.ParseRules,
             SettingsAtParse = source.SettingsAtParse,
@@ -28,15 +28,13 @@ internal sealed record TransferredStatement(byte[] Name, byte[] Body, string? Se
             ParameterTypes = source.ParameterTypes,
         };
 
-    internal void AddTo(ClientStatements owner, StatementTable table) =>
-        owner.Add(
-            new ClientStatement(owner, Name, table.Intern(Body, SettingsKey), ParseRules)
-            {
-                Dependencies = ParseDependencyScan.Find(Body, ParseRules),
-                SettingsAtParse = SettingsAtParse,
-                SettingsAtLastAnalysis = SettingsAtLastAnalysis,
-                ShapeHash = ShapeHash,
-                ParameterTypes = ParameterTypes,
-            }
-        );
+    internal void AddTo(ClientStatements owner, StatementTable table)
+    {
+        var statement = owner.Create(Name, table.Intern(Body, SettingsKey), ParseRules);
+        statement.Dependencies = ParseDependencyScan.Find(Body, ParseRules);
+        (statement.SettingsAtParse, statement.SettingsAtLastAnalysis) = (SettingsAtParse, SettingsAtLastAnalysis);
+        (statement.ShapeHash, statement.ParameterTypes) = (ShapeHash, ParameterTypes);
+        owner.Add(statement);
+        owner.Pack();
+    }
 }

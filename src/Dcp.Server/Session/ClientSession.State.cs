@@ -67,6 +67,7 @@ internal sealed partial class ClientSession
     {
         BecomeIdle();
         ReadRouter?.OnLeaseEnded(Lease.Server!);
+        ActiveStatements?.ClientStatements.OnLeaseEnded(hasPendingRequests: Lease.Server!.Replies.Count > 0);
         Lease.Return();
     }
 

@@ -24,6 +24,7 @@ internal interface IConsole
 internal sealed class SessionHost
 {
     private readonly SessionSet[] _sessionSets;
+    private readonly StatementStore[] _statementStores;
     private readonly WelcomeMessages[] _welcomeMessages;
     private static readonly StopRequest s_demotedStopRequest = StopRequest.ServerClosing(CloseReason.BecameStandby);
 
@@ -47,7 +48,10 @@ internal sealed class SessionHost
         LoginPenalty = new LoginPenalty(reactors[0].Clock);
         Verifications = new VerificationQueue(this);
         CancelKeys = new CancelKeys(() => registry.Settings.PeerId);
-        _sessionSets = [.. reactors.Select(reactor => new SessionSet(reactor))];
+        Memory = new MemoryBudget(reactors);
+        LoopDelays = [.. reactors.Select(reactor => new LoopDelay(reactor, log))];
+        _sessionSets = [.. reactors.Select(reactor => new SessionSet(reactor, Memory))];
+        _statementStores = [.. reactors.Select(_ => new StatementStore(Memory, reactors.Count))];
         _heldConnections = [.. reactors.Select(_ => new List<(Connection, Func<string, string?>?)>())];
         _welcomeMessages = [.. reactors.Select(_ => new WelcomeMessages())];
         _queryStats = new QueryStatsTable?[reactors.Count];
@@ -69,6 +73,13 @@ internal sealed class SessionHost
 
     /// <summary>The prepared statements of all clients.</summary>
     internal StatementTable Statements { get; } = new();
+
+    /// <summary>The definitions that the clients of this reactor share. Call it only on that reactor.</summary>
+    internal StatementStore GetStatementStore(Reactor reactor) => _statementStores[reactor.Index];
+
+    internal MemoryBudget Memory { get; }
+
+    internal IReadOnlyList<LoopDelay> LoopDelays { get; }
 
     internal StateProbeCache StateProbes { get; } = new();
 
@@ -187,14 +198,7 @@ internal sealed class SessionHost
         if (Interlocked.Exchange(ref _suspendingAdmin, null) is null)
             return;
         AcceptHeldConnections();
-        foreach (var (reactor, sessionSet) in Reactors.Zip(_sessionSets))
-        {
-            reactor.Post(() =>
-            {
-                foreach (var session in sessionSet.Sessions)
-                    session.Signal.Set();
-            });
-        }
+        ForEachSession(session => session.Signal.Set());
     }
 
     /// <summary>Ends SUSPEND if the client that issued it has disconnected.</summary>
@@ -315,48 +319,45 @@ internal sealed class SessionHost
     }
 
     /// <summary>Wakes the sessions that can be handed over to <see cref="TakeoverSender"/>.</summary>
-    internal void WakeTransferableSessions()
-    {
-        foreach (var (reactor, sessionSet) in Reactors.Zip(_sessionSets))
+    internal void WakeTransferableSessions() =>
+        ForEachSession(session =>
         {
-            reactor.Post(() =>
-                sessionSet.ForEach(session =>
-                {
-                    if (session.IsReadyForTransfer)
-                        session.Signal.Set();
-                })
-            );
-        }
-    }
+            if (session.IsReadyForTransfer)
+                session.Signal.Set();
+        });
 
     /// <summary>Removes a session that has ended. On its reactor.</summary>
     internal void Remove(ClientSession session)
     {
         session.Lease.Observer?.End();
+        session.ActiveStatements?.ClientStatements.End();
         _sessionSets[session.Reactor.Index].Remove(session);
         Interlocked.Decrement(ref _clientCount);
     }
 
-    /// <summary>Reads a value from every session, on the session's own reactor.</summary>
+    /// <summary>Reads a value from every session, on its own reactor, after earlier actions for all sessions.</summary>
     internal async Task<List<T>> CollectAsync<T>(Func<ClientSession, T> selector)
     {
         List<T> results = [];
         foreach (var (reactor, sessionSet) in Reactors.Zip(_sessionSets))
         {
-            TaskCompletionSource<List<T>> completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            reactor.Post(() =>
+            TaskCompletionSource completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            reactor.Post(() => sessionSet.Sweep(Collect, () => completion.TrySetResult()));
+            await completion.Task;
+
+            void Collect(ClientSession session)
             {
                 try
                 {
-                    completion.SetResult([.. sessionSet.Sessions.Select(selector)]);
+                    if (!completion.Task.IsCompleted)
+                        results.Add(selector(session));
                 }
                 catch (Exception exception)
                 {
-                    // The error is the caller's, not the reactor's.
+                    // The error is the caller's, not the session's.
                     completion.SetException(exception);
                 }
-            });
-            results.AddRange(await completion.Task);
+            }
         }
 
         return results;
@@ -381,7 +382,7 @@ internal sealed class SessionHost
     internal void ForEachSession(Action<ClientSession> action)
     {
         foreach (var (reactor, sessionSet) in Reactors.Zip(_sessionSets))
-            reactor.Post(() => sessionSet.ForEach(action));
+            reactor.Post(() => sessionSet.Sweep(action));
     }
 }
 

@@ -6,10 +6,13 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// The sessions of one reactor, and the heartbeat that looks after them: one timer for all sessions instead of one for
-/// each wait. A deadline is at most one beat late. Reactor thread.
+/// each wait. A deadline is about one beat late at most. Reactor thread.
 /// </summary>
-internal sealed class SessionSet(Reactor reactor)
+internal sealed class SessionSet(Reactor reactor, MemoryBudget memory)
 {
+    /// <summary>The number of sessions that a sweep visits in one turn. Ending that many takes a millisecond.</summary>
+    internal const int SliceLength = 64;
+
     internal static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(200);
 
     private static readonly StopRequest s_internalErrorStopRequest = StopRequest.Fatal(
@@ -17,41 +20,84 @@ internal sealed class SessionSet(Reactor reactor)
         CloseReason.InternalError
     );
 
-    private readonly HashSet<ClientSession> _sessions = [];
-    private ReactorTimer? _heartbeatTimer;
-
-    internal IReadOnlyCollection<ClientSession> Sessions => _sessions;
+    /// <summary>A session keeps its slot, so that a sweep can continue after others have come and gone.</summary>
+    private readonly List<ClientSession?> _slots = [];
+    private readonly Dictionary<long, int> _slotsById = [];
+    private readonly Stack<int> _freeSlots = [];
+    private bool _isBeating;
 
     internal void Add(ClientSession session)
     {
-        _sessions.Add(session);
-        if (_heartbeatTimer is not { IsPending: true })
-            _heartbeatTimer = reactor.Schedule(HeartbeatInterval, OnHeartbeat);
+        if (!_freeSlots.TryPop(out var slot))
+        {
+            slot = _slots.Count;
+            _slots.Add(null);
+        }
+
+        _slotsById.Add(session.Id, slot);
+        _slots[slot] = session;
+        memory.Charge(MemoryBudget.BytesPerClient);
+        if (!_isBeating)
+            ScheduleHeartbeat();
     }
 
-    internal void Remove(ClientSession session) => _sessions.Remove(session);
-
-    /// <summary>Runs an action for each session. If it fails for one, only that session ends.</summary>
-    internal void ForEach(Action<ClientSession> action)
+    internal void Remove(ClientSession session)
     {
-        foreach (var session in _sessions)
+        if (!_slotsById.Remove(session.Id, out var slot))
+            return;
+        _slots[slot] = null;
+        _freeSlots.Push(slot);
+        memory.Release(MemoryBudget.BytesPerClient);
+    }
+
+    /// <summary>
+    /// Runs an action for each session, one slice in each turn of the loop. If it fails for one, only that session
+    /// ends. A sweep never overtakes an earlier one. It may miss sessions that are added meanwhile.
+    /// </summary>
+    internal void Sweep(Action<ClientSession> action, Action? onCompleted = null)
+    {
+        var slot = 0;
+        Action? runSlice = null;
+        runSlice = () =>
         {
-            try
+            for (var end = Math.Min(slot + SliceLength, _slots.Count); slot < end; slot++)
             {
-                action(session);
+                if (_slots[slot] is { } session)
+                    RunGuarded(action, session);
             }
-            catch (Exception exception)
-            {
-                session.Host.Log.InternalError(exception, session.LogName);
-                session.Stop(s_internalErrorStopRequest);
-            }
+
+            if (slot < _slots.Count)
+                reactor.Post(runSlice!);
+            else
+                onCompleted?.Invoke();
+        };
+        runSlice();
+    }
+
+    private static void RunGuarded(Action<ClientSession> action, ClientSession session)
+    {
+        try
+        {
+            action(session);
+        }
+        catch (Exception exception)
+        {
+            session.Host.Log.InternalError(exception, session.LogName);
+            session.Stop(s_internalErrorStopRequest);
         }
     }
 
     private void OnHeartbeat()
     {
-        ForEach(SessionHeartbeat.Run);
-        if (_sessions.Count > 0)
-            _heartbeatTimer = reactor.Schedule(HeartbeatInterval, OnHeartbeat);
+        if (!memory.HasRoom(MemoryUse.LargeRequest))
+            Sweep(MemoryLimit.CheckBuffers);
+        Sweep(SessionHeartbeat.Run, ScheduleHeartbeat);
+    }
+
+    private void ScheduleHeartbeat()
+    {
+        _isBeating = _slotsById.Count > 0;
+        if (_isBeating)
+            reactor.Schedule(HeartbeatInterval, OnHeartbeat);
     }
 }

@@ -71,6 +71,12 @@ internal enum ProblemKind
 
     /// <summary>PAUSE or a shutdown waits for clients to release their servers.</summary>
     Wait,
+
+    /// <summary>Requests or clients are refused, because dcp is near its memory limit.</summary>
+    Memory,
+
+    /// <summary>An event loop is often late, which delays all its clients.</summary>
+    Delay,
 }
 
 internal static class ProblemKindLabels
@@ -96,6 +102,8 @@ internal static class ProblemKindLabels
             ProblemKind.Pinned => "pinned",
             ProblemKind.Overload => "overload",
             ProblemKind.Wait => "wait",
+            ProblemKind.Memory => "memory",
+            ProblemKind.Delay => "delay",
             _ => throw new ArgumentOutOfRangeException(nameof(kind)),
         };
 }

@@ -25,6 +25,7 @@ public static class SqlState
     public const string InvalidName = "42602";
     public const string UndefinedObject = "42704";
     public const string DuplicatePreparedStatement = "42P05";
+    public const string OutOfMemory = "53200";
     public const string TooManyConnections = "53300";
     public const string ProgramLimitExceeded = "54000";
     public const string ObjectNotInPrerequisiteState = "55000";

@@ -10,7 +10,7 @@ namespace Dcp.Tests.Pools;
 /// </summary>
 public sealed class ReplyQueuePipelineTests
 {
-    private static readonly ClientStatements s_client = new(1);
+    private static readonly ClientStatements s_client = new(1, new StatementStore(new([])));
 
     private static readonly PendingRequest s_query = new() { Kind = RequestKind.Query };
     private static readonly PendingRequest s_parse = new()

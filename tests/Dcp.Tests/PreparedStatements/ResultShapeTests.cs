@@ -58,7 +58,7 @@ public sealed class ResultShapeTests
         foreach (var length in Enumerable.Range(0, description.Length).Except([sizeof(short), firstColumnEnd]))
         {
             var truncated = description.AsSpan(0, length);
-            Assert.Equal(ResultShape.TooLong, ResultShape.WithColumns(ResultShape.NoResult, truncated));
+            Assert.Equal(ResultShape.TooLong, ResultShape.WithColumns(ResultShape.NoResult, truncated, out _));
         }
 
         Assert.True(ResultShape.Matches(ResultShape.TooLong, GetShape([], s_idColumn)));
@@ -66,7 +66,11 @@ public sealed class ResultShapeTests
     }
 
     private static long GetShape(int[] parameters, params FieldDescription[] columns) =>
-        ResultShape.WithColumns(ResultShape.FromParameters(EncodeParameters(parameters)), EncodeColumns(columns));
+        ResultShape.WithColumns(
+            ResultShape.FromParameters(EncodeParameters(parameters)),
+            EncodeColumns(columns),
+            out _
+        );
 
     private static byte[] EncodeParameters(params int[] types) =>
         MessageBytes.From(output => ServerMessages.WriteParameterDescription(output, types))[HeaderLength..];

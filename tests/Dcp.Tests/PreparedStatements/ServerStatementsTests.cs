@@ -5,7 +5,7 @@ namespace Dcp.Tests.PreparedStatements;
 public sealed class ServerStatementsTests
 {
     private readonly ServerStatements _server = new();
-    private readonly ClientStatements _client = new(1);
+    private readonly ClientStatements _client = new(1, new StatementStore(new([])));
 
     [Fact]
     public void A_failed_Parse_makes_the_server_s_unnamed_statement_unknown()

@@ -67,9 +67,8 @@ public sealed class StatementTableTests
     [Fact]
     public void Names_are_the_same_when_their_first_63_bytes_are()
     {
-        ClientStatements statements = new(1);
-        ClientStatement longNamedStatement = new(
-            statements,
+        ClientStatements statements = new(1, new StatementStore(new([])));
+        var longNamedStatement = statements.Create(
             Encoding.ASCII.GetBytes(new string('n', 70)),
             _table.Intern("x\0\0\0"u8, null)
         );

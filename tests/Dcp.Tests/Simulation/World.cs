@@ -251,6 +251,9 @@ internal sealed class World : IAsyncDisposable
         Assert.Empty(Database.Backends);
         Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.BlockPool.RentedCount));
         Assert.Equal(0, Network.Reactors.Sum(reactor => reactor.ConnectionCount));
+        foreach (var reactor in Network.Reactors)
+            reactor.BlockPool.Trim();
+        Assert.Equal(0, Pooler.Host.Memory.UsedBytes);
         Database.ThrowIfFaulted();
         Assert.DoesNotContain(Log.Lines, line => line.Contains("internal error", StringComparison.Ordinal));
     }

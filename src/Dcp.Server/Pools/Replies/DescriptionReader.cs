@@ -35,10 +35,15 @@ internal struct DescriptionReader
         // A portal has no parameters, and its description applies to one execution only.
         if (code is not (BackendCode.RowDescription or BackendCode.NoData) || _parameterHash == ResultShape.Unknown)
             return;
-        var shape = code == BackendCode.NoData ? _parameterHash : ResultShape.WithColumns(_parameterHash, body);
+        var hasUserType = false;
+        var shape =
+            code == BackendCode.NoData
+                ? _parameterHash
+                : ResultShape.WithColumns(_parameterHash, body, out hasUserType);
         _parameterHash = ResultShape.Unknown;
 
         request.ServerStatement?.ShapeHash = shape;
+        request.ServerStatement?.HasUserTypeColumn = hasUserType;
         if (request.ClientStatement is { } clientStatement)
             (clientStatement.ShapeHash, clientStatement.ParameterTypes) = (
                 shape,

@@ -131,6 +131,6 @@ internal sealed partial class ReplyQueue
         || (
             !name.IsEmpty
             && request.ClientStatement is { } clientStatement
-            && StatementName.Comparer.Equals(name, clientStatement.Name)
+            && StatementName.AreEqual(name, clientStatement.Name)
         );
 }

@@ -16,7 +16,7 @@ internal sealed class RejectedRequest : ResponseRewriter
     private readonly ErrorFields _rejection;
     private readonly string _expectedSqlState;
 
-    private RejectedRequest(ErrorFields rejection, string expectedSqlState)
+    internal RejectedRequest(ErrorFields rejection, string expectedSqlState)
     {
         _rejection = rejection;
         _expectedSqlState = expectedSqlState;
@@ -24,8 +24,8 @@ internal sealed class RejectedRequest : ResponseRewriter
 
     private static ReadOnlySpan<byte> FailingStatementName => "PGBOUNCER_refused"u8;
 
-    /// <summary>A statement that fails on the server, and shows the reason in its log.</summary>
-    private static ReadOnlySpan<byte> FailingSql => "/* refused by the pooler: transaction_state = refuse */ refused"u8;
+    /// <summary>A statement that fails on the server, and explains itself in its log.</summary>
+    private static ReadOnlySpan<byte> FailingSql => "/* refused by the pooler */ refused"u8;
 
     /// <summary>The error for a text that may not be run on this server; null for all others.</summary>
     internal static ErrorFields? GetRejection(

@@ -28,7 +28,7 @@ internal static class ServerLiveness
         if (server.Connection is not { IsAlive: true } connection)
             return;
         if (connection.Input.Length >= Connection.MaxUnreadBytes / 2)
-            KeepWindowOpen(server);
+            KeepWindowOpen(server, session.Host.Memory);
         else if (session.Activity == Activity.Query && IsHostDead(session, server))
             server.Abort(s_hostDeadReason);
     }
@@ -37,12 +37,13 @@ internal static class ServerLiveness
     /// The database would end a connection whose receive window stays closed. So dcp reads a little for a slow client,
     /// until the kernel has received something again.
     /// </summary>
-    private static void KeepWindowOpen(ServerConnection server)
+    private static void KeepWindowOpen(ServerConnection server, MemoryBudget memory)
     {
         var (connection, timeout) = (server.Connection!, server.KeepAlive.UserTimeout);
         if (
             timeout > TimeSpan.Zero
             && connection.Input.Length < MaxReadAheadBytes
+            && memory.HasRoom(MemoryUse.LargeRequest, 2L * connection.Input.Length)
             && connection.GetTcpStatus()?.TimeSinceData >= timeout / 2
         )
             connection.ReadAhead((int)(MaxBytesToOpenWindow * (SessionSet.HeartbeatInterval / (timeout * 0.4))));

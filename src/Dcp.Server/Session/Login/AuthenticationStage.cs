@@ -24,6 +24,8 @@ internal static class AuthenticationStage
         var isFull = host.ClientCount > host.Settings.MaxClientConn;
         if (isFull && !(isConsole && ConsoleAccess.IsAdmin(session)))
             return session.Fail(SqlState.TooManyConnections, "no more connections allowed (max_client_conn)");
+        if (!isConsole && !MemoryLimit.TryAdmit(session))
+            return false;
         var isAuthenticated =
             (isConsole && ConsoleAccess.IsProcessOwner(session)) || host.Settings.AuthType == AuthType.Any;
         if (!isAuthenticated && !await (isFull ? AuthenticateReservedAsync(session) : AuthenticateAsync(session)))

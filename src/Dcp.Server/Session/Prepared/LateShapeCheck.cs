@@ -10,8 +10,12 @@ namespace Dcp.Server.Session;
 /// have changed, the client gets PostgreSQL's error in place of the result. So the statement must leave nothing behind:
 /// it is a read, or part of a transaction block that then fails.
 /// </summary>
-internal sealed class LateShapeCheck(ServerConnection server, ServerStatement prepared, long shapeHash)
-    : ResponseRewriter
+internal sealed class LateShapeCheck(
+    ServerConnection server,
+    ServerStatement prepared,
+    long shapeHash,
+    TypeOrigin origin
+) : ResponseRewriter
 {
     /// <summary>Prepares and describes the input's last statement. False if its Bind has to wait for that.</summary>
     internal static bool TryBegin(ClientSession session, ServerConnection server, ClientStatement statement)
@@ -34,7 +38,8 @@ internal sealed class LateShapeCheck(ServerConnection server, ServerStatement pr
             return false;
 
         var prepared = preparer.RequestShape(statement, rewriter: null);
-        replies.OnDescribed = new LateShapeCheck(server, prepared, statement.ShapeHash).OnDescribed;
+        LateShapeCheck check = new(server, prepared, statement.ShapeHash, session.Statements.TypeOrigin);
+        replies.OnDescribed = check.OnDescribed;
         return true;
     }
 
@@ -51,6 +56,7 @@ internal sealed class LateShapeCheck(ServerConnection server, ServerStatement pr
             return;
 
         described.Statement.IsRetired = true;
+        origin.OnShapeChanged(described);
         server.Replies.MakeInternal(this);
         RejectedRequest.SendBind(server, StatementErrors.ResultTypeChanged);
         FrontendMessages.WriteSync(server.Connection!);

@@ -41,8 +41,8 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
     internal bool IsInView(ReadOnlySpan<byte> name) => ViewState != StatementViewState.Closed && IsAliased(name);
 
     /// <summary>Records a Parse with this name for a server that shows the client its statements.</summary>
-    internal void Register(ServerConnection server, byte[] name) =>
-        _positionByAlias[name] = server.Replies.NextPosition;
+    internal void Register(ServerConnection server, ReadOnlySpan<byte> name) =>
+        _positionByAlias[name.ToArray()] = server.Replies.NextPosition;
 
     /// <summary>
     /// Closes the aliases, with the present batch or the next one. They still count as aliased, because a batch that
@@ -58,9 +58,10 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
     internal IReadOnlyCollection<ClientStatement> RegisterAll(ServerConnection server)
     {
         session.Counters.ServerParses += clientStatements.Count;
-        foreach (var clientStatement in clientStatements.All)
+        ClientStatement[] all = [.. clientStatements.All];
+        foreach (var clientStatement in all)
             Register(server, clientStatement.Name);
-        return [.. clientStatements.All];
+        return all;
     }
 
     /// <summary>

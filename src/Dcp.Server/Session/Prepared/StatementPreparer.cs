@@ -11,6 +11,8 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal readonly struct StatementPreparer(ClientSession session, StatementScope scope, ServerConnection server)
 {
+    private TypeOrigin TypeOrigin => session.Statements!.TypeOrigin;
+
     /// <summary>Sends the client's own Parse, unless the server has a usable statement.</summary>
     internal void Parse(ClientStatement clientStatement)
     {
@@ -108,6 +110,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
 
         // The types of parameters were fixed at the client's Parse, even if the columns' types have changed since.
         var settingsOverride = ApplyParseSettings(clientStatement);
+        rewriter = TypeOrigin.WatchParse(clientStatement) ?? rewriter;
         prepared = SendParse(clientStatement.Statement, null, rewriter, clientStatement.BuildBodyWithTypes());
         settingsOverride?.End();
         if (clientStatement.HasNoColumns && HasFixedShape(clientStatement))
@@ -203,6 +206,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
         )
             return false;
         clientStatement.Statement.IsRetired = true;
+        TypeOrigin.OnShapeChanged(prepared);
         return true;
     }
 
@@ -252,7 +256,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
     /// compared.</param>
     private void Describe(ServerStatement? prepared, ClientStatement? clientStatement, ResponseRewriter? rewriter)
     {
-        ReadOnlySpan<byte> name = prepared is null ? clientStatement!.Name : prepared.Statement.ServerName;
+        var name = prepared is null ? clientStatement!.Name : prepared.Statement.ServerName;
         FrontendMessages.WriteDescribe(server.Connection!, ObjectKind.Statement, name);
         server.Replies.OnSent(
             new PendingRequest
@@ -292,6 +296,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
             );
         }
 
+        TypeOrigin.OnParse(server);
         server.CloseOldestStatements(session.Host.Settings.MaxPreparedStatements);
         session.Counters.ServerParses++;
         StatementHeader.WriteParse(server.Connection!, statement.ServerName, typedBody ?? statement.Body);

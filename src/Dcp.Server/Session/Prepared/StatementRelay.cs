@@ -31,10 +31,15 @@ internal sealed class StatementRelay(ClientSession session)
     /// <summary>The settings by which the client's session reads the texts that it prepares.</summary>
     internal StatementScope Scope => field ??= new StatementScope(session);
 
+    /// <summary>Created with <see cref="ClientStatements"/>.</summary>
+    internal TypeOrigin TypeOrigin { get; private set; } = null!;
+
     private ClientStatements Activate()
     {
         session.ActivateStatements();
-        return _clientStatements = new ClientStatements(session.Id);
+        TypeOrigin = new TypeOrigin(session);
+        var store = session.Host.GetStatementStore(session.Reactor);
+        return _clientStatements = new ClientStatements(session.Id, store, session.Pool!.Database);
     }
 
     /// <summary>Null before the first statement.</summary>
@@ -119,8 +124,19 @@ internal sealed class StatementRelay(ClientSession session)
         && server.Statements.Has(statement);
 
     /// <summary>Sends a Parse that fails instead, if dcp rejects the statement.</summary>
-    internal bool TryRejectParse(ServerConnection server, ReadOnlySpan<byte> sql, in SqlAnalysis analysis)
+    internal bool TryRejectParse(ServerConnection server, bool isNamed, ReadOnlySpan<byte> sql, in SqlAnalysis analysis)
     {
+        if (
+            (isNamed || sql.Length > StatementLimits.MaxSmallLength)
+            && MemoryLimit.CheckParse(session, sql) is { } error
+        )
+        {
+            if (!isNamed)
+                ClearUnnamed();
+            RejectedRequest.SendParse(server, error);
+            return true;
+        }
+
         if (RejectedRequest.GetRejection(session, server, sql, analysis) is not { } rejection)
             return false;
 
@@ -137,7 +153,7 @@ internal sealed class StatementRelay(ClientSession session)
     {
         session.Counters.ClientParses++;
         var clientStatement = Scope.CreateStatement(ClientStatements, name, afterName);
-        if (ClientStatements.Find(name) is { } existingStatement)
+        if (!ClientStatements.Add(clientStatement) && ClientStatements.Find(name) is { } existingStatement)
         {
             existingStatement.HasDuplicateParse |=
                 existingStatement.PreparedInRequest != clientStatement.PreparedInRequest;
@@ -145,7 +161,6 @@ internal sealed class StatementRelay(ClientSession session)
             return;
         }
 
-        ClientStatements.Add(clientStatement);
         if (IsPreparedBySql(name))
         {
             // This Parse uses the client's own name, so that the server itself says whether the name is in use. Later
@@ -337,16 +352,16 @@ internal sealed class StatementRelay(ClientSession session)
     {
         if (request == RequestKind.Bind)
         {
-            if (server.Replies.IsBatchOpen)
-                ClientStatements.MarkUnnamedUsedInBatch();
-
+            ClientStatements.OnUnnamedBound(server.Replies.IsBatchOpen);
             RecordAliasExecution(server, analysis.StatementReferences);
             var sql = ClientStatements.HasUnnamedBody ? ClientStatements.UnnamedBody : default;
             StatementRecorder.OnStatementSent(session, server, analysis, sql, bindBody, isBound: true);
         }
 
         UnnamedStatement.EnsureOnServer(server, ClientStatements);
-        if (request == RequestKind.Describe)
+        if (ClientStatements.IsUnnamedDropped)
+            UnnamedStatement.OnDroppedUsed(server, request);
+        else if (request == RequestKind.Describe)
             server.Replies.OnSent(new PendingRequest { Kind = request, DescribesUnnamed = true });
         else
             server.Replies.OnSent(request);

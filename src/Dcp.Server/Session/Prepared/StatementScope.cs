@@ -55,18 +55,18 @@ internal sealed class StatementScope(ClientSession session)
     )
     {
         var (rules, settings) = (session.LexerRules, CurrentSettings);
-        var dependencies = ParseDependencyScan.Find(body, rules);
-        var statement = Intern(body, dependencies);
-        return new ClientStatement(clientStatements, name.ToArray(), statement, rules)
-        {
-            PreparedInRequest = session.Lease.RequestNumber,
-            Dependencies = dependencies,
-            SettingsAtParse = settings,
-            SettingsAtLastAnalysis = settings,
-            RunSettings = settings,
-            // With transaction_state = ignore, any server statement with this text will do, as in PgBouncer.
-            MinParseTick = session.StateTracker is null ? 0 : LogicalClock.Next(),
-        };
+        var known = session.Host.GetStatementStore(session.Reactor).FindByText(body, rules);
+        var dependencies = known?.Value.Dependencies ?? ParseDependencyScan.Find(body, rules);
+        var statement = known is not null && CanShare(known.Value) ? known.Value.Statement : Intern(body, dependencies);
+        var created = clientStatements.Create(name, statement, rules);
+        if (known is not null)
+            created.Analysis = known.Analysis;
+        (created.PreparedInRequest, created.Dependencies) = (session.Lease.RequestNumber, dependencies);
+        created.SettingsAtParse = created.SettingsAtLastAnalysis = created.RunSettings = settings;
+
+        // With transaction_state = ignore, any server statement with this text will do, as in PgBouncer.
+        created.MinParseTick = session.StateTracker is null ? 0 : LogicalClock.Next();
+        return created;
     }
 
     /// <summary>The statement that a Parse of this text would get now.</summary>
@@ -122,6 +122,14 @@ internal sealed class StatementScope(ClientSession session)
         if (_firstTempObjectAt == 0)
             _firstTempObjectAt = LogicalClock.Next();
     }
+
+    /// <summary>A Parse of this definition's text would get its statement now.</summary>
+    private bool CanShare(in StatementDefinition known) =>
+        !MayHaveTempObjects
+        && TryGetKey(known.Dependencies, CurrentSettings, out var key)
+        && known.Statement.SettingsKey == key
+        && known.Statement.StatementReferences is []
+        && Table.IsCurrent(known.Statement);
 
     private Statement Intern(ReadOnlySpan<byte> body, ParseDependencies dependencies) =>
         (MayHaveTempObjects ? null : InternShared(body, dependencies, CurrentSettings)) ?? Table.CreatePrivate(body);

@@ -7,6 +7,18 @@ namespace Dcp.Server.Session;
 /// <summary>A client's unnamed statement on a server, which may have another client's.</summary>
 internal static class UnnamedStatement
 {
+    private static readonly RejectedRequest s_dropped = new(
+        ErrorFields.Error(
+            SqlState.InvalidStatementName,
+            "dcp no longer has this large unnamed statement: prepare it again, or give it a name"
+        ),
+        SqlState.InvalidStatementName
+    );
+
+    /// <summary>Records a Bind or Describe that will fail, and replaces the server's error with the reason.</summary>
+    internal static void OnDroppedUsed(ServerConnection server, RequestKind request) =>
+        server.Replies.OnSent(new PendingRequest { Kind = request, ResponseRewriter = s_dropped });
+
     /// <summary>Gives the server this client's unnamed statement, or none if the client has none.</summary>
     internal static void EnsureOnServer(ServerConnection server, ClientStatements clientStatements)
     {

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Dcp.Server.Pools;
 using Dcp.Server.PreparedStatements;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Session;
@@ -11,6 +12,12 @@ namespace Dcp.Server.Session;
 internal sealed class LongMessage(FrontendCode type, int length)
 {
     private readonly MessageBodyBuffer _buffer = new(length);
+
+    /// <summary>The budget to which the message is charged; null before and after that.</summary>
+    private MemoryBudget? _memory;
+
+    /// <summary>The message is in the buffer, and then also in the server's output.</summary>
+    private int Charge => 2 * length;
 
     internal FrontendCode Type => type;
 
@@ -41,7 +48,12 @@ internal sealed class LongMessage(FrontendCode type, int length)
 
     internal void Add(ReadOnlySpan<byte> part) => _buffer.Add(part);
 
-    internal void Free() => _buffer.Free();
+    internal void Free()
+    {
+        _buffer.Free();
+        _memory?.Release(Charge);
+        _memory = null;
+    }
 
     /// <summary>
     /// Collects the part that has arrived, and sends the message once it is complete. A text that is not plain goes
@@ -49,6 +61,10 @@ internal sealed class LongMessage(FrontendCode type, int length)
     /// </summary>
     internal RelayResult Continue(ClientSession session)
     {
+        if (_memory is null && !MemoryLimit.TryCharge(session, Charge))
+            return RelayResult.ClientViolation;
+        _memory = session.Host.Memory;
+
         var (server, statements) = (session.Lease.Server, session.TrackedStatements);
         var input = session.Connection.Input;
         var partLength = Math.Min(_buffer.RemainingLength, input.Length);
@@ -117,7 +133,7 @@ internal sealed class LongMessage(FrontendCode type, int length)
         in SqlAnalysis analysis
     )
     {
-        if (statements.TryRejectParse(server, afterName, analysis))
+        if (statements.TryRejectParse(server, !name.IsEmpty, afterName, analysis))
             return;
         if (!name.IsEmpty)
         {

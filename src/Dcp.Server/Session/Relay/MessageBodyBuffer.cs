@@ -1,4 +1,4 @@
-using System.Buffers;
+using Dcp.Server.PreparedStatements;
 
 namespace Dcp.Server.Session;
 
@@ -10,14 +10,12 @@ internal sealed class MessageBodyBuffer(int length)
 {
     private const int InitialCapacity = 64 * 1024;
 
-    private byte[] _buffer = ArrayPool<byte>.Shared.Rent(Math.Min(length, InitialCapacity));
+    private byte[] _buffer = TextBuffers.Rent(Math.Min(length, InitialCapacity));
     private int _filledLength;
 
     internal bool IsComplete => _filledLength == length;
 
-    internal ReadOnlySpan<byte> Body => FilledSpan;
-
-    private Span<byte> FilledSpan => _buffer.AsSpan(0, _filledLength);
+    internal ReadOnlySpan<byte> Body => _buffer.AsSpan(0, _filledLength);
 
     internal int RemainingLength => length - _filledLength;
 
@@ -25,11 +23,11 @@ internal sealed class MessageBodyBuffer(int length)
     {
         if (_buffer.Length < _filledLength + part.Length)
         {
-            var largerBuffer = ArrayPool<byte>.Shared.Rent(
+            var largerBuffer = TextBuffers.Rent(
                 Math.Min(length, Math.Max(2 * _filledLength, _filledLength + part.Length))
             );
             Body.CopyTo(largerBuffer);
-            ReturnBuffer();
+            TextBuffers.Return(_buffer, _filledLength);
             _buffer = largerBuffer;
         }
 
@@ -40,14 +38,7 @@ internal sealed class MessageBodyBuffer(int length)
     internal void Free()
     {
         if (_buffer.Length > 0)
-            ReturnBuffer();
+            TextBuffers.Return(_buffer, _filledLength);
         _buffer = [];
-    }
-
-    private void ReturnBuffer()
-    {
-        // The statement may contain secrets of the client.
-        FilledSpan.Clear();
-        ArrayPool<byte>.Shared.Return(_buffer);
     }
 }

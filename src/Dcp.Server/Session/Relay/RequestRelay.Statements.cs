@@ -138,7 +138,7 @@ internal partial struct RequestRelay
         var body = rest[MessageScanner.HeaderSize..(isComplete ? length + 1 : rest.Length)];
         var afterName = body[header.NameEnd..];
         cursor.Flush();
-        if (type == FrontendCode.Parse && statements.TryRejectParse(server, afterName, analysis))
+        if (type == FrontendCode.Parse && statements.TryRejectParse(server, !header.Name.IsEmpty, afterName, analysis))
             return SkipMessage(length, ref cursor);
         if (type == FrontendCode.Parse && !header.Name.IsEmpty && statements.IsFull)
             return OnViolation(StatementLimits.MemoryExceededReason);

@@ -46,6 +46,8 @@ internal static partial class ClientLoop
             return NextAction.End;
         }
 
+        if (session.Connection.Input.Length > MemoryLimit.MaxSmallBufferBytes)
+            MemoryLimit.CheckBuffers(session);
         if (session.TryFinish())
             return NextAction.End;
         if (DriverPing.TryRespond(session))

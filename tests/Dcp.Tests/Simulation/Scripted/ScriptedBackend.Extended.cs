@@ -68,7 +68,7 @@ internal sealed partial class ScriptedBackend
         if (name.Length == 0)
             _statements.Remove("");
         var statements = ScriptedStatement.Split(sql);
-        if (statements is [{ Verb: "bad" }])
+        if (statements is [{ Verb: "bad" }] || sql.EndsWith("*/ refused", StringComparison.Ordinal))
             return Fail(SqlState.SyntaxError, "syntax error at or near \"bad\"");
         if (IsBlockedByFailedTransaction(sql))
             return FailInAbortedTransaction();
