@@ -10,6 +10,7 @@ namespace Dcp.Net;
 public abstract partial class Connection
 {
     private ReceiveState _receiveState;
+    private bool _isInputHeld;
     private bool _isSending;
     private bool _isSendQueued;
     private bool _isShutdownRequested;
@@ -85,10 +86,20 @@ public abstract partial class Connection
         || IsClosed
         || _pendingReactorMove is not null;
 
+    /// <summary>Stops or resumes receiving, to slow the peer down. Bytes that are under way still arrive.</summary>
+    public void HoldInput(bool isHeld)
+    {
+        _isInputHeld = isHeld;
+        if (!isHeld)
+            EnsureReceiving();
+        else if (_receiveState == ReceiveState.On && IsAlive)
+            PauseReceiving();
+    }
+
     /// <summary>Starts to receive, when the connection is new or has buffer space again.</summary>
     internal void EnsureReceiving()
     {
-        if (_receiveState != ReceiveState.Off || !IsAlive)
+        if (_receiveState != ReceiveState.Off || _isInputHeld || !IsAlive)
             return;
         _receiveState = ReceiveState.On;
         StartReceive();

@@ -23,7 +23,7 @@ internal sealed partial class ListenHub
     /// </summary>
     private bool CanMove(ServerConnection server)
     {
-        if (_subscribersByChannel.Count == 0 && _handovers.Count == 0)
+        if (_subscribers.IsEmpty && _handovers.Count == 0)
             return false;
         var database = server.Pool.Database;
         return database.Config.DbName == _dbName
@@ -87,7 +87,6 @@ internal sealed partial class ListenHub
             );
         foreach (var body in hasMoved ? newAfterMarker : oldAfterMarker)
             OnNotification(body);
-        _dispatcher.Flush();
         if (hasMoved)
             _moveFailedAt = null;
         return hasMoved ? newServer : null;
@@ -100,7 +99,6 @@ internal sealed partial class ListenHub
         while (true)
         {
             var isAlive = AsyncMessages.Drain(oldServer) is null;
-            _dispatcher.Flush();
             if (condition())
                 return true;
             if (!isAlive || !oldServer.Connection!.IsAlive || deadline.IsExpired)

@@ -28,7 +28,7 @@ internal sealed partial class ListenHub
 
     private readonly EndPoint _endPoint;
     private readonly Signal _signal;
-    private readonly Dictionary<string, HashSet<Subscription>> _subscribersByChannel = new(StringComparer.Ordinal);
+    private readonly ChannelSubscribers _subscribers = new();
     private readonly List<ChannelHandover> _handovers = [];
     private readonly NotificationDispatcher _dispatcher;
     private bool _isRunning;
@@ -44,7 +44,10 @@ internal sealed partial class ListenHub
         _endPoint = endPoint;
         ClientEncoding = encoding;
         _signal = new Signal(reactor);
-        _dispatcher = new NotificationDispatcher(reactors);
+        _dispatcher = new NotificationDispatcher(reactor, reactors);
+        SlowListeners = new SlowListeners(reactor, _dispatcher, () =>
+            _handovers.Select(handover => handover.Subscription).Concat(_subscribers.All)
+        );
     }
 
     /// <summary>
@@ -56,7 +59,24 @@ internal sealed partial class ListenHub
     /// <summary>The client_encoding of the notifications. Any thread.</summary>
     internal string ClientEncoding { get; }
 
+    internal SlowListeners SlowListeners { get; }
+
     private Reactor Reactor => _signal.Reactor;
+
+    /// <summary>
+    /// Returns a test of whether the hub has had a backlog since the last call. A response comes after the backlog,
+    /// so it is not overdue meanwhile. Any thread.
+    /// </summary>
+    internal Func<bool> WatchBacklog()
+    {
+        var lastCount = _dispatcher.BacklogCount;
+        return () =>
+        {
+            var previousCount = lastCount;
+            lastCount = _dispatcher.BacklogCount;
+            return _dispatcher.IsPaused || lastCount != previousCount;
+        };
+    }
 
     /// <summary>
     /// Listens to the channels of <paramref name="handover"/>, over a connection of <paramref name="pool"/> if there is
@@ -78,8 +98,7 @@ internal sealed partial class ListenHub
     internal void Unsubscribe(Subscription subscription, ChannelSet channels) =>
         Reactor.Post(() =>
         {
-            foreach (var channel in channels.Names)
-                Remove(subscription, channel);
+            _subscribers.Remove(subscription, channels);
             _signal.Set();
         });
 
@@ -88,8 +107,7 @@ internal sealed partial class ListenHub
         Reactor.Post(() =>
         {
             _handovers.Remove(handover);
-            foreach (var channel in handover.Channels.Names)
-                Remove(handover.Subscription, channel);
+            _subscribers.Remove(handover.Subscription, handover.Channels);
             _signal.Set();
         });
 
@@ -158,17 +176,16 @@ internal sealed partial class ListenHub
     {
         server.RouteNotifications(OnNotification);
         server.Connection!.Owner = _signal;
+        _dispatcher.Source = server.Connection;
         while (true)
         {
-            if (sql.Length > 0 && await ServerQuery.RunAsync(server, sql) is { } error)
-                return CloseReason.FromError(error);
-            var reason = AsyncMessages.Drain(server);
-            _dispatcher.Flush();
-            if (reason is not null)
+            if (sql.Length > 0 && await RunQueryAsync(server, sql) is { } failure)
+                return failure;
+            if (AsyncMessages.Drain(server) is { } reason)
                 return reason;
             if (!server.Connection!.IsAlive)
                 return CloseReason.ServerLost;
-            sql = BuildListenSql(activeChannels);
+            sql = _subscribers.BuildListenSql(activeChannels, _handovers);
             if (sql.Length > 0)
                 continue;
             AcknowledgeHandovers();
@@ -186,19 +203,28 @@ internal sealed partial class ListenHub
         }
     }
 
-    /// <summary>The SQL that makes the connection listen to exactly the channels that clients want.</summary>
-    private string BuildListenSql(HashSet<string> activeChannels)
+    /// <summary>Runs a query whose response may be behind a backlog. Returns the reason if it fails.</summary>
+    private async Task<CloseReason?> RunQueryAsync(ServerConnection server, string sql)
     {
-        var currentChannels = ChannelSet.From(activeChannels);
-        var requiredChannels = ChannelSet.From(
-            _subscribersByChannel.Keys.Concat(_handovers.SelectMany(handover => handover.Channels.Names))
-        );
-        if (currentChannels.Matches(requiredChannels))
-            return "";
-        activeChannels.Clear();
-        activeChannels.UnionWith(requiredChannels.Names);
-        // Not UNLISTEN *, because that would also drop the marker channel.
-        return currentChannels.GetDiffSql(requiredChannels);
+        var (hasBacklog, timeout) = (WatchBacklog(), server.Pool.Settings.EffectiveConnectTimeout);
+        CloseReason? reason = null;
+        ReactorTimer? timer = null;
+        timer = Reactor.Schedule(timeout, OnTimeout);
+        var error = await ServerQuery.RunAsync(server, sql, TimeSpan.Zero);
+        timer.Cancel();
+        return reason ?? (error is null ? null : CloseReason.FromError(error));
+
+        void OnTimeout()
+        {
+            if (hasBacklog())
+            {
+                timer = Reactor.Schedule(timeout, OnTimeout);
+                return;
+            }
+
+            reason = CloseReason.FromMessage("query timeout");
+            server.Connection!.MarkBroken();
+        }
     }
 
     /// <summary>
@@ -211,7 +237,7 @@ internal sealed partial class ListenHub
             if (handover.IsAcknowledged)
                 continue;
             handover.IsAcknowledged = true;
-            handover.Subscription.Reactor.Post(() =>
+            _dispatcher.Add([handover.Subscription], _ =>
             {
                 handover.IsHubReceiving = true;
                 handover.Signal.Set();
@@ -225,15 +251,9 @@ internal sealed partial class ListenHub
             return;
         var channel = ChannelEncoding.GetString(message.Channel);
         if (channel == MarkerChannel)
-        {
             OnMarker(ChannelEncoding.GetString(message.Payload));
-        }
-        else if (_subscribersByChannel.TryGetValue(channel, out var subscriptions))
-        {
-            var notification = SharedNotification.Create(channel, body);
-            foreach (var subscription in subscriptions)
-                _dispatcher.Add(subscription, notification);
-        }
+        else if (_subscribers.Find(channel) is { } recipients)
+            _dispatcher.Add(recipients, SharedNotification.Create(channel, body));
     }
 
     /// <summary>Handles a marker. From here on, the client gets its notifications from this connection.</summary>
@@ -242,28 +262,13 @@ internal sealed partial class ListenHub
         if (_handovers.Find(handover => handover.MarkerToken == markerToken) is not { } handover)
             return;
         _handovers.Remove(handover);
-        foreach (var channel in handover.Channels.Names)
-        {
-            if (!_subscribersByChannel.TryGetValue(channel, out var subscriptions))
-                _subscribersByChannel[channel] = subscriptions = [];
-            subscriptions.Add(handover.Subscription);
-        }
-
-        _dispatcher.Add(handover);
-    }
-
-    private void Remove(Subscription subscription, string channel)
-    {
-        if (!_subscribersByChannel.TryGetValue(channel, out var subscriptions))
-            return;
-        subscriptions.Remove(subscription);
-        if (subscriptions.Count == 0)
-            _subscribersByChannel.Remove(channel);
+        _subscribers.Add(handover.Subscription, handover.Channels);
+        _dispatcher.Add([handover.Subscription], subscription => subscription.OnHubReachedMarker(handover));
     }
 
     private bool IsUnused()
     {
-        if (_subscribersByChannel.Count > 0 || _handovers.Count > 0)
+        if (!_subscribers.IsEmpty || _handovers.Count > 0)
         {
             _unusedSince = null;
             return false;
@@ -280,25 +285,20 @@ internal sealed partial class ListenHub
     /// <summary>Ends all subscriptions, and tells every client.</summary>
     private void EndSubscriptions(CloseReason reason)
     {
-        _dispatcher.Flush();
+        _dispatcher.Source = null;
         _unusedSince = null;
-        foreach (var subscription in _subscribersByChannel.Values.SelectMany(subscribers => subscribers).Distinct())
-        {
-            subscription.Reactor.Post(() =>
-                subscription.End(SqlState.AdminShutdown, CloseReason.ListenerClosed.Format(reason))
-            );
-        }
-
+        var closed = CloseReason.ListenerClosed.Format(reason);
+        _dispatcher.Add([.. _subscribers.All], subscription => subscription.End(SqlState.AdminShutdown, closed));
         foreach (var handover in _handovers)
         {
-            handover.Subscription.Reactor.Post(() =>
+            _dispatcher.Add([handover.Subscription], _ =>
             {
                 handover.HasFailed = true;
                 handover.Signal.Set();
             });
         }
 
-        _subscribersByChannel.Clear();
+        _subscribers.Clear();
         _handovers.Clear();
     }
 

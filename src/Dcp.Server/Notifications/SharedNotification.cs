@@ -10,9 +10,13 @@ namespace Dcp.Server.Notifications;
 internal sealed record SharedNotification(string Channel, byte[] Message)
 {
     private const int ProcessIdSize = 4;
+    private const int QueueNodeSize = 48;
 
     /// <summary>The text is the same in every encoding.</summary>
     internal bool IsAscii { get; } = Ascii.IsValid(Message.AsSpan(MessageScanner.HeaderSize + ProcessIdSize));
+
+    /// <summary>The memory for the message and its place in a queue, in bytes.</summary>
+    internal int Size => Message.Length + QueueNodeSize;
 
     internal static SharedNotification Create(string channel, ReadOnlySpan<byte> body) =>
         new(channel, BuildMessage(body));

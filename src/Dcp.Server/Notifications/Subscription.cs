@@ -14,13 +14,18 @@ namespace Dcp.Server.Notifications;
 /// </summary>
 /// <param name="signal">Set when notifications are waiting.</param>
 /// <param name="counters">Counts the delivered notifications.</param>
-internal sealed class Subscription(Signal signal, Counters counters)
+internal sealed class Subscription(Signal signal, Counters counters, MemoryBudget memory)
 {
     /// <summary>
-    /// Limit of waiting notifications for one client, in bytes. As in PostgreSQL, a client that does not read or does
-    /// not end its transaction cannot use more and more memory.
+    /// The size at which a client's queue is full, in bytes. The hub then waits until the client has taken half of it.
     /// </summary>
     internal const int MaxQueuedBytes = 1024 * 1024;
+
+    /// <summary>The queue is charged in steps of this size, and is full after one if memory is short.</summary>
+    private const int ChargeStep = 32 * 1024;
+
+    /// <summary>A client with a full queue is disconnected if it has taken nothing from it for this long.</summary>
+    internal static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan s_selfNotifyTimeout = TimeSpan.FromSeconds(1);
 
@@ -35,7 +40,14 @@ internal sealed class Subscription(Signal signal, Counters counters)
     /// </summary>
     private readonly List<byte[]> _selfNotifications = [];
     private byte[]? _lastSelfNotification;
+    private int _selfNotificationBytes;
     private long _queuedBytes;
+    private long _chargedBytes;
+    private long _progressAt;
+
+    /// <summary>The hub that waits, and the size at which it may continue; null unless the queue is full.</summary>
+    private (ListenHub Hub, long ResumeBytes)? _pause;
+    private ReactorTimer? _stallTimer;
     private int _queuedCountAtMarker;
     private bool _hasEnded;
 
@@ -67,14 +79,24 @@ internal sealed class Subscription(Signal signal, Counters counters)
 
     internal bool HasQueuedNotifications => _queue.Count > 0;
 
+    private bool IsFull =>
+        _queuedBytes > MaxQueuedBytes || (_chargedBytes > 0 && !memory.HasRoom(MemoryUse.Notifications));
+
     /// <summary>Handles a notification from the listening connection.</summary>
     internal void OnHubNotification(SharedNotification notification)
     {
         if (_hasEnded || !_acceptedChannels.Contains(notification.Channel))
             return;
+        if (_queue.Count == 0)
+            _progressAt = Reactor.Now;
         _queue.AddLast(notification);
-        AddQueuedBytes(notification);
+        AddQueuedBytes(notification.Size);
         signal.Set();
+        if (_pause is not null || !IsFull)
+            return;
+        _pause = (Hub!, _queuedBytes / 2);
+        Hub!.SlowListeners.Report(this, isFull: true);
+        CheckProgress();
     }
 
     /// <summary>The next notification for the client, or null.</summary>
@@ -85,7 +107,8 @@ internal sealed class Subscription(Signal signal, Counters counters)
     {
         var notification = _queue.First!.Value;
         _queue.RemoveFirst();
-        _queuedBytes -= notification.Message.Length;
+        _progressAt = Reactor.Now;
+        AddQueuedBytes(-notification.Size);
         if (
             _lastSelfNotification is { } selfNotification
             && notification.Message.AsSpan().SequenceEqual(selfNotification)
@@ -153,7 +176,20 @@ internal sealed class Subscription(Signal signal, Counters counters)
         if (_hasEnded)
             return;
         _hasEnded = true;
+        ResumeHub();
         OnEnded(sqlState, reason);
+    }
+
+    internal void EndAsTooSlow() => End(SqlState.ProgramLimitExceeded, CloseReason.NotificationOverflow);
+
+    /// <summary>Frees everything at the end of the session.</summary>
+    internal void Close()
+    {
+        _hasEnded = true;
+        _heldFromServer.Clear();
+        _queue.Clear();
+        Channels = _acceptedChannels = ChannelSet.Empty;
+        AddQueuedBytes(-_queuedBytes);
     }
 
     /// <summary>Removes channels that the client no longer listens to.</summary>
@@ -166,13 +202,14 @@ internal sealed class Subscription(Signal signal, Counters counters)
             var nextNode = node.Next;
             if (channels.Contains(node.Value.Channel))
             {
-                _queuedBytes -= node.Value.Message.Length;
+                AddQueuedBytes(-node.Value.Size);
                 _queue.Remove(node);
             }
 
             node = nextNode;
         }
 
+        AddQueuedBytes(-_heldFromServer.Sum(held => channels.Contains(held.Channel) ? held.Size : 0));
         _heldFromServer.RemoveAll(notification => channels.Contains(notification.Channel));
     }
 
@@ -213,7 +250,11 @@ internal sealed class Subscription(Signal signal, Counters counters)
 
         var notification = SharedNotification.Create(channel, body);
         _heldFromServer.Add(notification);
-        AddQueuedBytes(notification);
+        AddQueuedBytes(notification.Size);
+
+        // The server cannot wait as the hub does, because the end of its response comes after these.
+        if (_queuedBytes > 2 * MaxQueuedBytes)
+            EndAsTooSlow();
         return false;
     }
 
@@ -253,7 +294,7 @@ internal sealed class Subscription(Signal signal, Counters counters)
         foreach (var notification in Merge(beforeMarker, oldChannels).Concat(afterMarker))
             _queue.AddLast(notification);
         _heldFromServer.Clear();
-        _queuedBytes = _queue.Sum(notification => (long)notification.Message.Length);
+        AddQueuedBytes(_queue.Sum(notification => notification.Size) - _queuedBytes);
         signal.Set();
     }
 
@@ -295,7 +336,7 @@ internal sealed class Subscription(Signal signal, Counters counters)
         foreach (var notification in _heldFromServer)
         {
             if (Channels.Contains(notification.Channel))
-                _queuedBytes -= notification.Message.Length;
+                AddQueuedBytes(-notification.Size);
             else
                 _queue.AddLast(notification);
         }
@@ -308,7 +349,16 @@ internal sealed class Subscription(Signal signal, Counters counters)
     private void ExpectSelfNotification(byte[] message)
     {
         if (_lastSelfNotification is null)
+        {
             _selfNotifications.Clear();
+            _selfNotificationBytes = 0;
+        }
+
+        // The client cannot read before its response ends. So it waits only for as many as its queue holds.
+        _progressAt = Reactor.Now;
+        if (_selfNotificationBytes > MaxQueuedBytes / 4)
+            return;
+        _selfNotificationBytes += message.Length;
         _selfNotifications.Add(message);
         _lastSelfNotification = message;
         Reactor.Schedule(s_selfNotifyTimeout, () =>
@@ -320,10 +370,27 @@ internal sealed class Subscription(Signal signal, Counters counters)
         });
     }
 
-    private void AddQueuedBytes(SharedNotification notification)
+    private void AddQueuedBytes(long bytes)
     {
-        _queuedBytes += notification.Message.Length;
-        if (_queuedBytes > MaxQueuedBytes)
-            End(SqlState.ProgramLimitExceeded, CloseReason.NotificationOverflow);
+        _queuedBytes += bytes;
+        memory.Update(ref _chargedBytes, _queuedBytes - (_queuedBytes % ChargeStep));
+        if (_queuedBytes <= _pause?.ResumeBytes)
+            ResumeHub();
+    }
+
+    private void ResumeHub()
+    {
+        _stallTimer?.Cancel();
+        _pause?.Hub.SlowListeners.Report(this, isFull: false);
+        _pause = null;
+    }
+
+    private void CheckProgress()
+    {
+        var remaining = StallTimeout - Reactor.Elapsed(_progressAt, Reactor.Now);
+        if (remaining > TimeSpan.Zero)
+            _stallTimer = Reactor.Schedule(remaining, CheckProgress);
+        else
+            EndAsTooSlow();
     }
 }

@@ -39,7 +39,7 @@ internal static class NotificationRelay
         };
 
     internal static Subscription CreateSubscription(ClientSession session) =>
-        new(session.Signal, session.Counters)
+        new(session.Signal, session.Counters, session.Host.Memory)
         {
             ClientProcessId = session.ToClient.ClientProcessId,
             NeedsChannelCapture = () => session.StateTracker is { NeedsCapture: true },
@@ -150,7 +150,7 @@ internal static class NotificationRelay
         if (session.Subscription is not { } subscription)
             return;
         subscription.Hub!.Unsubscribe(subscription, subscription.Channels);
-        subscription.RemoveChannels(subscription.Channels);
+        subscription.Close();
         UpdateCounters(session);
     }
 
@@ -241,14 +241,14 @@ internal static class NotificationRelay
     /// <summary>Waits for a step of the handover. False if it has failed or takes too long.</summary>
     private static async Task<bool> WaitUntilAsync(ChannelHandover handover, ServerConnection server, Func<bool> isDone)
     {
-        using Deadline deadline = new(handover.Signal, server.Pool.Settings.EffectiveConnectTimeout);
-        while (!isDone())
+        var hasBacklog = handover.Subscription.Hub!.WatchBacklog();
+        do
         {
-            if (handover.HasFailed || deadline.IsExpired)
-                return false;
-            await handover.Signal.WaitAsync();
-        }
+            using Deadline deadline = new(handover.Signal, server.Pool.Settings.EffectiveConnectTimeout);
+            while (!isDone() && !handover.HasFailed && !deadline.IsExpired)
+                await handover.Signal.WaitAsync();
+        } while (!isDone() && !handover.HasFailed && hasBacklog());
 
-        return true;
+        return isDone();
     }
 }

@@ -138,6 +138,7 @@ public sealed class ListenTests
         one.Execute("begin");
         for (var i = 0; i < 200; i++)
             two.Execute($"notify a, '{new string('x', 7000)}'");
+        world.Advance(Dcp.Server.Notifications.Subscription.StallTimeout);
 
         Assert.Equal("54000", one.FatalError!.SqlState);
         world.AssertClean();
