@@ -45,6 +45,28 @@ internal sealed class ConsoleContext(
         Complete(tag);
     }
 
+    /// <summary>Sends a result of any length: one slice in each turn of the loop, as fast as the client reads.</summary>
+    internal async Task CompleteAsync<TRow>(FieldDescription[] columns, List<TRow> rows, Func<TRow, string?[]> getCells)
+    {
+        var client = session.Connection;
+        BackendMessages.WriteRowDescription(client, columns);
+        for (var i = 0; i < rows.Count; i++)
+        {
+            BackendMessages.WriteDataRow(client, getCells(rows[i]));
+            if ((i + 1) % SessionSet.SliceLength != 0)
+                continue;
+            client.Flush();
+            await Task.Yield();
+            while (client.IsCongested)
+            {
+                if (!await session.WaitForEventAsync())
+                    return;
+            }
+        }
+
+        Complete("SHOW");
+    }
+
     /// <summary>Reports an error. The session continues.</summary>
     internal override void Error(string message, string sqlState = SqlState.ProtocolViolation, string? detail = null)
     {

@@ -52,14 +52,17 @@ internal sealed class ClientsShow(string name, bool asPgBouncer = false)
     );
 
     private protected override async ValueTask<IEnumerable<SocketRow>> GetRowsAsync(ConsoleContext context) =>
-        (await SocketRow.ReadClientsAsync(context.Host)).Where(row => !row.IsLoggingIn);
+        await SocketRow.SortAsync(
+            context.Reactor,
+            (await SocketRow.ReadClientsAsync(context.Host)).Where(row => !row.IsLoggingIn)
+        );
 }
 
 /// <summary>All servers, including those that are logging in.</summary>
 internal sealed class ServersShow() : ConnectionShow("SERVERS", s => s.State, [])
 {
     private protected override async ValueTask<IEnumerable<SocketRow>> GetRowsAsync(ConsoleContext context) =>
-        await SocketRow.ReadServersAsync(context.Host);
+        await SocketRow.SortAsync(context.Reactor, await SocketRow.ReadServersAsync(context.Host));
 }
 
 /// <summary>Clients and servers with the data in their buffers: all, or only those with data.</summary>
@@ -80,11 +83,8 @@ internal sealed class SocketsShow(string name, bool onlyActive) : ConnectionShow
     {
         var clients = await SocketRow.ReadClientsAsync(context.Host);
         var servers = await SocketRow.ReadServersAsync(context.Host);
-        return from row in clients.Concat(servers)
-            where row.UnreadBytes > 0 || row.UnsentBytes > 0 || !onlyActive
-            // Clients in login belong to no pool, and come last.
-            orderby row.IsLoggingIn, row.SortKey
-            select row;
+        var rows = clients.Concat(servers).Where(row => row.UnreadBytes > 0 || row.UnsentBytes > 0 || !onlyActive);
+        return await SocketRow.SortAsync(context.Reactor, rows);
     }
 }
 

@@ -39,7 +39,7 @@ internal abstract class Show<TRow>(string name, Table<TRow> table) : Show(name)
         table.ConsoleColumns.Select(column => (column.Name, column.Description));
 
     internal override async Task RunAsync(ConsoleContext context) =>
-        context.Complete(table.Fields, (await GetRowsAsync(context)).Select(table.GetCells));
+        await context.CompleteAsync(table.Fields, [.. await GetRowsAsync(context)], table.GetCells);
 
     /// <summary>Returns the rows in their order.</summary>
     private protected virtual ValueTask<IEnumerable<TRow>> GetRowsAsync(ConsoleContext context) =>

@@ -18,9 +18,12 @@ internal sealed class SocketRow(
     int unixPort
 )
 {
-    internal (string? Address, int Port) Remote { get; } = Describe(connection?.RemoteEndPoint, unixPort);
+    private readonly EndPoint? _remote = connection?.RemoteEndPoint;
+    private readonly EndPoint? _local = connection?.LocalEndPoint;
 
-    internal (string? Address, int Port) Local { get; } = Describe(connection?.LocalEndPoint, unixPort);
+    internal (string? Address, int Port) Remote => Describe(_remote, unixPort);
+
+    internal (string? Address, int Port) Local => Describe(_local, unixPort);
 
     internal DateTimeOffset ConnectTime { get; } = ToTime(reactor, connectedAt);
 
@@ -65,8 +68,14 @@ internal sealed class SocketRow(
 
     internal int StatementCount { get; private init; }
 
-    /// <summary>The order of rows: by pool name, and within a pool clients before servers.</summary>
-    internal (string Database, string User, bool IsServer, long Id) SortKey => (Database, User, IsServer, Id);
+    /// <summary>
+    /// Sorts rows on another thread: by pool name, and within a pool clients before servers. Clients in login belong to
+    /// no pool, and come last.
+    /// </summary>
+    internal static Task<List<SocketRow>> SortAsync(Reactor reactor, IEnumerable<SocketRow> rows) =>
+        reactor.OffloadAsync(() =>
+            rows.OrderBy(row => (row.IsLoggingIn, row.Database, row.User, row.IsServer, row.Id)).ToList()
+        );
 
     /// <summary>On the session's reactor.</summary>
     private static SocketRow From(ClientSession session)
@@ -99,7 +108,7 @@ internal sealed class SocketRow(
             ProcessId = connection.PeerProcessId ?? 0,
             TlsDescription = session.Identity.TlsDescription,
             ApplicationName = ServerHolder.GetApplication(session),
-            StatementCount = session.Statements?.ClientStatements.Count ?? 0,
+            StatementCount = session.ActiveStatements?.ClientStatements.Count ?? 0,
             PinReason = session.StateTracker is { WaitsForLock: true, IsPinned: false }
                 ? "waits for an advisory lock"
                 : StateMessages.Describe(session.StateTracker?.Pins ?? StateEffects.None),
@@ -139,8 +148,7 @@ internal sealed class SocketRow(
         };
     }
 
-    internal static async Task<IEnumerable<SocketRow>> ReadClientsAsync(SessionHost host) =>
-        (await host.CollectAsync(From)).OrderBy(row => row.SortKey);
+    internal static Task<List<SocketRow>> ReadClientsAsync(SessionHost host) => host.CollectAsync(From);
 
     /// <summary>Reads all servers. A server that keeps moving between reactors may be missing.</summary>
     internal static async Task<IEnumerable<SocketRow>> ReadServersAsync(SessionHost host)
@@ -155,16 +163,21 @@ internal sealed class SocketRow(
         {
             foreach (var reactor in host.Reactors)
             {
-                var servers = unreadServers;
-                (var readRows, unreadServers) = await ReactorCall.RunAsync(reactor, () => Read(servers));
-                rows.AddRange(readRows);
+                var slices = unreadServers.Chunk(SessionSet.SliceLength);
+                unreadServers = [];
+                foreach (var servers in slices)
+                {
+                    var (readRows, others) = await ReactorCall.RunAsync(reactor, () => Read(servers));
+                    rows.AddRange(readRows);
+                    unreadServers.AddRange(others);
+                }
             }
         }
 
-        return rows.OrderBy(row => row.SortKey);
+        return rows;
     }
 
-    private static (List<SocketRow> Read, List<ServerConnection> Others) Read(List<ServerConnection> servers)
+    private static (List<SocketRow> Read, List<ServerConnection> Others) Read(ServerConnection[] servers)
     {
         List<SocketRow> readRows = [];
         List<ServerConnection> onOtherReactors = [];

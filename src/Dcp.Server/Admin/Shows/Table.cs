@@ -9,7 +9,7 @@ namespace Dcp.Server.Admin.Shows;
 /// </summary>
 internal sealed class Table<TRow> : List<Column<TRow>>
 {
-    internal IEnumerable<Column<TRow>> ConsoleColumns => this.Where(column => !column.IsJsonOnly);
+    internal Column<TRow>[] ConsoleColumns => field ??= [.. this.Where(column => !column.IsJsonOnly)];
 
     internal FieldDescription[] Fields => [.. ConsoleColumns.Select(column => column.Field)];
 
