@@ -110,6 +110,20 @@ groups:
         annotations:
           summary: Clients of frontend {{ $labels.frontend }} cannot reach a server
           description: "{{ $value | humanize }} fail per second. Check SHOW TARGETS."
+      - alert: DcpEventLoopDelayed
+        expr: dcp_reactor_delay_max_seconds > 0.05
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: An event loop on {{ $labels.instance }} keeps delaying its clients by more than 50 ms
+          description: "{{ $value | humanizeDuration }}. Check for a CPU limit, a busy host or swapping, or raise reactors."
+      - alert: DcpMemoryLow
+        expr: dcp_memory_used_bytes / dcp_memory_limit_bytes > 0.45
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: dcp on {{ $labels.instance }} will soon refuse large requests for lack of memory
+          description: "{{ $value | humanizePercentage }} of the heap limit is in use, and refusals begin at 55 %. Raise the memory limit."
       - alert: DcpPausesForMemory
         expr: rate(dcp_gc_pause_time_seconds_total[5m]) > 0.01
         for: 15m

@@ -1,4 +1,5 @@
 using Dcp.Server.Admin;
+using Dcp.Server.Session;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Web.Exporters;
@@ -71,9 +72,35 @@ internal static class ProcessMetrics
                 "1 while /ready reports ready.",
                 control.IsShuttingDown || host.NotReadyReason is not null ? 0 : 1
             ),
+            .. CollectHeadroom(host),
             CollectCloses(host.Log.CloseCounts),
         ];
     }
+
+    private static MetricFamily[] CollectHeadroom(SessionHost host) =>
+        [
+            CreateSingleValue(
+                "dcp.reactor.delay.max",
+                "s",
+                MetricType.Gauge,
+                "Longest sampled delay of an event loop in the last one to two minutes.",
+                host.LoopDelays.Max(delay => delay.RecentMax).TotalSeconds
+            ),
+            CreateSingleValue(
+                "dcp.memory.used",
+                "By",
+                MetricType.Gauge,
+                "Memory that counts toward the heap limit.",
+                host.Memory.UsedBytes
+            ),
+            CreateSingleValue(
+                "dcp.memory.limit",
+                "By",
+                MetricType.Gauge,
+                "Heap limit. dcp refuses large requests above 55 % of it.",
+                host.Memory.Limit
+            ),
+        ];
 
     private static MetricFamily CollectCloses(CloseCounts closes)
     {

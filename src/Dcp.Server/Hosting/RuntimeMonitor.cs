@@ -1,0 +1,91 @@
+using System.Runtime;
+using Dcp.Net.Tls;
+using Dcp.Server.Session;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Hosting;
+
+/// <summary>
+/// Watches the heap and the event loops of a process that runs nothing but one pooler. On the first reactor.
+/// </summary>
+internal sealed class RuntimeMonitor(SessionHost host)
+{
+    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(333);
+
+    /// <summary>The time between two collections while memory is short.</summary>
+    private static readonly TimeSpan s_collectionInterval = TimeSpan.FromSeconds(2);
+
+    /// <summary>The time without a refusal after which a shortage is over.</summary>
+    private static readonly TimeSpan s_quietTime = TimeSpan.FromSeconds(30);
+
+    private readonly MemoryTrimmer _trimmer = new();
+    private long _collectionIndex;
+    private long _collectedAt;
+    private long _unchargedHeapBytes;
+    private long _lastChargedBytes;
+    private long _refusalCount;
+    private long _refusedAt;
+
+    /// <summary>Any thread.</summary>
+    internal void Start()
+    {
+        // Full collections then run in the background, unless memory runs out.
+        GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
+
+        // A session ends after a failed allocation. If even that fails, its client would wait forever.
+        TaskScheduler.UnobservedTaskException += (_, failure) =>
+        {
+            if (failure.Exception.InnerException is OutOfMemoryException exception)
+                Environment.FailFast("dcp is out of memory", exception);
+        };
+        foreach (var (reactor, delay) in host.Reactors.Zip(host.LoopDelays))
+            reactor.Post(delay.Start);
+        host.Reactors[0].Post(OnTimer);
+    }
+
+    private void OnTimer()
+    {
+        var (reactor, problems) = (host.Reactors[0], host.Log.Problems);
+        Measure();
+
+        // Only a full collection tells garbage from memory that is in use.
+        var mayBeShort =
+            Math.Max(GC.GetTotalMemory(forceFullCollection: false), host.Memory.UsedBytes)
+            > host.Memory.GetLimit(MemoryUse.LargeRequest);
+        if (
+            _trimmer.IsBurstOver(GC.GetTotalAllocatedBytes())
+            || (mayBeShort && reactor.Elapsed(_collectedAt, reactor.Now) >= s_collectionInterval)
+        )
+        {
+            _collectedAt = reactor.Now;
+            Collect();
+        }
+
+        if (problems.GetTotalCount(ProblemKind.Memory) is var count && count != _refusalCount)
+            (_refusalCount, _refusedAt) = (count, reactor.Now);
+        else if (reactor.Elapsed(_refusedAt, reactor.Now) >= s_quietTime)
+            problems.Resolve(ProblemKind.Memory, MemoryLimit.ProblemSubject);
+        reactor.Schedule(s_interval, OnTimer);
+    }
+
+    private void Collect()
+    {
+        foreach (var reactor in host.Reactors)
+            reactor.Post(reactor.BlockPool.Trim);
+        host.Reactors[0].Post(static () => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false));
+    }
+
+    /// <summary>Adds the memory that has survived the last full collection, but is not charged.</summary>
+    private void Measure()
+    {
+        var (background, blocking) = (GC.GetGCMemoryInfo(GCKind.Background), GC.GetGCMemoryInfo(GCKind.FullBlocking));
+        var (last, chargedBytes) = (
+            background.Index > blocking.Index ? background : blocking,
+            host.Memory.ChargedBytes
+        );
+        if (last.Index != _collectionIndex)
+            _unchargedHeapBytes = Math.Max(0, last.PromotedBytes - Math.Max(chargedBytes, _lastChargedBytes));
+        (_collectionIndex, _lastChargedBytes) = (last.Index, chargedBytes);
+        host.Memory.OtherBytes = _unchargedHeapBytes + TlsMemory.NativeBytes;
+    }
+}
