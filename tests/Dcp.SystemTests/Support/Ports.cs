@@ -5,8 +5,8 @@ namespace Dcp.SystemTests.Support;
 
 /// <summary>
 /// Ports of 127.0.0.1 for servers under test, without races: below the kernel's range for outgoing connections, and
-/// held by a lock file each until this process ends, so that no other test process on the machine takes one between the
-/// check and the bind, or while a server restarts.
+/// locked until this process ends, so that no other test process on the machine takes one between the check and the
+/// bind, or while a server restarts.
 /// </summary>
 public static class Ports
 {
@@ -14,18 +14,16 @@ public static class Ports
     private const int PortCount = 10000;
 
     private static readonly Lock s_lock = new();
-    private static readonly List<FileStream> s_lockFiles = [];
+    private static readonly List<Socket> s_portLocks = [];
 
     /// <exception cref="InvalidOperationException">All ten thousand are taken.</exception>
     public static int Reserve()
     {
-        var directory = Path.Combine(Path.GetTempPath(), "dcp-test-ports");
-        Directory.CreateDirectory(directory, (UnixFileMode)0b111_111_111 | UnixFileMode.StickyBit);
         var start = Random.Shared.Next(PortCount);
         for (var i = 0; i < PortCount; i++)
         {
             var port = FirstPort + ((start + i) % PortCount);
-            if (TryLock(Path.Combine(directory, $"{port}")) && IsFree(port))
+            if (TryLock(port) && IsFree(port))
                 return port;
         }
 
@@ -46,26 +44,20 @@ public static class Ports
         }
     }
 
-    private static bool TryLock(string path)
+    /// <summary>The lock is an abstract socket, because a file would keep other users out after the run.</summary>
+    private static bool TryLock(int port)
     {
+        Socket portLock = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            FileStream file = new(
-                path,
-                new FileStreamOptions
-                {
-                    Mode = FileMode.OpenOrCreate,
-                    Access = FileAccess.ReadWrite,
-                    Share = FileShare.None,
-                }
-            );
+            portLock.Bind(new UnixDomainSocketEndPoint($"\0dcp-test-port-{port}"));
             lock (s_lock)
-                s_lockFiles.Add(file);
+                s_portLocks.Add(portLock);
             return true;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (SocketException)
         {
-            // Another process holds it, or another user made it.
+            portLock.Dispose();
             return false;
         }
     }
