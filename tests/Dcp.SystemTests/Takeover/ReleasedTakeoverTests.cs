@@ -1,0 +1,61 @@
+using Dcp.SystemTests.Support;
+using Npgsql;
+
+namespace Dcp.SystemTests.Takeover;
+
+/// <summary>An upgrade takes over the last release. DCP_TEST_RELEASED names its executable.</summary>
+[Trait("Category", "Slow")]
+public sealed class ReleasedTakeoverTests(PostgresFixture postgres) : IDisposable
+{
+    private readonly SharedTempDirectory _directory = new();
+
+    public void Dispose() => _directory.Dispose();
+
+    [Theory]
+    [InlineData("transaction")]
+    [InlineData("session")]
+    public async Task Clients_of_the_last_release_keep_their_sessions(string poolMode)
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        var database = await postgres.CreateDatabaseAsync();
+        var config = PoolerConfig.For(postgres.Server, ("unix_socket_dir", _directory.Path), ("pool_mode", poolMode));
+        await using var released = await StartReleasedAsync(config);
+        await using var client = await released.ConnectAsync(database, Users.Trust);
+        await client.ExecuteAsync("set app.tenant = 'seven'");
+        await client.ExecuteAsync("prepare twice(int) as select 2 * $1");
+        await using NpgsqlCommand prepared = new("select current_setting('app.tenant')", client);
+        await prepared.PrepareAsync(cancellation);
+        await using var pinnedClient = await released.ConnectAsync(database, Users.Trust);
+        await pinnedClient.ExecuteAsync("create temp table mine as select 1 as one");
+        await pinnedClient.ExecuteAsync("listen news");
+
+        await using var successor = await DcpProcess.TakeOverAsync(config, released);
+
+        await using var newClient = await successor.ConnectAsync(database, Users.Trust);
+        List<string> payloads = [];
+        pinnedClient.Notification += (_, notification) => payloads.Add(notification.Payload);
+        await newClient.ExecuteAsync("notify news, 'upgraded'");
+        await pinnedClient.WaitAsync(Tool.DefaultTimeout, cancellation);
+        Assert.Equal(["upgraded"], payloads);
+        Assert.Equal("1", await pinnedClient.ScalarAsync("select one from mine"));
+
+        // In transaction pooling, the old process serves this client until it disconnects.
+        await pinnedClient.CloseAsync();
+        Assert.Equal(0, await released.WaitForExitAsync());
+        Assert.Equal("seven", await prepared.ExecuteScalarAsync(cancellation));
+        Assert.Equal("42", await client.ScalarAsync("execute twice(21)"));
+        Assert.Equal("", await newClient.ScalarAsync("select coalesce(current_setting('app.tenant', true), '')"));
+    }
+
+    private Task<PoolerProcess> StartReleasedAsync(PoolerConfig config)
+    {
+        var binary = Environment.GetEnvironmentVariable("DCP_TEST_RELEASED");
+        Assert.True(File.Exists(binary), "DCP_TEST_RELEASED must name the last release; ./test --slow builds it");
+
+        // The pooler's account may be unable to reach the checkout.
+        DcpBinary.Copy(Directory.GetFiles(Path.GetDirectoryName(binary)!), _directory.Path);
+        return DcpProcess.StartWithCommandAsync(config, command =>
+            [_directory[Path.GetFileName(binary)], .. command[1..]]
+        );
+    }
+}
