@@ -16,6 +16,53 @@ public sealed partial class ConfigurationDocTests
         .. CheckKeys.For<TargetEntry>(target => target.Check, (target, _) => target).Select(key => key.Name),
     ];
 
+    /// <summary>The settings that most users need, in the order in which they need them.</summary>
+    private static readonly string[] s_commonSettings =
+    [
+        "listen_addr",
+        "listen_port",
+        "defaults",
+        "pool_mode",
+        "default_pool_size",
+        "max_client_conn",
+        "max_host_connections",
+        "auth_type",
+        "auth_file",
+        "auth_user",
+        "admin_users",
+        "stats_users",
+        "client_tls_sslmode",
+        "client_tls_cert_file",
+        "client_tls_key_file",
+        "server_tls_sslmode",
+        "server_tls_ca_file",
+        "query_wait_timeout",
+        "idle_transaction_timeout",
+        "observe_traffic",
+    ];
+
+    /// <summary>Settings and database keys that <c>defaults</c> chooses, or that serve special cases.</summary>
+    private static readonly string[] s_advancedNames =
+    [
+        "cancel_waiting",
+        "evict_for_drop_database",
+        "any_startup_parameter",
+        "server_fast_login",
+        "log_async",
+        "host_guaranteed",
+        "cluster_guaranteed",
+        "lag_inter",
+        "node_list_inter",
+        "password_timeout",
+        "max_abandoned_connections",
+        "cancel_abandoned",
+        "retry_serialization",
+        "auto_pool_size_min",
+        "auto_pool_size_max",
+        "auto_pool_signals",
+        "auto_pool_cores",
+    ];
+
     /// <summary>Long forms of what a value may be, which the page explains once.</summary>
     private static readonly (string LongForm, string Abbreviate)[] s_abbreviations =
     [
@@ -45,6 +92,9 @@ public sealed partial class ConfigurationDocTests
 
     public static TheoryData<string> Parts =>
         [
+            "common",
+            "advanced",
+            "advanced keys",
             "pools",
             "time limits",
             "logins and console",
@@ -72,7 +122,8 @@ public sealed partial class ConfigurationDocTests
     private static string FormatTable(string part) =>
         part switch
         {
-            "databases" => FormatKeys(DatabaseKeys.All),
+            "databases" => FormatKeys(DatabaseKeys.All.Where(key => !s_advancedNames.Contains(key.Name))),
+            "advanced keys" => FormatKeys(DatabaseKeys.All.Where(key => s_advancedNames.Contains(key.Name))),
             "users" => FormatKeys(UserKeys.All),
             "checks" => FormatKeys(
                 CheckKeys.For<TargetEntry>(target => target.Check, (target, _) => target),
@@ -92,6 +143,8 @@ public sealed partial class ConfigurationDocTests
         setting.Name switch
         {
             _ when setting.NoEffectReason is not null => "no effect",
+            var name when s_commonSettings.Contains(name) => "common",
+            var name when s_advancedNames.Contains(name) => "advanced",
             var name when name.Contains("tls", StringComparison.Ordinal) => "TLS",
             "logfile" or "verbose" or "stats_period" or "track_statements" => "log",
             ['l', 'o', 'g', '_', ..] or ['s', 'y', 's', 'l', 'o', 'g', ..] => "log",
@@ -113,6 +166,7 @@ public sealed partial class ConfigurationDocTests
                 .Concat(NetworkSettings.All)
                 .Concat(PeerSettings.All)
             where GetSection(setting) == part
+            orderby Array.IndexOf(s_commonSettings, setting.Name)
             let value = setting.DefaultText is { Length: > 0 } text ? $"`{text}`" : ""
             let restartNote = setting.IsChangeable ? "" : " *(restart)*"
             select $"<a id=\"{setting.Name}\"></a>`{setting.Name}` | {Abbreviate(setting.AllowedValues)} | {value} | "
