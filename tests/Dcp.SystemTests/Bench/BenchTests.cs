@@ -24,6 +24,7 @@ public sealed class BenchTests : IDisposable
     [Fact]
     public async Task A_comparison_reports_every_series_and_leaves_nothing_behind()
     {
+        Prerequisites.RequirePackages("pgbouncer");
         var file = Path.Combine(_tempDirectory, "bench.json");
         var result = await CompareAsync(
             "--json",
@@ -58,6 +59,7 @@ public sealed class BenchTests : IDisposable
     [InlineData("--tls")]
     public async Task Logins_are_compared_without_a_transaction(params string[] loginOptions)
     {
+        Prerequisites.RequirePackages("pgbouncer");
         var result = await CompareAsync([
             "--work",
             "login",
@@ -113,6 +115,7 @@ public sealed class BenchTests : IDisposable
     [Fact]
     public async Task A_comparison_with_HAProxy_reports_every_part_it_was_asked_for()
     {
+        Prerequisites.RequirePackages("haproxy");
         var file = Path.Combine(_tempDirectory, "balancer.json");
         var result = await BenchAsync(
             "balancer",
@@ -149,6 +152,7 @@ public sealed class BenchTests : IDisposable
     [Fact]
     public async Task A_comparison_of_COPY_reports_both_directions_through_every_target()
     {
+        Prerequisites.RequirePackages("pgbouncer");
         var file = Path.Combine(_tempDirectory, "copy.json");
         var result = await BenchAsync("copy", "--clients", "2", "--megabytes", "5", "--rounds", "1", "--json", file);
 
@@ -184,6 +188,7 @@ public sealed class BenchTests : IDisposable
     [Fact]
     public async Task An_interrupted_comparison_leaves_nothing_behind()
     {
+        Prerequisites.RequirePackages("pgbouncer");
         // env restores SIGINT, which tests in the background of a shell ignore and would pass on as ignored.
         string[] command =
         [
@@ -220,6 +225,7 @@ public sealed class BenchTests : IDisposable
     [Fact]
     public async Task An_overload_is_reported_with_a_chart_and_leaves_nothing_behind()
     {
+        Prerequisites.RequirePackages("pgbouncer");
         var chartFile = Path.Combine(_tempDirectory, "overload.svg");
         var result = await BenchAsync([
             .. "overload --targets dcp --loads 2 --seconds 3 --after 1 --chart".Split(' '),

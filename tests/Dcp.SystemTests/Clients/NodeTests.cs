@@ -40,13 +40,8 @@ public sealed class NodeTests(PostgresFixture postgres)
     [Fact]
     public async Task Node_works_with_its_defaults()
     {
-        var nodePath = $"{Environment.GetEnvironmentVariable("NODE_PATH")}:/usr/share/nodejs";
-        Assert.SkipUnless(
-            nodePath
-                .Split(':')
-                .Any(directory => directory.Length > 0 && System.IO.Directory.Exists(Path.Combine(directory, "pg"))),
-            "no pg for Node here (npm install pg, with NODE_PATH)"
-        );
+        var nodePath = Path.Combine(DcpBinary.Root, "artifacts", "node", "node_modules");
+        Prerequisites.RequireDownload("node-postgres", Path.Combine(nodePath, "pg"));
         await using var pooler = await DriverTestPooler.StartAsync(postgres);
         var result = await Tool.RunAsync(
             "node",

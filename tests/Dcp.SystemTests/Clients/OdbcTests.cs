@@ -25,6 +25,7 @@ public sealed class OdbcTests(PostgresFixture postgres)
     [InlineData("UseDeclareFetch=1", true)]
     public async Task Transactions_with_parameters_work(string options, bool isAutocommit)
     {
+        Prerequisites.RequirePackages("python3-pyodbc", "odbc-postgresql");
         await using var pooler = await DriverTestPooler.StartAsync(postgres);
         var source =
             $"Driver=PostgreSQL Unicode;Server=127.0.0.1;Port={pooler.Port};Database={pooler.Database};"

@@ -10,6 +10,7 @@ public sealed class PgBouncerFilesTests
     [Fact]
     public async Task The_packaged_pgbouncer_ini_is_accepted_unchanged()
     {
+        Prerequisites.RequirePackages("pgbouncer");
         Assert.SkipUnless(Environment.IsPrivilegedProcess, $"{ConfigPath} is for root's and its own user's eyes");
         var result = await DcpProcess.RunAsync(["check", ConfigPath]);
 

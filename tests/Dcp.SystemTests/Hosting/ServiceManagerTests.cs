@@ -37,6 +37,7 @@ public sealed class ServiceManagerTests(PostgresFixture postgres) : IDisposable
     [InlineData("sockets")]
     public async Task Sockets_of_the_service_manager_replace_the_configured_ones(string transport)
     {
+        Prerequisites.RequireProgram("python3");
         var port = Ports.Reserve();
         var socketPath = _files["activated"];
 
@@ -70,6 +71,7 @@ public sealed class ServiceManagerTests(PostgresFixture postgres) : IDisposable
     [Fact]
     public async Task The_service_manager_s_sockets_survive_a_takeover()
     {
+        Prerequisites.RequireProgram("python3");
         var port = Ports.Reserve();
         var socketPath = _files[$".s.PGSQL.{port}"];
         var config = PoolerConfig.For(postgres.Server, ("listen_addr", "192.0.2.1"), ("unix_socket_dir", _files.Path));

@@ -17,7 +17,7 @@ public sealed class DroppedPacketsTests(PostgresFixture postgres) : IDisposable
     public async Task A_host_that_drops_packets_fails_no_new_client_and_is_found_down()
     {
         await ClusterHosts.SkipIfUnsupportedAsync();
-        Assert.True(File.Exists(IptablesPath), $"{IptablesPath} is missing: apt-get install iptables");
+        Prerequisites.RequirePackages("iptables");
         File.SetUnixFileMode(_directory, (UnixFileMode)0b111_111_111);
         var database = await postgres.CreateDatabaseAsync();
         await using var hosts = await ClusterHosts.StartAsync(3);

@@ -79,8 +79,32 @@ public sealed class ReleaseTests
     }
 
     [Fact]
+    public async Task A_release_repeats_passed_stages_only_after_a_change()
+    {
+        using SharedTempDirectory checkout = new();
+
+        var lines = await RunAsync(
+            checkout,
+            """
+            git config user.name test && git config user.email test@example.org
+            printf '## 1.3.0\n- One change.\n' >CHANGELOG.md
+            printf '#!/bin/sh\necho "$3"\n[ "$3" != "$FAILING" ]\n' >test
+            chmod 755 test && git add -A && git commit -qm two
+            FAILING=system ./package release 1.3.0 | xargs
+            FAILING=slow ./package release 1.3.0 | xargs
+            echo more >>LICENSE && git commit -qam three
+            FAILING=unit ./package release 1.3.0 | xargs
+            git tag
+            """
+        );
+
+        Assert.Equal(["checks unit system", "system slow", "checks unit"], lines);
+    }
+
+    [Fact]
     public async Task The_image_has_the_package_records_of_its_libraries()
     {
+        Prerequisites.RequirePackages("busybox", "procps", "postgresql");
         using SharedTempDirectory root = new();
 
         (
@@ -95,13 +119,13 @@ public sealed class ReleaseTests
     }
 
     [Fact]
-    public async Task The_workflow_passes_actionlint()
+    public async Task The_workflows_pass_actionlint()
     {
-        var workflow = Path.Combine(DcpBinary.Root, ".github", "workflows", "release.yml");
+        var workflows = Directory.GetFiles(Path.Combine(DcpBinary.Root, ".github", "workflows"));
 
         var result = await Tool.RunAsync(
             FetchedTool.Find("actionlint", "actionlint"),
-            ["-shellcheck=", "-pyflakes=", workflow]
+            ["-shellcheck=", "-pyflakes=", .. workflows]
         );
 
         Assert.Equal((0, ""), (result.ExitCode, result.Output));

@@ -23,7 +23,9 @@ public sealed class BrowserFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Assert.True(File.Exists(ChromiumPath), $"{ChromiumPath} is missing: apt-get install chromium");
+        // A fixture cannot skip its tests, so OpenPageAsync does.
+        if (!Prerequisites.IsInstalled("chromium"))
+            return;
         _browser = await Puppeteer.LaunchAsync(
             new LaunchOptions
             {
@@ -48,6 +50,7 @@ public sealed class BrowserFixture : IAsyncLifetime
     /// <summary>An empty page; its test closes it with its context.</summary>
     public async Task<IPage> OpenPageAsync()
     {
+        Prerequisites.RequirePackages("chromium", "fonts-liberation");
         var context = await _browser!.CreateBrowserContextAsync();
         var page = await context.NewPageAsync();
         page.DefaultNavigationTimeout = page.DefaultTimeout = TimeoutMs;

@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Dcp.SystemTests.Support;
 
 /// <summary>
-/// The program under test: the result of <c>./dcp --native</c>, or the file in the environment's
-/// <c>DCP_TEST_BINARY</c>.
+/// The program under test: the file in <c>DCP_TEST_BINARY</c>, or else the one that <c>./dcp</c> runs. That is the
+/// native executable if it is up to date, and otherwise the quick build.
 /// </summary>
 internal static class DcpBinary
 {
@@ -41,8 +41,8 @@ internal static class DcpBinary
     {
         if (Environment.GetEnvironmentVariable("DCP_TEST_BINARY") is { Length: > 0 } configuredPath)
             return Path.GetFullPath(configuredPath, Root);
-        (await Tool.RunAsync(Path.Combine(Root, "dcp"), ["--native"], TimeSpan.FromMinutes(10))).EnsureSuccess();
-        return Path.Combine(Root, "artifacts", "bin", "dcp");
+        var result = await Tool.RunAsync(Path.Combine(Root, "dcp"), ["--which"], TimeSpan.FromMinutes(20));
+        return result.EnsureSuccess().Output.Trim();
     }
 
     private static string FindRoot()

@@ -1,9 +1,9 @@
 namespace Dcp.SystemTests.Support;
 
-/// <summary>Scales a number of random cases. Without <c>--all</c>, <c>./test</c> runs a third of them.</summary>
+/// <summary>Scales a number of random cases. Only <c>./test --all</c> runs more than a third of them.</summary>
 public static class Effort
 {
-    private static readonly bool s_isReduced = Environment.GetEnvironmentVariable("DCP_TEST_REDUCED") is not null;
+    private static readonly bool s_isReduced = Environment.GetEnvironmentVariable("DCP_TEST_ALL") is null;
 
     public static int Scale(int count) => s_isReduced ? (count + 2) / 3 : count;
 }

@@ -7,7 +7,7 @@ internal static class FetchedTool
     internal static string Find(string package, string program)
     {
         var path = Path.Combine(DcpBinary.Root, "artifacts", "tools", package, "bin", program);
-        Assert.SkipUnless(File.Exists(path), $"there is no {program}: ./test installs it if micromamba is on the PATH");
+        Prerequisites.RequireDownload(program, path);
         return path;
     }
 }

@@ -27,6 +27,7 @@ public sealed class HaproxyProcess : IAsyncDisposable
     /// <param name="port">Any port that the configuration binds.</param>
     public static async Task<HaproxyProcess> StartAsync(string configText, int port)
     {
+        Prerequisites.RequirePackages("haproxy");
         var directory = GuardedProcess.CreateDirectory("dcp-test-haproxy-");
         var path = Path.Combine(directory, "haproxy.cfg");
         await File.WriteAllTextAsync(path, configText + "\n");

@@ -19,6 +19,7 @@ public static class InstalledExtensions
     /// <summary>Creates them in a database. PostGIS with its topology must be among them.</summary>
     public static async Task CreateAsync(PostgresServer server, string database)
     {
+        Prerequisites.RequirePackages("postgresql-postgis");
         await using var admin = await server.ConnectAsync(database, Users.Admin);
         await admin.ExecuteAsync("create extension postgis_topology cascade");
         var names = await admin.ScalarAsync(

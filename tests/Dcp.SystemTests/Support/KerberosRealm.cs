@@ -35,6 +35,7 @@ public sealed class KerberosRealm : IAsyncDisposable
     /// <param name="users">Principals without their realm.</param>
     public static async Task<KerberosRealm> StartAsync(params string[] users)
     {
+        Prerequisites.RequirePackages("krb5-kdc", "krb5-admin-server", "krb5-user");
         KerberosRealm realm = new();
         try
         {

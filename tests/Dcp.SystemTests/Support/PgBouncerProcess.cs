@@ -9,6 +9,7 @@ public static class PgBouncerProcess
     /// <exception cref="PoolerStartException">PgBouncer did not accept the file.</exception>
     public static Task<PoolerProcess> StartAsync(PoolerConfig config, int? port = null)
     {
+        Prerequisites.RequirePackages("pgbouncer");
         // The configuration may have been used for dcp, so remove the settings that only dcp has.
         config.Settings.Remove(PoolerConfig.ReactorsSetting);
         config.Settings.Remove(PoolerConfig.AuditDelaySetting);

@@ -22,7 +22,11 @@ public sealed class PostgresFixture : IAsyncLifetime
 
     public int Port => Server.Port;
 
-    public async ValueTask InitializeAsync() => Server = await PostgresServer.StartAsync();
+    public async ValueTask InitializeAsync()
+    {
+        await TestEnvironment.PrepareAsync();
+        Server = await PostgresServer.StartAsync();
+    }
 
     /// <summary>
     /// Does nothing. The guard processes stop the server and remove its data after this process has exited, so the test

@@ -21,6 +21,7 @@ public static partial class Tool
         IReadOnlyDictionary<string, string>? environment = null
     )
     {
+        Prerequisites.RequireProgram(program);
         ProcessStartInfo info = new(program, arguments)
         {
             RedirectStandardInput = true,

@@ -20,6 +20,8 @@ public sealed class PostgresVersions : IAsyncDisposable
     private readonly ConcurrentDictionary<int, Lazy<Task<PostgresServer>>> _servers = new();
     private readonly CertificateFiles _certificates = new();
 
+    private static bool IsSlowRun => Environment.GetEnvironmentVariable("DCP_TEST_SLOW") is not null;
+
     private static string InstallRoot { get; } = Path.Combine(DcpBinary.Root, "artifacts", "postgres");
 
     /// <summary>
@@ -41,7 +43,7 @@ public sealed class PostgresVersions : IAsyncDisposable
 
     /// <summary>
     /// The versions that the environment's <c>DCP_TEST_POSTGRES</c> names, else the oldest and the newest that are
-    /// there.
+    /// there, or all of them with <c>./test --slow</c>.
     /// </summary>
     public static TheoryData<int> Selected
     {
@@ -61,13 +63,12 @@ public sealed class PostgresVersions : IAsyncDisposable
                 : [];
             return installed.Count == 0
                 ? new(NoVersion)
-                : new(installed.Where(version => version == installed[0] || version == installed[^1]));
+                : new(installed.Where(version => IsSlowRun || version == installed[0] || version == installed[^1]));
         }
     }
 
     /// <summary>For tests that take long: only the newest of them, but all with <c>./test --slow</c>.</summary>
-    public static TheoryData<int> ForLongTests =>
-        Environment.GetEnvironmentVariable("DCP_TEST_SLOW") is null ? new(Selected.Max(row => row.Data)) : Selected;
+    public static TheoryData<int> ForLongTests => IsSlowRun ? Selected : new(Selected.Max(row => row.Data));
 
     /// <summary>The server of a version; skips the test that asks for one that could not be had.</summary>
     public Task<PostgresServer> GetAsync(int version)
@@ -79,11 +80,10 @@ public sealed class PostgresVersions : IAsyncDisposable
     /// <summary>The directory of a version's programs; skips the test as <see cref="GetAsync"/> does.</summary>
     public static string GetProgramDirectory(int version)
     {
-        Assert.SkipWhen(version == NoVersion, "there is no PostgreSQL in artifacts/postgres: ./test puts it there");
         var programDirectory = Path.Combine(InstallRoot, $"{version}", "bin");
-        Assert.SkipUnless(
-            File.Exists(Path.Combine(programDirectory, "postgres")),
-            $"PostgreSQL {version} is not in artifacts/postgres: ./test says why"
+        Prerequisites.RequireDownload(
+            version == NoVersion ? "PostgreSQL from conda-forge" : $"PostgreSQL {version}",
+            Path.Combine(programDirectory, "postgres")
         );
         Assert.SkipUnless(
             IsReachable,

@@ -23,7 +23,6 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
     [Fact]
     public async Task Every_dashboard_query_returns_data_and_every_alert_rule_evaluates()
     {
-        Assert.True(File.Exists(PrometheusPath), $"{PrometheusPath} is missing: apt-get install prometheus");
         int webPort = Ports.Reserve(),
             frontendPort = Ports.Reserve();
         var config = PoolerConfig.For(postgres.Server);
@@ -51,6 +50,7 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
             """,
             TestContext.Current.CancellationToken
         );
+        Prerequisites.RequirePackages("prometheus");
         await using var prometheus = await GuardedProcess.StartAsync(
             directory,
             null,
@@ -105,6 +105,7 @@ public sealed partial class PrometheusTests(PostgresFixture postgres)
             $"global: {{ scrape_interval: 500ms }}\nscrape_configs:\n  - job_name: dcp\n    static_configs: [ {{ targets: [ \"127.0.0.1:{webPort}\" ] }} ]\n",
             TestContext.Current.CancellationToken
         );
+        Prerequisites.RequirePackages("prometheus");
         await using var prometheus = await GuardedProcess.StartAsync(
             directory,
             null,

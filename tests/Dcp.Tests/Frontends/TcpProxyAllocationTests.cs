@@ -34,6 +34,7 @@ public sealed class TcpProxyAllocationTests
     [Fact]
     public async Task Relaying_a_message_allocates_nothing()
     {
+        OptimizedBuild.Require();
         using TcpListener server = new(IPAddress.Loopback, 0);
         server.Start();
         var port = Ports.Reserve();

@@ -57,6 +57,7 @@ public sealed class RelayAllocationTests
     [InlineData(SmallClientCount, LargeClientCount, Protocol.Prepared)]
     public async Task A_transaction_in_steady_state_allocates_nothing(int poolSize, int clients, Protocol protocol)
     {
+        OptimizedBuild.Require();
         var (allocated, _) = await MeasureCostAsync(poolSize, clients, protocol, cost =>
             cost.Allocated <= MaxAllocatedBytes
         );
@@ -73,6 +74,7 @@ public sealed class RelayAllocationTests
     [InlineData(Protocol.Prepared)]
     public async Task An_already_tracked_statement_allocates_nothing(Protocol protocol)
     {
+        OptimizedBuild.Require();
         var (allocated, _) = await MeasureCostAsync(
             SmallClientCount,
             SmallClientCount,
@@ -94,6 +96,7 @@ public sealed class RelayAllocationTests
     [InlineData(Protocol.Prepared, "pool_mode = session")]
     public async Task An_observed_transaction_allocates_nothing(Protocol protocol, string settings)
     {
+        OptimizedBuild.Require();
         var (allocated, _) = await MeasureCostAsync(
             SmallClientCount,
             SmallClientCount,
@@ -111,6 +114,7 @@ public sealed class RelayAllocationTests
     [InlineData(Protocol.Prepared)]
     public async Task A_read_on_a_standby_allocates_nothing(Protocol protocol)
     {
+        OptimizedBuild.Require();
         using CannedDatabase standby = new(isStandby: true);
         var (allocated, _) = await MeasureCostAsync(
             SmallClientCount,

@@ -61,6 +61,7 @@ public sealed class LatencyBucketsTests
     [Fact]
     public void Recording_allocates_nothing_after_the_first_value()
     {
+        OptimizedBuild.Require();
         Latencies latencies = new(s_buckets);
         latencies.Record(LatencyKind.Total, 1);
         var allocatedBefore = GC.GetAllocatedBytesForCurrentThread();

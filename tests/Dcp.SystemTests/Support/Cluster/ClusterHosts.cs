@@ -57,8 +57,7 @@ public sealed class ClusterHosts : IAsyncDisposable
     /// <summary>Skips the test where such hosts cannot be made.</summary>
     public static async Task SkipIfUnsupportedAsync()
     {
-        if (!OperatingSystem.IsLinux() || !File.Exists("/usr/sbin/corosync"))
-            Assert.Skip("corosync is not installed");
+        Prerequisites.RequirePackages("corosync", "iproute2");
         if (Environment.UserName != "root")
             Assert.Skip("network namespaces need root");
         var result = await Tool.RunAsync(

@@ -95,6 +95,7 @@ public abstract partial class TransportTests
     [Fact]
     public async Task An_echo_allocates_nothing_and_needs_one_system_call_a_turn()
     {
+        OptimizedBuild.Require();
         const int Rounds = 10;
         const int Echoes = 2000;
         var (near, far) = await ConnectPairOnOneReactorAsync();

@@ -7,11 +7,6 @@ namespace Dcp.Tests.Net.Tls;
 /// <summary>Runs the transport conformance tests with TLS on every connection.</summary>
 public abstract class TlsConformanceTests : TransportTests
 {
-#if DEBUG
-    /// <summary>Debug builds allocate async state machines; optimized builds allocate nothing.</summary>
-    protected override int AllocatedPerEcho => 512;
-#endif
-
     /// <summary>The inner connection may be full up to its own limit, and accept one more block.</summary>
     protected override int MaxUnsentBytes => (2 * Connection.HighWaterMark) + (64 * 1024);
 

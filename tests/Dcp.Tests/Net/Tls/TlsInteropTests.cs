@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using Dcp.Net;
 using Dcp.Net.Tls;
+using Dcp.SystemTests.Support;
 using Dcp.Tests.Hosting;
 using Dcp.Tests.Net.Conformance;
 
@@ -54,7 +55,7 @@ public sealed class TlsInteropTests : IDisposable
     )
     {
         var programName = command.Split(' ')[0];
-        Assert.SkipUnless(File.Exists($"/usr/bin/{programName}"), $"there is no {programName}");
+        Prerequisites.RequireProgram(programName);
         await using var transport = TransportFactory.Create(new TransportSettings { Kind = TransportKind.Sockets });
         var files = _files.WriteTlsFiles(Certificates.Server) with { UsesBuiltinRecords = usesBuiltinRecords };
         var server = TlsPair.AssertLoaded(files.LoadServer(false));

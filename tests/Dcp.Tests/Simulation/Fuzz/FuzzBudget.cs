@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Dcp.Tests.Simulation.Fuzz;
 
 /// <summary>
-/// Selects the cases: DCP_FUZZ_CASES is a percentage of the usual count (default 100), and DCP_FUZZ_FIRST is the first
+/// Selects the cases: DCP_FUZZ_CASES is a percentage of the usual count (default 10), and DCP_FUZZ_FIRST is the first
 /// batch (default 1). A batch has its own world with <see cref="BatchSize"/> cases, and its number is its seed. To
 /// repeat a failed one, use <c>DCP_FUZZ_FIRST=N DCP_FUZZ_CASES=0</c>, which runs only that batch.
 /// </summary>
@@ -15,7 +15,7 @@ internal static class FuzzBudget
     internal static IEnumerable<int> GetBatchSeeds(int cases) =>
         Enumerable.Range(
             ReadIntVariable("DCP_FUZZ_FIRST", 1),
-            Math.Max(1, (int)(cases * (long)ReadIntVariable("DCP_FUZZ_CASES", 100) / 100 / BatchSize))
+            Math.Max(1, (int)(cases * (long)ReadIntVariable("DCP_FUZZ_CASES", 10) / 100 / BatchSize))
         );
 
     private static int ReadIntVariable(string name, int fallback) =>

@@ -3,15 +3,14 @@ using System.Text.Json;
 using Dcp.SystemTests.Cockroach.Fake;
 using Dcp.SystemTests.Support;
 
-namespace Dcp.SystemTests.Cockroach;
+namespace Dcp.Measurements;
 
 /// <summary>
 /// The train workload under SERIALIZABLE, whose transactions collide, with and without retry_transactions: what its
 /// clients have to retry themselves. The conflicts are PostgreSQL's own, behind the fake, which is not CockroachDB.
 /// Prints stats; asserts only that the data is consistent. Run with
-/// <c>-class Dcp.SystemTests.Cockroach.TrainMeasurement -showLiveOutput</c>.
+/// <c>-class Dcp.Measurements.TrainMeasurement -showLiveOutput</c>.
 /// </summary>
-[Trait("Category", "Slow")]
 public sealed class TrainMeasurement(ITestOutputHelper output)
 {
     private const int Rounds = 3;
