@@ -21,9 +21,9 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 120
     container:
-      # The oldest supported C library. The tests make namespaces.
+      # The oldest supported C library. The tests make namespaces, and need a process 1 that reaps orphans.
       image: debian:12
-      options: --privileged
+      options: --privileged --init
     env:
       DCP_MAINTAINER: ${{ vars.DCP_MAINTAINER }}
     steps:
@@ -40,6 +40,13 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       - run: ./package version "$GITHUB_REF_NAME"
       - run: ./test --all
       - run: ./package ${{ matrix.kinds }}
