@@ -4,7 +4,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Scanner;
 
-/** The Java applications of bench/applications: Clients NAME CLIENTS. */
+/** The Java applications of bench/libraries: Clients NAME CLIENTS. */
 public class Clients {
     public static void main(String[] arguments) throws Exception {
         var setsIsolation = arguments[0].equals("hikari-isolation");

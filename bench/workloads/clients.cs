@@ -1,7 +1,7 @@
 #:package Npgsql@10.0.3
 #:property PublishAot=false
 
-// The .NET applications of bench/applications: clients NAME CLIENTS.
+// The .NET applications of bench/libraries: clients NAME CLIENTS.
 using Npgsql;
 
 var (name, clients) = (args[0], int.Parse(args[1]));

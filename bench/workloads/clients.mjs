@@ -1,4 +1,4 @@
-// The Node.js applications of bench/applications: clients.mjs NAME CLIENTS.
+// The Node.js applications of bench/libraries: clients.mjs NAME CLIENTS.
 import assert from "node:assert/strict";
 import { createInterface } from "node:readline";
 

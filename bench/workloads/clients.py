@@ -1,4 +1,4 @@
-"""The Python applications of bench/applications: clients.py NAME CLIENTS. Each returns a function that runs one step of one client."""
+"""The Python applications of bench/libraries: clients.py NAME CLIENTS. Each returns a function that runs one step of one client."""
 import asyncio
 import concurrent.futures
 import os

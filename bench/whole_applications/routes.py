@@ -1,0 +1,71 @@
+"""The three ways from an application to the database."""
+
+from collections.abc import Mapping
+from pathlib import Path
+
+from .sandbox import Sandbox, wait_until
+
+POOLER_PORT, POOL_SIZE = 6432, 4
+
+
+class Route:
+    """A direct connection."""
+
+    def __init__(self, program: str, directory: Path, database_port: int, settings: Mapping[str, str]) -> None:
+        self.program, self.directory, self.database_port, self.settings = program, directory, database_port, settings
+
+    def start(self, sandbox: Sandbox) -> int:
+        """Returns the port for the application."""
+        return self.database_port
+
+    def restart(self, sandbox: Sandbox) -> None:
+        """Restarts the pooler online, if it can do that."""
+
+    def problems(self, sandbox: Sandbox) -> list[str]:
+        return []
+
+    def write_config(self, sandbox: Sandbox, settings: Mapping[str, str]) -> Path:
+        users = sandbox.write("users", '"app" "app"')
+        return sandbox.write(
+            "pooler.ini",
+            "[databases]",
+            f"* = host=127.0.0.1 port={self.database_port}",
+            "[pgbouncer]",
+            "listen_addr = 127.0.0.1",
+            f"listen_port = {POOLER_PORT}",
+            f"unix_socket_dir = {sandbox.directory}",
+            f"auth_file = {users}",
+            "auth_type = md5",
+            "stats_users = app",
+            "pool_mode = transaction",
+            f"default_pool_size = {POOL_SIZE}",
+            "query_wait_timeout = 30",
+            *(f"{name} = {value}" for name, value in settings.items()),
+        )
+
+
+class Dcp(Route):
+    def start(self, sandbox: Sandbox) -> int:
+        self.command = (self.program, "serve", self.write_config(sandbox, self.settings))
+        sandbox.serve(POOLER_PORT, *self.command)
+        return POOLER_PORT
+
+    def restart(self, sandbox: Sandbox) -> None:
+        # The old process may not exit, because it keeps the clients that listen or are pinned.
+        successor = sandbox.start(*self.command, "-R")
+        wait_until(lambda: successor.poll() is not None or sandbox.log.read_text().count("process up") == 2, "dcp -R")
+        if successor.poll() is not None:
+            raise sandbox.error("the online restart failed:")
+
+    def problems(self, sandbox: Sandbox) -> list[str]:
+        console = f"postgresql://app:app@127.0.0.1:{POOLER_PORT}/pgbouncer"
+        return sandbox.run("psql", "-XAt", console, "-c", "SHOW PROBLEMS").splitlines()
+
+
+class PgBouncer(Route):
+    def start(self, sandbox: Sandbox) -> int:
+        # PgBouncer gets the same reserve as dcp, and the two settings that its users commonly add.
+        settings = {name: value for name, value in self.settings.items() if name.startswith("reserve_pool")}
+        settings |= {"max_prepared_statements": "200", "ignore_startup_parameters": "extra_float_digits"}
+        sandbox.serve(POOLER_PORT, self.program, self.write_config(sandbox, settings), user="postgres")
+        return POOLER_PORT
