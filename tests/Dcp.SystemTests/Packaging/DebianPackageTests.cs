@@ -100,12 +100,22 @@ public sealed class DebianPackageTests
         Assert.Equal("disabled", (await host.TryRunAsync("systemctl is-enabled dcp")).Output.Trim());
 
         await host.RunAsync(StartClientScript);
+        await host.RunAsync(@"sed -i 's/^\[pgbouncer\]/&\ndefaults = pgbouncer/' /etc/pgbouncer/pgbouncer.ini");
         await host.RunAsync("dcp-as-pgbouncer on");
         Assert.Equal("pgbouncer.service runs dcp", await host.RunAsync("dcp-as-pgbouncer status"));
         Assert.Contains("dcp", await GetVersionAsync(host), StringComparison.Ordinal);
         await host.RunAsync(CheckClientScript);
         Assert.Equal("", await host.RunAsync("find /run/postgresql/ -name '*.dcp'"));
 
+        foreach (var rollback in (string[])["dcp-as-pgbouncer off", "dpkg --remove dcp"])
+        {
+            var refusal = await host.TryRunAsync(rollback);
+            Assert.Equal(1, refusal.ExitCode);
+            Assert.Matches(@"pgbouncer\.ini:\d+: defaults: unknown parameter", refusal.Error);
+            Assert.Contains("dcp", await GetVersionAsync(host), StringComparison.Ordinal);
+        }
+
+        await host.RunAsync("sed -i '/^defaults =/d' /etc/pgbouncer/pgbouncer.ini");
         await host.RunAsync("dpkg --purge dcp");
         Assert.DoesNotContain("dcp", await GetVersionAsync(host), StringComparison.Ordinal);
         Assert.Equal("active", await host.RunAsync("systemctl is-active pgbouncer"));
