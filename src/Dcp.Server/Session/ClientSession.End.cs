@@ -49,11 +49,38 @@ internal sealed partial class ClientSession
     /// server. Always returns false, for use in a return statement.
     /// </summary>
     internal bool Fail(string sqlState, string message, string? detail = null) =>
-        Fail(ErrorFields.Create("FATAL", sqlState, message, detail));
+        Interrupt(ErrorFields.Create("FATAL", sqlState, message, detail));
 
     /// <inheritdoc cref="Fail(string, string, string?)"/>
     internal bool Fail(string sqlState, CloseReason reason, string? detail = null) =>
-        Fail(ErrorFields.Create("FATAL", sqlState, reason.Text, detail), reason);
+        Interrupt(ErrorFields.Create("FATAL", sqlState, reason.Text, detail), reason);
+
+    /// <summary>
+    /// Ends the session with one of dcp's own errors. The database finishes a request even on a closed connection, and
+    /// applications retry after codes such as 57014. So the error must say if the request may still commit. A protocol
+    /// violation keeps its code, which implies no rollback.
+    /// </summary>
+    private bool Interrupt(ErrorFields error, CloseReason? reason = null) =>
+        Fail(
+            MayStillCommit && error.SqlState != SqlState.ProtocolViolation
+                ? ErrorFields.Create(
+                    "FATAL",
+                    SqlState.TransactionResolutionUnknown,
+                    $"{error.Message} (outcome unknown, may have committed)",
+                    error.Detail
+                )
+                : error,
+            reason ?? CloseReason.FromError(error)
+        );
+
+    /// <summary>The server has a request that could commit, or one that dcp has not analyzed.</summary>
+    private bool MayStillCommit =>
+        Lease is { Server.Replies.IsBusy: true, LostTransaction: null }
+        && (
+            StateTracker is null
+            || TrackedStatements is null
+            || ResendRule.Decide(this, Attempt.Unconfirmed) == Resend.Never
+        );
 
     /// <inheritdoc cref="Fail(string, string, string?)"/>
     internal bool Fail(ErrorFields error, CloseReason? reason = null)

@@ -291,7 +291,7 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
         if (_stopRequest is { } stopRequest)
         {
             if (stopRequest.Error is { } error)
-                Fail(error, stopRequest.Reason);
+                Interrupt(error, stopRequest.Reason);
             CloseReason ??= stopRequest.Reason;
             return true;
         }

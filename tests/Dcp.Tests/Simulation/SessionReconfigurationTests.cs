@@ -114,7 +114,7 @@ public sealed class SessionReconfigurationTests
         Assert.False(client.IsClosed);
         world.AdvanceSeconds(1);
 
-        Assert.Equal("query timeout", client.FatalError?.Message);
+        Assert.Equal("query timeout (outcome unknown, may have committed)", client.FatalError?.Message);
         world.AssertClean();
     }
 

@@ -158,7 +158,10 @@ public sealed class TimeoutTests
         client.SendQuery("sleep 2500");
         world.AdvanceSeconds(2.3);
 
-        Assert.Equal(("57014", "query timeout"), (client.FatalError?.SqlState, client.FatalError?.Message));
+        Assert.Equal(
+            ("08007", "query timeout (outcome unknown, may have committed)"),
+            (client.FatalError?.SqlState, client.FatalError?.Message)
+        );
         Assert.Empty(world.Database.Backends);
         world.AssertClean();
     }
@@ -176,7 +179,7 @@ public sealed class TimeoutTests
         Assert.False(client.IsClosed);
         world.AdvanceSeconds(2.2);
 
-        Assert.Equal("57014", client.FatalError?.SqlState);
+        Assert.Equal("08007", client.FatalError?.SqlState);
         world.AssertClean();
     }
 

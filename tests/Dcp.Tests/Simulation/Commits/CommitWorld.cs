@@ -25,7 +25,7 @@ internal sealed class CommitWorld : IAsyncDisposable
         _world = World.Start(_setup.Options);
         Timeline = new(_world.Network.Clock);
         _generator = new(random, Ledger, _setup);
-        _faults = new(_world.Network.TestReactor, Timeline, tally, new(random.Next()));
+        _faults = new(_world.Network.TestReactor, _world.Pooler.Host, Timeline, tally, new(random.Next()));
         _faults.Hosts.Add(new(_world.Network, Setup.PrimaryAddress, Ledger, _faults, isStandby: false));
         if (_setup.Topology == Topology.PrimaryAndStandby)
             _faults.Hosts.Add(new(_world.Network, Setup.StandbyAddress, Ledger, _faults, isStandby: true));

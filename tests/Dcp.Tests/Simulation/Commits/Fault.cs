@@ -28,6 +28,12 @@ internal enum FaultKind
 
     /// <summary>A CockroachDB node drains for a while.</summary>
     Drain,
+
+    /// <summary>The operator runs KILL, and RESUME a moment later.</summary>
+    Kill,
+
+    /// <summary>dcp ends all sessions, as in an immediate shutdown.</summary>
+    Shutdown,
 }
 
 /// <summary>A fault on a server connection.</summary>

@@ -1,10 +1,19 @@
 using Dcp.Net;
+using Dcp.Server.Admin.Commands;
+using Dcp.Server.Pools;
+using Dcp.Server.Session;
 using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation.Commits;
 
 /// <summary>Applies the faults of the current history to the server connections. Runs on the test reactor.</summary>
-internal sealed class FaultInjector(Reactor reactor, Timeline timeline, Tally tally, System.Random random)
+internal sealed class FaultInjector(
+    Reactor reactor,
+    SessionHost pooler,
+    Timeline timeline,
+    Tally tally,
+    System.Random random
+)
 {
     private static readonly TimeSpan s_downtime = TimeSpan.FromMilliseconds(100);
 
@@ -99,6 +108,15 @@ internal sealed class FaultInjector(Reactor reactor, Timeline timeline, Tally ta
             case FaultKind.Drain:
                 host.IsDraining = true;
                 RunAfter(s_downtime, host.Start);
+                break;
+            case FaultKind.Kill:
+                _ = KillCommand.KillAsync(pooler, [.. pooler.Registry.Databases]);
+                RunAfter(s_downtime, () => PoolSet.Resume(pooler.Registry.Databases));
+                RunAfter(s_downtime, () => backend.Link.Close());
+                break;
+            case FaultKind.Shutdown:
+                pooler.StopSessions(StopRequest.ServerShutdown, _ => true);
+                RunAfter(s_downtime, () => backend.Link.Close());
                 break;
             default:
                 backend.Link.Close();

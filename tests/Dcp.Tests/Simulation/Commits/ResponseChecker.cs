@@ -1,3 +1,4 @@
+using Dcp.Server.Session;
 using Dcp.Wire;
 
 namespace Dcp.Tests.Simulation.Commits;
@@ -41,6 +42,15 @@ internal sealed class ResponseChecker(ClientView client, Ledger ledger, bool rep
         && (
             error.Message.Contains("(rolled back)", StringComparison.Ordinal)
             || error.Detail?.Contains("was rolled back", StringComparison.Ordinal) == true
+        );
+
+    /// <summary>Applications run a request again after such an error, so it must not commit.</summary>
+    private static bool ImpliesRollback(ErrorFields? error) =>
+        error is not null
+        && (
+            error.SqlState == SqlState.QueryCanceled
+            || error.Message == StopRequest.Killed.Reason.Text
+            || error.Message == StopRequest.ServerShutdown.Reason.Text
         );
 
     private void CheckAnswered(Exchange exchange)
@@ -148,7 +158,17 @@ internal sealed class ResponseChecker(ClientView client, Ledger ledger, bool rep
     private List<int[]> GetPossibleCommits(List<Exchange> unanswered)
     {
         List<Statement[]> requests = [.. unanswered.Select(ApplyTags)];
-        if (ReportsRollback(client.FatalError))
+        var isInterrupted = ImpliesRollback(client.FatalError);
+
+        // dcp makes no claim for a write that the catalog hides.
+        if (isInterrupted)
+            _undecidedTokens.UnionWith(
+                from exchange in unanswered
+                from statement in exchange.Request.Statements
+                where statement.Kind == StatementKind.HiddenWrite
+                select statement.Token
+            );
+        if (isInterrupted || ReportsRollback(client.FatalError))
         {
             _disownedTokens.UnionWith(
                 _state.Pending.Concat(requests.SelectMany(one => one).SelectMany(one => one.Writes))
