@@ -81,6 +81,29 @@ public sealed class PassthroughHostTests(PostgresFixture postgres)
     }
 
     [Fact]
+    public async Task A_login_for_physical_replication_admits_no_client_to_the_database()
+    {
+        string[] hba = [.. PostgresOptions.HbaByUser, "host replication all 127.0.0.1/32 scram-sha-256"];
+        await using var server = await PostgresServer.StartAsync(
+            new() { Hba = [$"host replication {Users.Admin} 127.0.0.1/32 trust", .. hba] }
+        );
+        var scene = await CreateAsync(server);
+        await scene.AlterAsync("replication; revoke connect on database app from public");
+        scene.Config.Databases["app"] = $"host=127.0.0.1 port={server.Port} user={Users.Admin}";
+        await using var pooler = await DcpProcess.StartAsync(scene.Config);
+
+        (
+            await Tool.PsqlAsync(
+                $"{pooler.Conninfo("app", scene.Role)} replication=true",
+                "IDENTIFY_SYSTEM",
+                password: Password
+            )
+        ).EnsureSuccess();
+
+        Assert.Equal("42501", await scene.TryAsync(pooler));
+    }
+
+    [Fact]
     public async Task Health_checks_do_not_borrow_the_password_of_a_client()
     {
         var scene = await CreateAsync(postgres.Server);

@@ -168,6 +168,50 @@ public sealed class PassthroughLoginTests(PostgresFixture postgres) : IDisposabl
         Assert.Equal("28P01", await scene.TryAsync(pooler, "guess"));
     }
 
+    [Theory]
+    [InlineData("alter role {role} connection limit 0")]
+    [InlineData("alter database {database} connection limit 0")]
+    [InlineData("alter role {role} connection limit 1; revoke connect on database {database} from public")]
+    public async Task A_role_that_is_locked_out_is_refused_although_its_pool_is_open(string lockOut)
+    {
+        var (scene, database) = (
+            await CreateAsync(postgres.Server, ("auth_passthrough_ttl", 0)),
+            await postgres.CreateDatabaseAsync()
+        );
+        await using var pooler = await DcpProcess.StartAsync(scene.Config);
+        Assert.Equal("ok", await scene.TryAsync(pooler, database: database));
+
+        await scene.QueryAsync(
+            lockOut
+                .Replace("{role}", scene.Role, StringComparison.Ordinal)
+                .Replace("{database}", database, StringComparison.Ordinal)
+        );
+
+        Assert.Equal("53300", await scene.TryAsync(pooler, database: database));
+    }
+
+    [Theory]
+    [InlineData("revoke connect on database {database} from public", "42501")]
+    [InlineData("select 1", "ok")]
+    public async Task A_role_at_its_limit_does_not_get_the_forced_user(string setUp, string resultBelowLimit)
+    {
+        var (scene, database) = (
+            await CreateAsync(postgres.Server, ("auth_passthrough_ttl", 0)),
+            await postgres.CreateDatabaseAsync()
+        );
+        scene.Config.Databases["app"] =
+            $"host=127.0.0.1 port={postgres.Port} dbname={database} user={Users.Admin} min_pool_size=1";
+        await scene.QueryAsync(setUp.Replace("{database}", database, StringComparison.Ordinal));
+        await using var pooler = await DcpProcess.StartAsync(scene.Config);
+        await pooler.WaitUntilIdleAsync();
+        await using var elsewhere = await Connections.OpenAsync(postgres.Port, "app", scene.Role, Password);
+        Assert.Equal(resultBelowLimit, await scene.TryAsync(pooler));
+
+        await scene.AlterAsync("connection limit 1");
+
+        Assert.Equal("53300", await scene.TryAsync(pooler));
+    }
+
     [Fact]
     public async Task Passwords_appear_in_no_log_file_or_console_command()
     {

@@ -41,9 +41,7 @@ internal sealed record PasswordVerdict(VerdictKind Kind, string Reason = "")
 /// </summary>
 internal sealed class PasswordVerifier(PoolSet pools, Database database, ServerCredentials credentials, Reactor reactor)
 {
-    private const string RoleIdSql = "SELECT oid FROM pg_catalog.pg_roles WHERE rolname = session_user";
-
-    private static readonly TimeSpan s_minHostTimeout = TimeSpan.FromSeconds(1);
+    internal const string RoleIdSql = "SELECT oid FROM pg_catalog.pg_roles WHERE rolname = session_user";
 
     /// <summary>The login is for physical replication, which has no database and HBA rules of its own.</summary>
     internal bool IsReplication { get; init; }
@@ -53,20 +51,22 @@ internal sealed class PasswordVerifier(PoolSet pools, Database database, ServerC
     {
         var targets = pools.GetTargets(database);
         await targets.RefreshAddressesAsync();
-        TargetState[] hosts =
-        [
-            .. targets
-                .States.Where(host => host.IsAvailable)
-                .OrderBy(host => host.GetRank(SessionAttrs.Primary, reactor.Now))
-                .ThenByDescending(host => host.LastReachedOrder),
-        ];
-        var timeout = pools.Registry.Config.GetSettings(database.Config).EffectiveConnectTimeout;
-        if (hosts.Length > 1)
-            timeout = timeout / hosts.Length > s_minHostTimeout ? timeout / hosts.Length : s_minHostTimeout;
+        var totalTimeout = pools.Registry.Config.GetSettings(database.Config).EffectiveConnectTimeout;
+        var timeout = ServerLogin.GetHostTimeout(totalTimeout, totalTimeout, targets.States.Count - 1);
+        List<TargetState> triedHosts = [];
+
+        // A turn of the round robin for each verification could leave all servers on every second host.
+        BalanceRequest request = new(
+            RequiredRole: SessionAttrs.Primary,
+            TriedTargets: triedHosts,
+            PreferLeastLoaded: true
+        );
         PasswordVerdict best = new(VerdictKind.Unavailable, CloseReason.NoTarget.Text);
-        foreach (var host in hosts)
+        while (!best.IsFinal && targets.Acquire(request, out _) is { } host)
         {
-            if (best.IsFinal || (best.Kind != VerdictKind.Unavailable && host.Role is { InRecovery: true }))
+            host.Release();
+            triedHosts.Add(host);
+            if (best.Kind != VerdictKind.Unavailable && host.Role is { InRecovery: true })
                 break;
             var verdict = host.EndPoint is { } endPoint
                 ? await AskAsync(targets, host, endPoint, timeout)
@@ -110,6 +110,8 @@ internal sealed class PasswordVerifier(PoolSet pools, Database database, ServerC
         else if (failure is null)
             targets.OnConnected(host);
         var verdict = Judge(state, failure, host);
+        if (verdict.Error?.SqlState == SqlState.TooManyConnections && !IsReplication)
+            verdict = await AdmissionCheck.RunAsync(database, credentials.User, verdict, reactor);
         if (session is null || verdict.Kind != VerdictKind.Accepted)
         {
             var isPrimary =
@@ -133,10 +135,9 @@ internal sealed class PasswordVerifier(PoolSet pools, Database database, ServerC
         {
             if (!state!.WasPasswordRequested)
                 return new(VerdictKind.Unverifiable, $"{host.Entry.Target} does not ask dcp for a password");
-            // The user's own pool may hold all the connections that the role or the database allows.
-            if (failure is null || error!.SqlState == SqlState.TooManyConnections)
+            if (failure is null)
                 return PasswordVerdict.Accepted;
-            if (failure.IsRejected)
+            if (failure.IsRejected || error?.SqlState == SqlState.TooManyConnections)
                 return new(VerdictKind.Rejected, reason) { Error = error };
         }
 

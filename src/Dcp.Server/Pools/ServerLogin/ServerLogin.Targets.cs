@@ -8,6 +8,8 @@ namespace Dcp.Server.Pools;
 /// <content>The choice of a target for a new server, and of the next one after a failure.</content>
 internal static partial class ServerLogin
 {
+    internal const string LocalitySql = "SHOW LOCALITY";
+
     /// <summary>The shortest time limit for one of several hosts.</summary>
     private static readonly TimeSpan s_minHostTimeout = TimeSpan.FromSeconds(1);
 
@@ -137,7 +139,7 @@ internal static partial class ServerLogin
     }
 
     /// <summary>The time limit for one host. If there are several, time must be left for the others.</summary>
-    private static TimeSpan GetHostTimeout(TimeSpan remaining, TimeSpan timeout, int otherHostCount)
+    internal static TimeSpan GetHostTimeout(TimeSpan remaining, TimeSpan timeout, int otherHostCount)
     {
         if (otherHostCount <= 0)
             return remaining;
@@ -161,7 +163,7 @@ internal static partial class ServerLogin
             || !server.Dialect.HasLocalities
         )
             return;
-        var result = await ServerQuery.QueryAsync(server, "SHOW LOCALITY", timeout);
+        var result = await ServerQuery.QueryAsync(server, LocalitySql, timeout);
         // Without a response, the next server asks again.
         if (server.IsUsable)
             targets.UpdateLocality(target, Locality.Parse(result.FirstValue ?? "") ?? Locality.Unknown);

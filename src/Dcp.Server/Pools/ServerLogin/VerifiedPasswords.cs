@@ -27,8 +27,9 @@ internal sealed record VerifiedPassword(UserSecret Secret, string Location, long
     internal bool WasUnused { get; init; }
 
     /// <summary>Changes if a reload points the entry to another database, which may have other passwords.</summary>
-    internal static string GetLocation(DatabaseConfig entry) =>
-        $"{string.Join(',', entry.Targets)}\0{entry.DbName}\0{entry.StartupOptions}";
+    /// <param name="isReplication">Physical replication connects to no database, so it proves no right to one.</param>
+    internal static string GetLocation(DatabaseConfig entry, bool isReplication) =>
+        $"{string.Join(',', entry.Targets)}\0{(isReplication ? "" : entry.DbName)}\0{entry.StartupOptions}";
 
     /// <summary>Compares hashes, so that the time reveals neither the password nor its length.</summary>
     internal bool Matches(UserSecret secret)

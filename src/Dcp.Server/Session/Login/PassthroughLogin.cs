@@ -33,7 +33,8 @@ internal static class PassthroughLogin
         // Only looked up, not created, so that a client that has not logged in uses no memory.
         if (session.Identity.IsWrongAddress || host.Registry.Config.FindDatabase(session.DatabaseName) is not { } entry)
             return await PasswordLogin.RejectPasswordAsync(session, "no such database");
-        if (host.Verifications.IsVerified(new(session.DatabaseName, session.UserName), entry, secret))
+        var isReplication = session.Identity.Replication == ReplicationMode.Physical;
+        if (host.Verifications.IsVerified(new(session.DatabaseName, session.UserName), entry, secret, isReplication))
             return true;
         if (!await WaitWhilePausedAsync(session) || await VerifyAsync(session, entry, secret) is not { } verdict)
             return false;

@@ -72,11 +72,11 @@ internal sealed class VerificationQueue(SessionHost host)
     private VerifiedPasswords Passwords => host.Pools.VerifiedPasswords;
 
     /// <summary>The database has recently accepted this password. Any thread.</summary>
-    internal bool IsVerified(LoginName name, DatabaseConfig entry, UserSecret secret) =>
+    internal bool IsVerified(LoginName name, DatabaseConfig entry, UserSecret secret, bool isReplication) =>
         Passwords.Find(name) is { } known
         && known.Matches(secret)
         && Passwords.IsFresh(known)
-        && known.Location == VerifiedPassword.GetLocation(entry);
+        && known.Location == VerifiedPassword.GetLocation(entry, isReplication);
 
     /// <summary>Any thread.</summary>
     internal void Add(Verification verification) =>
@@ -109,7 +109,7 @@ internal sealed class VerificationQueue(SessionHost host)
                 _waiting.Remove(verification.Node);
             if (host.Registry.Config.FindDatabase(next.Name.Database) is not { } entry)
                 Complete(batch, new(VerdictKind.Rejected, "no such database"));
-            else if (IsVerified(next.Name, entry, next.Secret))
+            else if (IsVerified(next.Name, entry, next.Secret, next.IsReplication))
                 Complete(batch, PasswordVerdict.Accepted);
             else
                 _ = host.Log.WatchAsync(RunAsync(batch), next.LogName);
@@ -151,7 +151,7 @@ internal sealed class VerificationQueue(SessionHost host)
         var (name, secret, startedAt) = (verification.Name, verification.Secret, Reactor.Clock.GetTimestamp());
         if (host.Registry.FindOrCreate(name.Database) is not { } database)
             return new(VerdictKind.Rejected, "no such database");
-        var location = VerifiedPassword.GetLocation(database.Config);
+        var location = VerifiedPassword.GetLocation(database.Config, verification.IsReplication);
         PasswordVerifier verifier = new(host.Pools, database, new(name.User, secret), Reactor)
         {
             IsReplication = verification.IsReplication,
