@@ -128,7 +128,8 @@ internal static class ServeCommand
                 _ = pooler.Log.WatchAsync(ExitWithSupervisorAsync(pooler), "supervisor");
             if (shouldTakeOver && takeover is null)
                 pooler.Log.Note("no running process to take over from, starting normally");
-            takeover?.Begin(pooler.Host, pooler.BeginAccepting, pidFile.Rewrite);
+            if (takeover is not null)
+                await pooler.TakeOverAsync(takeover, pidFile.Rewrite);
             pooler.SharesSockets = false;
             if (takeover is null)
                 ServiceManager.NotifyReady();

@@ -4,6 +4,7 @@ using Dcp.Server.Config.Schema;
 using Dcp.Server.Diagnostics;
 using Dcp.Server.Frontends;
 using Dcp.Server.Session;
+using Dcp.Server.Takeover;
 
 namespace Dcp.Server.Admin;
 
@@ -27,6 +28,12 @@ internal interface IPoolerControl
     DateTimeOffset StartedAt { get; }
 
     bool IsShuttingDown { get; }
+
+    /// <summary>Another process is taking over, or has done so.</summary>
+    bool IsHandingOver { get; }
+
+    /// <summary>The process that this one has taken over; null if there is none, or it has exited.</summary>
+    OldProcess? OldProcess { get; }
 
     /// <summary>The other nodes; null without [cluster].</summary>
     IClusterControl? Cluster { get; }

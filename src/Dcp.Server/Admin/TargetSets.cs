@@ -1,4 +1,4 @@
-using Dcp.Server.Config;
+using Dcp.Server.Admin.Commands;
 using Dcp.Server.Targets;
 
 namespace Dcp.Server.Admin;
@@ -26,6 +26,19 @@ internal static class TargetSets
         string owner,
         string name,
         AdminState? state,
-        Func<TargetEntry, double>? getWeight
-    ) => Find(control, owner).Select(set => set.TrySetStateOrWeight(name, state, getWeight)).ToArray().Contains(true);
+        string? weight
+    )
+    {
+        var getWeight = weight is null ? null : SetTargetCommand.ParseWeight(weight);
+        if (
+            !Find(control, owner)
+                .Select(set => set.TrySetStateOrWeight(name, state, getWeight))
+                .ToArray()
+                .Contains(true)
+        )
+            return false;
+        var change = state is { } newState ? $"STATE {newState.ToLabel()}" : $"WEIGHT {weight}";
+        control.OldProcess?.Forward($"SET TARGET {owner}/{name} {change}");
+        return true;
+    }
 }

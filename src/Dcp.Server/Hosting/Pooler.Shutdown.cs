@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using Dcp.Net;
 using Dcp.Server.Admin;
 using Dcp.Server.Session;
+using Dcp.Server.Takeover;
 
 namespace Dcp.Server.Hosting;
 
@@ -14,6 +15,7 @@ internal sealed partial class Pooler
 
     private readonly TaskCompletionSource _shutdownCompletion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ShutdownMode? _shutdownMode;
+    private long _evictionTicket;
 
     /// <summary>Completes at the end of a shutdown.</summary>
     internal Task ShutdownTask => _shutdownCompletion.Task;
@@ -62,7 +64,12 @@ internal sealed partial class Pooler
             mode == ShutdownMode.Immediate || listener.LocalEndPoint is not UnixDomainSocketEndPoint
         );
         if (mode == ShutdownMode.WaitForServers)
+        {
             Host.StopAssigningServers(StopRequest.ServerShutdown);
+            OldProcess?.Evict("", OldProcess.EvictionGrace);
+            _evictionTicket = OldProcess?.Synchronize() ?? 0;
+        }
+
         if (mode == ShutdownMode.Immediate)
         {
             Host.StopSessions(StopRequest.ServerShutdown, _ => true);
@@ -82,7 +89,12 @@ internal sealed partial class Pooler
         var firstReactor = _transport.Reactors[0];
         if (
             mode != ShutdownMode.Immediate
-            && ShutdownWait.ApplyLimits(Host, mode, firstReactor.Elapsed(startedAt, firstReactor.Now))
+            && ShutdownWait.ApplyLimits(
+                Host,
+                mode,
+                firstReactor.Elapsed(startedAt, firstReactor.Now),
+                WaitsForOldProcess(mode)
+            )
         )
         {
             mode = ShutdownMode.Immediate;
@@ -93,14 +105,27 @@ internal sealed partial class Pooler
 
         var immediate = mode == ShutdownMode.Immediate;
         if (
-            Host.ClientCount + (mode == ShutdownMode.WaitForClients ? Frontends.ClientCount : 0)
-                <= (immediate ? 0 : _console.ClientCount)
-            || (immediate && firstReactor.Elapsed(startedAt, firstReactor.Now) >= s_disconnectTimeout)
+            (
+                Host.ClientCount + (mode == ShutdownMode.WaitForClients ? Frontends.ClientCount : 0)
+                    <= (immediate ? 0 : _console.ClientCount)
+                && !WaitsForOldProcess(mode)
+            ) || (immediate && firstReactor.Elapsed(startedAt, firstReactor.Now) >= s_disconnectTimeout)
         )
             _shutdownCompletion.TrySetResult();
         else if (!_shutdownCompletion.Task.IsCompleted)
             firstReactor.Schedule(immediate ? s_disconnectPollInterval : s_drainInterval, () => Drain(mode, startedAt));
     }
+
+    /// <summary>The old process's clients count too. After a second takeover, commands reach them only from here.</summary>
+    private bool WaitsForOldProcess(ShutdownMode mode) =>
+        OldProcess is { } oldProcess
+        && mode switch
+        {
+            ShutdownMode.WaitForClients => true,
+            ShutdownMode.WaitForServers => !oldProcess.IsUnresponsive
+                && !oldProcess.HasApplied(_evictionTicket, "", includesPause: false),
+            _ => false,
+        };
 
     private async Task UnbindAsync(Func<Listener, bool>? filter = null)
     {

@@ -9,6 +9,25 @@ internal sealed partial class Pooler
     private TakeoverSender? _takeoverSender;
     private bool _isHandingOver;
 
+    /// <inheritdoc/>
+    public bool IsHandingOver => _isHandingOver;
+
+    /// <inheritdoc/>
+    public OldProcess? OldProcess
+    {
+        get => field is { HasExited: false } ? field : null;
+        private set;
+    }
+
+    /// <summary>Applies the old process's restrictions, and then receives its clients.</summary>
+    /// <inheritdoc cref="ITakeoverReceiver.Begin"/>
+    internal async Task TakeOverAsync(ITakeoverReceiver takeover, Action onOldProcessExited)
+    {
+        await takeover.State.ApplyAsync(Host.Pools, Frontends);
+        OldProcess = takeover.OldProcess;
+        takeover.Begin(Host, BeginAccepting, onOldProcessExited);
+    }
+
     /// <summary>
     /// The process to be taken over still listens on the same sockets. It accepts the clients until
     /// <see cref="BeginAccepting"/>. If this process fails, the sockets and their files must stay.
@@ -16,10 +35,11 @@ internal sealed partial class Pooler
     internal bool SharesSockets { private get; set; }
 
     /// <summary>Begins to accept clients, because the other process has stopped. Any thread.</summary>
-    internal void BeginAccepting()
+    private void BeginAccepting()
     {
         foreach (var listener in _clientListeners.All.Concat(_extraListeners.All))
             listener.Start();
+        Log.Note("takeover: accepting clients");
     }
 
     /// <inheritdoc/>
@@ -45,7 +65,10 @@ internal sealed partial class Pooler
             onBegin: onStopped =>
                 _transport.Reactors[0].Post(() => _ = Log.WatchAsync(StopAcceptingAsync(onStopped), "takeover")),
             onAborted: () => _transport.Reactors[0].Post(() => _ = Log.WatchAsync(AbortHandoverAsync(), "takeover"))
-        );
+        )
+        {
+            OnOrphaned = () => _transport.Reactors[0].Post(StopOrphaned),
+        };
         _takeoverSender = sender;
         List<(string, int)> listeners = [];
         foreach (var listener in _clientListeners.All.Concat(_extraListeners.All))
@@ -55,6 +78,14 @@ internal sealed partial class Pooler
         }
 
         sender.Start(listeners, ActivatedSockets.Names);
+    }
+
+    /// <summary>No command can reach this process any more, so its clients must not keep writing.</summary>
+    private void StopOrphaned()
+    {
+        Log.Warn("the process that took over has exited; shutting down after the open transactions");
+        _ = Log.WatchAsync(BeginStopAsync(ShutdownMode.WaitForServers), "takeover");
+        _transport.Reactors[0].Schedule(OldProcess.EvictionGrace, () => Shutdown(ShutdownMode.Immediate));
     }
 
     /// <summary>

@@ -30,8 +30,6 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     private readonly ClientListeners _clientListeners;
     private readonly Lock _lock = new();
 
-    /// <summary>Null if the pooler shares its process with other code, as in tests.</summary>
-    private MemoryTrimmer? _memoryTrimmer;
     private readonly ConfigFileWatcher _fileWatcher;
     private readonly AdminConsole _console;
     private readonly ExtraListeners _extraListeners;
@@ -75,7 +73,6 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         {
             ClusterManager = clusterManager,
             _source = source,
-            _memoryTrimmer = new MemoryTrimmer(),
         };
 
     /// <summary>
@@ -132,7 +129,6 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             ("diagnoses", Diagnostics.OnHeartbeat),
             ("databases to be dropped", dropWatcher.OnHeartbeat),
             ("frontends", Frontends.OnHeartbeat),
-            ("memory", TrimMemory),
             ("addresses and open files", () => listenerRepair.OnHeartbeat(transport.Reactors[0])),
             ("changed files", () => _fileWatcher.OnHeartbeat(transport.Reactors[0])),
         ];
@@ -160,8 +156,6 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     internal WebServerManager Web { get; }
 
     internal PeerService Peers { get; }
-
-    private void TrimMemory() => _memoryTrimmer?.OnHeartbeat();
 
     /// <summary>The addresses where clients are accepted; empty before <see cref="StartAsync"/>.</summary>
     internal IEnumerable<EndPoint> EndPoints => _clientListeners.All.Select(listener => listener.LocalEndPoint);
@@ -268,6 +262,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             if (!_isHandingOver)
                 _otlpExporter.Configure(config.Metrics);
             _ = Log.Problems.Resolve(ProblemKind.Config, file);
+            OldProcess?.Synchronize();
             Log.Note("configuration reloaded");
             return null;
         }
@@ -315,6 +310,8 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        if (OldProcess is { } oldProcess)
+            await oldProcess.ShutDownAsync();
         await Web.StopAsync();
         await _otlpExporter.DisposeAsync();
         if (_takeoverSender is not null)

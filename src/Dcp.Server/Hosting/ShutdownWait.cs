@@ -25,7 +25,7 @@ internal static class ShutdownWait
         };
 
     /// <summary>Applies the limits. True if the remaining clients are to be disconnected now.</summary>
-    internal static bool ApplyLimits(SessionHost host, ShutdownMode mode, TimeSpan elapsed)
+    internal static bool ApplyLimits(SessionHost host, ShutdownMode mode, TimeSpan elapsed, bool waitsForOldProcess)
     {
         if (host.Settings.ShutdownTimeout is { Ticks: > 0 } timeout && elapsed >= timeout)
         {
@@ -37,7 +37,7 @@ internal static class ShutdownWait
             return false;
         if (elapsed >= s_pinnedGracePeriod)
             host.StopSessions(StopRequest.ServerShutdown, PinnedPause.IsIdlePinned);
-        return host.Pools.All.All(pool => IsDrained(pool.Snapshot()));
+        return !waitsForOldProcess && host.Pools.All.All(pool => IsDrained(pool.Snapshot()));
     }
 
     private static bool IsDrained(PoolSnapshot pool) =>

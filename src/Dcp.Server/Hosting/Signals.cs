@@ -128,6 +128,9 @@ internal sealed class Signals : IDisposable
     private async Task HandleWhenStartedAsync(Action handler)
     {
         if (await _startCompletion.Task.ConfigureAwait(false))
+        {
             handler();
+            _pooler.OldProcess?.Synchronize();
+        }
     }
 }

@@ -11,6 +11,11 @@ internal interface ITakeoverReceiver : IAsyncDisposable
     /// <summary>The process that is being taken over; null if unknown.</summary>
     int? OldProcessId { get; }
 
+    InheritedState State { get; }
+
+    /// <summary>Null if the old process keeps no clients.</summary>
+    OldProcess? OldProcess { get; }
+
     /// <summary>The old process's listening sockets, named by their addresses.</summary>
     List<(string Name, int Descriptor)> Listeners { get; }
 

@@ -103,6 +103,10 @@ internal sealed record ServerTransfer(
             server.MarkForClose(CloseReason.HostRemoved);
         else
             server.HoldTarget(targetState);
+        if (targetState is { IsAvailable: false })
+            server.MarkForClose(CloseReason.HostDrained);
+        if (pool.Constraints.IsPaused)
+            server.MarkForClose(CloseReason.Paused);
         pool.Adopt(server);
         return server;
     }

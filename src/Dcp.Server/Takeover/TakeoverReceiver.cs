@@ -24,6 +24,8 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     private static readonly TimeSpan s_queryTimeout = TimeSpan.FromSeconds(5);
 
     private readonly TransferLink _link;
+    private readonly TaskCompletionSource _linkClosed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private HashSet<string> _movedDatabases = [];
     private SessionHost? _host;
     private Action? _startAccepting;
     private RoundRobinIndex _reactorRotation;
@@ -34,6 +36,11 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
 
     /// <inheritdoc/>
     public int? OldProcessId { get; private set; }
+
+    public InheritedState State { get; private set; } = new([], []);
+
+    /// <inheritdoc/>
+    public OldProcess? OldProcess { get; private set; }
 
     /// <inheritdoc/>
     public List<(string Name, int Descriptor)> Listeners { get; } = [];
@@ -50,10 +57,26 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         if (await OldProcessConsole.OpenAsync(settings) is not { } console)
             return null;
         if (RequestFromDcp(console) is { } receiver)
+        {
+            await receiver.OpenConsolesAsync(settings);
             return receiver;
+        }
+
         return await OldProcessConsole.OpenAsync(settings) is { } pgBouncerConsole
             ? await PgBouncerTakeover.BeginAsync(settings, pgBouncerConsole)
             : null;
+    }
+
+    /// <summary>This is the last chance, because the old process accepts no connection after the handover.</summary>
+    private async Task OpenConsolesAsync(PoolerSettings settings)
+    {
+        var console = await OpenAsync();
+        OldProcess = new OldProcess(OldProcessId.GetValueOrDefault(), console, await OpenAsync());
+        State = new InheritedState(await console.RunAsync("SHOW DATABASES"), await console.RunAsync("SHOW TARGETS"));
+
+        async Task<OldProcessConsole> OpenAsync() =>
+            await OldProcessConsole.OpenAsync(settings)
+            ?? throw new IOException("the running process exited during the takeover");
     }
 
     /// <summary>Null if the process is not dcp, and does not know the command.</summary>
@@ -93,6 +116,8 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         _startAccepting = startAccepting;
         host.CancelInOldProcess = ForwardCancel;
         _link.Send(TransferKind.Go, TlsConnection.CanImport ? s_supportsTlsBody : []);
+        _movedDatabases = State.FindMoved(host.Registry.Config);
+        OldProcess?.Start(host.Pools, _movedDatabases, _linkClosed.Task);
 
         // The old process may keep clients for days. If it freezes now, new clients must not wait for it.
         _link.SetReceiveTimeout(TimeSpan.Zero);
@@ -104,6 +129,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     public ValueTask DisposeAsync()
     {
         _link.Dispose();
+        OldProcess?.Dispose();
         return ValueTask.CompletedTask;
     }
 
@@ -178,8 +204,10 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
             Log.InternalError(exception, "takeover");
         }
 
-        // Normally the old process has exited. After an error it keeps running with its remaining clients.
+        // Normally the old process has exited. After an error, this tells it to.
         _link.Shutdown();
+        _linkClosed.SetResult();
+        OldProcess?.Synchronize();
         StartAccepting();
         _host!.CancelInOldProcess = null;
         Log.Note(
@@ -237,7 +265,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     }
 
     private Pool? FindPool(ServerTransfer transfer) =>
-        _host!.Registry.FindOrCreate(transfer.Database) is { } database
+        !_movedDatabases.Contains(transfer.Database) && _host!.Registry.FindOrCreate(transfer.Database) is { } database
             ? _host.Pools.GetOrCreate(database, _host.Registry.GetAccount(transfer.User))
             : null;
 
@@ -266,7 +294,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         );
     }
 
-    private static ServerConnection? RestoreServer(
+    private ServerConnection? RestoreServer(
         Pool pool,
         ServerTransfer transfer,
         Reactor reactor,
@@ -275,6 +303,8 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     {
         ServerConnection? server = null;
         movedServer.Attach(reactor, connection => server = transfer.Restore(pool, connection, isIdle: false));
+        if (_movedDatabases.Contains(transfer.Database))
+            server?.MarkForClose(CloseReason.ConfigurationChanged);
         return server;
     }
 

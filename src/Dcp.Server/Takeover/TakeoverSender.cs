@@ -51,6 +51,9 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
         _onAborted = onAborted;
     }
 
+    /// <summary>Called if the new process ends after the handover has begun. On a thread of the takeover.</summary>
+    internal required Action OnOrphaned { private get; init; }
+
     private PoolerLog Log => _host.Log;
 
     /// <summary>Offers the listening sockets, and waits for the new process on a thread of its own.</summary>
@@ -352,7 +355,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
         _allSent.SetResult();
     }
 
-    /// <summary>Ends the takeover, because the new process is gone. The remaining clients stay.</summary>
+    /// <summary>Ends the takeover, because the new process is gone.</summary>
     private void Abort()
     {
         if (_isAborted)
@@ -360,6 +363,8 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
         _isAborted = true;
         _host.TakeoverSender = null;
         _host.Pools.IsHandingOver = false;
+        if (!_allSent.Task.IsCompleted)
+            OnOrphaned();
     }
 
     private void HandleCancel(byte[] body)

@@ -10,6 +10,13 @@ internal sealed class RoleProbe(Func<string, Task<HostReply>> runQuery)
     /// <summary>The host refuses to report its timeline. It counts as healthy, and need not be asked again.</summary>
     internal bool IsTimelineDenied { get; private set; }
 
+    internal static RoleProbe For(CheckSession session) =>
+        new(async query =>
+        {
+            var (rows, failure) = await session.QueryAsync(query);
+            return new HostReply(rows is [var cells, ..] ? cells : null, failure is { Code: "L7STS" });
+        });
+
     /// <summary>The information about the host; null if it did not report its role.</summary>
     /// <param name="loginParameters">The parameters that the host reported at the login.</param>
     /// <param name="queryRole">Query the role of an older server, which does not report it.</param>

@@ -22,6 +22,7 @@ internal sealed class TargetState
     private long _bytesReceived;
     private long _bytesSent;
     private long _chosenAt = -1;
+    private Lazy<Task>? _survey;
 
     /// <summary>Negative for none. Not nullable, because another thread could see half of a change as 0.</summary>
     private double _weightOverride = -1;
@@ -65,7 +66,7 @@ internal sealed class TargetState
     /// <summary>The state that the operator has set.</summary>
     internal AdminState AdminState { get; set; }
 
-    /// <summary>A weight that was set at run time, and is lost at the next start.</summary>
+    /// <summary>A weight that was set at run time, and is lost at a cold start.</summary>
     internal double? WeightOverride
     {
         get => Volatile.Read(ref _weightOverride) is >= 0 and var weight ? weight : null;
@@ -268,6 +269,10 @@ internal sealed class TargetState
             AgentReport = null;
         return true;
     }
+
+    /// <summary>Starts the first query for the host's role. Later callers share its task. Any thread.</summary>
+    internal Task SurveyOnce(Func<Task> survey) =>
+        LazyInitializer.EnsureInitialized(ref _survey, () => new(survey)).Value;
 
     internal void Acquire(long order)
     {

@@ -1,9 +1,9 @@
 using System.Globalization;
 using Dcp.Server.Admin;
 using Dcp.Server.Admin.Commands;
-using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Session;
+using Dcp.Server.Takeover;
 using Dcp.Server.Targets;
 using Microsoft.AspNetCore.Http;
 
@@ -34,7 +34,8 @@ internal sealed class ActionEndpoints(IPoolerControl control)
         var action = body.GetValueOrDefault("action", "");
         var name = body.GetValueOrDefault("name", "");
         var value = body.GetValueOrDefault("value", "");
-        var problem = await RunAsync(action, name, value);
+        var problem = await RunAsync(action, name, value)
+            ?? await new OldProcessWait(control.OldProcess, name).RunAsync();
 
         // A name from a request may contain anything, but the log line must stay one line.
         var description = CheckResult.ToSingleLine(
@@ -59,8 +60,8 @@ internal sealed class ActionEndpoints(IPoolerControl control)
             "ready" => SetTarget(name, AdminState.Ready, null),
             "drain" => SetTarget(name, AdminState.Drain, null),
             "maint" => SetTarget(name, AdminState.Maint, null),
-            "weight" => SetTargetCommand.ParseWeight(value) is { } weight
-                ? SetTarget(name, null, weight)
+            "weight" => SetTargetCommand.ParseWeight(value) is not null
+                ? SetTarget(name, null, value)
                 : $"the weight must be {SetTargetCommand.AllowedWeights}",
             "pause" or "resume" or "reconnect" or "disable" or "enable" or "kill" => FindDatabase(name) is { } database
                 ? await RunOnDatabaseAsync(action, database)
@@ -106,9 +107,11 @@ internal sealed class ActionEndpoints(IPoolerControl control)
             case "reconnect":
                 foreach (var pool in database.AllPools)
                     pool.Reconnect();
+                control.OldProcess?.Evict(database.Name, OldProcess.EvictionGrace);
                 break;
             case "kill":
                 await KillCommand.KillAsync(Host, [database]);
+                control.OldProcess?.Evict(database.Name, TimeSpan.Zero);
                 break;
             default:
                 database.IsDisabled = action == "disable";
@@ -118,11 +121,11 @@ internal sealed class ActionEndpoints(IPoolerControl control)
         return null;
     }
 
-    private string? SetTarget(string path, AdminState? state, Func<TargetEntry, double>? getWeight)
+    private string? SetTarget(string path, AdminState? state, string? weight)
     {
         var slash = path.IndexOf('/', StringComparison.Ordinal);
         return slash < 1 ? "specify the target as owner/name"
-            : TargetSets.TryUpdateTarget(control, path[..slash], path[(slash + 1)..], state, getWeight) ? null
+            : TargetSets.TryUpdateTarget(control, path[..slash], path[(slash + 1)..], state, weight) ? null
             : $"no such target: {path}";
     }
 

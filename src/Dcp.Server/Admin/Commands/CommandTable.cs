@@ -1,8 +1,12 @@
+using Dcp.Server.Takeover;
+
 namespace Dcp.Server.Admin.Commands;
 
 /// <summary>The console's commands by their word.</summary>
 internal static class CommandTable
 {
+    private const string HandedOverMessage = "another process is taking over; connect again, and repeat the command";
+
     private static readonly ShowCommand s_showCommand = new();
 
     private static readonly Dictionary<string, Command> s_byName = new Command[]
@@ -37,6 +41,8 @@ internal static class CommandTable
             context.SyntaxError();
         else if (command.NeedsAdmin && !context.IsAdmin)
             context.Error("admin access needed");
+        else if (command is NodeCommand && WouldMissClients(context))
+            context.Error(HandedOverMessage);
         else if (parsed.IsForAllNodes && command is NodeCommand nodeCommand)
             await ClusterBroadcast.RunAsync(context, nodeCommand);
         else if (parsed.IsForAllNodes)
@@ -48,12 +54,18 @@ internal static class CommandTable
     /// <summary>Changes a target; <paramref name="parsed"/> is null if it is invalid.</summary>
     internal static Task RunAsync(ConsoleContext context, ParsedTargetCommand? parsed)
     {
-        if (context.IsAdmin)
-            SetTargetCommand.Run(context, parsed);
-        else
-            context.Error("admin access needed");
+        if (context.IsAdmin && !WouldMissClients(context))
+            return SetTargetCommand.RunAsync(context, parsed);
+        context.Error(context.IsAdmin ? HandedOverMessage : "admin access needed");
         return Task.CompletedTask;
     }
+
+    /// <summary>Once a takeover has begun, only a command that comes through the new process reaches all clients.</summary>
+    private static bool WouldMissClients(ConsoleContext context) =>
+        context.Control.IsHandingOver
+        && !context.Session.Identity.StartupParameters.Any(pair =>
+            pair.Key == "application_name" && OldProcessConsole.IsOwnName(pair.Value)
+        );
 
     /// <summary>The command, if nodes may send it to each other; otherwise null.</summary>
     internal static NodeCommand? FindNodeCommand(ParsedCommand parsed) => Find(parsed) as NodeCommand;

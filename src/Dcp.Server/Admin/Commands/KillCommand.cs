@@ -33,7 +33,8 @@ internal sealed class KillCommand() : NodeCommand("KILL")
 
         context.LogCommand(Name);
         await KillAsync(host, databases);
-        context.Complete(Name);
+        context.Control.OldProcess?.Evict(context.Argument, TimeSpan.Zero);
+        await OldProcessWait.CompleteAsync(context, Name);
     }
 
     /// <summary>Pauses these databases, disconnects their clients and closes their servers. Any thread.</summary>

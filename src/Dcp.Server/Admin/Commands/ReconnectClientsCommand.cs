@@ -1,4 +1,5 @@
 using Dcp.Server.Pools;
+using Dcp.Server.Sql;
 
 namespace Dcp.Server.Admin.Commands;
 
@@ -29,10 +30,16 @@ internal sealed class ReconnectClientsCommand() : NodeCommand("RECONNECT_CLIENTS
         context.LogCommand(Name);
         ReconnectWindow window = new(context.Reactor.Now, context.Reactor.ToClockTicks(duration));
         foreach (var database in databases)
+        {
             database.PendingReconnect = window;
+            context.Control.OldProcess?.Forward(
+                $"{Name} {Quote.Identifier(database.Name)} {(long)duration.TotalSeconds}"
+            );
+        }
+
         var affectedFlags = await context.Host.CollectAsync(session =>
             session.Pool is { } pool && databases.Contains(pool.Database)
         );
-        context.Complete($"{Name} {affectedFlags.Count(isAffected => isAffected)}");
+        await OldProcessWait.CompleteAsync(context, $"{Name} {affectedFlags.Count(isAffected => isAffected)}");
     }
 }

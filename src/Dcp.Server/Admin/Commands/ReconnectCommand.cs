@@ -1,3 +1,5 @@
+using Dcp.Server.Takeover;
+
 namespace Dcp.Server.Admin.Commands;
 
 /// <summary>
@@ -12,7 +14,7 @@ internal sealed class ReconnectCommand() : NodeCommand("RECONNECT")
         context.LogCommand(Name);
         foreach (var pool in pools)
             pool.Reconnect();
-        context.Complete(Name);
-        return Task.CompletedTask;
+        context.Control.OldProcess?.Evict(context.Argument, OldProcess.EvictionGrace);
+        return OldProcessWait.CompleteAsync(context, Name);
     }
 }

@@ -17,7 +17,7 @@ internal sealed class ReloadCommand() : NodeCommand("RELOAD", takesArgument: fal
             return context.Control.Reload();
         });
         if (problems is null)
-            context.Complete(Name);
+            await OldProcessWait.CompleteAsync(context, Name);
         else
             context.Error("RELOAD failed, see logs for additional details", SqlState.ConfigurationFileError);
     }

@@ -48,7 +48,6 @@ internal sealed class ResumeCommand() : NodeCommand("RESUME")
         }
 
         context.Host.ForEachSession(PinnedPause.Update);
-        context.Complete(Name);
-        return Task.CompletedTask;
+        return OldProcessWait.CompleteAsync(context, Name);
     }
 }

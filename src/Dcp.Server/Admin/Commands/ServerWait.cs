@@ -32,21 +32,34 @@ internal sealed class ServerWait
             : null;
 
     /// <summary>
-    /// Waits until no server is left. False if the wait was canceled or timed out; the caller then sends no response.
+    /// Waits until no server is left, here and on the old process. False if the wait was canceled or has failed; the caller
+    /// then sends no response.
     /// </summary>
     /// <param name="undo">Undoes the beginning of the command, if it is canceled or times out.</param>
     internal async Task<bool> RunAsync(Func<IEnumerable<ServerConnection>> getServers, Action? undo = null)
     {
-        if (!await _context.WaitUntilAsync(() => !getServers().Any() || IsTimedOut || IsOverdue, undo))
+        OldProcessWait oldProcess = new(
+            _context.Control.OldProcess,
+            _context.Argument,
+            includesPause: undo is not null
+        );
+        if (!await _context.WaitUntilAsync(() => IsOver() || IsTimedOut || IsOverdue, undo))
             return false;
-        if (!IsTimedOut && getServers().Any())
+        if (!IsTimedOut && !IsOver())
         {
             _context.Notice($"{_commandName} is waiting for {await DescribeHoldersAsync()}");
-            if (!await _context.WaitUntilAsync(() => !getServers().Any() || IsTimedOut, undo))
+            if (!await _context.WaitUntilAsync(() => IsOver() || IsTimedOut, undo))
                 return false;
         }
 
-        if (!IsTimedOut || !getServers().Any())
+        if (oldProcess.Failure is { } failure)
+        {
+            undo?.Invoke();
+            _context.Error(failure, SqlState.SystemError);
+            return false;
+        }
+
+        if (!IsTimedOut || IsOver())
             return true;
         var holdersText = await DescribeHoldersAsync();
         undo?.Invoke();
@@ -57,6 +70,11 @@ internal sealed class ServerWait
         );
         return false;
 
-        Task<string> DescribeHoldersAsync() => ServerWaitReporter.DescribeAsync(_context.Host, getServers());
+        bool IsOver() => !getServers().Any() && oldProcess.IsOver;
+
+        async Task<string> DescribeHoldersAsync() =>
+            oldProcess.IsOver || getServers().Any()
+                ? await ServerWaitReporter.DescribeAsync(_context.Host, getServers())
+                : $"the clients of {oldProcess.Subject}";
     }
 }

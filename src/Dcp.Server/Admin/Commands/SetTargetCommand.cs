@@ -6,7 +6,7 @@ namespace Dcp.Server.Admin.Commands;
 
 /// <summary>
 /// <c>SET TARGET owner/name STATE ready|drain|maint</c> and <c>WEIGHT n|n%</c>, like <c>set server</c> in HAProxy's
-/// runtime API. The change holds until the next start, or until a reload gives the target another weight.
+/// runtime API. The change holds until a cold start, or until a reload gives the target another weight.
 /// </summary>
 internal static class SetTargetCommand
 {
@@ -16,7 +16,7 @@ internal static class SetTargetCommand
     internal static string AllowedWeights { get; } =
         $"0 to {TargetEntry.MaxWeight}, or a percentage of the configured weight";
 
-    internal static void Run(ConsoleContext context, ParsedTargetCommand? command)
+    internal static async Task RunAsync(ConsoleContext context, ParsedTargetCommand? command)
     {
         if (command is null)
         {
@@ -39,12 +39,11 @@ internal static class SetTargetCommand
             "maint" => AdminState.Maint,
             _ => null,
         };
-        var getWeight = ParseWeight(command.Value);
         if (command.Property == "STATE" && state is null)
         {
             context.Error($"STATE must be ready, drain or maint, not '{command.Value}'");
         }
-        else if (command.Property == "WEIGHT" && getWeight is null)
+        else if (command.Property == "WEIGHT" && ParseWeight(command.Value) is null)
         {
             context.Error($"WEIGHT must be {AllowedWeights}, not '{command.Value}'");
         }
@@ -57,7 +56,7 @@ internal static class SetTargetCommand
                     command.Owner,
                     command.TargetName,
                     setsState ? state : null,
-                    setsState ? null : getWeight
+                    setsState ? null : command.Value
                 )
             )
             {
@@ -68,7 +67,7 @@ internal static class SetTargetCommand
             context.Host.Log.Note(
                 $"target {command.Owner}/{command.TargetName}: {command.Property.ToLowerInvariant()} set to {command.Value} on the console"
             );
-            context.Complete("SET");
+            await OldProcessWait.CompleteAsync(context, "SET", command.Owner);
         }
     }
 

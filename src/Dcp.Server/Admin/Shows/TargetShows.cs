@@ -62,6 +62,9 @@ internal sealed class TargetsShow() : Show<TargetRow>("TARGETS", Table)
             .JsonOnly(JsonNull.Omit),
         Text("position", t => t.Target.Lag.Status.Position?.LsnText),
         Text("late", t => t.Target.Lag.Status.Reason).Json(),
+        Text("set_state", t => t.Target.AdminState.ToLabel()),
+        Numeric("set_weight", t => t.Target.WeightOverride is { } weight ? $"{weight:0.##}" : null),
+        Text("system_id", t => t.Target.HostInfo?.SystemId),
     ];
 
     private protected override IEnumerable<TargetRow> GetRows(ConsoleContext context) =>

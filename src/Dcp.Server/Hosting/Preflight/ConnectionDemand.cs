@@ -24,13 +24,17 @@ internal readonly record struct ConnectionDemand(double PoolCount, double Pooled
                 var (settings, poolCount) = (config.GetSettings(entry, user), (double)userCount * copies);
                 var size = settings.AutoSizeBounds?.Max ?? (OrUnlimited(settings.PoolSize) + settings.ReserveServers);
                 var pooled = poolCount * size * CountLimits(settings);
+                var abandoned =
+                    settings.AbandonedTimeout is null && settings.CancelsAbandoned != true
+                        ? 0
+                        : settings.MaxAbandonedConnections;
                 var previous = byUser.GetValueOrDefault(user);
                 byUser[user] = (Math.Max(previous.Count, userCount), previous.Pooled + pooled);
                 entryPooled += pooled;
                 total = total with
                 {
                     PoolCount = total.PoolCount + poolCount,
-                    Abandoned = total.Abandoned + (poolCount * settings.MaxAbandonedConnections * nodeCount),
+                    Abandoned = total.Abandoned + (poolCount * abandoned * nodeCount),
                 };
             }
 

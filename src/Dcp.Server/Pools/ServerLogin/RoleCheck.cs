@@ -29,6 +29,8 @@ internal static class RoleCheck
         // A replication client's own options may have made its session read-only, which says nothing about the host.
         if (reported is { } hostInfo && !(role.ReadOnly && server.IsReplication))
             DatabaseTargets.ApplyHostInfo(server.Pool.PoolSet, server.Pool.Database, target, hostInfo);
+        if (targets.RequiresPrimary && role.Satisfies(requiredRole) && target.HostInfo is { Timeline: > 0 })
+            await PrimarySurvey.RunAsync(server, targets, target);
         if (target.Successor is { } successor)
             return CloseAndFail(server, CloseReason.PrimaryReplaced.Format(successor.Name), isWrongRole: true);
         var hasRequiredRole =

@@ -46,11 +46,13 @@ internal static class SideConnection
     internal static string DescribeFailure(CheckResult failure) =>
         failure.Info.Length > 0 ? failure.Info : failure.Code;
 
-    private static async Task<(CheckSession? Session, CheckResult? Failure)> OpenAsync(
+    /// <summary>Connects to any host, whatever the limits. On that reactor.</summary>
+    internal static async Task<(CheckSession? Session, CheckResult? Failure)> OpenAsync(
         Pool pool,
         Reactor reactor,
         Target target,
-        EndPoint endPoint
+        EndPoint endPoint,
+        TimeSpan? timeout = null
     )
     {
         var entry = pool.Database.Config;
@@ -61,7 +63,9 @@ internal static class SideConnection
                 ? ServerCredentials.FromPassword(pool.User.Name, password)
                 : pool.Credentials;
         var login = DatabaseLogin.For(entry, pool.PoolSet.Registry.ServerTls, credentials).ForMonitoring();
-        var (session, failure) = await CheckSession.OpenAsync(new(reactor, target, endPoint, login, s_timeout));
+        var (session, failure) = await CheckSession.OpenAsync(
+            new(reactor, target, endPoint, login, timeout ?? s_timeout)
+        );
         return (session, failure?.CheckResult);
     }
 }

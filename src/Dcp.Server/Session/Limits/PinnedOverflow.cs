@@ -13,7 +13,7 @@ namespace Dcp.Server.Session;
 internal sealed class PinnedOverflow(SessionHost host)
 {
     /// <summary>The number of connections that can be opened before half of any limit is used.</summary>
-    private const string HeadroomQuery = """
+    internal const string HeadroomQuery = """
         SET search_path = pg_catalog, pg_temp;
         WITH sessions AS (SELECT datname, usename FROM pg_stat_activity WHERE datid IS NOT NULL AND pid <> pg_backend_pid())
         SELECT min(allowed / 2 - used) FROM (VALUES

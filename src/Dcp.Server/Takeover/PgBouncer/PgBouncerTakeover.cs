@@ -35,6 +35,11 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
     /// <inheritdoc/>
     public int? OldProcessId => null;
 
+    public InheritedState State { get; private set; } = new([], []);
+
+    /// <inheritdoc/>
+    public OldProcess? OldProcess => null;
+
     /// <inheritdoc/>
     public List<(string Name, int Descriptor)> Listeners { get; } = [];
 
@@ -63,6 +68,7 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
         try
         {
             await takeover.ThrowIfTlsInUseAsync();
+            takeover.State = new InheritedState(await console.RunAsync("SHOW DATABASES"), []);
             foreach (var (row, descriptor) in await console.ReceiveSocketsAsync())
                 takeover.ClassifyRow(new PgBouncerRow(row, descriptor));
             return takeover;

@@ -13,7 +13,7 @@ internal static class QueryCheck
             return failure!.CheckResult;
         using (session)
         {
-            RoleProbe probe = new(async query => ToReply(await session.QueryAsync(query)));
+            var probe = RoleProbe.For(session);
             var queryRole = request.QueriesRole;
             var info = await probe.RunAsync(session.LoginParameters, queryRole, queryRole && !request.IsTimelineDenied);
             var (rows, error) = await session.QueryAsync(request.Config.Query);
@@ -30,7 +30,4 @@ internal static class QueryCheck
             return result with { HostInfo = info, IsTimelineDenied = probe.IsTimelineDenied };
         }
     }
-
-    private static HostReply ToReply((IReadOnlyList<string?[]> Rows, CheckResult? Failure) result) =>
-        new(result.Rows is [var cells, ..] ? cells : null, result.Failure is { Code: "L7STS" });
 }

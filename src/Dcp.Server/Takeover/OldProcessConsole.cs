@@ -14,12 +14,18 @@ namespace Dcp.Server.Takeover;
 /// </summary>
 internal sealed class OldProcessConsole : IDisposable
 {
+    private const string ApplicationName = "dcp takes over";
+
     private readonly DescriptorChannel _channel;
     private readonly DescriptorStream _stream;
     private readonly SimpleQueryClient _client;
 
     private OldProcessConsole(DescriptorChannel channel, DescriptorStream stream, SimpleQueryClient client) =>
         (_channel, _stream, _client) = (channel, stream, client);
+
+    /// <summary>A console client with this name is the new process. application_name_add_host may extend it.</summary>
+    internal static bool IsOwnName(string applicationName) =>
+        applicationName.StartsWith(ApplicationName, StringComparison.Ordinal);
 
     /// <summary>Logs in; null if no process listens there.</summary>
     /// <exception cref="IOException">The console refuses the login, or is not available.</exception>
@@ -65,7 +71,7 @@ internal sealed class OldProcessConsole : IDisposable
             DcpConfig.ConsoleDatabase,
             DcpConfig.ConsoleDatabase,
             Password: null,
-            "dcp"
+            ApplicationName
         );
         try
         {
@@ -120,6 +126,21 @@ internal sealed class OldProcessConsole : IDisposable
         catch (ServerErrorException exception)
         {
             throw new IOException($"the running process rejected {command}: {exception.Message}");
+        }
+    }
+
+    /// <summary>Runs a command. False if the process refuses it.</summary>
+    /// <exception cref="IOException">The process has closed the connection.</exception>
+    internal async Task<bool> TryRunAsync(string command)
+    {
+        try
+        {
+            await _client.QueryAsync(command, CancellationToken.None);
+            return true;
+        }
+        catch (ServerErrorException)
+        {
+            return false;
         }
     }
 

@@ -1,0 +1,114 @@
+using System.Globalization;
+using Dcp.Server.Config;
+using Dcp.Server.Frontends;
+using Dcp.Server.Pools;
+using Dcp.Server.Targets;
+using Row = System.Collections.Generic.Dictionary<string, string>;
+
+namespace Dcp.Server.Takeover;
+
+/// <summary>
+/// The old process's state that keeps writes away from a database or a host: pauses, disabled databases, the states of
+/// hosts, and the timelines of primaries. It is read from the console, because every release has one.
+/// </summary>
+/// <param name="databases">The rows of SHOW DATABASES.</param>
+/// <param name="targets">The rows of SHOW TARGETS.</param>
+internal sealed class InheritedState(IReadOnlyList<Row> databases, IReadOnlyList<Row> targets)
+{
+    /// <summary>The databases that this configuration places elsewhere than the old process's did.</summary>
+    internal HashSet<string> FindMoved(DcpConfig config) =>
+        [
+            .. from row in databases
+            where
+                config.FindDatabase(row["name"]) is not { } entry
+                || (entry.Host ?? "", $"{entry.Ports[0]}", entry.DbName) != (row["host"], row["port"], row["database"])
+            select row["name"],
+        ];
+
+    /// <summary>Applies the state, before this process has its first client.</summary>
+    internal async Task ApplyAsync(PoolSet pools, FrontendSet frontends)
+    {
+        foreach (var row in databases)
+        {
+            var (isPaused, isDisabled) = (row["paused"] == "1", row["disabled"] == "1");
+            if (!(isPaused || isDisabled) || pools.Registry.FindOrCreate(row["name"]) is not { } database)
+                continue;
+            database.IsDisabled = isDisabled;
+            if (isPaused)
+                PoolSet.Pause([database]);
+            pools.Log.Note($"takeover: database {database.Name} stays {(isPaused ? "paused" : "disabled")}");
+        }
+
+        foreach (var rows in targets.GroupBy(row => (Kind: row["kind"], Name: row["owner"])))
+        {
+            if (rows.Key.Kind == "frontend")
+            {
+                foreach (var frontend in frontends.All.Where(frontend => frontend.Targets.Name == rows.Key.Name))
+                    ApplyHostStates(frontend.Targets, rows);
+            }
+            else if (pools.Registry.FindOrCreate(rows.Key.Name) is { } database)
+            {
+                ApplyHostStates(pools.GetTargets(database), rows);
+                await ApplyTimelinesAsync(pools, database, rows);
+            }
+        }
+    }
+
+    /// <remarks>
+    /// Up to 0.3, dcp does not show whether the operator, an agent or the host has set a state or a weight. Whatever keeps
+    /// connections away then counts as the operator's.
+    /// </remarks>
+    private static void ApplyHostStates(TargetSet set, IEnumerable<Row> rows)
+    {
+        foreach (var row in rows)
+        {
+            var label = row.GetValueOrDefault("set_state", row["admin"]);
+            AdminState? state = label switch
+            {
+                "drain" => AdminState.Drain,
+                "maint" => AdminState.Maint,
+                _ => null,
+            };
+            var weightText = row.GetValueOrDefault("set_weight", row["weight"] == "0" ? "0" : "");
+            var hasWeight = double.TryParse(weightText, CultureInfo.InvariantCulture, out var weight);
+
+            // A host's name includes its port only while another host has the same address.
+            var name = set.States.FirstOrDefault(target => target.Name == row["name"])?.Name ?? Find(set, row)?.Name;
+            if (name is null || (state is null && !hasWeight))
+                continue;
+            set.TrySetStateOrWeight(name, state, hasWeight ? _ => weight : null);
+            set.Services.Log.Note(
+                $"takeover: target {set.Name}/{name} keeps its state {label}{(hasWeight ? $" and weight {weight}" : "")}"
+            );
+        }
+    }
+
+    private static async Task ApplyTimelinesAsync(PoolSet pools, Database database, IEnumerable<Row> rows)
+    {
+        var set = pools.GetTargets(database);
+        var primaries = rows.Where(row => set.RequiresRole && row["role"] is "primary" or "read-only").ToList();
+
+        // Primaries that serve side by side are separate systems, whose identifiers dcp does not show up to 0.3.
+        if (
+            primaries.Count(row =>
+                !row.ContainsKey("system_id") && !row["status"].StartsWith("DOWN", StringComparison.Ordinal)
+            ) > 1
+        )
+            return;
+        foreach (var row in primaries)
+        {
+            await set.RefreshAddressesAsync();
+            if (
+                !uint.TryParse(row.GetValueOrDefault("timeline"), CultureInfo.InvariantCulture, out var timeline)
+                || Find(set, row) is not { HostInfo: null, AdminState: not AdminState.Maint } target
+            )
+                continue;
+            TargetRole role = new(InRecovery: false, ReadOnly: row["role"] == "read-only");
+            var systemId = row.GetValueOrDefault("system_id") is { Length: > 0 } id ? id : null;
+            DatabaseTargets.ApplyHostInfo(pools, database, target, new HostInfo(role, timeline, systemId));
+        }
+    }
+
+    private static TargetState? Find(TargetSet set, Row row) =>
+        set.States.FirstOrDefault(target => target.EndPoint?.ToString() == row["address"]);
+}

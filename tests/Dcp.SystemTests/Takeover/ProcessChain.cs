@@ -1,0 +1,55 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Takeover;
+
+/// <summary>The processes that have served one port, each of which has taken over the one before it.</summary>
+internal sealed class ProcessChain : IAsyncDisposable
+{
+    private readonly SharedTempDirectory _directory = new();
+    private readonly List<PoolerProcess> _processes = [];
+
+    internal ProcessChain() => Config.Settings["unix_socket_dir"] = _directory.Path;
+
+    internal PoolerConfig Config { get; } = new();
+
+    internal PoolerProcess First => _processes[0];
+
+    internal PoolerProcess Current => _processes[^1];
+
+    /// <summary>Starts the first process. It is the last release if DCP_TEST_RELEASED names that executable.</summary>
+    internal async Task StartAsync()
+    {
+        var released = Environment.GetEnvironmentVariable("DCP_TEST_RELEASED");
+        _processes.Add(
+            await DcpProcess.StartWithCommandAsync(Config, command =>
+                File.Exists(released) ? [CopyReleased(released), .. command[1..]] : command
+            )
+        );
+    }
+
+    /// <summary>Restarts online, and returns when new connections reach the new process.</summary>
+    internal async Task RestartAsync()
+    {
+        _processes.Add(await DcpProcess.TakeOverAsync(Config, Current));
+        await Current.WaitForLogAsync("takeover: accepting clients");
+    }
+
+    internal async Task RunAsync(string command) => (await Current.ConsoleAsync(command)).EnsureSuccess();
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var process in _processes)
+            await process.DisposeAsync();
+        _directory.Dispose();
+    }
+
+    /// <summary>The pooler's account may have no access to the checkout.</summary>
+    private string CopyReleased(string binary)
+    {
+        foreach (
+            var file in File.Exists($"{binary}.dll") ? Directory.GetFiles(Path.GetDirectoryName(binary)!) : [binary]
+        )
+            File.Copy(file, _directory[Path.GetFileName(file)]);
+        return _directory[Path.GetFileName(binary)];
+    }
+}
