@@ -122,6 +122,7 @@ internal static class ServeCommand
             pooler.SharesSockets = takeover is not null;
             await pooler.StartAsync();
             await pooler.StartWebAsync();
+            new RuntimeMonitor(pooler.Host).Start();
             pooler.ReportStarted();
             signals.Begin();
             if (supervised)
