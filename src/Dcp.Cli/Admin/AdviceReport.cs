@@ -37,7 +37,19 @@ internal sealed class AdviceReport(int width)
         foreach (var row in rows)
             AppendApplication(row, [.. stateByApplication[GetKey(row)]]);
 
-        _text.Append("\nSet these keys and reload. \"...\" stands for the entry's other keys.\n");
+        // An older dcp has neither the total nor the steps.
+        if (rows[0].GetValueOrDefault("total_pool_size") is { Length: > 0 } total)
+            AppendParagraph($"The advised pools add up to {total} server connections for each dcp process.");
+        foreach (var steps in rows.Select(row => row.GetValueOrDefault("next_steps", "")).Except([""]))
+            AppendParagraph(steps);
+        AppendParagraph(
+            "Replace or add these lines, and reload."
+                + (
+                    rows.Exists(row => row["line"].Contains(" ... ", StringComparison.Ordinal))
+                        ? " \"...\" stands for keys that may hold secrets. Copy them from the present entry, or from its wildcard."
+                        : ""
+                )
+        );
         (string Section, string Line)[] lines =
         [
             .. rows.Select(row => (row["section"], row["line"])),
@@ -47,6 +59,8 @@ internal sealed class AdviceReport(int width)
             _text.Append($"\n[{section.Key}]\n").AppendJoin('\n', section).Append('\n');
         return ResultFormatter.Sanitize(_text.ToString(), keepLineBreaks: true);
     }
+
+    private void AppendParagraph(string text) => _text.Append('\n').Append(TextWidth.Wrap(text, width)).Append('\n');
 
     private void AppendApplication(Row row, Row[] state)
     {

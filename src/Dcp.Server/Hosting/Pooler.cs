@@ -354,6 +354,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
                 session.Pool is { } pool && removedDatabases.Contains(pool.Database)
             );
         Host.ReconfigureSessions();
+        _ = Log.WatchAsync(ModeChange.LogAsync(Host), "reload");
         Host.Pools.ConfigureTargets();
         OpenForcedUserPools();
     }

@@ -383,7 +383,11 @@ internal sealed partial class Pool
         else
             _autoSizer = null;
         WithLock(scheduler =>
-            scheduler.SetAutoSize(_autoSizer?.Size ?? 0, _autoSizer?.MaxOpen ?? 0, Constraints.OverflowCount)
+            scheduler.SetAutoSize(
+                _autoSizer?.Size ?? 0,
+                _autoSizer?.MaxOpen ?? 0,
+                Constraints.OverflowCount + Constraints.LeftoverSessionCount
+            )
         );
     }
 }

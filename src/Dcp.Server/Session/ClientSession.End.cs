@@ -139,6 +139,7 @@ internal sealed partial class ClientSession
         }
 
         ReadRouter?.End();
+        CountMode(-1);
         Pool?.OnClientLeft();
         _slot?.Release();
         Host.CancelKeys.Remove(this);

@@ -157,7 +157,11 @@ public sealed class AdviseTests(PostgresFixture postgres, BrowserFixture browser
         using var json = JsonDocument.Parse((await AdviseAsync(pooler, "--json")).EnsureSuccess().Output);
 
         const string keys = "pool_mode=transaction transaction_state=follow pool_size=4";
-        Assert.EndsWith($"\n[databases]\napp = ... {keys}\n", report.Output, StringComparison.Ordinal);
+        Assert.EndsWith(
+            $"\n[databases]\napp = {config.Databases["real"]} retry_drained=0 {keys}\n",
+            report.Output,
+            StringComparison.Ordinal
+        );
         Assert.Contains("3 at the 99th percentile, 3 at the peak", report.Output, StringComparison.Ordinal);
         Assert.Contains("> select pg_advisory_lock_shared(?)\n", report.Output, StringComparison.Ordinal);
         var web = json.RootElement.GetProperty("applications").EnumerateArray().Last();
@@ -183,7 +187,7 @@ public sealed class AdviseTests(PostgresFixture postgres, BrowserFixture browser
         (await pooler.ConsoleAsync("SET observe_traffic = 1")).EnsureSuccess();
         await Eventually.TrueAsync(async () =>
             await client.ScalarAsync("select 1") == "1"
-            && (await ShowAsync(pooler, "ADVICE")) is [[_, _, "early", .., var gaps]]
+            && (await ShowAsync(pooler, "ADVICE")) is [[_, _, "early", .., var gaps, _, _]]
             && gaps.StartsWith("1 client connected before observing began", StringComparison.Ordinal)
         );
 

@@ -16,6 +16,7 @@ public sealed class ConnectionDemandTests
     [InlineData("a = host=x", "auth_user = auth\nmax_abandoned_connections = 1", 140, 7)]
     [InlineData("a = host=x", "auth_user = auth\nmax_user_connections = 2", 14, 448)]
     [InlineData("* = host=x user=u max_db_connections=10", "max_abandoned_connections = 0", 30, 0)]
+    [InlineData("a = host=x user=u pool_size=5", "defaults = pgbouncer", 5, 0)]
     public void All_pools_are_added_up_within_their_limits(
         string entries,
         string settings,

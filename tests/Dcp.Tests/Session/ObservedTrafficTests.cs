@@ -56,10 +56,10 @@ public sealed class ObservedTrafficTests
     }
 
     [Theory]
-    [InlineData(50, 5, 0, 5000, 5, "5 concurrent transactions (99th percentile).")]
+    [InlineData(50, 5, 0, 5000, 5, "5 concurrent transactions at the peak.")]
     [InlineData(50, 5, 3, 5000, 8, "and up to 3 pinned clients.")]
-    [InlineData(6, 5, 6, 5000, 6, "and up to 6 pinned clients.")]
-    [InlineData(1, 1, 0, 5000, 2, "(99th percentile).")]
+    [InlineData(6, 5, 6, 5000, 7, "and up to 6 pinned clients.")]
+    [InlineData(1, 1, 0, 5000, 2, "at the peak.")]
     [InlineData(50, 5, 0, 900, null, "needs 1000 transactions.")]
     [InlineData(30, 30, 0, 5000, 30, "Try pool_size=auto.")]
     [InlineData(200, 5, 0, 5000, 5, "so the demand may be higher.")]
@@ -86,24 +86,31 @@ public sealed class ObservedTrafficTests
     }
 
     [Theory]
-    [InlineData(PoolMode.Session, "pool_mode=session")]
-    [InlineData(PoolMode.Transaction, "pool_mode=transaction transaction_state=follow pool_size=2")]
-    public void A_pool_that_meets_a_limit_keeps_its_mode(PoolMode mode, string keys) =>
-        Assert.Equal(
-            keys,
-            PoolAdvice.For(Run(1, 5000), s_sessionPooling with { PoolMode = mode }, meetsLimit: true).FormatKeys()
-        );
-
-    [Fact]
-    public void A_line_for_several_pools_harms_none_of_them()
+    [InlineData(PoolMode.Session, null)]
+    [InlineData(PoolMode.Transaction, 2)]
+    public void A_pool_that_meets_a_limit_keeps_its_mode(PoolMode mode, int? size)
     {
-        PoolAdvice small = new(PoolMode.Transaction, 3, ""),
-            large = new(PoolMode.Transaction, 9, ""),
-            session = new(PoolMode.Session, null, "");
+        var advice = PoolAdvice.For(Run(1, 5000), s_sessionPooling with { PoolMode = mode }, meetsLimit: true);
 
-        Assert.Equal(9, small.SharedWith([small, large]).Size);
-        Assert.Null(small.SharedWith([small, large with { Size = null }]).Size);
-        Assert.Equal("transaction_state=follow", session.SharedWith([small, session]).FormatKeys());
+        Assert.Equal((mode, size), (advice.Mode, advice.Size));
+    }
+
+    [Theory]
+    [InlineData("app = pool_size=9 host=db", "app", true, "app = host=db pool_size=2")]
+    [InlineData("*_ro = host=db", "my app_ro", true, "\"my app_ro\" = host=db dbname='my app' pool_size=2")]
+    [InlineData("* = host=db user=u password=secret", "app", true, "app = host=db user=u ... pool_size=2")]
+    [InlineData(
+        "* = connect_query='set a.b = ''c'''",
+        "app",
+        true,
+        "app = connect_query='set a.b = ''c''' pool_size=2"
+    )]
+    [InlineData("* = connect_query='set a.b = ''c'''", "app", false, "app = ... pool_size=2")]
+    public void A_line_is_complete_except_for_secrets(string entry, string name, bool isAdmin, string expected)
+    {
+        var config = ConfigLoader.LoadText($"[databases]\n{entry}\n[pgbouncer]\n", "dcp.ini").Config!;
+
+        Assert.Equal(expected, EntryLine.Format(config.FindDatabase(name)!, [("pool_size", "2")], isAdmin));
     }
 
     /// <summary>Runs transactions while all but one of the concurrent ones stay open.</summary>

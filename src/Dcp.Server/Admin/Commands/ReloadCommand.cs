@@ -1,3 +1,4 @@
+using Dcp.Server.Session;
 using Dcp.Wire;
 
 namespace Dcp.Server.Admin.Commands;
@@ -16,6 +17,8 @@ internal sealed class ReloadCommand() : NodeCommand("RELOAD", takesArgument: fal
             context.Host.Log.Reopen();
             return context.Control.Reload();
         });
+        if (problems is null && await ModeChange.DescribeAsync(context.Host) is { } notice)
+            context.Notice(notice);
         if (problems is null)
             await OldProcessWait.CompleteAsync(context, Name);
         else

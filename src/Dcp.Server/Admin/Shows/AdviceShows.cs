@@ -23,7 +23,7 @@ internal abstract class AdviceTableShow<TRow>(string name, Table<TRow> table) : 
                 "Set observe_traffic = 1 in [pgbouncer] and reload. SET observe_traffic = 1 enables it until the next "
                     + "reload."
             );
-        return Advisor.AdviseAsync(context.Host);
+        return Advisor.AdviseAsync(context.Host, context.IsAdmin);
     }
 }
 
@@ -41,12 +41,14 @@ internal sealed class AdviceShow() : AdviceTableShow<ApplicationAdvice>("ADVICE"
         Int4("concurrent_p99", "their 99th percentile", a => a.Application.Concurrency.GetPercentile(99)).Json(),
         Int4("pinned", "peak of clients that would be pinned", a => a.Application.Concurrency.Pinned.Peak).Json(),
         Int8("longest_pin_ms", "longest such pin", a => (long)a.LongestPin.TotalMilliseconds).Json(),
-        Int4("pool_size", "size for its pool; NULL to keep it", a => a.Pool.Size).Json(),
-        Text("reason", "basis of the mode and size", a => a.Pool.Reason).Json(),
-        Text("section", "section for `line`", a => a.Line.Section).Json(),
-        Text("line", "line for the configuration", a => a.Line.Text).Json(),
+        Int4("pool_size", "size for its pool; NULL to keep it", a => a.Size).Json(),
+        Text("reason", "basis of the mode and size", a => a.Reason).Json(),
+        Text("section", "section for `line`", _ => "databases").Json(),
+        Text("line", "line for the configuration", a => a.Line).Json(),
         Text("global_line", "line for `[pgbouncer]`, if any", a => a.GlobalLine).Json(),
         Text("gaps", "traffic that the advice misses", a => a.Gaps).Json(),
+        Text("next_steps", "commands that `line` needs besides a reload", a => a.NextSteps).Json(),
+        Int8("total_pool_size", "sum over all observed pools; NULL if unlimited", a => a.TotalSize).Json(),
     ];
 
     private protected override async ValueTask<IEnumerable<ApplicationAdvice>> GetRowsAsync(ConsoleContext context) =>

@@ -149,7 +149,12 @@ internal sealed class ConfigDraft
             Problems.Error(entry.At, $"the database name \"{entry.Name}\" is reserved for the admin console");
             return;
         }
-        DatabaseConfig initial = new() { Name = entry.Name, At = entry.At };
+        DatabaseConfig initial = new()
+        {
+            Name = entry.Name,
+            At = entry.At,
+            TextAsWritten = entry.Value,
+        };
         // The flavor is read first, whatever its position, so that other keys replace its defaults.
         var isCockroach = PairReader
             .Read(entry.Value, out _)

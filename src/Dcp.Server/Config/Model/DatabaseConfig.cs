@@ -10,6 +10,9 @@ public sealed record DatabaseConfig
 
     public Position At { get; init; }
 
+    /// <summary>The key=value pairs, with any passwords.</summary>
+    internal string TextAsWritten { get; init; } = "";
+
     /// <summary>The entry was made from the fallback entry, for a name without an entry of its own.</summary>
     public bool IsAutoCreated { get; init; }
 

@@ -5,50 +5,58 @@ using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Diagnostics;
 
-/// <summary>A line for the configuration. <c>...</c> stands for the keys that its entry has already.</summary>
-internal sealed record ConfigLine(string Section, string Text);
-
 /// <summary>The advice for one application.</summary>
+/// <param name="Size">The new size of its pool; null if that stays.</param>
+/// <param name="Line">The line for [databases].</param>
 /// <param name="GlobalLine">A line for [pgbouncer]; null if the application needs none.</param>
 /// <param name="Gaps">Sentences on traffic that the advice does not cover; empty if there is none.</param>
+/// <param name="NextSteps">Sentences on what the line needs besides a reload; empty if it needs nothing.</param>
+/// <param name="TotalSize">The sum of the advised sizes of all observed pools; null if one has no limit.</param>
 internal sealed record ApplicationAdvice(
     ObservedApplication Application,
     TimeSpan ObservedFor,
     TimeSpan LongestPin,
     StateAdvice[] State,
-    PoolAdvice Pool,
-    ConfigLine Line,
+    int? Size,
+    string Reason,
+    string Line,
     string? GlobalLine,
-    string Gaps
+    string Gaps,
+    string NextSteps,
+    long? TotalSize
 );
 
 /// <summary>Turns the observed traffic into advice, for the present configuration. Any thread.</summary>
 internal static class Advisor
 {
-    private const string Databases = "databases";
-    private const string Users = "users";
-
     /// <summary>The advice for all applications, by database, user and name. Empty without observe_traffic.</summary>
-    internal static async Task<ApplicationAdvice[]> AdviseAsync(SessionHost host)
+    /// <inheritdoc cref="EntryLine.Format"/>
+    internal static async Task<ApplicationAdvice[]> AdviseAsync(SessionHost host, bool isAdmin = false)
     {
         if (host.Traffic is not { } traffic)
             return [];
 
-        await host.CollectAsync(RecordPinDuration);
+        var oldClients = (await host.CollectAsync(Inspect)).OfType<OldModeClient>().ToLookup(client => client.Pool);
         var (config, reactor) = (host.Registry.Config, host.Reactors[0]);
-        PoolTraffic[] pools =
+        EntryAdvice[] entries =
         [
-            .. from application in traffic.GetApplications()
-            group application by application.Pool into pool
-            let entry = config.FindDatabase(pool.Key.Database)
+            .. from applications in traffic.GetApplications().GroupBy(application => application.Pool)
+            group applications by applications.Key.Database into pools
+            let entry = config.FindDatabase(pools.Key)
             where entry is not null
-            select new PoolTraffic(config, entry, pool),
+            select new EntryAdvice(
+                config,
+                entry,
+                [.. pools.Select(pool => new PoolTraffic(host, entry, pool, oldClients))]
+            ),
         ];
-        var lines = CreateLines(config, pools);
+        long[] sizes = [.. entries.SelectMany(entry => entry.Pools.Select(entry.GetMaxServers))];
         var observedFor = reactor.Elapsed(traffic.StartedAt, reactor.Clock.GetTimestamp());
         return
         [
-            .. from pool in pools
+            .. from entry in entries
+            let line = entry.FormatLine(isAdmin)
+            from pool in entry.Pools
             from application in pool.Applications
             let state = pool.State[application].ToArray()
             orderby pool.Observed.Database, application.User, application.Name
@@ -57,64 +65,26 @@ internal static class Advisor
                 observedFor,
                 reactor.Elapsed(0, application.LongestPin),
                 state,
-                lines[pool].Advice,
-                lines[pool].Line,
-                NeedsStatementTracking(config, pool.Advice, state) ? "max_prepared_statements = 200" : null,
-                string.Join(' ', DescribeGaps(traffic, application))
+                entry.GetSize(pool),
+                entry.Explain(pool),
+                line,
+                NeedsStatementTracking(config, entry.Mode, state) ? "max_prepared_statements = 200" : null,
+                string.Join(' ', DescribeGaps(traffic, application)),
+                entry.DescribeNextSteps(),
+                sizes.Contains(0) ? null : sizes.Sum()
             ),
         ];
     }
 
-    private static bool RecordPinDuration(ClientSession session)
+    private static OldModeClient? Inspect(ClientSession session)
     {
         session.Lease.Observer?.RecordPinDuration();
-        return true;
+        return session.Pool is { } pool && ModeChange.HasOldMode(session) ? new(pool, !session.IsStateKnown) : null;
     }
 
-    /// <summary>
-    /// A database's entry applies to all its users, and a user's entry overrides it in all databases. So a user gets a
-    /// line of its own if it shares a database, or has such an entry already.
-    /// </summary>
-    private static Dictionary<PoolTraffic, (PoolAdvice Advice, ConfigLine Line)> CreateLines(
-        DcpConfig config,
-        PoolTraffic[] pools
-    )
-    {
-        var poolsByDatabase = pools.ToLookup(pool => pool.Observed.Database);
-        HashSet<string> users =
-        [
-            .. from pool in pools
-            where poolsByDatabase[pool.Observed.Database].Count() > 1 || config.FindUser(pool.Observed.User) is not null
-            select pool.Observed.User,
-        ];
-        Dictionary<PoolTraffic, (PoolAdvice Advice, ConfigLine Line)> lines = [];
-        foreach (
-            var group in pools.GroupBy(pool =>
-                users.Contains(pool.Observed.User) ? (Users, pool.Observed.User) : (Databases, pool.Observed.Database)
-            )
-        )
-        {
-            var (section, name) = group.Key;
-            PoolAdvice[] all = [.. group.Select(pool => pool.Advice)];
-            var otherKeys = section == Databases || config.FindUser(name) is not null ? "... " : "";
-            foreach (var pool in group)
-            {
-                var advice = pool.Advice.SharedWith(all);
-                lines[pool] = (advice, new(section, $"{QuoteName(name)} = {otherKeys}{advice.FormatKeys()}"));
-            }
-        }
-
-        return lines;
-    }
-
-    private static string QuoteName(string name) =>
-        name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '_' or '.' or '-')
-            ? name
-            : Quote.Identifier(Printable.Sanitize(name));
-
-    private static bool NeedsStatementTracking(DcpConfig config, PoolAdvice advice, StateAdvice[] state) =>
+    private static bool NeedsStatementTracking(DcpConfig config, PoolMode mode, StateAdvice[] state) =>
         config.Pooler.MaxPreparedStatements == 0
-        && advice.Mode != PoolMode.Session
+        && mode != PoolMode.Session
         && Array.Exists(state, item => item.Use.Kind == SessionStateKind.NamedStatement);
 
     private static IEnumerable<string> DescribeGaps(ObservedTraffic traffic, ObservedApplication application)
@@ -133,41 +103,5 @@ internal static class Advisor
 
         if (traffic.HasSkippedPools)
             yield return $"dcp observes only the first {ObservedTraffic.MaxPools} pools.";
-    }
-
-    private sealed class PoolTraffic
-    {
-        internal PoolTraffic(
-            DcpConfig config,
-            DatabaseConfig entry,
-            IGrouping<ObservedPool, ObservedApplication> applications
-        )
-        {
-            var settings = config.GetSettings(entry, applications.Key.User);
-            StateAdvice[] state =
-            [
-                .. from application in applications
-                from use in application.Uses
-                let client = config.GetSettings(entry, application.User)
-                select StateAdvice.For(application, use, settings, client) into item
-                orderby item.Outcome, item.Label, item.Use.Name
-                select item,
-            ];
-            (Observed, Applications, State) = (
-                applications.Key,
-                applications,
-                state.ToLookup(item => item.Application)
-            );
-            var meetsLimit = Array.Exists(state, item => item.Outcome == StateOutcome.Limit);
-            Advice = PoolAdvice.For(Observed.Concurrency, settings, meetsLimit);
-        }
-
-        internal ObservedPool Observed { get; }
-
-        internal IEnumerable<ObservedApplication> Applications { get; }
-
-        internal ILookup<ObservedApplication, StateAdvice> State { get; }
-
-        internal PoolAdvice Advice { get; }
     }
 }

@@ -6,12 +6,11 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Diagnostics;
 
 /// <summary>The pool mode and size that follow from one pool's traffic.</summary>
-/// <param name="Mode">Null if the pool should keep its mode.</param>
 /// <param name="Size">Null if the pool should keep its size.</param>
 /// <param name="Reason">Sentences on how the mode and the size came about.</param>
-internal sealed record PoolAdvice(PoolMode? Mode, int? Size, string Reason)
+internal sealed record PoolAdvice(PoolMode Mode, int? Size, string Reason)
 {
-    /// <summary>With fewer transactions, the 99th percentile rests on fewer than ten of them.</summary>
+    /// <summary>Fewer transactions than this say too little to shrink a pool.</summary>
     internal const int MinTransactions = 1000;
 
     /// <summary>With one server, a single slow transaction would stop all others.</summary>
@@ -22,7 +21,13 @@ internal sealed record PoolAdvice(PoolMode? Mode, int? Size, string Reason)
 
     /// <param name="settings">The pool's present settings.</param>
     /// <param name="meetsLimit">An application uses state that transaction pooling cannot keep.</param>
-    internal static PoolAdvice For(Concurrency traffic, PoolerSettings settings, bool meetsLimit)
+    /// <param name="missesClients">dcp does not see the statements of some clients.</param>
+    internal static PoolAdvice For(
+        Concurrency traffic,
+        PoolerSettings settings,
+        bool meetsLimit,
+        bool missesClients = false
+    )
     {
         var isSession = settings.PoolMode == PoolMode.Session;
         if (isSession && meetsLimit)
@@ -32,15 +37,30 @@ internal sealed record PoolAdvice(PoolMode? Mode, int? Size, string Reason)
         if (settings.AutoSizeBounds is not null)
             return new(mode, null, "The pool keeps its automatic size.");
 
-        if (traffic.TransactionCount < MinTransactions)
-            return new(mode, null, $"The pool keeps its size, because a new one needs {MinTransactions} transactions.");
+        // A percentile would miss a few long transactions, such as a nightly job's. A pinned client's own transactions count
+        // twice, so the sum can exceed the number of clients. Pins must still leave a server for a new client.
+        var (running, pinned, clients) = (traffic.PeakTransactions, traffic.Pinned.Peak, traffic.Clients.Peak);
+        var demand = (int)Math.Max(Math.Min(running + pinned, clients), pinned + 1);
+        var fitsToday = settings.PoolSize == 0 || demand <= settings.PoolSize;
+        if (fitsToday && missesClients)
+            return new(
+                mode,
+                null,
+                "The pool keeps its size, because dcp cannot observe some clients from before a takeover."
+            );
+        if (fitsToday && settings.LimitScope == LimitScope.Cluster)
+            return new(mode, null, "The pool keeps its size, which it shares with the other nodes.");
+        if (fitsToday && traffic.TransactionCount < MinTransactions)
+            return new(
+                mode,
+                null,
+                $"The pool keeps its size, because a smaller one needs {MinTransactions} transactions."
+            );
 
-        // A pinned client's own transactions count twice, so the sum can exceed the number of clients.
-        var (running, pinned, clients) = (traffic.GetPercentile(99), traffic.Pinned.Peak, traffic.Clients.Peak);
-        var size = (int)Math.Max(Math.Min(running + pinned, clients), MinSize);
+        var size = Math.Max(demand, Math.Max(MinSize, settings.MinPoolSize));
         var reason =
             $"A pool of {size} serves {Plural.Format(clients, "client")}: "
-            + $"{Plural.Format(running, "concurrent transaction")} (99th percentile)"
+            + $"{Plural.Format(running, "concurrent transaction")} at the peak"
             + (pinned > 0 ? $" and up to {Plural.Format(pinned, "pinned client")}." : ".");
         if (settings.PoolSize > 0 && size > settings.PoolSize)
             reason +=
@@ -54,22 +74,4 @@ internal sealed record PoolAdvice(PoolMode? Mode, int? Size, string Reason)
             reason += " The clients hardly paused, so a smaller pool may be faster. Try pool_size=auto.";
         return new(mode, size, reason);
     }
-
-    /// <summary>This advice, changed so that one line of the configuration suits all these pools.</summary>
-    internal PoolAdvice SharedWith(PoolAdvice[] all)
-    {
-        var mode = Array.TrueForAll(all, other => other.Mode == Mode) ? Mode : null;
-        var size = mode is null || Array.Exists(all, other => other.Size is null) ? null : all.Max(other => other.Size);
-        return (mode, size) == (Mode, Size)
-            ? this
-            : new(mode, size, $"{Reason} The user's line differs, because it covers other databases too.");
-    }
-
-    /// <summary>The keys for an entry of [databases] or [users].</summary>
-    internal string FormatKeys() =>
-        Mode == PoolMode.Session
-            ? "pool_mode=session"
-            : (Mode is { } mode ? $"pool_mode={ValueKinds.PoolMode.Format(mode)} " : "")
-                + "transaction_state=follow"
-                + (Size is { } size ? $" pool_size={size}" : "");
 }

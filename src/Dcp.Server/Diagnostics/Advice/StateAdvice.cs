@@ -17,7 +17,7 @@ internal enum StateOutcome
 }
 
 /// <summary>One kind of state that an application uses, and its fate today and in transaction pooling.</summary>
-/// <param name="CanLeak">The state can reach other clients with the present configuration.</param>
+/// <param name="CanLeak">The state can reach other clients today.</param>
 /// <param name="Detail">The outcome in a sentence, and the way to a better one.</param>
 internal sealed record StateAdvice(
     ObservedApplication Application,
@@ -40,27 +40,27 @@ internal sealed record StateAdvice(
         };
 
     /// <param name="pool">The settings of the application's pool.</param>
-    /// <param name="client">The settings of its clients.</param>
+    /// <param name="isUntracked">The pool has, or can get, shared servers with state that dcp does not track.</param>
     internal static StateAdvice For(
         ObservedApplication application,
         StateUse use,
         PoolerSettings pool,
-        PoolerSettings client
+        bool isUntracked
     )
     {
         var (label, outcome, detail) = Describe(use.Kind);
         if (use is { Kind: not SessionStateKind.Unknown, Name.Length: > 0 })
             label += $" {Printable.Sanitize(use.Name)}";
-        return new(application, use, label, CanReachOthers(use.Kind, pool, client), outcome, detail);
+        return new(application, use, label, CanReachOthers(use.Kind, pool, isUntracked), outcome, detail);
     }
 
-    private static bool CanReachOthers(SessionStateKind kind, PoolerSettings pool, PoolerSettings client)
+    private static bool CanReachOthers(SessionStateKind kind, PoolerSettings pool, bool isUntracked)
     {
-        var isSession = pool.PoolMode == PoolMode.Session;
+        var isSession = pool.PoolMode == PoolMode.Session && !isUntracked;
         if (kind == SessionStateKind.NamedStatement && !isSession && pool.MaxPreparedStatements > 0)
             return false;
 
-        if (!isSession && client.SessionStateMode != SessionStateMode.Ignore)
+        if (!isSession && !isUntracked)
             return kind is SessionStateKind.NamedStatement;
 
         var isReset = pool.ServerResetQuery.Length > 0 && (isSession || pool.ServerResetQueryAlways);

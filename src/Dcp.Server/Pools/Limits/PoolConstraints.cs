@@ -56,6 +56,8 @@ internal readonly record struct SlotRejection(ConnectionLimit? Limit, TimeSpan R
 /// <summary>The constraints of a running pool. Any thread.</summary>
 internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
 {
+    private int _sessionClientCount;
+
     /// <summary>The pool's recent demand for slots under shared limits.</summary>
     internal SlotDemandHistory DemandHistory { get; } = new(pool.PoolSet.LimitQueue);
 
@@ -65,6 +67,16 @@ internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
         get => pool.Settings.PoolSize > 0 ? field : 0;
         set;
     }
+
+    /// <summary>
+    /// The number of servers beyond the pool's size for clients that are still in session pooling after the pool has left it.
+    /// </summary>
+    internal int LeftoverSessionCount =>
+        pool.Settings is { PoolSize: > 0, PoolMode: not Config.PoolMode.Session }
+            ? Volatile.Read(ref _sessionClientCount)
+            : 0;
+
+    internal void CountSessionClients(int change) => Interlocked.Add(ref _sessionClientCount, change);
 
     public bool IsPaused => pool.Database.IsPaused || pool.PoolSet.IsAllPaused;
 

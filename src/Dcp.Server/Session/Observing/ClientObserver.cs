@@ -138,6 +138,8 @@ internal sealed class ClientObserver
     {
         (_mayStateHaveChanged, _hasEnded) = (false, true);
         OnTransactionEnded();
+        if (!_session.IsStateKnown)
+            _pool.UntrackedUntil = _session.Reactor.Now;
         if (_application is not null)
             Leave();
     }

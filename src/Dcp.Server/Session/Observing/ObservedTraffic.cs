@@ -14,6 +14,11 @@ internal sealed class ObservedPool(string database, string user, ObservedCatalog
     internal ObservedCatalog Catalog => catalog;
 
     internal Concurrency Concurrency { get; } = new();
+
+    /// <summary>
+    /// The last time at which a client with untracked state left (timestamp). Servers from before then may have that state.
+    /// </summary>
+    internal long UntrackedUntil { get; set; } = long.MinValue;
 }
 
 /// <summary>

@@ -20,7 +20,7 @@ export function adviceTable(parent) {
     count('concurrent, peak', 'concurrent_peak'),
     count('would be pinned', 'pinned'),
     { title: 'longest pin', number: true, text: (a) => (a.pinned > 0 ? duration(a.longest_pin_ms / 1000) : ''), sort: (a) => a.longest_pin_ms },
-    { title: 'advice for its pool', wide: true, text: (a) => `${a.reason} ${a.gaps}`.trim() },
+    { title: 'advice for its pool', wide: true, text: (a) => `${a.reason} ${a.gaps} ${a.next_steps}`.trim() },
   ], keyOf, 'No traffic yet.', 10);
 }
 
@@ -51,7 +51,7 @@ export async function drawAdvice(tables) {
     const { on, applications, state } = await response.json();
     const period = applications.length > 0 ? ` from ${span(applications[0].seconds)} of traffic` : '';
     setText($('advice-hint'), on
-      ? `Predictions for transaction pooling${period}. In the lines for the configuration, ... stands for the keys that an entry has already.`
+      ? `Predictions for transaction pooling${period}. In the lines for the configuration, ... stands for keys that may hold secrets: copy them from the present entry.`
       : 'Set observe_traffic = 1 to learn whether your applications suit transaction pooling, and at which pool size.');
     $('advice').hidden = !on;
     $('advice-state').hidden = $('advice-lines').hidden = applications.length === 0;
