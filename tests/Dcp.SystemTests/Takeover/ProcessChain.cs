@@ -46,10 +46,10 @@ internal sealed class ProcessChain : IAsyncDisposable
     /// <summary>The pooler's account may have no access to the checkout.</summary>
     private string CopyReleased(string binary)
     {
-        foreach (
-            var file in File.Exists($"{binary}.dll") ? Directory.GetFiles(Path.GetDirectoryName(binary)!) : [binary]
-        )
-            File.Copy(file, _directory[Path.GetFileName(file)]);
+        DcpBinary.Copy(
+            File.Exists($"{binary}.dll") ? Directory.GetFiles(Path.GetDirectoryName(binary)!) : [binary],
+            _directory.Path
+        );
         return _directory[Path.GetFileName(binary)];
     }
 }

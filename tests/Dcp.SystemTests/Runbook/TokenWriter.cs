@@ -1,0 +1,121 @@
+using System.Collections.Concurrent;
+using System.Security.Authentication;
+using Dcp.SystemTests.Support;
+using Npgsql;
+
+namespace Dcp.SystemTests.Runbook;
+
+internal enum WriterKind
+{
+    Plain,
+    Prepared,
+
+    /// <summary>Connects again for each write, with TLS 1.3.</summary>
+    ShortLived,
+    Listening,
+    Pinned,
+    Tls12,
+}
+
+/// <param name="ConnectedAtStep">The number of the step during which the failed connection was opened.</param>
+internal sealed record WriterFailure(WriterKind Kind, int ConnectedAtStep, NpgsqlException Error);
+
+/// <summary>A client that writes unique tokens until it is disposed, and connects again after each error.</summary>
+internal sealed class TokenWriter : IAsyncDisposable
+{
+    private readonly WriterKind _kind;
+    private readonly OperatedSite _site;
+    private readonly Task _task;
+    private volatile bool _isStopping;
+    private volatile bool _shouldReconnect;
+
+    internal TokenWriter(WriterKind kind, OperatedSite site)
+    {
+        (_kind, _site) = (kind, site);
+        _task = Task.Run(RunAsync);
+    }
+
+    internal ConcurrentQueue<string> Acknowledged { get; } = new();
+
+    internal ConcurrentQueue<WriterFailure> Failures { get; } = new();
+
+    /// <summary>The subject of the certificate at the last TLS handshake.</summary>
+    internal string? Certificate { get; private set; }
+
+    /// <summary>Connects again between two writes, as after a deploy.</summary>
+    internal void Reconnect() => _shouldReconnect = true;
+
+    /// <summary>Waits for writes that begin after this call.</summary>
+    internal Task WaitForProgressAsync()
+    {
+        var goal = Acknowledged.Count + 3;
+        return Eventually.TrueAsync(
+            () => Acknowledged.Count >= goal,
+            () => $"{_kind} does not write: {_task.Exception} {Failures.LastOrDefault()}"
+        );
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _isStopping = true;
+        await _task;
+    }
+
+    private async Task RunAsync()
+    {
+        while (!_isStopping)
+        {
+            var step = _site.StepNumber;
+            try
+            {
+                await RunSessionAsync();
+            }
+            catch (NpgsqlException error)
+            {
+                Failures.Enqueue(new(_kind, step, error));
+            }
+
+            await Delay.PaceAsync(250);
+        }
+    }
+
+    private async Task RunSessionAsync()
+    {
+        _shouldReconnect = _kind == WriterKind.ShortLived;
+        NpgsqlSlimDataSourceBuilder builder = new(
+            Connections.GetConnectionString(_site.Port, "app", OperatedSite.User, _site.Password)
+        );
+        builder.ConfigureTypeLoading(types => types.EnableTypeLoading(false)).EnableTransportSecurity();
+        if (_kind is WriterKind.Tls12 or WriterKind.ShortLived)
+            builder.ConnectionStringBuilder.SslMode = SslMode.Require;
+        builder.UseSslClientAuthenticationOptionsCallback(options =>
+        {
+#pragma warning disable CA5398 // The version decides whether a client can move to another process.
+            options.EnabledSslProtocols = _kind == WriterKind.Tls12 ? SslProtocols.Tls12 : SslProtocols.Tls13;
+#pragma warning restore CA5398
+            options.RemoteCertificateValidationCallback = (_, certificate, _, _) =>
+                (Certificate = certificate?.Subject) is not null;
+        });
+        await using var source = builder.Build();
+        await using var connection = await source.OpenConnectionAsync();
+        if (_kind is WriterKind.Listening or WriterKind.Pinned)
+            await connection.ExecuteAsync(
+                _kind == WriterKind.Pinned ? "create temp table mine as select" : "listen jobs"
+            );
+
+        await using NpgsqlCommand write = new(
+            $"insert into tokens select $1{(_kind == WriterKind.Pinned ? " from mine" : "")}",
+            connection
+        );
+        var token = write.Parameters.AddWithValue("");
+        if (_kind == WriterKind.Prepared)
+            await write.PrepareAsync();
+        do
+        {
+            token.Value = $"{_kind} {Guid.NewGuid()}";
+            await write.ExecuteNonQueryAsync();
+            Acknowledged.Enqueue((string)token.Value);
+            await Delay.PaceAsync(40);
+        } while (!_isStopping && !_shouldReconnect);
+    }
+}
