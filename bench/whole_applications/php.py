@@ -39,7 +39,7 @@ class Roundcube(PhpApplication):
 class MediaWiki(PhpApplication):
     name = "mediawiki"
     packages = Debian("mediawiki")
-    settings: Mapping[str, str] = {"reserve_pool_size": "8"}
+    settings: Mapping[str, str] = {"reserve_pool_size": "8", "reserve_pool_timeout": "0.1"}
     check = """SELECT lower(page_title), comment_text, lower(pl_title) FROM mediawiki.page
                JOIN mediawiki.revision_comment_temp ON revcomment_rev = page_latest
                JOIN mediawiki.comment ON comment_id = revcomment_comment_id
