@@ -130,12 +130,13 @@ internal static class ServeCommand
             if (shouldTakeOver && takeover is null)
                 pooler.Log.Note("no running process to take over from, starting normally");
             if (takeover is not null)
-                await pooler.TakeOverAsync(takeover, pidFile.Rewrite);
+                await pooler.TakeOverAsync(takeover, pidFile);
             pooler.SharesSockets = false;
             if (takeover is null)
                 ServiceManager.NotifyReady();
             else
                 ServiceManager.NotifyReadyAfterTakeover();
+            await pooler.AcceptingTask;
             if (Daemon.IsDaemon)
                 Daemon.ReportReady(logger);
             if (takeover is null)

@@ -30,10 +30,13 @@ internal sealed class PidFile : IDisposable
         return new PidFile(path, previousPid);
     }
 
+    /// <summary>The takeover has succeeded, so the file is never given back.</summary>
+    internal void Keep() => _previousPid = null;
+
     /// <summary>Writes the file again, because the process that was taken over has removed it at its end.</summary>
     internal void Rewrite()
     {
-        _previousPid = null;
+        Keep();
         if (_path.Length > 0)
             Write(_path, Environment.ProcessId);
     }

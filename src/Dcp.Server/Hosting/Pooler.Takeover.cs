@@ -19,13 +19,17 @@ internal sealed partial class Pooler
         private set;
     }
 
-    /// <summary>Applies the old process's restrictions, and then receives its clients.</summary>
-    /// <inheritdoc cref="ITakeoverReceiver.Begin"/>
-    internal async Task TakeOverAsync(ITakeoverReceiver takeover, Action onOldProcessExited)
+    /// <summary>Completes when new connections, such as the operator's next command, reach only this process.</summary>
+    internal Task AcceptingTask { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Applies the old process's restrictions, and then begins to receive its clients.</summary>
+    internal async Task TakeOverAsync(ITakeoverReceiver takeover, PidFile pidFile)
     {
         await takeover.State.ApplyAsync(Host.Pools, Frontends);
-        OldProcess = takeover.OldProcess;
-        takeover.Begin(Host, BeginAccepting, onOldProcessExited);
+        TaskCompletionSource accepting = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        (OldProcess, AcceptingTask) = (takeover.OldProcess, accepting.Task);
+        takeover.Begin(Host, () => BeginAccepting(accepting), pidFile.Rewrite);
+        pidFile.Keep();
     }
 
     /// <summary>
@@ -35,11 +39,12 @@ internal sealed partial class Pooler
     internal bool SharesSockets { private get; set; }
 
     /// <summary>Begins to accept clients, because the other process has stopped. Any thread.</summary>
-    private void BeginAccepting()
+    private void BeginAccepting(TaskCompletionSource accepting)
     {
         foreach (var listener in _clientListeners.All.Concat(_extraListeners.All))
             listener.Start();
         Log.Note("takeover: accepting clients");
+        accepting.SetResult();
     }
 
     /// <inheritdoc/>

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.RegularExpressions;
 using Dcp.SystemTests.Support;
 using Dcp.Tests.Conventions;
@@ -50,6 +49,8 @@ internal sealed class OperatedSite : IAsyncDisposable
     /// <summary>Starts a database, and PgBouncer in session pooling.</summary>
     internal async Task StartAsync()
     {
+        Prerequisites.RequirePackages("pgbouncer");
+
         // A standby receives only what has been flushed.
         PostgresOptions options = new()
         {
@@ -140,12 +141,8 @@ internal sealed class OperatedSite : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        // Older processes end with the one that has taken them over.
-        if (File.Exists(_directory["pid"]))
-            Signals.Send(
-                int.Parse(await File.ReadAllTextAsync(_directory["pid"]), CultureInfo.InvariantCulture),
-                Signals.Kill
-            );
+        // Older processes end with the one that has taken them over. A stale file may name an unrelated process.
+        await RunScriptAsync("""if grep -qsF "$SITE" "/proc/$(cat pid)/cmdline"; then kill -KILL "$(cat pid)"; fi""");
         foreach (var server in _servers)
             await server.DisposeAsync();
         _certificates.Dispose();
