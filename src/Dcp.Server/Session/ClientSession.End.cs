@@ -73,14 +73,16 @@ internal sealed partial class ClientSession
             reason ?? CloseReason.FromError(error)
         );
 
-    /// <summary>The server has a request that could commit, or one that dcp has not analyzed.</summary>
+    /// <summary>The server has a request that could commit, or dcp cannot tell, as for a session from PgBouncer.</summary>
     private bool MayStillCommit =>
-        Lease is { Server.Replies.IsBusy: true, LostTransaction: null }
-        && (
-            StateTracker is null
-            || TrackedStatements is null
-            || ResendRule.Decide(this, Attempt.Unconfirmed) == Resend.Never
-        );
+        Lease switch
+        {
+            { Server: { Kind: not ServerKind.Shared } server } => !server.IsReplication,
+            { Server.Replies.IsBusy: true, LostTransaction: null } => StateTracker is null
+                || TrackedStatements is null
+                || ResendRule.Decide(this, Attempt.Unconfirmed) == Resend.Never,
+            _ => false,
+        };
 
     /// <inheritdoc cref="Fail(string, string, string?)"/>
     internal bool Fail(ErrorFields error, CloseReason? reason = null)
