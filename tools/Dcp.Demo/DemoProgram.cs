@@ -185,11 +185,13 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
                 runOptions.Arguments,
                 cancellation
             );
-        await DatabaseMaintenance.RunAsync(
+        await DatabaseMaintenance.VacuumAsync(
             database.UserUri.OriginalString,
-            database.AdminUri.OriginalString,
+            WorkloadName,
+            _ => step.Report(0, "vacuuming the workload's tables"),
             cancellation
         );
+        await DatabaseMaintenance.CheckpointAsync(database.AdminUri.OriginalString, cancellation);
         if (!isPooled)
             return await MeasureAsync(step, runOptions, database, null, cancellation);
         await using var pooler = await DemoPooler.StartAsync(
@@ -220,6 +222,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
         SamplingOptions samplingOptions = new()
         {
             DatabaseUri = database.AdminUri.OriginalString,
+            Run = runOptions,
             DatabasePid = database.Pid,
             ConsoleUri = pooler?.ConsoleUri.OriginalString,
             PoolerPid = pooler?.Pid,

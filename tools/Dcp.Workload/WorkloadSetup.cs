@@ -21,9 +21,7 @@ internal sealed class WorkloadSetup(TimeProvider time)
     )
     {
         var workload = WorkloadRegistry.Find(workloadName);
-        IReadOnlyDictionary<string, string> arguments = runArguments
-            .Where(argument => workload.InitArguments.Any(definition => definition.Name == argument.Key))
-            .ToDictionary();
+        var arguments = runArguments;
         if (workload.MainTable is string table)
         {
             var data = await ConnectionFactory.WithConnectionAsync(
@@ -39,7 +37,8 @@ internal sealed class WorkloadSetup(TimeProvider time)
                 );
         }
 
-        await RunAsync(workloadName, uri, arguments, NoProgress, cancellation);
+        var known = arguments.IntersectBy(workload.InitArguments.Select(a => a.Name), pair => pair.Key).ToDictionary();
+        await RunAsync(workloadName, uri, known, NoProgress, cancellation);
     }
 
     /// <param name="arguments">The <see cref="IWorkload.InitArguments"/> that differ from their defaults.</param>
@@ -60,8 +59,6 @@ internal sealed class WorkloadSetup(TimeProvider time)
         var workload = WorkloadRegistry.Find(workloadName);
         var checkedArguments = WorkloadArguments.Validate(workload.InitArguments, arguments);
         var targetUri = PostgresUri.Parse(uri);
-        if (targetUri.IgnoredParameters.Count > 0)
-            progress.Report($"ignored URI parameters: {string.Join(", ", targetUri.IgnoredParameters)}");
         var startedAt = time.GetTimestamp();
         await ConnectionFactory.WithConnectionAsync(
             targetUri,

@@ -23,6 +23,7 @@ internal sealed partial class LibpqSettings
         ["sslnegotiation"] = ["postgres", "direct"],
         ["channel_binding"] = ["disable", "prefer", "require"],
         ["load_balance_hosts"] = ["disable", "random"],
+        ["target_session_attrs"] = ["any", "read-write", "read-only", "primary", "standby", "prefer-standby"],
     };
 
     /// <summary>
@@ -105,6 +106,11 @@ internal sealed partial class LibpqSettings
     /// <summary>A parameter by libpq's name; null if it is not set.</summary>
     public string? this[string name] => _parameters.GetValueOrDefault(name);
 
+    /// <summary>A numeric parameter; null if it is not set.</summary>
+    /// <exception cref="BadInputException">The value is not a number from 0 to the maximum.</exception>
+    public int? GetNumber(string name, int maximum) =>
+        this[name] is { } value ? ParseNumber(name, value, 0, maximum) : null;
+
     /// <summary>The settings for an admin console, with the console's default database and port.</summary>
     /// <param name="getVariable">Reads an environment variable, for libpq's defaults.</param>
     /// <exception cref="BadInputException">A parameter is unknown, invalid or in conflict with another.</exception>
@@ -172,7 +178,7 @@ internal sealed partial class LibpqSettings
 
     private (string Host, int Port)[] ReadHosts(int defaultPort)
     {
-        var hosts = (this["host"] ?? "localhost").Split(',');
+        var hosts = (this["host"] ?? this["hostaddr"] ?? "localhost").Split(',');
         var ports = Array.ConvertAll((this["port"] ?? "").Split(','), port =>
             port.Length == 0 ? defaultPort : ParseNumber("port", port, 1, 65535)
         );

@@ -15,6 +15,14 @@ internal sealed class LossyRelay : IAsyncDisposable
 
     internal int Port => _server.Port;
 
+    /// <summary>
+    /// Forgets the connection whose reply is lost without sending a packet, as after a power cut. Needs root.
+    /// </summary>
+    internal bool ClosesSilently { get; init; }
+
+    /// <summary>Drops all further packets of the connection whose reply is lost, as a dead host does.</summary>
+    internal bool GoesSilent { get; init; }
+
     /// <summary>Loses the reply to the next request that contains the text, once the database has sent it.</summary>
     internal void LoseReplyTo(string text) => Volatile.Write(ref _marker, Encoding.UTF8.GetBytes(text));
 
@@ -29,6 +37,21 @@ internal sealed class LossyRelay : IAsyncDisposable
         await far.ConnectAsync(IPAddress.Loopback, databasePort, token);
         var losesReply = false;
         await Task.WhenAny(CopyAsync(near, far), CopyAsync(far, near), Volatile.Read(ref _closing).Task);
+        if (losesReply && GoesSilent)
+        {
+            const int IpMinTtl = 21;
+            near.SetRawSocketOption((int)ProtocolType.IP, IpMinTtl, BitConverter.GetBytes(255));
+            await Volatile.Read(ref _closing).Task.WaitAsync(token);
+        }
+
+        if (losesReply && ClosesSilently)
+        {
+            // The request is acknowledged first, or its retransmission would reveal the loss.
+            const int TcpQuickAck = 12,
+                TcpRepair = 19;
+            near.SetRawSocketOption((int)ProtocolType.Tcp, TcpQuickAck, BitConverter.GetBytes(1));
+            near.SetRawSocketOption((int)ProtocolType.Tcp, TcpRepair, BitConverter.GetBytes(1));
+        }
 
         async Task CopyAsync(Socket from, Socket to)
         {

@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 using Dcp.SystemTests.Isolation;
 using Dcp.SystemTests.Support;
 using Dcp.SystemTests.Wire;
+using Dcp.SystemTests.Workload;
 using Dcp.Wire;
+using Dcp.Workload;
 using Dcp.Workload.Sampling;
 using Npgsql;
 
@@ -217,9 +219,8 @@ public sealed class VersionTests(PostgresVersions versions)
         await using var connection = await server.ConnectAsync("app", Users.Admin);
         await connection.ExecuteAsync("create extension pg_stat_statements");
         await using PostgresSource source = new(
-            new NpgsqlSlimDataSourceBuilder(Connections.GetConnectionString(server.Port, "app", Users.Admin))
-                .EnableArrays()
-                .Build(),
+            new(PostgresUri.Parse(FlightsFixture.GetUri(server.Port, "app", Users.Admin)), null, false),
+            Users.Admin,
             2,
             TimeProvider.System
         );
@@ -227,7 +228,8 @@ public sealed class VersionTests(PostgresVersions versions)
         await source.ReadAsync(values, cancellation);
         var start = TimeProvider.System.GetUtcNow();
         await connection.ExecuteAsync(
-            $"create table written{version} as select i, repeat('x', 500) x from generate_series(1, 20000) i"
+            $"create table written{version} (i int, x text); "
+                + $"insert into written{version} select i, repeat('x', 500) x from generate_series(1, 20000) i"
         );
         await connection.ExecuteAsync("checkpoint");
 

@@ -31,6 +31,7 @@ public sealed class FillTests(PostgresFixture postgres)
         await SchemaFiller.RunAsync(
             uri,
             FillOptions.Parse(rowCounts, columnValues, seed: 1),
+            _ => Task.CompletedTask,
             progress,
             TestContext.Current.CancellationToken
         );
@@ -68,6 +69,35 @@ public sealed class FillTests(PostgresFixture postgres)
             Assert.EndsWith("skipped, already has rows", line, StringComparison.Ordinal)
         );
         Assert.Equal("200", await connection.ScalarAsync("select count(*) from people"));
+    }
+
+    [Theory]
+    [InlineData("orders=3", null, "3 10000")]
+    [InlineData("0,orders=3", null, "3 0")]
+    [InlineData("5,orders=3", "y\n", "3 5")]
+    [InlineData("5,orders=3", "\n", "0 0")]
+    public async Task An_unnamed_table_draws_a_warning_and_on_a_terminal_a_question(
+        string rows,
+        string? answer,
+        string expected
+    )
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var connection = await postgres.ConnectAsync(database, Users.Admin);
+        await connection.ExecuteAsync("create table orders (id int); create schema jobs create table outbox (id int)");
+        var uri = FlightsFixture.GetUri(postgres.Port, database, Users.Admin);
+        var command = $"'{await DcpBinary.GetPathAsync()}' workload fill --uri '{uri}' --rows {rows} 2>&1";
+
+        var result = answer is null
+            ? await Tool.RunAsync("sh", ["-c", command])
+            : await Tool.RunAsync("script", ["-qec", $"TERM=dumb {command}", "/dev/null"], input: answer);
+
+        Assert.Contains("plan: up to 3 rows for public.orders", result.Output, StringComparison.Ordinal);
+        Assert.Equal(rows[0] != '0', result.Output.Contains("does not name: jobs.outbox.", StringComparison.Ordinal));
+        Assert.Equal(
+            expected,
+            await connection.ScalarAsync("select count(*) || ' ' || (select count(*) from jobs.outbox) from orders")
+        );
     }
 
     [Theory]

@@ -1,5 +1,6 @@
 using Dcp.SystemTests.Support;
 using Dcp.Workload.Database;
+using Dcp.Workload.Report;
 using Dcp.Workload.Results;
 using Dcp.Workload.Sampling;
 using Npgsql;
@@ -35,7 +36,11 @@ public sealed class RunSamplingTests : IAsyncLifetime
         await ExecuteAsync(connection, "create table numbers (id int primary key, n int)");
 
         var sampling = await RunSampling.StartAsync(
-            new SamplingOptions { DatabaseUri = Postgres.AdminUri.OriginalString },
+            new SamplingOptions
+            {
+                DatabaseUri = Postgres.AdminUri.OriginalString,
+                Run = new() { Workload = "flights", Uri = Postgres.UserUri.OriginalString },
+            },
             TimeProvider.System,
             Cancellation
         );
@@ -45,6 +50,13 @@ public sealed class RunSamplingTests : IAsyncLifetime
             var start = DateTimeOffset.UtcNow;
             for (var id = 0; id < 100; id++)
                 await ExecuteAsync(connection, $"insert into numbers values ({id}, {2 * id})");
+            await ExecuteAsync(connection, $"alter role current_user password '{Postgres.UserPassword}'");
+            (
+                await Tool.PsqlAsync(
+                    Postgres.AdminUri.OriginalString,
+                    "create role billing password 'rotated'; select 1 as billing"
+                )
+            ).EnsureSuccess();
             await ExecuteAsync(connection, "begin");
             await ExecuteAsync(connection, "update numbers set n = n + 1");
             await WaitForSamplesAsync(3);
@@ -52,6 +64,8 @@ public sealed class RunSamplingTests : IAsyncLifetime
 
             var result = await sampling.StopAndAddToAsync(CreateEmptyResult(start, DateTimeOffset.UtcNow));
 
+            Assert.DoesNotMatch($"rotated|billing|{Postgres.UserPassword}", RunResultFile.Format(result));
+            Assert.Contains(result.Statements, statement => statement.Text == "alter …");
             var insert = Assert.Single(result.Statements, statement =>
                 statement.Text == "insert into numbers values ($1, $2)"
             );
@@ -65,35 +79,64 @@ public sealed class RunSamplingTests : IAsyncLifetime
                 statement.Text.Contains("create table", StringComparison.Ordinal)
             );
 
-            double[] Values(string metric) =>
-                [
-                    .. result
-                        .Samples.Where(sample => sample.Values.ContainsKey(metric))
-                        .Select(sample => sample.Values[metric]),
-                ];
-            Assert.Contains(1, Values(MetricKeys.IdleInTransaction));
-            Assert.All(Values(MetricKeys.OpenSessions), open => Assert.Equal(1, open));
-            HashSet<string> actual = [.. result.Samples.SelectMany(sample => sample.Values.Keys)];
-            string[] expected =
-            [
-                MetricKeys.Queries,
-                MetricKeys.Transactions,
-                MetricKeys.NewSessions,
-                MetricKeys.OpenTransactions,
-                MetricKeys.DatabaseCpu,
-                MetricKeys.DatabaseMemory,
-                MetricKeys.BlockWrites,
-                MetricKeys.WalSyncs,
-                MetricKeys.StatementMean,
-                MetricKeys.RunQueue,
-                MetricKeys.SessionsBeyondCores,
-                MetricKeys.WaitsNone,
-                MetricKeys.HostCpu,
-                MetricKeys.GeneratorCpu,
-            ];
-            Assert.Empty(expected.Except(actual));
-            Assert.Contains("track_wal_io_timing = on", result.Options["server"], StringComparison.Ordinal);
+            AssertSampledAtWork(result);
         }
+    }
+
+    private static void AssertSampledAtWork(RunResult result)
+    {
+        double[] Values(string metric) =>
+            [
+                .. result
+                    .Samples.Where(sample => sample.Values.ContainsKey(metric))
+                    .Select(sample => sample.Values[metric]),
+            ];
+        Assert.Contains(1, Values(MetricKeys.IdleInTransaction));
+        Assert.All(Values(MetricKeys.OpenSessions), open => Assert.Equal(1, open));
+        HashSet<string> actual = [.. result.Samples.SelectMany(sample => sample.Values.Keys)];
+        string[] expected =
+        [
+            MetricKeys.Queries,
+            MetricKeys.Transactions,
+            MetricKeys.NewSessions,
+            MetricKeys.OpenTransactions,
+            MetricKeys.DatabaseCpu,
+            MetricKeys.DatabaseMemory,
+            MetricKeys.BlockWrites,
+            MetricKeys.WalSyncs,
+            MetricKeys.StatementMean,
+            MetricKeys.RunQueue,
+            MetricKeys.SessionsBeyondCores,
+            MetricKeys.WaitsNone,
+            MetricKeys.HostCpu,
+            MetricKeys.GeneratorCpu,
+        ];
+        Assert.Empty(expected.Except(actual));
+        Assert.Contains("track_wal_io_timing = on", result.Options["server"], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_database_on_another_machine_gets_none_of_this_machine_s_figures()
+    {
+        // With its own process table, the load generator sees the port as it would see a tunnel.
+        string[] isolation = ["--pid", "--fork", "--mount-proc"];
+        Assert.SkipUnless(
+            (await Tool.RunAsync("unshare", [.. isolation, "true"])).ExitCode == 0,
+            "Namespaces need root."
+        );
+        var uri = Postgres.AdminUri.OriginalString;
+        await WorkloadDatabase.InitAsync("ledger", uri);
+        using SharedTempDirectory files = new();
+        var arguments = $"workload run ledger --uri {uri} --sample {uri} -d 4 --out".Split(' ');
+
+        (
+            await Tool.RunAsync("unshare", [.. isolation, await DcpBinary.GetPathAsync(), .. arguments, files.Path])
+        ).EnsureSuccess();
+
+        var page = ReportBuilder.Build(ReportDirectory.Read(files.Path));
+        Assert.Contains("The database ran on another machine.", page, StringComparison.Ordinal);
+        Assert.Contains("<b>CPU percent</b> <span class=\"note\">no data: needs", page, StringComparison.Ordinal);
+        Assert.DoesNotMatch("disks: mean|limited by the CPU|no resource was saturated", page);
     }
 
     /// <summary>

@@ -57,7 +57,7 @@ public sealed partial class ReportBuilderTests
     }
 
     [Fact]
-    public void A_metric_without_events_is_drawn_as_zero()
+    public void A_metric_without_events_gets_a_line_instead_of_an_empty_chart()
     {
         var direct = SampleRuns.Direct() with
         {
@@ -65,10 +65,13 @@ public sealed partial class ReportBuilderTests
         };
         direct = direct with { Samples = [.. direct.Samples.Select(WithoutReadTime)] };
 
-        Assert.True(HasChart(ReportBuilder.Build([direct]), "kv-latency"));
-        Assert.Contains("mean 0, max 0", ReportBuilder.Build([direct]), StringComparison.Ordinal);
-        Assert.False(
-            HasChart(ReportBuilder.Build([direct with { Options = new Dictionary<string, string>() }]), "kv-latency")
+        const string Line = "<b>KV latency</b> <span class=\"note\">";
+        Assert.False(HasChart(ReportBuilder.Build([direct]), "kv-latency"));
+        Assert.Contains($"{Line}zero throughout", ReportBuilder.Build([direct]), StringComparison.Ordinal);
+        Assert.Contains(
+            $"{Line}no data: needs track_io_timing",
+            ReportBuilder.Build([direct with { Options = new Dictionary<string, string>() }]),
+            StringComparison.Ordinal
         );
 
         static MetricSample WithoutReadTime(MetricSample sample) =>
@@ -321,6 +324,6 @@ public sealed partial class ReportBuilderTests
     [GeneratedRegex("<script")]
     private static partial Regex ScriptsRegex();
 
-    [GeneratedRegex("<article>")]
+    [GeneratedRegex("<article id=")]
     private static partial Regex ArticlesRegex();
 }

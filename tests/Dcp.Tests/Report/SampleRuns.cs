@@ -168,7 +168,7 @@ internal static class SampleRuns
             [MetricKeys.WaitsLock] = sessions * 0.4 * wave,
             [MetricKeys.WaitsIo] = sessions * 0.1 * wave,
             [MetricKeys.WaitsNone] = sessions * 0.1 * wave,
-            [MetricKeys.TemporaryFiles] = 0,
+            [MetricKeys.TemporaryFiles] = 0.2 * wave,
             [MetricKeys.BlockReadTime] = 0.3 * wave,
             [MetricKeys.WalSyncTime] = 6 * wave,
             [MetricKeys.CommitMean] = 9 * wave,

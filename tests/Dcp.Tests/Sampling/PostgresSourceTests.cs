@@ -43,7 +43,7 @@ public sealed class PostgresSourceTests
     [Fact]
     public void Statement_activity_is_the_increase_since_the_run_started()
     {
-        PostgresStatements statements = new(_time);
+        PostgresStatements statements = new("app", _time);
         statements.AddText(1, "UPDATE  a\n SET b = $1");
         statements.AddText(2, "COMMIT");
         statements.AddText(3, "select queryid from pg_stat_statements(false)");

@@ -41,6 +41,7 @@ public sealed class DbworkloadSummaryTests
             connections opened             260
             connect time (ms)              mean 12.50, p50 11.00, p95 20.00, p99 30.00, max 1,040.25
             wait for a pooled server (ms)  mean 2.50, 1,000 assignments
+            requests                       32,768 answered, 1 failed, 0 unanswered
             transactions skipped           0
             retries                        17
             reconnects                     4
@@ -49,7 +50,7 @@ public sealed class DbworkloadSummaryTests
 
             """;
         const string ExpectedErrors = """
-            Errors: 5 operations failed.
+            FAILED: the clients lost 4 connections. The results cover only successful operations and are unreliable.
 
             Operation    SQLSTATE  Count  Example
             -----------  --------  -----  ------------------------

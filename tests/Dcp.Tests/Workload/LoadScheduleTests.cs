@@ -27,7 +27,24 @@ public sealed class LoadScheduleTests : IDisposable
         );
     }
 
+    [Fact]
+    public void A_file_with_dbworkload_s_header_has_its_ramps_in_minutes()
+    {
+        File.WriteAllText(_file, "# rush hour\nconnections,max_rate,ramp,duration\r\n8,,2,6\n0,0,0,1\n20,150,,3\n");
+
+        Assert.Equal(
+            [
+                new LoadPhase(8, null, TimeSpan.FromMinutes(2), TimeSpan.FromMinutes(6)),
+                new LoadPhase(0, null, TimeSpan.Zero, TimeSpan.FromMinutes(1)),
+                new LoadPhase(20, 150, TimeSpan.Zero, TimeSpan.FromMinutes(3)),
+            ],
+            LoadSchedule.Read(_file)
+        );
+    }
+
     [Theory]
+    [InlineData("connections,max_rate,ramp,duration\n,90,0,1", ":2: max_rate needs a number of connections")]
+    [InlineData("connections,max_rate,ramp,duration\n1,,2,1", ":2: invalid phase '1,,2,1'")]
     [InlineData("64, -, 0, 5\n64, -, 0", ":2: invalid phase '64, -, 0'; expected connections, cycles per second")]
     [InlineData("-1, -, 0, 5", ":1: invalid phase '-1, -, 0, 5'")]
     [InlineData("1, 0, 0, 5", ":1: invalid phase '1, 0, 0, 5'")]

@@ -76,7 +76,7 @@ public sealed class PostgresUriTests
     [InlineData(
         "postgresql://u:p@/d?host=/cloudsql/project%3Aregion%3Aname&target_session_attrs=any&gssencmode=disable",
         "Prefer Prefer 60",
-        "target_session_attrs gssencmode"
+        "gssencmode"
     )]
     [InlineData(
         "postgresql://u:p@h/d?sslnegotiation=direct&sslmode=require&connect_timeout=5000",
@@ -162,6 +162,9 @@ public sealed class PostgresUriTests
     )]
     [InlineData("postgresql://u:secret%zz@h/d", "'%' in the URI must be followed by two hexadecimal digits")]
     [InlineData("postgresql://u:secret@[::1/d", "missing ']'")]
+    [InlineData("postgresql://u:secret@h/d?keepalives_count=200", "'200' is not a number from 0 to 127")]
+    [InlineData("postgresql://u:secret@h1,h2/d?hostaddr=::1", "is not one IP address for each host")]
+    [InlineData("postgresql://u:secret@h/d?target_session_attrs=master", "'master' is not any, read-write")]
     public void Errors_do_not_show_the_password(string uri, string expectedError)
     {
         var exception = Assert.Throws<BadInputException>(() => PostgresUri.Parse(uri));

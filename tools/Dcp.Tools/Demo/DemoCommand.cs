@@ -77,8 +77,5 @@ internal static class DemoCommand
     /// reported, but do not fail the demo.
     /// </summary>
     private static string? DescribeFailure(RunResult run) =>
-        run.Options.GetValueOrDefault("rate", "").Length == 0
-        && RunFailures.From(run) is { ExceedsLimit: true } failures
-            ? failures.ToString()
-            : null;
+        run.Options.GetValueOrDefault("rate", "").Length == 0 ? RunDamage.Describe(run) : RunDamage.DescribeLoss(run);
 }

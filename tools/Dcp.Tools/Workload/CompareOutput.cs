@@ -2,7 +2,6 @@ using Dcp.Cli.Commands;
 using Dcp.Terminal;
 using Dcp.Workload.Output;
 using Dcp.Workload.Results;
-using Dcp.Workload.Running;
 using Dcp.Workload.Running.Comparing;
 
 namespace Dcp.Tools.Workload;
@@ -17,7 +16,7 @@ internal sealed class CompareOutput(bool printsJson, string? directory, int roun
 {
     private readonly ResultFileWriter _fileWriter = new();
 
-    public IProgress<RunProgress>? OnRunStarting(string target, int round) => null;
+    public void OnPreparing(string action) => (printsJson ? Console.Error : Console.Out).WriteLine(action);
 
     public void OnRunFinished(ComparedRun run)
     {

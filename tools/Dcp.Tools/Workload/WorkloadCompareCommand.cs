@@ -61,7 +61,7 @@ internal static class WorkloadCompareCommand
                 var options = roundOptions.Read(parsed, loadOptions, comparedTargets) with
                 {
                     Name = parsed.GetValue(name),
-                    SampleUri = parsed.GetValue(sampleUri),
+                    SampleUri = WorkloadOptions.CheckUri(parsed.GetValue(sampleUri)),
                 };
                 CompareOutput compareOutput = new(
                     parsed.GetValue(json),
@@ -82,6 +82,13 @@ internal static class WorkloadCompareCommand
         Interruption interruption
     )
     {
+        WorkloadComparison.Validate(options);
+        foreach (var target in options.Targets)
+        {
+            WorkloadOptions.CheckUri(target.Uri);
+            WorkloadOptions.CheckUri(target.ConsoleUri, isConsole: true);
+        }
+
         options = options with { BaseOptions = options.BaseOptions with { MetricsEndpoint = metricsEndpoint } };
         var result = await new WorkloadComparison(TimeProvider.System).RunAsync(options, output, interruption.Token);
         output.Finish(result);

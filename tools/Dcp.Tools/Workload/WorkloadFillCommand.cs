@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Dcp.Cli;
 using Dcp.Cli.Commands;
+using Dcp.Terminal;
 using Dcp.Workload.DataGeneration;
 
 namespace Dcp.Tools.Workload;
@@ -13,7 +14,7 @@ internal static class WorkloadFillCommand
         var uri = WorkloadOptions.CreateUriOption();
         Option<string> rows = new("--rows")
         {
-            Description = "Rows per table. TABLE=N overrides the number for one table.",
+            Description = "Rows per table. TABLE=N overrides the number for one table, and 0,TABLE=N fills no other.",
             HelpName = "N,TABLE=N",
             DefaultValueFactory = _ => "10000",
         };
@@ -29,6 +30,7 @@ internal static class WorkloadFillCommand
             HelpName = "n",
             DefaultValueFactory = _ => 1,
         };
+        Option<bool> yes = new("--yes", "-y") { Description = "Do not ask before filling tables that were not named." };
         Command command = new(
             "fill",
             "Generate test data that fits your tables' types and constraints. Tables that have rows are skipped."
@@ -38,6 +40,7 @@ internal static class WorkloadFillCommand
             rows,
             columnValues,
             seed,
+            yes,
         };
         return command.WithAction(
             async (parsed, interruption) =>
@@ -48,13 +51,39 @@ internal static class WorkloadFillCommand
                     parsed.GetValue(seed)
                 );
                 await SchemaFiller.RunAsync(
-                    parsed.GetRequiredValue(uri),
+                    WorkloadOptions.CheckUri(parsed.GetRequiredValue(uri)),
                     options,
+                    plan => ConfirmAsync(plan, parsed.GetValue(yes), interruption.Token),
                     new ConsoleProgress(),
                     interruption.Token
                 );
                 return ExitCode.Success;
             }
         );
+    }
+
+    private static async Task ConfirmAsync(
+        IReadOnlyList<FillStep> plan,
+        bool isConfirmed,
+        CancellationToken cancellation
+    )
+    {
+        foreach (var step in plan)
+            await Console.Out.WriteLineAsync($"plan: up to {step.Rows:N0} rows for {step.TableName}");
+        var unnamed = string.Join(", ", plan.Where(step => step.IsUnnamed).Select(step => step.TableName));
+        if (unnamed.Length == 0)
+            return;
+        await Console.Error.WriteLineAsync(
+            $"dcp: warning: this also fills tables that --rows does not name: {unnamed}. "
+                + "To leave them empty, use --rows 0,TABLE=N."
+        );
+        if (isConfirmed || Console.IsInputRedirected || Console.IsErrorRedirected)
+            return;
+        await Console.Error.WriteAsync("Fill these tables too? [y/N] ");
+
+        // The console's own asynchronous read blocks, and would ignore Ctrl-C.
+        var answer = await Task.Run(Console.ReadLine).WaitAsync(cancellation);
+        if (answer?.Trim().ToUpperInvariant() is not ("Y" or "YES"))
+            throw new BadInputException("canceled; no table was changed");
     }
 }

@@ -54,7 +54,7 @@ internal sealed class WorkloadLoadOptions
         AddText(
             "--schedule",
             "file",
-            "File with one load phase per line: connections, rate, ramp seconds, minutes.",
+            "File with one load phase per line: connections, rate, ramp seconds, minutes. Or a dbworkload schedule.",
             (o, v) => o with { Schedule = LoadSchedule.Read(v) }
         );
         AddConnectionOptions();

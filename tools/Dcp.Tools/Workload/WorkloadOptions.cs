@@ -1,6 +1,8 @@
 using System.CommandLine;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Dcp.Terminal;
+using Dcp.Workload;
 using Dcp.Workload.Workloads;
 
 namespace Dcp.Tools.Workload;
@@ -28,6 +30,21 @@ internal static class WorkloadOptions
             HelpName = "uri",
             Required = true,
         };
+
+    /// <summary>Checks a URI, warns about the parameters that have no effect, and returns it unchanged.</summary>
+    [return: NotNullIfNotNull(nameof(uri))]
+    internal static string? CheckUri(string? uri, bool isConsole = false)
+    {
+        if (
+            uri is not null
+            && (isConsole ? PostgresUri.ParseConsole(uri) : PostgresUri.Parse(uri))
+                is { IgnoredParameters: [_, ..] names } parsed
+        )
+            Console.Error.WriteLine(
+                $"dcp: warning: {parsed.WithoutPassword}: ignored URI parameters: {string.Join(", ", names)}"
+            );
+        return uri;
+    }
 
     /// <exception cref="BadInputException">The value is not a valid time.</exception>
     internal static TimeSpan? ParseSeconds(string optionName, double? value) =>

@@ -57,11 +57,11 @@ internal static class WorkloadRunCommand
         return command.WithAction(
             (parsed, interruption) =>
             {
-                var options = loadOptions.Read(parsed, parsed.GetRequiredValue(uri)) with
+                var options = loadOptions.Read(parsed, WorkloadOptions.CheckUri(parsed.GetRequiredValue(uri))) with
                 {
                     RunName = parsed.GetValue(runName),
                     Target = parsed.GetRequiredValue(target),
-                    ConsoleUri = parsed.GetValue(consoleUri),
+                    ConsoleUri = WorkloadOptions.CheckUri(parsed.GetValue(consoleUri), isConsole: true),
                 };
                 RunOutput runOutput = new(
                     parsed.GetValue(json),
@@ -69,7 +69,7 @@ internal static class WorkloadRunCommand
                     WorkloadOptions.PrepareDirectory(parsed.GetValue(saveDir)),
                     WorkloadOptions.PrepareDirectory(parsed.GetValue(resultDir))
                 );
-                var sampleUri = parsed.GetValue(sample);
+                var sampleUri = WorkloadOptions.CheckUri(parsed.GetValue(sample));
                 return loadOptions.RunWithMetricsAsync(parsed, metricsEndpoint =>
                     RunAsync(options with { MetricsEndpoint = metricsEndpoint }, sampleUri, runOutput, interruption)
                 );
@@ -90,8 +90,7 @@ internal static class WorkloadRunCommand
             output.Finish(result);
             if (interruption.IsInterrupted)
                 return interruption.ExitCode;
-            var failure = result.Partial
-                ?? (RunFailures.From(result) is { ExceedsLimit: true } failures ? failures.ToString() : null);
+            var failure = result.Partial ?? RunDamage.Describe(result);
             return failure is null ? ExitCode.Success : throw new ExternalFailureException(failure);
         }
     }

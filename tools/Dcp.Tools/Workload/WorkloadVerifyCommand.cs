@@ -23,7 +23,11 @@ internal static class WorkloadVerifyCommand
         };
         return command.WithAction(
             (parsed, interruption) =>
-                RunAsync(parsed.GetRequiredValue(name), parsed.GetRequiredValue(uri), interruption.Token)
+                RunAsync(
+                    parsed.GetRequiredValue(name),
+                    WorkloadOptions.CheckUri(parsed.GetRequiredValue(uri)),
+                    interruption.Token
+                )
         );
     }
 

@@ -8,36 +8,40 @@ namespace Dcp.Workload.Connections;
 internal sealed class ConnectionFactory : IAsyncDisposable
 {
     private readonly NpgsqlDataSource[] _sources;
-    private readonly bool _isLoadBalanced;
+    private readonly PostgresUri _uri;
     private readonly bool _preparesStatements;
     private int _lastHostIndex = -1;
 
     /// <param name="applicationName">Used unless the URI specifies one; null for none.</param>
     public ConnectionFactory(PostgresUri uri, string? applicationName, bool preparesStatements)
     {
-        _sources =
-        [
-            .. uri.Hosts.Select(host => CreateDataSource(uri.Settings.ConnectionString, host, applicationName)),
-        ];
-        _isLoadBalanced = uri.IsLoadBalanced;
+        _sources = [.. uri.Hosts.Select((_, index) => CreateDataSource(uri, index, applicationName))];
+        _uri = uri;
         _preparesStatements = preparesStatements;
     }
 
     public async Task<WorkloadConnection> OpenAsync(CancellationToken cancellation)
     {
-        var firstHostIndex = _isLoadBalanced
+        var firstHostIndex = _uri.IsLoadBalanced
             ? (int)((uint)Interlocked.Increment(ref _lastHostIndex) % _sources.Length)
             : 0;
-        for (var attempt = 1; ; attempt++)
+
+        // As in libpq, prefer-standby goes through the hosts twice.
+        string[] kinds = _uri.SessionKind == "prefer-standby" ? ["standby", "any"] : [_uri.SessionKind];
+        for (var attempt = 0; ; attempt++)
         {
             try
             {
-                var source = _sources[(firstHostIndex + attempt - 1) % _sources.Length];
-                return new WorkloadConnection(await source.OpenConnectionAsync(cancellation), _preparesStatements);
+                var source = _sources[(firstHostIndex + attempt) % _sources.Length];
+                return await OpenHostAsync(source, kinds[attempt / _sources.Length], cancellation);
             }
-            catch (NpgsqlException e) when (attempt < _sources.Length && e is not PostgresException)
+            catch (Exception e)
+                when (attempt + 1 < kinds.Length * _sources.Length
+                    && DatabaseError.IsExpected(e)
+                    && e is not PostgresException { SqlState: not PostgresErrorCodes.CannotConnectNow }
+                )
             {
-                // As in libpq, an unreachable host is skipped, but an error from a server is final.
+                // As in libpq, an unavailable host is skipped, but any other error from a server is final.
             }
         }
     }
@@ -118,14 +122,51 @@ internal sealed class ConnectionFactory : IAsyncDisposable
             await source.DisposeAsync();
     }
 
-    private static NpgsqlDataSource CreateDataSource(
-        string connectionString,
-        (string Host, int Port) host,
-        string? applicationName
+    private async Task<WorkloadConnection> OpenHostAsync(
+        NpgsqlDataSource source,
+        string kind,
+        CancellationToken cancellation
     )
     {
-        NpgsqlSlimDataSourceBuilder builder = new(connectionString);
-        (builder.ConnectionStringBuilder.Host, builder.ConnectionStringBuilder.Port) = host;
+        var connection = await source.OpenConnectionAsync(cancellation);
+        try
+        {
+            NpgsqlSocket.DetectLoss(connection, _uri.KeepAlive);
+            var isAccepted = kind switch
+            {
+                "read-write" or "read-only" => await connection.QueryScalarAsync<string>(
+                    "SHOW transaction_read_only",
+                    cancellation
+                ) == (kind == "read-only" ? "on" : "off"),
+                "primary" or "standby" => await connection.QueryScalarAsync<bool>(
+                    "SELECT pg_is_in_recovery()",
+                    cancellation
+                ) == (kind == "standby"),
+                _ => true,
+            };
+            return isAccepted
+                ? new WorkloadConnection(connection, _preparesStatements)
+                : throw new NpgsqlException($"no host matches target_session_attrs={kind}");
+        }
+        catch
+        {
+            await connection.DisposeAsync();
+            throw;
+        }
+    }
+
+    private static NpgsqlDataSource CreateDataSource(PostgresUri uri, int hostIndex, string? applicationName)
+    {
+        NpgsqlSlimDataSourceBuilder builder = new(uri.Settings.ConnectionString);
+        var (name, port) = uri.Hosts[hostIndex];
+        (builder.ConnectionStringBuilder.Host, builder.ConnectionStringBuilder.Port) = (uri.Addresses[hostIndex], port);
+        if (name != uri.Addresses[hostIndex])
+        {
+            // With hostaddr, the name still identifies the server.
+            builder.UseSslClientAuthenticationOptionsCallback(tls => tls.TargetHost = name);
+            builder.ConnectionStringBuilder.Password = uri.FindPassword();
+        }
+
         builder.ConnectionStringBuilder.ApplicationName ??= applicationName;
         builder.EnableArrays();
 

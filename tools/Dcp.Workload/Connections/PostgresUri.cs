@@ -1,5 +1,7 @@
+using System.Net;
 using Dcp.Terminal;
 using Dcp.Wire.Authentication;
+using Dcp.Workload.Connections;
 using Npgsql;
 using ChannelBinding = Npgsql.ChannelBinding;
 
@@ -23,10 +25,25 @@ internal sealed class PostgresUri
         (AuthMethods.Scram, "ScramSHA256"),
     ];
 
+    /// <summary>Parameters that work for a database, but not for a console.</summary>
+    private static readonly string[] s_databaseParameters =
+    [
+        "hostaddr",
+        "keepalives",
+        "keepalives_count",
+        "keepalives_idle",
+        "keepalives_interval",
+        "target_session_attrs",
+        "tcp_user_timeout",
+    ];
+
     private PostgresUri(string uri, bool isConsole)
     {
         (Libpq, WithoutPassword) = LibpqSettings.ParseUri(uri, isConsole);
-        Settings = ToNpgsql(Libpq);
+        KeepAlive = KeepAlive.From(Libpq);
+        Addresses = ReadAddresses(Libpq);
+        IgnoredParameters = [.. Libpq.IgnoredParameters.Except(isConsole ? [] : s_databaseParameters)];
+        Settings = ToNpgsql(Libpq, KeepAlive);
     }
 
     public LibpqSettings Libpq { get; }
@@ -42,13 +59,27 @@ internal sealed class PostgresUri
     /// <inheritdoc cref="LibpqSettings.Hosts"/>
     public IReadOnlyList<(string Host, int Port)> Hosts => Libpq.Hosts;
 
+    /// <summary>The address to connect to for each host: its <c>hostaddr</c>, or else its name.</summary>
+    public IReadOnlyList<string> Addresses { get; }
+
+    public KeepAlive KeepAlive { get; }
+
+    /// <summary>The kind of server to accept, as in libpq's <c>target_session_attrs</c>.</summary>
+    public string SessionKind => Libpq["target_session_attrs"] ?? "any";
+
     /// <summary>
     /// True if connections are distributed round-robin; false if all go to the first reachable host.
     /// </summary>
     public bool IsLoadBalanced => Libpq["load_balance_hosts"] == "random";
 
     /// <inheritdoc cref="LibpqSettings.IgnoredParameters"/>
-    public IReadOnlyList<string> IgnoredParameters => Libpq.IgnoredParameters;
+    public IReadOnlyList<string> IgnoredParameters { get; }
+
+    /// <summary>The sslmode, in libpq's spelling.</summary>
+    public string TlsMode => Libpq.SslMode;
+
+    /// <summary>A parameter by libpq's name; null if it is not set.</summary>
+    public string? this[string name] => Libpq[name];
 
     /// <exception cref="BadInputException">The URI is invalid. The message omits the password.</exception>
     public static PostgresUri Parse(string uri) => new(uri, isConsole: false);
@@ -56,7 +87,25 @@ internal sealed class PostgresUri
     /// <summary>Parses the URI of an admin console, with the console's default database and port.</summary>
     public static PostgresUri ParseConsole(string uri) => new(uri, isConsole: true);
 
-    private static NpgsqlConnectionStringBuilder ToNpgsql(LibpqSettings libpq)
+    /// <summary>The password from the URI, the environment or the password file; null if there is none.</summary>
+    public string? FindPassword() =>
+        Libpq["password"]
+        ?? Environment.GetEnvironmentVariable("PGPASSWORD")
+        ?? (PasswordFile.GetPath(Libpq) is { } path ? PasswordFile.Find(path, Libpq, Console.Error.WriteLine) : null);
+
+    private static string[] ReadAddresses(LibpqSettings libpq)
+    {
+        if (libpq["hostaddr"]?.Split(',') is not { } addresses)
+            return [.. libpq.Hosts.Select(host => host.Host)];
+        return
+            addresses.Length == libpq.Hosts.Count && addresses.All(text => text.Length == 0 || IPAddress.IsValid(text))
+            ? [.. addresses.Zip(libpq.Hosts, (address, host) => address.Length > 0 ? address : host.Host)]
+            : throw new BadInputException(
+                $"the URI's hostaddr '{libpq["hostaddr"]}' is not one IP address for each host"
+            );
+    }
+
+    private static NpgsqlConnectionStringBuilder ToNpgsql(LibpqSettings libpq, KeepAlive keepAlive)
     {
         NpgsqlConnectionStringBuilder settings = new()
         {
@@ -75,10 +124,14 @@ internal sealed class PostgresUri
             SslPassword = libpq["sslpassword"],
             GssEncryptionMode = GssEncryptionMode.Disable,
             // Logging in through a pooler can be slow when the database is busy, and that should be measured rather
-            // than cut short. Queries have no timeout.
-            Timeout = int.TryParse(libpq["connect_timeout"], out var seconds)
-                ? Math.Min(seconds, MaxTimeoutSeconds)
+            // than cut short, unless there is another host to try. Queries have no timeout.
+            Timeout =
+                int.TryParse(libpq["connect_timeout"], out var seconds) ? Math.Min(seconds, MaxTimeoutSeconds)
+                : libpq.Hosts.Count > 1 ? 10
                 : 60,
+            // These also cover the login, before the socket is accessible.
+            TcpKeepAliveTime = keepAlive.IsEnabled ? keepAlive.IdleSeconds : 0,
+            TcpKeepAliveInterval = keepAlive.IsEnabled ? keepAlive.IntervalSeconds : 0,
             CommandTimeout = 0,
             Pooling = false,
             NoResetOnClose = true,

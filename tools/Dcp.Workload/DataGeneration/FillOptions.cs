@@ -51,3 +51,11 @@ internal sealed record FillOptions(
         return new FillOptions(defaultRows, rowsByTable, valuesByColumn, seed);
     }
 }
+
+/// <summary>A table that is about to be filled.</summary>
+/// <param name="Rows">The requested rows. Unique keys may allow fewer.</param>
+/// <param name="IsUnnamed">The user named other tables, but not this one.</param>
+internal sealed record FillStep(FillTarget Table, long Rows, bool IsUnnamed)
+{
+    public string TableName => $"{Table.Schema}.{Table.Name}";
+}

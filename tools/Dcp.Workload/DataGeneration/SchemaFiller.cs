@@ -13,12 +13,14 @@ internal static class SchemaFiller
 {
     private const int MaxReferencedKeys = 200_000;
 
+    /// <param name="confirm">Receives the plan before anything is written, and throws to reject it.</param>
     /// <param name="progress">Receives a message after each step.</param>
     /// <exception cref="BadInputException">An option is invalid, or a table cannot be filled.</exception>
     /// <exception cref="ExternalFailureException">The database is unreachable or returned an error.</exception>
     public static Task RunAsync(
         string uri,
         FillOptions options,
+        Func<IReadOnlyList<FillStep>, Task> confirm,
         IProgress<string> progress,
         CancellationToken cancellation
     ) =>
@@ -26,7 +28,7 @@ internal static class SchemaFiller
             PostgresUri.Parse(uri),
             "dcp workload fill",
             workload: null,
-            (connection, server) => FillAsync(connection, server, options, progress, cancellation),
+            (connection, server) => FillAsync(connection, server, options, confirm, progress, cancellation),
             cancellation
         );
 
@@ -34,21 +36,36 @@ internal static class SchemaFiller
         NpgsqlConnection connection,
         ServerIdentity server,
         FillOptions options,
+        Func<IReadOnlyList<FillStep>, Task> confirm,
         IProgress<string> progress,
         CancellationToken cancellation
     )
     {
         var tables = await SchemaReader.ReadAsync(connection, cancellation);
         Validate(options, tables);
+        var plan = await PlanAsync(connection, tables, options, progress, cancellation);
+        if (plan.Count == 0)
+            return;
+        await confirm(plan);
         await using var transaction =
             server.Dialect == Dialect.PostgreSql ? await connection.BeginTransactionAsync(cancellation) : null;
         Random random = new(options.Seed);
-        HashSet<long> filledTableIds = [];
-        foreach (var table in SortByDependency(tables))
+        HashSet<long> filledTableIds = [.. tables.Select(table => table.Id).Except(plan.Select(step => step.Table.Id))];
+        foreach (var (table, rows, _) in plan)
         {
             try
             {
-                await FillAsync(connection, table, tables, filledTableIds, options, random, progress, cancellation);
+                await FillAsync(
+                    connection,
+                    table,
+                    rows,
+                    tables,
+                    filledTableIds,
+                    options,
+                    random,
+                    progress,
+                    cancellation
+                );
             }
             catch (PostgresException e)
             {
@@ -68,12 +85,45 @@ internal static class SchemaFiller
         if (transaction is null)
             return;
         await transaction.CommitAsync(cancellation);
-        await connection.RunAsync("ANALYZE", cancellation);
+        await connection.RunAsync(
+            $"ANALYZE {string.Join(", ", plan.Select(step => step.Table.QuotedName))}",
+            cancellation
+        );
+    }
+
+    private static async Task<List<FillStep>> PlanAsync(
+        NpgsqlConnection connection,
+        IReadOnlyList<FillTarget> tables,
+        FillOptions options,
+        IProgress<string> progress,
+        CancellationToken cancellation
+    )
+    {
+        List<FillStep> plan = [];
+        foreach (var table in SortByDependency(tables))
+        {
+            var isNamed = table.TryGetOption(options.RowsByTable, "", out var rows);
+            FillStep step = new(table, isNamed ? rows : options.DefaultRows, !isNamed && options.RowsByTable.Count > 0);
+            if (step.Rows == 0)
+                continue;
+            if (
+                await connection.QueryScalarAsync<bool>(
+                    $"SELECT EXISTS (SELECT 1 FROM {table.QuotedName})",
+                    cancellation
+                )
+            )
+                progress.Report($"{step.TableName}: skipped, already has rows");
+            else
+                plan.Add(step);
+        }
+
+        return plan;
     }
 
     private static async Task FillAsync(
         NpgsqlConnection connection,
         FillTarget table,
+        long rowCount,
         IReadOnlyList<FillTarget> tables,
         HashSet<long> filledTableIds,
         FillOptions options,
@@ -82,17 +132,6 @@ internal static class SchemaFiller
         CancellationToken cancellation
     )
     {
-        var rowCount = table.TryGetOption(options.RowsByTable, "", out var tableRowCount)
-            ? tableRowCount
-            : options.DefaultRows;
-        if (rowCount == 0)
-            return;
-        if (await connection.QueryScalarAsync<bool>($"SELECT EXISTS (SELECT 1 FROM {table.QuotedName})", cancellation))
-        {
-            progress.Report($"{table.Schema}.{table.Name}: skipped, already has rows");
-            return;
-        }
-
         Dictionary<ForeignKey, IReadOnlyList<string[]>> keysByForeignKey = [];
         foreach (var foreignKey in table.ForeignKeys)
         {

@@ -14,8 +14,8 @@ internal static class RunErrors
     {
         if (result.Errors.Count == 0)
             return "";
-        var heading = RunFailures.From(result) is { ExceedsLimit: true } failures
-            ? $"FAILED: {failures}. The results cover only successful operations and are unreliable."
+        var heading = RunDamage.Describe(result) is { } damage
+            ? $"FAILED: {damage}. The results cover only successful operations and are unreliable."
             : $"Errors: {Numbers.CountWithNoun(result.Errors.Sum(error => error.Count), "operation")} failed.";
         return $"{TextWidth.Wrap(heading, width ?? int.MaxValue)}\n\n{FormatTable(result, width)}\n";
     }

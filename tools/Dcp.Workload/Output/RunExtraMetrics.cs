@@ -26,6 +26,7 @@ internal static class RunExtraMetrics
             ["wait for a pooled server (ms)", Describe(result.PoolWait)],
             ["first cycle of each client (ms)", result.First is null ? "" : Describe(result.First)],
             ["timer delay (ms)", result.Late is null ? "" : Describe(result.Late)],
+            ["requests", RequestCounts.From(result).ToString()],
             ["transactions skipped", Numbers.Whole(result.Operations.Sum(o => o.Skipped ?? 0))],
             ["retries", Numbers.Whole(result.Retries)],
             ["reconnects", Numbers.Whole(result.Reconnects)],

@@ -158,7 +158,7 @@ public enum Doubt
     /// <summary>The difference is significant.</summary>
     None,
 
-    /// <summary>One of the targets failed too often.</summary>
+    /// <summary>One of the targets failed too often, or lost clients.</summary>
     Failed,
 
     /// <summary>A run had too few samples for a reliable result.</summary>

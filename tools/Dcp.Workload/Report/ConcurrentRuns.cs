@@ -64,6 +64,7 @@ internal static class ConcurrentRuns
             Errors = ResultMerger.Merge(generatorRuns.SelectMany(part => part.Errors)),
             Retries = generatorRuns.Sum(part => part.Retries),
             Reconnects = generatorRuns.Sum(part => part.Reconnects),
+            Losses = ClientLosses.Sum(generatorRuns.Select(part => part.Losses)),
 
             // Each generator queries the console itself, and the result covers the clients of all generators.
             PoolWait = generatorRuns.Select(part => part.PoolWait).FirstOrDefault(wait => wait is not null),
@@ -84,6 +85,7 @@ internal static class ConcurrentRuns
             Errors = ResultMerger.Merge(levels.SelectMany(level => level.Errors)),
             Retries = levels.Sum(level => level.Retries),
             Reconnects = levels.Sum(level => level.Reconnects),
+            Losses = ClientLosses.Sum(levels.Select(level => level.Losses)),
         };
 
     /// <summary>
@@ -104,7 +106,8 @@ internal static class ConcurrentRuns
                 points.Max(point => point.P50Ms),
                 points.Max(point => point.P95Ms),
                 points.Max(point => point.P99Ms),
-                points.Max(point => point.MaxMs)
+                points.Max(point => point.MaxMs),
+                points.Sum(point => point.Errors)
             ),
         ];
 

@@ -60,11 +60,12 @@ public static class Findings
         {
             var errorCount = target.Rounds.Sum(run => run.Errors.Sum(error => error.Count));
             var lostConnections = target.Rounds.Sum(run => run.Reconnects);
-            if (errorCount == 0 && lostConnections == 0)
+            if (errorCount == 0 && lostConnections == 0 && target.Loss is null)
                 return null;
             var worstText = target.Failures is { } failures ? $"; {failures}" : "";
+            var lossText = target.Loss is { } loss ? $"; the run is damaged: {loss}" : "";
             return $"{Numbers.CountWithNoun(errorCount, "failed operation")} and "
-                + $"{Numbers.CountWithNoun(lostConnections, "lost connection")} {target.Phrase}{worstText}";
+                + $"{Numbers.CountWithNoun(lostConnections, "lost connection")} {target.Phrase}{worstText}{lossText}";
         }
     }
 
@@ -99,6 +100,8 @@ public static class Findings
             return null;
         var baseline = group.Baseline;
         var connectionsText = $"With {Numbers.CountWithNoun(baseline.Rounds[0].Connections, "connection")}";
+        if ((baseline.Loss ?? other.Loss) is not null)
+            return $"The runs {baseline.Phrase} and {other.Phrase} are not compared, because a run is damaged.";
         if (changes.Throughput.Doubt == Doubt.Failed)
             return DescribeConflicts(baseline, other)
                 ?? DescribeConflicts(other, baseline)

@@ -7,7 +7,7 @@ namespace Dcp.Workload.Report;
 /// <summary>Generates the report from result files: one HTML page, and the same data as CSV and JSON.</summary>
 public static class ReportBuilder
 {
-    public static string Build(IReadOnlyList<RunResult> runs) => Build(RunGroup.CreateAll(runs), []);
+    public static string Build(IReadOnlyList<RunResult> runs) => Build(GetGroups(runs), GetFailovers(runs), []);
 
     /// <summary>
     /// Reads a directory's results and writes the report's files into the same directory; returns the page's path.
@@ -17,26 +17,46 @@ public static class ReportBuilder
     /// <exception cref="IOException">The directory cannot be written to.</exception>
     public static string Write(string directory, ICollection<string>? fileProblems = null)
     {
-        var groups = RunGroup.CreateAll(ReportDirectory.Read(directory, fileProblems));
+        var runs = ReportDirectory.Read(directory, fileProblems);
+        var (groups, failovers) = (GetGroups(runs), GetFailovers(runs));
         var path = Path.Combine(directory, ReportDirectory.ReportFileName);
-        File.WriteAllText(path, Build(groups, fileProblems ?? []));
+        File.WriteAllText(path, Build(groups, failovers, fileProblems ?? []));
         File.WriteAllText(
             Path.Combine(directory, ReportDirectory.OperationsFileName),
             ReportCsv.FormatOperations(groups)
         );
         File.WriteAllText(Path.Combine(directory, ReportDirectory.SamplesFileName), ReportCsv.FormatSamples(groups));
-        var summary = JsonSerializer.Serialize(ReportSummary.From(groups), ReportSummaryJson.Default.ReportSummary);
+        var summary = JsonSerializer.Serialize(
+            ReportSummary.From(groups, failovers),
+            ReportSummaryJson.Default.ReportSummary
+        );
         File.WriteAllText(Path.Combine(directory, ReportDirectory.SummaryFileName), summary + "\n");
         return path;
     }
 
-    private static string Build(IReadOnlyList<RunGroup> groups, ICollection<string> fileProblems)
+    private static IReadOnlyList<RunGroup> GetGroups(IEnumerable<RunResult> runs) =>
+        RunGroup.CreateAll(runs.Where(run => run.Failover is null));
+
+    private static FailoverRun[] GetFailovers(IEnumerable<RunResult> runs) =>
+        [.. runs.OrderBy(run => run.StartTime).Select(FailoverRun.From).OfType<FailoverRun>()];
+
+    private static string Build(
+        IReadOnlyList<RunGroup> groups,
+        FailoverRun[] failovers,
+        ICollection<string> fileProblems
+    )
     {
-        var title = string.Join(", ", groups.Select(group => group.Workload).Distinct()) + ": dcp report";
-        return ReportPage.Render(
-            title,
-            $"{fileProblems.Select(RenderSkippedFile)}{groups.GroupBy(group => group.Workload).Select((workloadGroups, index) => Render([.. workloadGroups], $"g{index}"))}{VariantComparison.Find(groups).Select(VariantSection.Render)}"
-        );
+        RunGroup[][] workloads = [.. groups.GroupBy(group => group.Workload).Select(parts => parts.ToArray())];
+        var title = string.Join(", ", workloads.Select(parts => parts[0].Workload).DefaultIfEmpty("failover"));
+        IEnumerable<Html> articles =
+        [
+            .. fileProblems.Select(RenderSkippedFile),
+            OverviewSection.Render([.. workloads.Select(parts => parts[0])]),
+            FailoverSection.Render(failovers),
+            .. workloads.Select((parts, index) => Render(parts, $"g{index}")),
+            .. VariantComparison.Find(groups).Select(VariantSection.Render),
+        ];
+        return ReportPage.Render($"{title}: dcp report", $"{articles}");
     }
 
     private static Html RenderSkippedFile(string problem) => $"""<p class="warning"><b>Skipped:</b> {problem}</p>""";
@@ -60,7 +80,7 @@ public static class ReportBuilder
             SetupSection.Create(group),
         ];
         return $"""
-            <article>
+            <article id="{id}">
             {HeaderSection.Render(group)}
             {Section.Render(sections, id)}
             </article>

@@ -1,11 +1,19 @@
 using System.Text.Json.Serialization;
+using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Report;
 
 /// <summary>The contents of <c>report.json</c>. Latencies are medians across rounds, in milliseconds.</summary>
-internal sealed record ReportSummary(IReadOnlyList<ReportSummary.Group> Groups)
+internal sealed record ReportSummary(
+    IReadOnlyList<ReportSummary.Group> Groups,
+    IReadOnlyList<ReportSummary.Failover> Failovers
+)
 {
-    public static ReportSummary From(IReadOnlyList<RunGroup> groups) => new([.. groups.Select(Describe)]);
+    public static ReportSummary From(IReadOnlyList<RunGroup> groups, IEnumerable<FailoverRun> failovers) =>
+        new(
+            [.. groups.Select(Describe)],
+            [.. failovers.Select(item => new Failover(item.Run.RunName, item.Problem, item.Requests, item.Failover))]
+        );
 
     private static Group Describe(RunGroup group) =>
         new(
@@ -22,6 +30,8 @@ internal sealed record ReportSummary(IReadOnlyList<ReportSummary.Group> Groups)
             target.Name,
             [.. target.Rounds.Select(run => run.RunName)],
             target.Rounds.Any(run => run.Partial is not null),
+            target.IsDamaged,
+            RequestCounts.From(target.Rounds),
             target.GetStats(run => RunMetrics.CyclesPerSecond(run)) ?? default,
             CycleBreakdown.From(target.MedianRun),
             [
@@ -45,10 +55,13 @@ internal sealed record ReportSummary(IReadOnlyList<ReportSummary.Group> Groups)
 
     private static double? GetImprovementPercent(RunGroup group, TargetRuns target, string operation) =>
         target != group.Baseline
+        && !(target.IsDamaged || group.Baseline.IsDamaged)
         && group.Baseline.GetStats(operation, item => item.MeanMs) is { Median: > 0 } baselineStats
         && target.GetStats(operation, item => item.MeanMs) is { } targetStats
             ? Math.Round(100 * (baselineStats.Median - targetStats.Median) / baselineStats.Median, 2)
             : null;
+
+    internal sealed record Failover(string Run, string? Problem, RequestCounts Requests, FailoverResult Result);
 
     internal sealed record Group(
         string Workload,
@@ -62,12 +75,14 @@ internal sealed record ReportSummary(IReadOnlyList<ReportSummary.Group> Groups)
         string Name,
         IReadOnlyList<string> Runs,
         bool Partial,
+        bool Damaged,
+        RequestCounts Requests,
         RoundStats CyclesPerSecond,
         CycleBreakdown? CycleMs,
         IReadOnlyList<Operation> Operations
     );
 
-    /// <param name="MeanImprovementPercent">Relative to the baseline; null for the baseline itself.</param>
+    /// <param name="MeanImprovementPercent">Relative to the baseline; null for the baseline and damaged runs.</param>
     /// <param name="MeanChange">The same as a ratio, with its confidence interval and any reason to doubt it.</param>
     internal sealed record Operation(
         string Id,

@@ -126,7 +126,7 @@ public sealed class RunGroup
 
     /// <summary>Reasons not to compare that do not depend on the measured values.</summary>
     private Doubt GetDoubt(TargetRuns other, string operation) =>
-        Baseline.Failures is { ExceedsLimit: true } || other.Failures is { ExceedsLimit: true } ? Doubt.Failed
+        Baseline.IsDamaged || other.IsDamaged ? Doubt.Failed
         : HasTooFewSamples([.. Baseline.Rounds, .. other.Rounds], operation) ? Doubt.Few
         : Doubt.None;
 

@@ -33,7 +33,7 @@ public static class RunMetrics
         // cycle time (Little's law). Counting would need a run that lasts many cycles. It would also favor the slower
         // target, whose last cycles have the machine to themselves.
         var isSteady = GetNumericOption(run, "warmup") > 0 && GetNumericOption(run, "rate") is null;
-        if (isSteady && FindCycleResult(run) is { Count: > 0, MeanMs: > 0 } cycle)
+        if (isSteady && run.Losses is null && FindCycleResult(run) is { Count: > 0, MeanMs: > 0 } cycle)
             return 1000 * run.Connections / cycle.MeanMs;
 
         // Without a warm-up, all clients start at once. Only cycles that completed before the planned end count.

@@ -69,7 +69,8 @@ internal static class RunValidity
 
     private static string DescribeBottleneck(RunResult run)
     {
-        if (RunMetrics.Mean(run, MetricKeys.HostCpu) is >= SaturatedPercent)
+        var cpu = RunMetrics.Mean(run, MetricKeys.HostCpu) ?? RunMetrics.Mean(run, MetricKeys.DatabaseCpu);
+        if (cpu is >= SaturatedPercent)
             return "the CPU";
         if (run.Options.GetValueOrDefault("rate", "").Length > 0)
             return "the requested rate";
@@ -80,7 +81,9 @@ internal static class RunValidity
             return "disk I/O";
         if (RunMetrics.Mean(run, MetricKeys.PoolerClientsWaiting) >= 1)
             return "the pool size";
-        return "think time or network latency, since no resource was saturated";
+        return cpu is null
+            ? "an unknown cause, since the database's CPU was not measured"
+            : "think time or network latency, since no resource was saturated";
 
         double GetSessionFraction(string metric) => (RunMetrics.Mean(run, metric) ?? 0) / activeSessions;
     }

@@ -65,6 +65,11 @@ public sealed class TargetRuns
     /// <summary>Failures of the worst round; null if no round had any.</summary>
     public RunFailures? Failures => Rounds.Select(RunFailures.From).MaxBy(failures => failures?.ErrorRate ?? 0);
 
+    public bool IsDamaged => Rounds.Any(run => RunDamage.Describe(run) is not null);
+
+    /// <summary>The first loss of clients or of the database in any round; null if there was none.</summary>
+    public string? Loss => Rounds.Select(RunDamage.DescribeLoss).FirstOrDefault(loss => loss is not null);
+
     public RoundStats? GetStats(Func<RunResult, double?> selector) => RoundStats.From(Rounds.Select(selector));
 
     /// <summary>A measurement's value in each round that has one.</summary>

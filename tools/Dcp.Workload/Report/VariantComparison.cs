@@ -39,7 +39,8 @@ internal sealed record VariantComparison(IReadOnlyList<VariantComparison.Variant
             ? Change.Compare(
                 firstRuns.GetValues(selector),
                 otherRuns.GetValues(selector),
-                first.Group.GetNoise(selector)
+                first.Group.GetNoise(selector),
+                firstRuns.IsDamaged || otherRuns.IsDamaged ? Doubt.Failed : Doubt.None
             )
             : null;
 

@@ -31,6 +31,8 @@ public sealed record LevelResult
 
     public required long Reconnects { get; init; }
 
+    public ClientLosses? Losses { get; init; }
+
     public PoolWait? PoolWait { get; init; }
 
     /// <summary>
@@ -56,6 +58,7 @@ public sealed record LevelResult
             Errors = Errors,
             Retries = Retries,
             Reconnects = Reconnects,
+            Losses = Losses,
             PoolWait = PoolWait,
             Timeline =
             [

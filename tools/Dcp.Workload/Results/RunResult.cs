@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Dcp.Workload.Results;
 
 /// <summary>
@@ -85,6 +87,15 @@ public sealed record RunResult
     /// <summary>Connections that were lost and reopened.</summary>
     public required long Reconnects { get; init; }
 
+    /// <summary>Null if every client took part in the whole run, and in older result files.</summary>
+    public ClientLosses? Losses { get; init; }
+
+    /// <summary>The invariants that the data violated after the run; null if the data was not verified.</summary>
+    public IReadOnlyList<string>? Violations { get; init; }
+
+    /// <summary>Null unless the run tested a failover. Such a run is not compared with others.</summary>
+    public FailoverResult? Failover { get; init; }
+
     /// <summary>Wait for server connections, from the pooler's console; null if no console was given.</summary>
     public PoolWait? PoolWait { get; init; }
 
@@ -121,6 +132,7 @@ public sealed record PoolWait(double TotalMs, long Assignments, double LongestMs
 /// <param name="Operation">Operation id, as in <see cref="OperationResult.Id"/>.</param>
 /// <param name="Count">Operations that ended in this second.</param>
 /// <param name="P50Ms">Their latency percentiles, merged across workers.</param>
+/// <param name="Errors">Operations that failed or lost their connection in this second.</param>
 public sealed record TimelinePoint(
     int Second,
     string Operation,
@@ -128,7 +140,8 @@ public sealed record TimelinePoint(
     double P50Ms,
     double P95Ms,
     double P99Ms,
-    double MaxMs
+    double MaxMs,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] long Errors = 0
 );
 
 /// <summary>

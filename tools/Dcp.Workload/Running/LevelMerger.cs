@@ -30,6 +30,7 @@ internal static class LevelMerger
             Errors = ResultMerger.Merge(levels.SelectMany(l => l.Errors)),
             Retries = levels.Sum(l => l.Retries),
             Reconnects = levels.Sum(l => l.Reconnects),
+            Losses = ClientLosses.Sum(levels.Select(l => l.Losses)),
             PoolWait = SumPoolWaits([.. levels.Select(l => l.PoolWait).OfType<PoolWait>()]),
             Timeline =
             [
@@ -70,6 +71,7 @@ internal static class LevelMerger
             Errors = run.Errors,
             Retries = run.Retries,
             Reconnects = run.Reconnects,
+            Losses = run.Losses,
             PoolWait = run.PoolWait,
         };
 }

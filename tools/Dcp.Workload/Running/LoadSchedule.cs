@@ -13,22 +13,31 @@ internal static class LoadSchedule
     private const int MaxPhases = 1000;
     private const string LineFormat = "connections, cycles per second (- for unlimited), ramp seconds, minutes";
 
-    /// <summary>Reads a file with one phase per line.</summary>
+    /// <summary>The first line of dbworkload's schedules, whose ramps are in minutes.</summary>
+    private const string DbworkloadHeader = "connections,max_rate,ramp,duration";
+
+    /// <summary>Reads a file with one phase per line, in dcp's format or dbworkload's.</summary>
     /// <exception cref="BadInputException">The schedule is invalid.</exception>
     public static IReadOnlyList<LoadPhase> Read(string path)
     {
         List<LoadPhase> phases = [];
+        var isDbworkload = false;
         foreach (var (index, line) in TextFile.Read(path).Split('\n').Index())
         {
             var text = line.Split('#')[0].Trim();
             if (text.Length == 0)
                 continue;
-            phases.Add(
-                Parse(text)
-                    ?? throw new BadInputException(
-                        $"{path}:{index + 1}: invalid phase '{text}'; expected {LineFormat}, such as 64, -, 30, 5"
-                    )
-            );
+            if (phases.Count == 0 && text.Replace(" ", "", StringComparison.Ordinal) == DbworkloadHeader)
+                isDbworkload = true;
+            else if (isDbworkload)
+                phases.Add(ParseDbworkload(text, $"{path}:{index + 1}"));
+            else
+                phases.Add(
+                    Parse(text.Split(',', StringSplitOptions.TrimEntries), rampUnitSeconds: 1)
+                        ?? throw new BadInputException(
+                            $"{path}:{index + 1}: invalid phase '{text}'; expected {LineFormat}, such as 64, -, 30, 5"
+                        )
+                );
         }
 
         return phases.Count is > 0 and <= MaxPhases && phases.Any(phase => phase.Connections > 0)
@@ -77,14 +86,34 @@ internal static class LoadSchedule
         }
     }
 
-    private static LoadPhase? Parse(string text)
+    /// <summary>In dbworkload, an empty field is 0, and a rate of 0 is unlimited.</summary>
+    private static LoadPhase ParseDbworkload(string text, string location)
     {
-        var words = text.Split(',', StringSplitOptions.TrimEntries);
+        var words = Array.ConvertAll(text.Split(',', StringSplitOptions.TrimEntries), word =>
+            word.Length == 0 ? "0" : word
+        );
+        if (words is [_, "0", ..])
+            words[1] = "-";
+        return Parse(words, rampUnitSeconds: 60) switch
+        {
+            null => throw new BadInputException(
+                $"{location}: invalid phase '{text}'; expected {DbworkloadHeader}, such as 64,,1,5, "
+                    + "with a duration above 0 minutes that includes the ramp"
+            ),
+            { Connections: 0, Rate: not null } => throw new BadInputException(
+                $"{location}: max_rate needs a number of connections, because dcp adds none to reach a rate"
+            ),
+            var phase => phase,
+        };
+    }
+
+    private static LoadPhase? Parse(string[] words, int rampUnitSeconds)
+    {
         if (
             words.Length != 4
             || !int.TryParse(words[0], NumberStyles.None, CultureInfo.InvariantCulture, out var connections)
             || connections > RunPlan.MaxConnections
-            || ParseNumber(words[2]) is not { } ramp
+            || (ParseNumber(words[2]) * rampUnitSeconds) is not { } ramp
             || ParseNumber(words[3]) is not (> 0 and { } minutes)
             || ramp > 60 * minutes
         )

@@ -26,6 +26,7 @@ internal sealed class RunAggregate
     private readonly List<PhaseTotals> _schedulePhases = [];
     private long _retries;
     private long _reconnects;
+    private ClientLosses? _losses;
     private RunPhase _runPhase = RunPhase.Connecting;
     private IReadOnlyList<PeriodRow> _lastPeriodRows = [];
     private DateTimeOffset _measuredFrom;
@@ -113,7 +114,12 @@ internal sealed class RunAggregate
             foreach (var (operation, count) in report.Skipped)
                 _skipCounts[operation] = _skipCounts.GetValueOrDefault(operation) + count;
             foreach (var error in report.Errors)
+            {
                 _errors.Add(error);
+                _timeline.AddErrors(report.Second, error);
+            }
+
+            _losses = ClientLosses.Sum([_losses, report.Losses]);
             _retries += report.Retries;
             _reconnects += report.Reconnects;
 
@@ -195,7 +201,7 @@ internal sealed class RunAggregate
                 Workload = _plan.Workload.Name,
                 Uri = _plan.Uri.WithoutPassword,
                 ServerVersion = serverVersion,
-                Arguments = _plan.Arguments.ToDictionary(),
+                Arguments = _plan.Arguments.WithoutPasswords(),
                 Options = _plan.DescribeOptions(),
                 Workers = _plan.Workers,
                 Connections = _plan.Connections,
@@ -222,6 +228,7 @@ internal sealed class RunAggregate
                 Errors = _errors.ToList(),
                 Retries = _retries,
                 Reconnects = _reconnects,
+                Losses = _losses,
                 Timeline = _timeline.Points,
             };
         }

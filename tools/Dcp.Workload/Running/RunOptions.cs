@@ -12,6 +12,9 @@ internal sealed record RunOptions
     /// <summary>Connection URI, including the password.</summary>
     public required string Uri { get; init; }
 
+    /// <summary>The runner's own way to the database, if the workers run in another network; otherwise null.</summary>
+    public string? SetupUri { get; init; }
+
     /// <summary>The target's name in the result, such as <c>direct</c> or <c>managed</c>.</summary>
     public string Target { get; init; } = "direct";
 

@@ -41,6 +41,9 @@ internal sealed class RunPlan
 
     public PostgresUri Uri { get; }
 
+    /// <summary>The URI for the runner's own queries.</summary>
+    public PostgresUri SetupUri => Options.SetupUri is { } uri ? PostgresUri.Parse(uri) : Uri;
+
     /// <summary>The pooler's admin console; null if it is not used.</summary>
     public PostgresUri? ConsoleUri { get; }
 
@@ -69,7 +72,7 @@ internal sealed class RunPlan
         }
 
         var workload = WorkloadRegistry.Find(options.Workload);
-        var arguments = WorkloadArguments.Validate(workload.Arguments, WithSeed(options, workload));
+        var arguments = WorkloadArguments.ForRun(workload, WithSeed(options, workload));
         var uri = PostgresUri.Parse(options.Uri);
         var consoleUri = options.ConsoleUri is null ? null : PostgresUri.ParseConsole(options.ConsoleUri);
         Require(options.Workers is >= 1 and <= MaxWorkers, $"workers: must be between 1 and {MaxWorkers}");

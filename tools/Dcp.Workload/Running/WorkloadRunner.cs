@@ -162,7 +162,7 @@ internal sealed class WorkloadRunner(TimeProvider time)
         CancellationToken cancellation
     ) =>
         ConnectionFactory.WithConnectionAsync(
-            plan.Uri,
+            plan.SetupUri,
             plan.ApplicationName,
             plan.Options.Workload,
             async (connection, server) =>

@@ -9,23 +9,16 @@ namespace Dcp.Workload.Sampling;
 /// sampling starts and ends, because the query is expensive. Requires the VIEWACTIVITY or VIEWACTIVITYREDACTED
 /// privilege. Not tested against a real node.
 /// </summary>
-internal sealed class CockroachStatements(NpgsqlDataSource dataSource) : SqlSource(dataSource)
+/// <param name="applicationName">Identifies the workload's statements, because the view has no user.</param>
+internal sealed class CockroachStatements(ConnectionFactory connections, string applicationName)
+    : SqlSource(connections)
 {
-    private const int MaxTextLength = 600;
     private const int MaxStatements = 40;
 
-    // The view has mean latencies in seconds. Contention is measured for only a sample of the executions.
-    private const string Query = """
-        select metadata->>'query',
-            sum(n)::float8,
-            sum(n * (statistics->'statistics'->'svcLat'->>'mean')::float8)::float8,
-            sum(n * (statistics->'statistics'->'numRows'->>'mean')::float8)::float8,
-            sum(n * coalesce((statistics->'execution_statistics'->'contentionTime'->>'mean')::float8, 0))::float8
-        from (select metadata, statistics, (statistics->'statistics'->>'cnt')::float8 as n
-            from crdb_internal.statement_statistics
-            where metadata->>'db' = current_database())
-        group by 1
-        """;
+    /// <summary>Version 26.3 moved the text and the database from the metadata to columns.</summary>
+    internal static string ColumnsQuery { get; } = CreateQuery("s.query", "s.database");
+
+    internal static string MetadataQuery { get; } = CreateQuery("metadata->>'query'", "metadata->>'db'");
 
     private Dictionary<string, double[]>? _firstTotals;
     private Dictionary<string, double[]> _lastTotals = [];
@@ -66,22 +59,48 @@ internal sealed class CockroachStatements(NpgsqlDataSource dataSource) : SqlSour
 
     private static StatementActivity ToActivity(string text, double[] totals) =>
         new(
-            text.Length <= MaxTextLength ? text : text[..MaxTextLength] + " …",
+            StatementText.Redact(text),
             (long)totals[0],
             Math.Round(1000 * totals[1], 3),
             (long)Math.Round(totals[2]),
             Math.Round(1000 * totals[3], 3)
         );
 
-    private static async Task<Dictionary<string, double[]>> QueryAsync(
+    // The view has mean latencies in seconds. Contention is measured for only a sample of the executions.
+    private static string CreateQuery(string text, string database) =>
+        $"""
+            select fingerprint,
+                sum(n)::float8,
+                sum(n * (statistics->'statistics'->'svcLat'->>'mean')::float8)::float8,
+                sum(n * (statistics->'statistics'->'numRows'->>'mean')::float8)::float8,
+                sum(n * coalesce((statistics->'execution_statistics'->'contentionTime'->>'mean')::float8, 0))::float8
+            from (select {text} as fingerprint, statistics, (statistics->'statistics'->>'cnt')::float8 as n
+                from crdb_internal.statement_statistics as s
+                where {database} = current_database() and app_name = $1) as t
+            where fingerprint is not null
+            group by 1
+            """;
+
+    private async Task<Dictionary<string, double[]>> QueryAsync(
         NpgsqlConnection connection,
         CancellationToken cancellation
-    ) =>
-        new(
-            await connection.QueryRowsAsync(
-                Query,
+    )
+    {
+        try
+        {
+            return new(await ReadTotalsAsync(ColumnsQuery));
+        }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.UndefinedColumn)
+        {
+            return new(await ReadTotalsAsync(MetadataQuery));
+        }
+
+        Task<List<KeyValuePair<string, double[]>>> ReadTotalsAsync(string sql) =>
+            connection.QueryRowsAsync(
+                sql,
                 row => KeyValuePair.Create(row.GetString(0), Enumerable.Range(1, 4).Select(row.GetDouble).ToArray()),
-                cancellation
-            )
-        );
+                cancellation,
+                new NpgsqlParameter<string> { TypedValue = applicationName }
+            );
+    }
 }

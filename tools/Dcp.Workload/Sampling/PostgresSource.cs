@@ -15,12 +15,13 @@ internal sealed class PostgresSource : SqlSource
     private readonly PostgresStatements _statements;
 
     /// <param name="cores">Number of cores on the database host; null if it is remote.</param>
-    public PostgresSource(NpgsqlDataSource dataSource, int? cores, TimeProvider time)
-        : base(dataSource)
+    /// <param name="user">The role whose statements are recorded.</param>
+    public PostgresSource(ConnectionFactory connections, string user, int? cores, TimeProvider time)
+        : base(connections)
     {
         _activity = new PostgresActivity(cores);
         _counters = new PostgresCounters(time);
-        _statements = new PostgresStatements(time);
+        _statements = new PostgresStatements(user, time);
     }
 
     /// <summary>

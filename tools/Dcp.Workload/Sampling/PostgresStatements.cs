@@ -8,27 +8,30 @@ namespace Dcp.Workload.Sampling;
 /// Calls and execution times from pg_stat_statements. Another user can reset its counters at any time, so their
 /// increase is recorded every second. Empty if the extension is not available.
 /// </summary>
-internal sealed class PostgresStatements(TimeProvider time)
+/// <param name="user">The workload's role. Other users' statements are never read.</param>
+internal sealed class PostgresStatements(string user, TimeProvider time)
 {
-    private const int MaxTextLength = 600;
     private const int MaxStatements = 40;
 
     // Omits the query texts, which the extension would read from a file every time.
     private const string TotalsQuery = """
         select queryid, sum(calls)::bigint, sum(total_exec_time), sum(rows)::bigint from pg_stat_statements(false)
         where dbid = (select oid from pg_database where datname = current_database()) and queryid is not null
+            and userid = (select oid from pg_roles where rolname = $1)
         group by queryid
         """;
 
     private const string TextsQuery = """
         select distinct on (queryid) queryid, query from pg_stat_statements
         where dbid = (select oid from pg_database where datname = current_database()) and queryid = any($1)
+            and userid = (select oid from pg_roles where rolname = $2)
         """;
 
     private readonly Dictionary<long, Totals> _lastTotals = [];
     private readonly List<StatementDelta> _deltas = [];
     private readonly Dictionary<long, string> _texts = [];
     private readonly HashSet<long> _commitQueryIds = [];
+    private readonly HashSet<long> _samplerQueryIds = [];
     private DateTimeOffset _lastTime;
     private bool _isFirstReading = true;
 
@@ -60,7 +63,8 @@ internal sealed class PostgresStatements(TimeProvider time)
         var rows = await connection.QueryRowsAsync(
             TotalsQuery,
             row => KeyValuePair.Create(row.GetInt64(0), new Totals(row.GetInt64(1), row.GetDouble(2), row.GetInt64(3))),
-            cancellation
+            cancellation,
+            new NpgsqlParameter<string> { TypedValue = user }
         );
         Dictionary<long, Totals> currentTotals = new(rows);
         await ReadTextsAsync(
@@ -91,7 +95,7 @@ internal sealed class PostgresStatements(TimeProvider time)
     public IReadOnlyList<StatementActivity> GetActivitySince(DateTimeOffset start) =>
         [
             .. _deltas
-                .Where(delta => delta.Time >= start)
+                .Where(delta => delta.Time >= start && !_samplerQueryIds.Contains(delta.QueryId))
                 .GroupBy(delta => delta.QueryId)
                 .Select(deltas => new StatementActivity(
                     _texts.GetValueOrDefault(deltas.Key, $"statement {deltas.Key}"),
@@ -100,9 +104,7 @@ internal sealed class PostgresStatements(TimeProvider time)
                     deltas.Sum(delta => delta.Totals.Rows),
                     Math.Round(deltas.Sum(delta => delta.LockWaitMs))
                 ))
-                .Where(statement =>
-                    statement.Calls > 0 && !statement.Text.Contains("pg_stat_", StringComparison.Ordinal)
-                )
+                .Where(statement => statement.Calls > 0)
                 .OrderByDescending(statement => statement.TotalMs)
                 .Take(MaxStatements),
         ];
@@ -144,8 +146,9 @@ internal sealed class PostgresStatements(TimeProvider time)
     {
         if (text.Trim().Equals("commit", StringComparison.OrdinalIgnoreCase))
             _commitQueryIds.Add(queryId);
-        var oneLine = string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
-        _texts[queryId] = oneLine.Length <= MaxTextLength ? oneLine : oneLine[..MaxTextLength] + " …";
+        if (text.Contains("pg_stat_", StringComparison.Ordinal))
+            _samplerQueryIds.Add(queryId);
+        _texts[queryId] = StatementText.Redact(text);
     }
 
     private async Task ReadTextsAsync(NpgsqlConnection connection, long[] queryIds, CancellationToken cancellation)
@@ -154,9 +157,10 @@ internal sealed class PostgresStatements(TimeProvider time)
             return;
         var texts = await connection.QueryRowsAsync(
             TextsQuery,
-            row => (row.GetInt64(0), row.IsDBNull(1) ? "(not available)" : row.GetString(1)),
+            row => (row.GetInt64(0), row.IsDBNull(1) ? "unavailable" : row.GetString(1)),
             cancellation,
-            new NpgsqlParameter<long[]> { TypedValue = queryIds }
+            new NpgsqlParameter<long[]> { TypedValue = queryIds },
+            new NpgsqlParameter<string> { TypedValue = user }
         );
         foreach (var (queryId, text) in texts)
             AddText(queryId, text);

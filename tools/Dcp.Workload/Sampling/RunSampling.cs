@@ -1,6 +1,7 @@
 using Dcp.Terminal;
 using Dcp.Workload.Connections;
 using Dcp.Workload.Results;
+using Dcp.Workload.Running;
 using Npgsql;
 
 namespace Dcp.Workload.Sampling;
@@ -11,25 +12,30 @@ namespace Dcp.Workload.Sampling;
 /// </summary>
 internal sealed class RunSampling : IAsyncDisposable
 {
+    /// <summary>The option of a result that says where the database ran.</summary>
+    public const string DatabaseHostOption = "database_host";
+
+    private const string ApplicationName = "dcp sampler";
+
     private readonly Sampler _sampler;
     private readonly AdminConsoleSource? _console;
     private readonly PostgresSource? _postgres;
     private readonly CockroachStatements? _cockroachStatements;
-    private readonly string _serverSettings;
+    private readonly SampledServer _server;
 
     private RunSampling(
         List<ISampleSource> sources,
         AdminConsoleSource? console,
         PostgresSource? postgres,
         CockroachStatements? cockroachStatements,
-        string settings,
+        SampledServer server,
         TimeProvider time
     )
     {
         _console = console;
         _postgres = postgres;
         _cockroachStatements = cockroachStatements;
-        _serverSettings = settings;
+        _server = server;
         _sampler = Sampler.Start(sources, time);
     }
 
@@ -42,15 +48,14 @@ internal sealed class RunSampling : IAsyncDisposable
     )
     {
         var uri = PostgresUri.Parse(options.DatabaseUri);
-        var (server, settings) = await QueryServerAsync(uri, cancellation);
-        var isCockroach = server.Dialect == Dialect.CockroachDb;
+        var plan = RunPlan.Create(options.Run);
+        var server = await QueryServerAsync(uri, options, cancellation);
+        var isCockroach = server.Identity.Dialect == Dialect.CockroachDb;
 
-        List<ISampleSource> sources =
-        [
-            new HostSource(time),
-            new ProcessSource(Environment.ProcessId, MetricKeys.GeneratorCpu, null, time),
-        ];
-        var databasePid = isCockroach ? null : options.DatabasePid ?? FindLocalPid(uri);
+        List<ISampleSource> sources = [new ProcessSource(Environment.ProcessId, MetricKeys.GeneratorCpu, null, time)];
+        if (server.IsLocal)
+            sources.Add(new HostSource(time));
+        var databasePid = isCockroach || !server.IsLocal ? null : options.DatabasePid ?? FindLocalPid(uri);
         if (databasePid is { } pid)
             sources.AddRange([
                 new ProcessSource(pid, MetricKeys.DatabaseCpu, MetricKeys.DatabaseMemory, time),
@@ -73,20 +78,24 @@ internal sealed class RunSampling : IAsyncDisposable
         {
             var nodes = options.CockroachNodes
                 ?? [.. uri.Hosts.Select(host => new UriBuilder("http", host.Host, 8080).Uri)];
-            cockroachStatements = new CockroachStatements(CreateDataSource(uri));
-            sources.AddRange([new CockroachSource(nodes, server.Version, time), cockroachStatements]);
+            cockroachStatements = new CockroachStatements(
+                CreateConnections(uri),
+                plan.Uri.Settings.ApplicationName ?? plan.ApplicationName
+            );
+            sources.AddRange([new CockroachSource(nodes, server.Identity.Version, time), cockroachStatements]);
         }
         else
         {
             postgres = new PostgresSource(
-                CreateDataSource(uri),
+                CreateConnections(uri),
+                await QueryUserAsync(plan, cancellation),
                 databasePid is null ? null : new ProcFiles().CountCores(),
                 time
             );
             sources.Add(postgres);
         }
 
-        return new RunSampling(sources, console, postgres, cockroachStatements, settings, time);
+        return new RunSampling(sources, console, postgres, cockroachStatements, server, time);
     }
 
     /// <summary>Ends sampling and adds the samples since the run's start to its result.</summary>
@@ -96,8 +105,9 @@ internal sealed class RunSampling : IAsyncDisposable
         var earlySamples = _sampler.GetSamplesBefore(result.StartTime);
         Dictionary<string, string> options = new(result.Options);
         options.TryAdd("host", HostDescription.Read());
-        if (_serverSettings.Length > 0)
-            options.TryAdd("server", _serverSettings);
+        options.TryAdd(DatabaseHostOption, _server.IsLocal ? "the load generator's machine" : "another machine");
+        if (_server.Settings.Length > 0)
+            options.TryAdd("server", _server.Settings);
         return result with
         {
             Samples =
@@ -121,25 +131,42 @@ internal sealed class RunSampling : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _sampler.DisposeAsync();
 
-    private static int? FindLocalPid(PostgresUri uri) =>
-        uri.Hosts is [(var host, var port)]
-        && (host.StartsWith('/') || host is "localhost" or "::1" || host.StartsWith("127.", StringComparison.Ordinal))
-            ? ListeningProcess.Find(port)
-            : null;
+    private static bool IsLoopback(PostgresUri uri) =>
+        uri.Addresses.All(host =>
+            host.StartsWith('/') || host is "localhost" or "::1" || host.StartsWith("127.", StringComparison.Ordinal)
+        );
 
-    private static NpgsqlDataSource CreateDataSource(PostgresUri uri)
+    private static int? FindLocalPid(PostgresUri uri) =>
+        uri.Hosts is [(_, var port)] && IsLoopback(uri) ? ListeningProcess.Find(port) : null;
+
+    private static ConnectionFactory CreateConnections(PostgresUri uri)
     {
-        var connectionSettings = uri.Settings;
-        connectionSettings.ApplicationName = "dcp sampler";
-        return new NpgsqlSlimDataSourceBuilder(connectionSettings.ConnectionString)
-            .EnableTransportSecurity()
-            .EnableArrays()
-            .Build();
+        uri.Settings.ApplicationName = ApplicationName;
+        return new(uri, null, preparesStatements: false);
+    }
+
+    /// <summary>Asks the database, because a pooler may log in as another user than its client.</summary>
+    private static Task<string> QueryUserAsync(RunPlan plan, CancellationToken cancellation) =>
+        ConnectionFactory.WithConnectionAsync(
+            plan.SetupUri,
+            ApplicationName,
+            null,
+            async (connection, _) =>
+                await connection.QueryScalarAsync<string>("select current_user::text", cancellation) ?? "",
+            cancellation
+        );
+
+    /// <summary>A loopback port may be a tunnel, so the session's process must be on this machine.</summary>
+    private static async Task<bool> IsBackendLocalAsync(NpgsqlConnection connection, CancellationToken cancellation)
+    {
+        var path = $"/proc/{await connection.QueryScalarAsync<int>("select pg_backend_pid()", cancellation)}/comm";
+        return File.Exists(path) && await File.ReadAllTextAsync(path, cancellation) is "postgres\n" or "postmaster\n";
     }
 
     /// <summary>Reads the server's version and the settings that affect the results.</summary>
-    private static async Task<(ServerIdentity Server, string SettingsSql)> QueryServerAsync(
+    private static async Task<SampledServer> QueryServerAsync(
         PostgresUri uri,
+        SamplingOptions options,
         CancellationToken cancellation
     )
     {
@@ -148,14 +175,17 @@ internal sealed class RunSampling : IAsyncDisposable
             where name in ('fsync', 'synchronous_commit', 'shared_buffers', 'max_connections', 'max_wal_size', 'track_io_timing',
                 'track_wal_io_timing')
             """;
-        await using var dataSource = CreateDataSource(uri);
+        await using var connections = CreateConnections(uri);
         try
         {
-            await using var connection = await dataSource.OpenConnectionAsync(cancellation);
+            await using var connection = (await connections.OpenAsync(cancellation)).Connection;
             var server = await ServerIdentity.QueryAsync(connection, cancellation);
             if (server.Dialect == Dialect.CockroachDb)
-                return (server, "");
-            return (server, await connection.QueryScalarAsync<string>(SettingsSql, cancellation) ?? "");
+                return new(server, "", IsLoopback(uri));
+            var isLocal =
+                options.DatabasePid is not null
+                || (IsLoopback(uri) && await IsBackendLocalAsync(connection, cancellation));
+            return new(server, await connection.QueryScalarAsync<string>(SettingsSql, cancellation) ?? "", isLocal);
         }
         catch (Exception e) when (DatabaseError.IsExpected(e))
         {
@@ -165,4 +195,7 @@ internal sealed class RunSampling : IAsyncDisposable
             );
         }
     }
+
+    /// <param name="IsLocal">This machine's CPU and disks are the database's.</param>
+    private sealed record SampledServer(ServerIdentity Identity, string Settings, bool IsLocal);
 }

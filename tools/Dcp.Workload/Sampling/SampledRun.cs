@@ -22,7 +22,12 @@ internal static class SampledRun
         WorkloadRunner runner = new(time);
         if (databaseUri is null)
             return await runner.RunAsync(options, progress, cancellation);
-        SamplingOptions samplingOptions = new() { DatabaseUri = databaseUri, ConsoleUri = options.ConsoleUri };
+        SamplingOptions samplingOptions = new()
+        {
+            DatabaseUri = databaseUri,
+            Run = options,
+            ConsoleUri = options.ConsoleUri,
+        };
         await using var sampling = await RunSampling.StartAsync(samplingOptions, time, cancellation);
         var result = await runner.RunAsync(options, progress, cancellation);
         return await sampling.StopAndAddToAsync(result);

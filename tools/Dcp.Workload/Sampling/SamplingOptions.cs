@@ -1,3 +1,5 @@
+using Dcp.Workload.Running;
+
 namespace Dcp.Workload.Sampling;
 
 /// <summary>Sources that are sampled each second during a run.</summary>
@@ -7,6 +9,9 @@ internal sealed record SamplingOptions
     /// A direct connection to the database, as a user who can see other sessions (<c>pg_monitor</c> or admin).
     /// </summary>
     public required string DatabaseUri { get; init; }
+
+    /// <summary>The run to sample. Only the statements of its user are recorded.</summary>
+    public required RunOptions Run { get; init; }
 
     /// <summary>The pooler's admin console; null if there is none.</summary>
     public string? ConsoleUri { get; init; }

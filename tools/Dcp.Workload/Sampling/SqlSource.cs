@@ -1,10 +1,11 @@
 using System.Data.Common;
+using Dcp.Workload.Connections;
 using Npgsql;
 
 namespace Dcp.Workload.Sampling;
 
 /// <summary>A source with a dedicated connection, which it reopens after a failure.</summary>
-internal abstract class SqlSource(NpgsqlDataSource dataSource) : ISampleSource
+internal abstract class SqlSource(ConnectionFactory connections) : ISampleSource
 {
     private NpgsqlConnection? _connection;
 
@@ -14,7 +15,7 @@ internal abstract class SqlSource(NpgsqlDataSource dataSource) : ISampleSource
         {
             if (_connection is null)
             {
-                _connection = await dataSource.OpenConnectionAsync(cancellation);
+                _connection = (await connections.OpenAsync(cancellation)).Connection;
                 await OnOpenedAsync(_connection, cancellation);
             }
 
@@ -36,7 +37,7 @@ internal abstract class SqlSource(NpgsqlDataSource dataSource) : ISampleSource
     public async ValueTask DisposeAsync()
     {
         await CloseAsync();
-        await dataSource.DisposeAsync();
+        await connections.DisposeAsync();
     }
 
     /// <summary>Called once for each new connection.</summary>

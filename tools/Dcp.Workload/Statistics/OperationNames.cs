@@ -17,4 +17,7 @@ internal static class OperationNames
 
     /// <summary>Timer delay in a worker: time that the load generator itself waited for a CPU.</summary>
     public const string TimerDelay = "__late__";
+
+    /// <summary>True for a workload's own transactions.</summary>
+    public static bool IsRequest(string operation) => !operation.StartsWith("__", StringComparison.Ordinal);
 }

@@ -12,6 +12,7 @@ internal sealed class TimelineBuilder
     private readonly int[] _reportedUpTo;
     private readonly Dictionary<int, HistogramSet> _pendingSeconds = [];
     private readonly List<TimelinePoint> _points = [];
+    private readonly Dictionary<(int Second, string Operation), long> _errors = [];
     private int _nextSecond;
 
     public TimelineBuilder(IReadOnlyList<string> operations, int workerCount)
@@ -24,7 +25,18 @@ internal sealed class TimelineBuilder
     /// <summary>
     /// One point per operation and complete second, in order. An operation that did not run has count 0.
     /// </summary>
-    public IReadOnlyList<TimelinePoint> Points => [.. _points];
+    public IReadOnlyList<TimelinePoint> Points =>
+        [
+            .. _points.Select(point =>
+                point with
+                {
+                    Errors = _errors.GetValueOrDefault((point.Second, point.Operation)),
+                }
+            ),
+        ];
+
+    public void AddErrors(int second, ErrorCount error) =>
+        _errors[(second, error.Operation)] = _errors.GetValueOrDefault((second, error.Operation)) + error.Count;
 
     public void Add(int second, string operation, LatencyHistogram latencies)
     {

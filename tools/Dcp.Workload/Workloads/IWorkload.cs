@@ -18,6 +18,9 @@ internal interface IWorkload
     /// <summary>Arguments of a run.</summary>
     IReadOnlyList<WorkloadArgument> Arguments { get; }
 
+    /// <summary>Further arguments that a run accepts as text. They have no default.</summary>
+    IEnumerable<string> OptionalArguments => [];
+
     /// <summary>Arguments for creating the data, mainly its size.</summary>
     IReadOnlyList<WorkloadArgument> InitArguments { get; }
 

@@ -16,6 +16,15 @@ internal sealed class WorkloadArguments
         _values = values;
     }
 
+    /// <inheritdoc cref="Validate"/>
+    public static WorkloadArguments ForRun(IWorkload workload, IReadOnlyDictionary<string, string> userValues)
+    {
+        var optional = workload
+            .OptionalArguments.Where(userValues.ContainsKey)
+            .Select(name => WorkloadArgument.Text(name, null, ""));
+        return Validate([.. workload.Arguments.UnionBy(optional, argument => argument.Name)], userValues);
+    }
+
     /// <summary>Validates the user's arguments.</summary>
     /// <exception cref="BadInputException">An argument is unknown or missing, or a value is invalid.</exception>
     public static WorkloadArguments Validate(
@@ -91,4 +100,11 @@ internal sealed class WorkloadArguments
     /// <summary>All arguments as text, in the workload's order.</summary>
     public IReadOnlyDictionary<string, string> ToDictionary() =>
         _definitions.ToDictionary(a => a.Name, a => _values[a.Name]);
+
+    /// <summary>The arguments for a result, which hides those whose name contains "password".</summary>
+    public IReadOnlyDictionary<string, string> WithoutPasswords() =>
+        _definitions.ToDictionary(
+            a => a.Name,
+            a => a.Name.Contains("password", StringComparison.OrdinalIgnoreCase) ? "(hidden)" : _values[a.Name]
+        );
 }

@@ -1,5 +1,6 @@
 using Dcp.Terminal;
 using Dcp.Workload.Workloads.Flights;
+using Dcp.Workload.Workloads.Ledger;
 using Dcp.Workload.Workloads.Script;
 using Dcp.Workload.Workloads.Train;
 
@@ -9,7 +10,7 @@ namespace Dcp.Workload.Workloads;
 internal static class WorkloadRegistry
 {
     public static IReadOnlyList<IWorkload> All { get; } =
-    [new FlightsWorkload(), .. TrainVariant.All.Select(v => new TrainWorkload(v))];
+    [new FlightsWorkload(), .. TrainVariant.All.Select(v => new TrainWorkload(v)), new LedgerWorkload()];
 
     /// <summary>
     /// Finds a built-in workload by name, or reads scripts: <c>FILE.sql</c>, a sequence such as <c>a.sql+b.sql</c>, a

@@ -14,13 +14,15 @@ namespace Dcp.Workload.Workloads;
 /// The isolation level of the explicit transaction. If unspecified, Npgsql requests READ COMMITTED.
 /// </param>
 /// <param name="SkipsAfterFailure">Skips the step if an earlier one failed.</param>
+/// <param name="GetLocation">Returns the file and line of a script's current command.</param>
 internal readonly record struct WorkloadTransaction(
     string Name,
     Func<WorkloadConnection, CancellationToken, Task>? RunAsync,
     bool IsExplicit = false,
     int? MaxRetries = null,
     IsolationLevel Isolation = IsolationLevel.Unspecified,
-    bool SkipsAfterFailure = false
+    bool SkipsAfterFailure = false,
+    Func<string>? GetLocation = null
 )
 {
     /// <summary>The isolation level that a plain BEGIN gets on this kind of database.</summary>

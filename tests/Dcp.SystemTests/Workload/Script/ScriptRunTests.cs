@@ -155,6 +155,40 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         );
     }
 
+    [Theory]
+    [InlineData("\\set n :n + 1\ninsert into seen values (:n);")]
+    [InlineData("insert into seen values (:n::int + 2) returning n \\gset")]
+    [InlineData("select 1 as one \\gset\n\\set n :n + :one\ninsert into seen values (:n);")]
+    [InlineData("\\if false\n\\set n 7\n\\endif\ninsert into seen values (:n);")]
+    public async Task Variables_keep_their_values_between_transactions_as_in_pgbench(string text)
+    {
+        const string TakeRowsSql =
+            "with d as (delete from seen returning n) select array_agg(n order by n)::text from d";
+        var database = await postgres.CreateDatabaseAsync();
+        await using var connection = await postgres.ConnectAsync(database, Users.Admin);
+        await connection.ExecuteAsync("create table seen (n int)");
+        var script = WriteScript("count.pgbench", text);
+        (await RunInPgbenchAsync(script, database, "-t", "5", "-D", "n=0")).EnsureSuccess();
+        var expected = await connection.ScalarAsync(TakeRowsSql);
+
+        await RunAsync(script, GetUri(database, Users.Admin), iterations: 5, arguments: [("n", "0")]);
+
+        Assert.Equal(expected, await connection.ScalarAsync(TakeRowsSql));
+    }
+
+    [Fact]
+    public async Task A_failed_pipeline_is_rolled_back_and_its_counter_still_advances()
+    {
+        var script = WriteScript(
+            "once.sql",
+            "\\set n :n + 1\n\\startpipeline\nbegin; select 1 / :n::int; end;\n\\endpipeline"
+        );
+
+        var result = await RunAsync(script, GetUri("app"), iterations: 3, arguments: [("n", "-1")]);
+
+        Assert.Equal(new(2, 1, 0), RequestCounts.From(result));
+    }
+
     [Fact]
     public async Task Statements_before_a_sync_in_a_pipeline_survive_a_later_error()
     {
@@ -350,6 +384,11 @@ public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
         3,
         "a: relation \"missing\" does not exist (SQLSTATE 42P01)\n"
     )]
+    [InlineData("a.sql", "\\set n 1\nselect 'user:n';", "run", 1, "{file}:2: variable :n is in quotes")]
+    [InlineData("a.sql", "do $$ begin perform :scale; end $$;", "run", 1, "{file}:1: variable :scale is in quotes")]
+    [InlineData("a.sql", "select 1 as n \\gset\nselect ':n';", "run", 3, "{file}:2: variable :n is in quotes")]
+    [InlineData("a.sql", "select 'HH24:MI';\nselect from :scale;", "run", 3, "{file}:2: a: syntax error")]
+    [InlineData("a.sql", "select from t:scale;", "run", 1, "{file}:1: variable :scale is a parameter")]
     [InlineData("a.sql", "select 1;", "init", 1, "scripts do not create tables")]
     [InlineData("a.sql", "select 1;", "verify", 1, "there is nothing to verify: ")]
     public async Task An_error_is_one_line_and_an_exit_code(

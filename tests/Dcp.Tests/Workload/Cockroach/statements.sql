@@ -286,7 +286,31 @@ INSERT INTO planes (plane_id, model, capacity) SELECT * FROM unnest($1::UUID[], 
 ----
 SELECT c.relname::TEXT, coalesce(obj_description(c.oid, 'pg_class'), '') FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace WHERE n.nspname = current_schema() AND c.relname IN ('flights', 'airlines')
 ----
-select metadata->>'query', sum(n)::float8, sum(n * (statistics->'statistics'->'svcLat'->>'mean')::float8)::float8, sum(n * (statistics->'statistics'->'numRows'->>'mean')::float8)::float8, sum(n * coalesce((statistics->'execution_statistics'->'contentionTime'->>'mean')::float8, 0))::float8 from (select metadata, statistics, (statistics->'statistics'->>'cnt')::float8 as n from crdb_internal.statement_statistics where metadata->>'db' = current_database()) group by 1
+select fingerprint, sum(n)::float8, sum(n * (statistics->'statistics'->'svcLat'->>'mean')::float8)::float8, sum(n * (statistics->'statistics'->'numRows'->>'mean')::float8)::float8, sum(n * coalesce((statistics->'execution_statistics'->'contentionTime'->>'mean')::float8, 0))::float8 from (select s.query as fingerprint, statistics, (statistics->'statistics'->>'cnt')::float8 as n from crdb_internal.statement_statistics as s where s.database = current_database() and app_name = $1) as t where fingerprint is not null group by 1
+----
+select fingerprint, sum(n)::float8, sum(n * (statistics->'statistics'->'svcLat'->>'mean')::float8)::float8, sum(n * (statistics->'statistics'->'numRows'->>'mean')::float8)::float8, sum(n * coalesce((statistics->'execution_statistics'->'contentionTime'->>'mean')::float8, 0))::float8 from (select metadata->>'query' as fingerprint, statistics, (statistics->'statistics'->>'cnt')::float8 as n from crdb_internal.statement_statistics as s where metadata->>'db' = current_database() and app_name = $1) as t where fingerprint is not null group by 1
+----
+SELECT (SELECT count(*) FROM dcp_ledger), count(*), count(*) FILTER (WHERE next_names < attempt), (SELECT count(*) FROM (SELECT client, last_answered FROM dcp_ledger WHERE last_answered > 0 EXCEPT SELECT client, attempt FROM dcp_ledger) AS missing), coalesce(max(gap), 0), coalesce(max(client_gap), 0) FROM (SELECT attempt, lead(last_answered) OVER (PARTITION BY client ORDER BY attempt) AS next_names, ms - lag(ms) OVER (ORDER BY ms) AS gap, ms - lag(ms) OVER (PARTITION BY client ORDER BY attempt) AS client_gap FROM (SELECT client, attempt, last_answered, extract(epoch FROM min(written_at))::FLOAT8 * 1000 AS ms FROM dcp_ledger GROUP BY client, attempt, last_answered) AS writes) AS steps
+----
+SELECT client::TEXT || ', write ' || attempt::TEXT FROM dcp_ledger GROUP BY client, attempt HAVING count(*) > 1
+----
+INSERT INTO dcp_ledger (client, attempt, last_answered, written_at) SELECT $1, $2, $3, clock_timestamp() FROM pg_sleep($4::FLOAT8 / 1000)
+----
+SELECT client::TEXT || ', write ' || last_answered::TEXT FROM (SELECT client, last_answered FROM dcp_ledger WHERE last_answered > 0 EXCEPT SELECT client, attempt FROM dcp_ledger) AS missing
+----
+SELECT 1 FROM dcp_ledger LIMIT 0
+----
+CREATE TABLE dcp_ledger (client UUID, attempt INT8, last_answered INT8, written_at TIMESTAMPTZ)
+----
+SET LOCAL statement_timeout=60000
+----
+SET LOCAL lock_timeout=50
+----
+SHOW transaction_read_only
+----
+SELECT pg_is_in_recovery()
+----
+select current_user::text
 ----
 SELECT coalesce(sum(cardinality(event_ids)), 0) FROM events_jsonb_ledger
 ----

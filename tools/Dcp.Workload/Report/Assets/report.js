@@ -132,6 +132,10 @@
         areaStyle: chart.stacked ? { opacity: 1 } : !named ? { opacity: 0.1 } : undefined,
         lineStyle: { width: chart.stacked ? 0.5 : series.tone === "strong" ? 2 : 1.5 },
         itemStyle: { color: toneColour(series, panel.role) },
+        markArea: panel.band && series === order[0] ? {
+          itemStyle: { color: colour("warn") }, label: { position: "insideTop", color: quiet, fontSize: 11 },
+          data: [[{ name: panel.band.name, xAxis: panel.band.from }, { xAxis: panel.band.to }]],
+        } : undefined,
       })),
     };
   };

@@ -47,7 +47,12 @@ internal sealed record Panel(string Title, string Role, string Summary, IReadOnl
 {
     /// <summary>Applies only to charts in which each panel has its own axis.</summary>
     public bool IsLogarithmic { get; init; }
+
+    public Band? Band { get; init; }
 }
+
+/// <summary>A shaded period of a time series, in seconds.</summary>
+internal sealed record Band(string Name, double From, double To);
 
 /// <summary>One line of a panel.</summary>
 /// <param name="Tone">Color: <c>strong</c>, <c>middle</c>, <c>faint</c> of the panel's target, <c>pooler</c>,

@@ -10,6 +10,14 @@ internal static class ChartBuilder
     // such values would stretch the axis by orders of magnitude.
     private const double SkippedThresholdMs = 0.01;
 
+    /// <summary>These lines alone do not make a chart of the database.</summary>
+    private static readonly string[] NonDatabaseMetrics =
+    [
+        MetricKeys.GeneratorCpu,
+        MetricKeys.PoolerCpu,
+        MetricKeys.PoolerMemory,
+    ];
+
     private static readonly (string Name, Func<OperationResult, double> Value)[] Percentiles =
     [
         ("p50", item => item.P50Ms),
@@ -161,7 +169,8 @@ internal static class ChartBuilder
     {
         ChartVariant[] variants = group.IsCockroach ? [chart.CockroachVariant] : [.. chart.PostgresVariants];
         var variant = variants.FirstOrDefault(item =>
-            item.Lines.Any(line => group.Targets.Any(target => PanelBuilder.HasMetric(target.MedianRun, line.Metric)))
+            item.Lines.Where(line => !NonDatabaseMetrics.Contains(line.Metric))
+                .Any(line => group.Targets.Any(target => PanelBuilder.HasMetric(target.MedianRun, line.Metric)))
         );
         if (variant is null && HadNoActivity(group, chart))
             return CreateSampledChart(group, chart.Id, chart.Title, variants[0], hadNoActivity: true);

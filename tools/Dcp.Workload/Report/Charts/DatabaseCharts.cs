@@ -8,7 +8,8 @@ namespace Dcp.Workload.Report.Charts;
 /// </summary>
 internal static class DatabaseCharts
 {
-    private const string NeedsLocalDatabase = "needs the database to run on the same host as the load generator";
+    private const string NeedsLocalDatabase =
+        "needs the load generator to run on the database's machine, as root or as the database's user";
     private const string NeedsIoTiming = "needs track_io_timing = on";
 
     private static readonly ChartLine[] CpuLines =

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Dcp.Workload.Report.Charts;
+using Dcp.Workload.Sampling;
 
 namespace Dcp.Workload.Report.Sections;
 
@@ -37,6 +38,8 @@ internal static class ChartsSection
     /// <param name="id">Prefix of the panel IDs; must be unique within the page.</param>
     public static Html Render(IReadOnlyList<Chart> charts, RunGroup group, string id)
     {
+        charts = [.. charts.Select(OmitEmptyPanels)];
+
         // The serializer escapes <, > and &, so the data cannot close the script element.
         ChartSet chartSet = new(
             Math.Ceiling(group.MaxDurationSeconds),
@@ -49,6 +52,38 @@ internal static class ChartsSection
             """;
     }
 
+    /// <summary>A line of text replaces a chart that has nothing to draw.</summary>
+    private static Chart OmitEmptyPanels(Chart chart)
+    {
+        Panel[] panels = [.. chart.Panels.Where(panel => panel.Series.Count > 0)];
+        var highest = panels
+            .SelectMany(panel => panel.Series)
+            .SelectMany(series => series.Points)
+            .Max(point => point[1]);
+        return chart with
+        {
+            Panels = panels,
+            Missing = chart.Missing
+                ?? highest switch
+                {
+                    null => "no data: needs a longer run",
+                    0 => $"zero throughout: {chart.Note}",
+                    _ => null,
+                },
+        };
+    }
+
+    private static string DescribeMachines(RunGroup group)
+    {
+        var options = group.Baseline.MedianRun.Options;
+        var machine = options.TryGetValue("host", out var host) ? $" ({host})" : "";
+        return (
+                options.TryGetValue(RunSampling.DatabaseHostOption, out var place)
+                    ? $"The database ran on {place}. "
+                    : ""
+            ) + $"Figures from /proc are those of the load generator's machine{machine}.";
+    }
+
     private static Html NotSampledHint =>
         $"""
             <p class="note">The database was not sampled during these runs.
@@ -59,7 +94,8 @@ internal static class ChartsSection
         $"""
         <p class="note">Sampled once a second. {(group.IsCockroach
             ? "The metrics come from the node's _status/vars."
-            : "The charts follow CockroachDB's console and show PostgreSQL's closest equivalents.")} {DescribeAxes(group)}</p>
+            : "The charts follow CockroachDB's console and show PostgreSQL's closest equivalents.")} {DescribeAxes(group)}
+        {DescribeMachines(group)}</p>
         {Render(ChartBuilder.CreateDatabaseCharts(group), group, id)}
         """;
 
@@ -90,13 +126,10 @@ internal static class ChartsSection
     private static Html RenderPanel(Panel panel, string id)
     {
         var heading = panel.Title.Length == 0 ? Html.Empty : (Html)$"""<p class="run {panel.Role}">{panel.Title}</p>""";
-        return panel.Series.Count == 0
-            ? (Html)$"""<div class="panel">{heading}<div class="chart none">no data for this run</div></div>"""
-            : (Html)
-                $"""
-                    <div class="panel">{heading}
-                    <div class="chart" id="{id}" role="img" aria-label="{panel.Title}: {panel.Summary}"></div>
-                    {(panel.Role.Length == 0 ? Html.Empty : (Html)$"""<p class="summary">{panel.Summary}</p>""")}</div>
-                    """;
+        return $"""
+            <div class="panel">{heading}
+            <div class="chart" id="{id}" role="img" aria-label="{panel.Title}: {panel.Summary}"></div>
+            {(panel.Role.Length == 0 ? Html.Empty : (Html)$"""<p class="summary">{panel.Summary}</p>""")}</div>
+            """;
     }
 }

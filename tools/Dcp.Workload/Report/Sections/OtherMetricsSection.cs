@@ -41,9 +41,13 @@ internal static class OtherMetricsSection
             )}
             {RenderRow("Pooler CPU, mean", run => RunMetrics.Mean(run, MetricKeys.PoolerCpu), Percent)}
             {RenderRow("Load generator CPU, mean", run => RunMetrics.Mean(run, MetricKeys.GeneratorCpu), Percent)}
-            {RenderRow("Host CPU, mean", run => RunMetrics.Mean(run, MetricKeys.HostCpu), Percent)}
             {RenderRow(
-                "Host CPU pressure (PSI): time with a process waiting for a CPU",
+                "CPU of the load generator's machine, mean",
+                run => RunMetrics.Mean(run, MetricKeys.HostCpu),
+                Percent
+            )}
+            {RenderRow(
+                "CPU pressure on that machine (PSI): time with a process waiting for a CPU",
                 run => RunMetrics.Mean(run, MetricKeys.HostCpuPressure),
                 Percent
             )}
@@ -54,6 +58,9 @@ internal static class OtherMetricsSection
                 run => run.Retries,
                 Numbers.Whole
             )}
+            {RenderRow("Requests answered", run => RequestCounts.From(run).Answered, Numbers.Whole)}
+            {RenderRow("Requests failed", run => RequestCounts.From(run).Failed, Numbers.Whole)}
+            {RenderRow("Requests unanswered", run => RequestCounts.From(run).Unanswered, Numbers.Whole)}
             {RenderRow("Reconnects", run => run.Reconnects, Numbers.Whole)}
             {RenderRow("Failed operations", run => run.Errors.Sum(error => error.Count), Numbers.Whole)}
             </tbody></table></div>

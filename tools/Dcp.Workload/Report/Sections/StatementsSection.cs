@@ -51,7 +51,7 @@ internal static class StatementsSection
 
     private static Html RenderRow(StatementActivity statement, double totalMs) =>
         $"""
-            <tr><th scope="row"><code>{statement.Text}</code></th><td>{Numbers.Whole(
+            <tr><th scope="row"><code>{StatementText.Redact(statement.Text)}</code></th><td>{Numbers.Whole(
                 statement.Calls
             )}</td><td>{Numbers.Latency(statement.MeanMs)}</td>
             <td>{Numbers.Latency(statement.TotalMs)}</td><td>{Numbers.Compact(

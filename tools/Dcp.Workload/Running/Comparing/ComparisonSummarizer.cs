@@ -32,7 +32,7 @@ internal static class ComparisonSummarizer
             Workers = plan.Workers,
             Rounds = options.Rounds,
             PauseSeconds = options.Pause.TotalSeconds,
-            Arguments = plan.Arguments.ToDictionary(),
+            Arguments = plan.Arguments.WithoutPasswords(),
             Options = plan.DescribeOptions(),
             Partial = DescribePartial(runs, isInterrupted),
             Targets = Compare(options, runs),

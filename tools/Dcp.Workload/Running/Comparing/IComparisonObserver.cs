@@ -3,8 +3,8 @@ namespace Dcp.Workload.Running.Comparing;
 /// <summary>Receives progress notifications from a comparison.</summary>
 internal interface IComparisonObserver
 {
-    /// <returns>A receiver for the run's once-per-second progress, or null.</returns>
-    IProgress<RunProgress>? OnRunStarting(string target, int round);
+    /// <summary>Announces a change to a database before a run.</summary>
+    void OnPreparing(string action);
 
     void OnRunFinished(ComparedRun run);
 }

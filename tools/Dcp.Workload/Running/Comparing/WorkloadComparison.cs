@@ -28,13 +28,7 @@ internal sealed class WorkloadComparison(TimeProvider time)
                 {
                     if (runs.Count > 0)
                         await Task.Delay(options.Pause, time, cancellation);
-                    var run = await RunOneAsync(
-                        options,
-                        target,
-                        round,
-                        observer.OnRunStarting(target.IsControl ? $"{target.Name} again" : target.Name, round),
-                        cancellation
-                    );
+                    var run = await RunOneAsync(options, target, round, observer, cancellation);
                     runs.Add(run);
                     observer.OnRunFinished(run);
                     cancellation.ThrowIfCancellationRequested();
@@ -59,7 +53,7 @@ internal sealed class WorkloadComparison(TimeProvider time)
         ComparisonOptions options,
         ComparisonTarget target,
         int round,
-        IProgress<RunProgress>? progress,
+        IComparisonObserver observer,
         CancellationToken cancellation
     )
     {
@@ -70,19 +64,15 @@ internal sealed class WorkloadComparison(TimeProvider time)
         };
         try
         {
-            if (options.ReloadsData)
-                await new WorkloadSetup(time).ReloadAsync(
-                    runOptions.Workload,
-                    options.Targets[0].Uri,
-                    runOptions.Arguments,
-                    cancellation
-                );
-            await DatabaseMaintenance.RunAsync(options.Targets[0].Uri, options.Targets[0].Uri, cancellation);
-            var result = await SampledRun.RunAsync(runOptions, options.SampleUri, progress, time, cancellation);
-            var failureText = RunFailures.From(result) is { ExceedsLimit: true } runFailures
-                ? runFailures.ToString()
-                : null;
-            return new ComparedRun(target.Name, round, result, result.Partial ?? failureText, target.IsControl);
+            await PrepareAsync(options, target, observer, cancellation);
+            var result = await SampledRun.RunAsync(runOptions, options.SampleUri, null, time, cancellation);
+            return new ComparedRun(
+                target.Name,
+                round,
+                result,
+                result.Partial ?? RunDamage.Describe(result),
+                target.IsControl
+            );
         }
         catch (ExternalFailureException e)
         {
@@ -90,7 +80,34 @@ internal sealed class WorkloadComparison(TimeProvider time)
         }
     }
 
-    private static void Validate(ComparisonOptions options)
+    private async Task PrepareAsync(
+        ComparisonOptions options,
+        ComparisonTarget target,
+        IComparisonObserver observer,
+        CancellationToken cancellation
+    )
+    {
+        var (baseline, run) = (options.Targets[0], options.BaseOptions);
+        var owner = await DatabaseMaintenance.HasOwnDataAsync(target.Uri, baseline.Uri, cancellation)
+            ? target
+            : baseline;
+        if (options.ReloadsData)
+        {
+            observer.OnPreparing($"{owner.Name}: reloading the workload's tables");
+            await new WorkloadSetup(time).ReloadAsync(run.Workload, owner.Uri, run.Arguments, cancellation);
+        }
+
+        await DatabaseMaintenance.VacuumAsync(
+            owner.Uri,
+            run.Workload,
+            tables => observer.OnPreparing($"{owner.Name}: vacuuming and analyzing {tables}"),
+            cancellation
+        );
+        await DatabaseMaintenance.CheckpointAsync(owner.Uri, cancellation);
+    }
+
+    /// <exception cref="BadInputException">The options are invalid.</exception>
+    public static void Validate(ComparisonOptions options)
     {
         if (options.Targets.Count is < 2 or > ComparisonOptions.MaxTargets)
             throw new BadInputException($"targets: expected 2 to {ComparisonOptions.MaxTargets}");

@@ -5,7 +5,8 @@ using Dcp.Terminal;
 namespace Dcp.Workload.Running.Workers;
 
 /// <summary>Starts workers by running this executable's hidden subcommand.</summary>
-internal sealed class ProcessLauncher : IWorkerLauncher
+/// <param name="wrap">Changes the command, for example to run it in another network.</param>
+internal sealed class ProcessLauncher(Func<IEnumerable<string>, IReadOnlyList<string>>? wrap = null) : IWorkerLauncher
 {
     /// <summary>The subcommand that runs a <see cref="WorkerProgram"/> on standard input and output.</summary>
     public const string WorkerVerb = "worker";
@@ -26,7 +27,7 @@ internal sealed class ProcessLauncher : IWorkerLauncher
 
     public IWorkerChannel Start(int index)
     {
-        var command = SelfCommand;
+        var command = wrap?.Invoke(SelfCommand) ?? SelfCommand;
         ProcessStartInfo info = new(command[0], [.. command.Skip(1), "workload", WorkerVerb])
         {
             RedirectStandardInput = true,

@@ -141,7 +141,8 @@ internal sealed class TransactionRunner(
                 "; prepared statements do not work through this pooler; use --no-prepare",
             _ => "",
         };
-        return $"{transaction.Name}: {error.Describe()}{hint}";
+        var location = transaction.GetLocation is null ? "" : $"{transaction.GetLocation()}: ";
+        return $"{location}{transaction.Name}: {error.Describe()}{hint}";
     }
 }
 

@@ -20,6 +20,7 @@ internal sealed class WorkerClient : IAsyncDisposable
     private readonly TimeSpan _rampDelay;
     private readonly int _clientNumber;
     private bool _hasRecordedCycle;
+    private bool _hasReconnected;
     private long? _cyclesLeft;
     private WorkloadConnection? _connection;
     private long _connectionExpiresAt;
@@ -48,6 +49,12 @@ internal sealed class WorkerClient : IAsyncDisposable
         _rampDelay = context.GetRampDelay(clientNumber);
         _cyclesLeft = context.GetCycleQuota(clientNumber);
     }
+
+    /// <summary>True from the loss or refusal of a connection until the client has a new one.</summary>
+    public bool IsLost { get; private set; }
+
+    /// <summary>True if the client was lost at any time after the warm-up.</summary>
+    public bool WasLost => IsLost || _hasReconnected;
 
     private bool IsDone => _cyclesLeft == 0;
 
@@ -82,8 +89,11 @@ internal sealed class WorkerClient : IAsyncDisposable
                 }
 
                 var isConnected = _connection is not null || await TryOpenAsync(stop);
-                var isLost = !isConnected || await RunCyclesAsync(_connection!, stop, abandonToken);
-                if (isLost && !IsDone)
+                _hasReconnected |= IsLost && isConnected && _context.IsMeasuring;
+                IsLost = !isConnected;
+                if (isConnected)
+                    IsLost = await RunCyclesAsync(_connection!, stop, abandonToken);
+                if (IsLost && !IsDone)
                     await DelayReconnectAsync(stop);
             }
         }

@@ -40,7 +40,7 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
     private async Task RunAsync(WorkerSettings settings)
     {
         var workload = WorkloadRegistry.Find(settings.Workload);
-        var arguments = WorkloadArguments.Validate(workload.Arguments, settings.Arguments);
+        var arguments = WorkloadArguments.ForRun(workload, settings.Arguments);
         var uri = PostgresUri.Parse(settings.Uri);
         await using ConnectionFactory connectionFactory = new(uri, settings.ApplicationName, settings.Prepare);
         var run = await PrepareRunAsync(connectionFactory, uri, workload, arguments, settings.Autocommit);
@@ -148,7 +148,15 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
                 new ErrorCount(OperationNames.Cycle, DatabaseError.NoSqlState, unfinishedCount, UnfinishedMessage)
             );
         RecordUnstartedCycles(context);
-        await SendReportAsync(context.Statistics.Drain(second) with { Failure = context.Failure, Final = true });
+        ClientLosses losses = new(clients.Count(c => c.WasLost), clients.Count(c => c.IsLost), unfinishedCount);
+        await SendReportAsync(
+            context.Statistics.Drain(second) with
+            {
+                Failure = context.Failure,
+                Losses = losses,
+                Final = true,
+            }
+        );
     }
 
     /// <summary>

@@ -26,7 +26,8 @@ internal sealed record WorkerReport(
     int OpenConnections,
     string? Failure = null,
     bool Opened = false,
-    bool Final = false
+    bool Final = false,
+    ClientLosses? Losses = null
 )
 {
     public const int BeforeStart = -1;

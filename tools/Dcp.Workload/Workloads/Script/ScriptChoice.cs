@@ -15,18 +15,20 @@ internal sealed record ScriptChoice(int Weight, IReadOnlyList<ScriptFile> Files)
 
     /// <summary>
     /// Returns true if a workload name refers to scripts: <c>FILE.sql</c>, a sequence such as <c>a.sql+b.sql</c>, a
-    /// weighted mix such as <c>a.sql@3,b.sql@1</c>, or a directory.
+    /// weighted mix such as <c>a.sql@3,b.sql@1</c>, or a directory. An existing file may have any extension.
     /// </summary>
     public static bool IsScriptName(string name) =>
-        Directory.Exists(name)
+        Path.Exists(name)
         || name.Split(',', '+')
-            .Any(part => SplitWeight(part).Path.EndsWith(Extension, StringComparison.OrdinalIgnoreCase));
+            .Select(part => SplitWeight(part).Path)
+            .Any(path => File.Exists(path) || path.EndsWith(Extension, StringComparison.OrdinalIgnoreCase));
 
     /// <exception cref="BadInputException">A file is unreadable or has a syntax error.</exception>
     public static IReadOnlyList<ScriptChoice> Read(string scriptList)
     {
-        ScriptChoice[] choices = Directory.Exists(scriptList)
-            ? [new ScriptChoice(1, [.. ListFiles(scriptList).Select(ScriptFile.Read)])]
+        ScriptChoice[] choices =
+            Directory.Exists(scriptList) ? [new ScriptChoice(1, [.. ListFiles(scriptList).Select(ScriptFile.Read)])]
+            : File.Exists(scriptList) ? [new ScriptChoice(1, [ScriptFile.Read(scriptList)])]
             : [.. scriptList.Split(',').Select(ReadChoice)];
         var duplicate = choices
             .SelectMany(choice => choice.Files)

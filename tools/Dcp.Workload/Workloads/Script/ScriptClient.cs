@@ -1,7 +1,8 @@
 namespace Dcp.Workload.Workloads.Script;
 
 /// <summary>
-/// A client that picks a weighted choice of scripts for each cycle. The scripts of a cycle share variables.
+/// A client that picks a weighted choice of scripts for each cycle. As in pgbench, its variables keep their values
+/// for the whole run.
 /// </summary>
 internal sealed class ScriptClient(
     IReadOnlyList<ScriptChoice> choices,
@@ -12,6 +13,7 @@ internal sealed class ScriptClient(
 ) : IWorkloadClient
 {
     private readonly ScriptExecutor _executor = new(time);
+    private readonly ScriptContext _context = new(random, variables);
     private readonly int _totalWeight = choices.Sum(choice => choice.Weight);
 
     public ValueTask<IReadOnlyList<WorkloadTransaction>> NextCycleAsync(CancellationToken stop)
@@ -22,35 +24,30 @@ internal sealed class ScriptClient(
         {
             remainingWeight -= choice.Weight;
             if (remainingWeight < 0)
-                return new ValueTask<IReadOnlyList<WorkloadTransaction>>(CreateTransactions(choice.Files));
+                return new ValueTask<IReadOnlyList<WorkloadTransaction>>([.. choice.Files.Select(CreateTransaction)]);
         }
 
         throw new InvalidOperationException("The random draw exceeds the total weight.");
     }
 
-    private WorkloadTransaction[] CreateTransactions(IReadOnlyList<ScriptFile> files)
+    private WorkloadTransaction CreateTransaction(ScriptFile file, int index)
     {
-        ScriptContext cycleContext = new(random);
-        foreach (var (name, value) in variables)
-            cycleContext.Set(name, value);
-        return
-        [
-            .. files.Select(
-                (file, index) =>
-                    new WorkloadTransaction(
-                        file.Name,
-                        async (connection, cancellation) =>
-                        {
-                            // A retry starts with the same variables as the first attempt.
-                            var attemptContext = cycleContext.Copy();
-                            await _executor.RunAsync(file, attemptContext, connection, cancellation);
-                            cycleContext.AdoptVariables(attemptContext);
-                        },
-                        // A partly committed script must not be retried from the start.
-                        MaxRetries: autocommit && !file.IsOneTransaction ? 0 : null,
-                        SkipsAfterFailure: index > 0
-                    )
-            ),
-        ];
+        ScriptContext? firstAttempt = null;
+        return new(
+            file.Name,
+            (connection, cancellation) =>
+            {
+                // A retry starts with the same variables as the first attempt.
+                if (firstAttempt is null)
+                    firstAttempt = _context.Copy();
+                else
+                    _context.Restore(firstAttempt);
+                return _executor.RunAsync(file, _context, connection, cancellation);
+            },
+            // A partly committed script must not be retried from the start.
+            MaxRetries: autocommit && !file.IsOneTransaction ? 0 : null,
+            SkipsAfterFailure: index > 0,
+            GetLocation: () => $"{file.Path}:{_context.Line}"
+        );
     }
 }

@@ -41,6 +41,16 @@ internal abstract record ScriptCommand(int Line)
         bool AcceptsAnyRowCount = false
     ) : ScriptCommand(Line)
     {
+        /// <summary>The names after a colon in quotes. pgbench replaces those that are variables.</summary>
+        public IReadOnlyList<string> QuotedNames { get; init; } = [];
+
+        /// <summary>The error for a variable in quotes, which cannot be a parameter; null if there is none.</summary>
+        public string? FindQuotedVariable(Func<string, bool> isVariable) =>
+            QuotedNames.FirstOrDefault(isVariable) is { } name
+                ? $"variable :{name} is in quotes, where pgbench replaces it but dcp cannot; "
+                    + $"write it outside, as in 'user' || :{name}"
+                : null;
+
         public override IEnumerable<string> RequiredVariables => Variables;
     }
 

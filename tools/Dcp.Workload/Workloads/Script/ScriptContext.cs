@@ -1,22 +1,26 @@
 namespace Dcp.Workload.Workloads.Script;
 
-/// <summary>The variables and random number generator for one cycle of one client.</summary>
-internal sealed class ScriptContext(Random random)
+/// <summary>The variables and random number generator of one client.</summary>
+internal sealed class ScriptContext(Random random, IEnumerable<KeyValuePair<string, ScriptValue>>? variables = null)
 {
-    private Dictionary<string, ScriptValue> _variables = [];
+    private Dictionary<string, ScriptValue> _variables = new(variables ?? []);
 
     public Random Random => random;
 
     /// <summary>True while a transaction that the script began is open.</summary>
     public bool IsInTransaction { get; set; }
 
+    /// <summary>The line of the current command.</summary>
+    public int Line { get; set; }
+
+    public bool IsSet(string name) => _variables.ContainsKey(name);
+
     public void Set(string name, ScriptValue value) => _variables[name] = value;
 
     /// <summary>Returns a copy whose variables can be changed independently.</summary>
-    public ScriptContext Copy() => new(random) { _variables = new Dictionary<string, ScriptValue>(_variables) };
+    public ScriptContext Copy() => new(random, _variables);
 
-    /// <summary>Adopts the variables of a copy that ran successfully.</summary>
-    public void AdoptVariables(ScriptContext copy) => _variables = copy._variables;
+    public void Restore(ScriptContext copy) => _variables = new(copy._variables);
 
     /// <exception cref="ScriptException">The variable is not set.</exception>
     public ScriptValue Get(string name) =>

@@ -38,6 +38,7 @@ internal sealed class ScriptExecutor(TimeProvider time)
     {
         foreach (var command in commands)
         {
+            context.Line = command.Line;
             try
             {
                 if (command is ScriptCommand.If ifCommand)
@@ -101,6 +102,7 @@ internal sealed class ScriptExecutor(TimeProvider time)
     {
         var batch = await connection.GetBatchAsync(pipeline.Statements, cancellation);
         var commandIndex = 0;
+        var endsInTransaction = context.IsInTransaction;
         foreach (var command in pipeline.Commands)
         {
             if (command is ScriptCommand.Set set)
@@ -112,15 +114,27 @@ internal sealed class ScriptExecutor(TimeProvider time)
             }
             else if (command is ScriptCommand.Sql sql)
             {
+                CheckQuotes(sql, context);
                 for (var i = 0; i < sql.Variables.Count; i++)
                     batch.BatchCommands[commandIndex].SetParameter(i, context.Get(sql.Variables[i]).ToSql());
                 commandIndex++;
                 if (sql.Boundary != TransactionBoundary.None)
-                    context.IsInTransaction = sql.Boundary == TransactionBoundary.Begins;
+                    endsInTransaction = sql.Boundary == TransactionBoundary.Begins;
+
+                // An error skips the pipeline's COMMIT, so the transaction counts as open until the pipeline succeeds.
+                context.IsInTransaction |= endsInTransaction;
             }
         }
 
         await batch.ExecuteNonQueryAsync(cancellation);
+        context.IsInTransaction = endsInTransaction;
+    }
+
+    /// <summary>Catches the variables that come from a result, whose names are unknown before the run.</summary>
+    private static void CheckQuotes(ScriptCommand.Sql sql, ScriptContext context)
+    {
+        if (sql.QuotedNames.Count > 0 && sql.FindQuotedVariable(context.IsSet) is { } error)
+            throw new ScriptException(error);
     }
 
     private static async Task RunSqlAsync(
@@ -130,6 +144,7 @@ internal sealed class ScriptExecutor(TimeProvider time)
         CancellationToken cancellation
     )
     {
+        CheckQuotes(sql, context);
         var command = await connection.GetCommandAsync(sql.Statement, cancellation);
         for (var i = 0; i < sql.Variables.Count; i++)
             command.SetParameter(i, context.Get(sql.Variables[i]).ToSql());

@@ -13,6 +13,7 @@ internal sealed class ScriptSqlReader(ScriptText script)
 {
     private readonly StringBuilder _sql = new();
     private readonly List<string> _variables = [];
+    private readonly List<string> _quotedNames = [];
 
     /// <summary>Reads the command at the current position.</summary>
     /// <exception cref="BadInputException">The command is unterminated or uses unsupported syntax.</exception>
@@ -47,7 +48,10 @@ internal sealed class ScriptSqlReader(ScriptText script)
             prefix,
             GetTransactionBoundary(sql, line),
             acceptsAnyRowCount
-        );
+        )
+        {
+            QuotedNames = _quotedNames,
+        };
     }
 
     private void ReadNext()
@@ -77,7 +81,22 @@ internal sealed class ScriptSqlReader(ScriptText script)
                 break;
         }
 
+        if (script.Text[start] is '\'' or '"' or '$')
+            AddQuotedNames(start);
         _sql.Append(script.Text, start, script.Position - start);
+    }
+
+    private void AddQuotedNames(int quoteStart)
+    {
+        for (var i = quoteStart + 1; i < script.Position; i++)
+        {
+            if (
+                script.Text[i] == ':'
+                && script.Text[i - 1] != ':'
+                && VariableName.ReadAt(script.Text, i + 1) is { Length: > 0 } name
+            )
+                _quotedNames.Add(name);
+        }
     }
 
     private void ReadColon()
@@ -98,6 +117,8 @@ internal sealed class ScriptSqlReader(ScriptText script)
             return;
         }
 
+        if (_sql.Length > 0 && IsIdentifierChar(_sql[^1]))
+            throw script.CreateError(script.Line, $"variable :{name} is a parameter, so it cannot be part of a name");
         _variables.Add(name);
         _sql.Append('$').Append(_variables.Count);
     }

@@ -48,7 +48,7 @@ internal readonly record struct ScriptValue
         _kind switch
         {
             ScalarKind.Integer => _integer.ToString(CultureInfo.InvariantCulture),
-            ScalarKind.Double => _double.ToString("G15", CultureInfo.InvariantCulture),
+            ScalarKind.Double => _double.ToString("g15", CultureInfo.InvariantCulture),
             ScalarKind.Boolean => _integer != 0 ? "true" : "false",
             _ => _text,
         };

@@ -56,9 +56,20 @@ internal sealed class ScriptWorkload : IWorkload
 
     public IReadOnlyList<WorkloadArgument> Arguments { get; }
 
+    /// <summary>As with pgbench's -D, any variable can be given a first value.</summary>
+    public IEnumerable<string> OptionalArguments =>
+        AllCommands.SelectMany(item =>
+            item.Command.RequiredVariables.Concat((item.Command as ScriptCommand.Sql)?.QuotedNames ?? [])
+        );
+
     public IReadOnlyList<WorkloadArgument> InitArguments => [ScaleArgument];
 
     public IReadOnlyList<string> Operations { get; }
+
+    private IEnumerable<(ScriptFile File, ScriptCommand Command)> AllCommands =>
+        from file in _files
+        from command in file.Commands.SelectMany(c => c.Flatten())
+        select (file, command);
 
     private string InitPath => Path.Combine(_directory, ScriptChoice.InitFileName);
 
@@ -113,6 +124,11 @@ internal sealed class ScriptWorkload : IWorkload
                         ? new ScriptValue(long.Parse(arguments.GetText(a.Name), CultureInfo.InvariantCulture))
                         : new ScriptValue(arguments.GetText(a.Name))
             );
+        foreach (
+            var (name, value) in arguments.ToDictionary().ExceptBy(Arguments.Select(a => a.Name), pair => pair.Key)
+        )
+            variables[name] = new ScriptValue(value);
+        CheckQuotes(variables.Keys);
         return Task.FromResult<IWorkloadRun>(
             new ScriptRun(_choices, variables, arguments.GetInt(ScriptArguments.RandomSeed), autocommit)
         );
@@ -126,6 +142,21 @@ internal sealed class ScriptWorkload : IWorkload
         File.Exists(VerifyPath)
             ? new ScriptVerifier(VerifyPath, connection).RunAsync(cancellation)
             : throw new BadInputException($"there is nothing to verify: {VerifyPath} does not exist");
+
+    private void CheckQuotes(IEnumerable<string> arguments)
+    {
+        HashSet<string> variables =
+        [
+            ScriptArguments.ClientId,
+            .. arguments,
+            .. AllCommands.Select(item => item.Command).OfType<ScriptCommand.Set>().Select(set => set.Name),
+        ];
+        foreach (var (file, command) in AllCommands)
+        {
+            if ((command as ScriptCommand.Sql)?.FindQuotedVariable(variables.Contains) is { } error)
+                throw ScriptText.CreateError(file.Path, command.Line, error);
+        }
+    }
 
     /// <summary>The seeds are chosen once per run, passed to all workers, and recorded in the result.</summary>
     private IEnumerable<WorkloadArgument> CreateSeedArguments()

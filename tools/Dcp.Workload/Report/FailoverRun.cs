@@ -1,0 +1,33 @@
+using Dcp.Workload.Output;
+using Dcp.Workload.Results;
+
+namespace Dcp.Workload.Report;
+
+/// <summary>Judges a run with a power cut. Its clients are expected to lose their connections, and to return.</summary>
+internal sealed record FailoverRun(RunResult Run, FailoverResult Failover)
+{
+    public RequestCounts Requests { get; } = RequestCounts.From(Run);
+
+    public LedgerTotals Ledger => Failover.Ledger;
+
+    /// <summary>Clients that were hung or disconnected at the end.</summary>
+    public int MissingClients => Run.Losses is { } losses ? losses.Hung + losses.Disconnected : 0;
+
+    /// <summary>The reason why the failover failed; null if it worked.</summary>
+    public string? Problem =>
+        Run.Partial is not null ? $"the run ended early ({Run.Partial})"
+        : Failover.MovedSecond is null ? "no other host took over the virtual IP"
+        : Ledger.Lost > 0 ? $"the database lacks {Numbers.CountWithNoun(Ledger.Lost, "acknowledged row")}"
+        : Ledger.Duplicated > 0 ? $"the database has {Numbers.CountWithNoun(Ledger.Duplicated, "duplicated row")}"
+        : MissingClients > 0 ? $"{Numbers.CountWithNoun(MissingClients, "client")} did not return"
+        : Ledger.Unacknowledged > Requests.Unanswered ? "requests that got an error wrote rows"
+        : null;
+
+    public static FailoverRun? From(RunResult run) => run.Failover is { } failover ? new(run, failover) : null;
+
+    public string Describe() =>
+        Problem is { } problem
+            ? $"The failover failed: {problem}."
+            : $"Writes stopped for {Numbers.RoundedLatency(Ledger.GapMs)} after {Failover.Host} lost power. "
+                + "Every client returned, and no acknowledged row was lost.";
+}
