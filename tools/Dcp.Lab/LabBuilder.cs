@@ -16,6 +16,12 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
     private static readonly TimeSpan s_settleTimeout = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>The size of each node's pool.</summary>
+    internal int PoolSize { get; init; } = 20;
+
+    /// <summary>Replaces the lab's own database; null for none.</summary>
+    internal OutsideDatabase? OutsideDatabase { get; init; }
+
     /// <summary>The time from powering on the hosts until one of them holds the VIP.</summary>
     internal TimeSpan TimeToVip { get; private set; }
 
@@ -52,7 +58,17 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
             labSwitch.WrapCommand([.. SelfCommand.Arguments, "lab", "bmc", "--name", lab.Name])
         );
         log("preparing the database");
-        await hosts.Database.CreateAsync(cancellation);
+        if (OutsideDatabase is null)
+            await hosts.Database.CreateAsync(cancellation);
+        else
+            await OutsideDatabase.AttachAsync(labSwitch);
+        var poolerConfig = LabPlan.CreatePoolerConfig(
+            lab.Name,
+            info,
+            PoolSize,
+            OutsideDatabase?.FormatEntry(),
+            OutsideDatabase?.FormatAccessSettings()
+        );
         log($"starting {hosts.Nodes.Count} hosts with Corosync, Pacemaker and dcp");
         var corosyncConf = CorosyncConf.Write(
             lab.Name,
@@ -62,17 +78,11 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         var cib = Cib.CreateDocument(LabPlan.CreateClusterModel(info)).ToString();
         var authKey = AuthKey.Create();
         ClusterBundle
-            .Create(
-                corosyncConf,
-                authKey,
-                cib,
-                LabPlan.CreatePoolerConfig(lab.Name, info),
-                LabPlan.CreateNodes(info.Nodes)
-            )
+            .Create(corosyncConf, authKey, cib, poolerConfig, LabPlan.CreateNodes(info.Nodes))
             .Write(lab.BundleFile);
         foreach (var host in hosts.Nodes)
         {
-            host.Install(corosyncConf, authKey, cib, LabPlan.CreatePoolerConfig(lab.Name, info));
+            host.Install(corosyncConf, authKey, cib, poolerConfig);
             await host.SetPacemakerPermissionsAsync();
         }
 

@@ -5,7 +5,7 @@ namespace Dcp.Lab;
 
 /// <summary>
 /// Removes a lab in any state. Its processes are found by their marker, its namespaces and mounts disappear with them,
-/// and all its files are in one directory.
+/// and all its files are in its own directories.
 /// </summary>
 internal static class LabCleaner
 {
@@ -16,6 +16,7 @@ internal static class LabCleaner
     /// <exception cref="ClusterException">Something could not be removed; the message names it.</exception>
     internal static async Task<int> CleanAsync(LabDirectory lab, TimeProvider clock)
     {
+        var disk = LabDatabase.GetDiskDirectory(lab);
         HashSet<int> killedPids = [];
         for (
             var startedAt = clock.GetTimestamp();
@@ -32,10 +33,16 @@ internal static class LabCleaner
             }
         }
 
-        for (var startedAt = clock.GetTimestamp(); lab.Exists; await Task.Delay(s_pollInterval, clock))
+        for (
+            var startedAt = clock.GetTimestamp();
+            lab.Exists || Directory.Exists(disk);
+            await Task.Delay(s_pollInterval, clock)
+        )
         {
             try
             {
+                if (Directory.Exists(disk))
+                    Directory.Delete(disk, recursive: true);
                 Directory.Delete(lab.Root, recursive: true);
             }
             catch (Exception e)

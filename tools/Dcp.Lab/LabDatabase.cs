@@ -25,10 +25,29 @@ internal sealed class LabDatabase(LabDirectory lab, LabInfo info)
 
     internal IPAddress PrimaryAddress => LabPlan.GetAddress(Primary.Name);
 
+    /// <summary>Holds an experiment's database, because /run is usually small and in memory.</summary>
+    internal static string GetDiskDirectory(LabDirectory lab) => $"/var/lib/dcp-lab-{lab.Name}";
+
+    /// <summary>The primary's postmaster, as this machine numbers it.</summary>
+    internal int? FindPid() =>
+        Primary.InitPid is { } initPid
+            ? LabProcesses
+                .FindInNamespace(initPid)
+                .Where(pid =>
+                    LabProcesses.GetParentPid(pid) == initPid && LabProcesses.ReadCommandLine(pid).Contains("-D")
+                )
+                .Cast<int?>()
+                .FirstOrDefault()
+            : null;
+
     internal async Task CreateAsync(CancellationToken cancellation)
     {
         await BootAsync(Hosts[0], cancellation);
-        await RunDatabaseScriptAsync(Hosts[0], ["create"], cancellation);
+        await RunDatabaseScriptAsync(
+            Hosts[0],
+            info.IsExperiment ? ["create", GetDiskDirectory(lab)] : ["create"],
+            cancellation
+        );
         await QueryAsync($"create role {LabPlan.User} login superuser", cancellation);
         await QueryAsync($"create database {LabPlan.DatabaseName} owner {LabPlan.User}", cancellation);
         await RestoreStandbyAsync(cancellation);

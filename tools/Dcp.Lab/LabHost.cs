@@ -114,6 +114,10 @@ internal sealed class LabHost(LabDirectory lab, string name)
             .. command,
         ];
 
+    /// <summary>Builds a command line that uses the host's network, and this machine's files and processes.</summary>
+    internal IReadOnlyList<string> WrapInNetwork(IEnumerable<string> command) =>
+        ["nsenter", "-t", $"{RequireInitPid()}", "-n", .. command];
+
     internal Task<ToolResult> RunAsync(
         IEnumerable<string> command,
         TimeSpan? timeout = null,

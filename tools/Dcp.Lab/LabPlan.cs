@@ -79,19 +79,27 @@ internal static class LabPlan
             CoordinatorWait = "200ms",
         };
 
-    /// <summary>dcp's configuration for each host. The lab does not test authentication.</summary>
-    internal static string CreatePoolerConfig(string labName, LabInfo info) =>
+    /// <summary>dcp's configuration for each host. By default, it admits every client.</summary>
+    internal static string CreatePoolerConfig(
+        string labName,
+        LabInfo info,
+        int poolSize = 20,
+        string? databaseEntry = null,
+        string? accessSettings = null
+    ) =>
         $"""
             [databases]
-            {DatabaseName} = {FormatDatabaseEntry(info)}
+            {DatabaseName} = {databaseEntry ?? FormatDatabaseEntry(info)}
 
             [pgbouncer]
             listen_addr = *
             listen_port = {PoolerPort}
             unix_socket_dir = /run/dcp
-            auth_type = any
+            {accessSettings ?? "auth_type = any"}
+            admin_users = {User}
             pool_mode = transaction
-            default_pool_size = 20
+            default_pool_size = {poolSize}
+            max_client_conn = 10000
             logfile = /var/log/dcp.log
             server_connect_timeout = 2
             server_login_retry = 1

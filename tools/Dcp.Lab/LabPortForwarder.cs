@@ -1,34 +1,32 @@
 using System.Globalization;
 using System.Net;
-using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using Dcp.Cluster;
 using Dcp.Cluster.Processes;
 
 namespace Dcp.Lab;
 
 /// <summary>
-/// Forwards loopback ports to the VIP, so that a shell or browser on this machine can reach the lab. Runs as a process
-/// in the lab's network.
+/// Forwards loopback ports to the VIP and the database, so that a shell or browser on this machine can reach the lab.
+/// Runs as a process in the lab's network.
 /// </summary>
-internal sealed partial class LabPortForwarder(LabDirectory lab)
+internal sealed class LabPortForwarder(LabDirectory lab)
 {
-    private const int CloneNewNet = 0x40000000;
-
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(20);
-    private static readonly int[] s_targetPorts = [LabPlan.PoolerPort, LabPlan.DashboardPort];
 
     private string PortsFile => $"{lab.Root}/doors";
 
-    /// <summary>The ports on 127.0.0.1 for PostgreSQL clients and the dashboard; null if there are none.</summary>
-    internal (int Pooler, int Dashboard)? Ports =>
-        File.Exists(PortsFile) && File.ReadAllText(PortsFile).Split(' ') is [var poolerPort, var dashboardPort]
-            ? (
-                int.Parse(poolerPort, CultureInfo.InvariantCulture),
-                int.Parse(dashboardPort, CultureInfo.InvariantCulture)
-            )
+    /// <summary>The ports on 127.0.0.1; null if there are none. An older lab has none for its database.</summary>
+    internal (int Pooler, int Dashboard, int? Database)? Ports =>
+        File.Exists(PortsFile)
+        && Array.ConvertAll(File.ReadAllText(PortsFile).Split(' '), text =>
+            int.Parse(text, CultureInfo.InvariantCulture)
+        )
+            is [var pooler, var dashboard, .. var others]
+            ? (pooler, dashboard, others is [var database] ? database : null)
             : null;
+
+    internal static string GetUri(int port) => $"postgresql://{LabPlan.User}@127.0.0.1:{port}/{LabPlan.DatabaseName}";
 
     /// <summary>
     /// Starts the process, which listens on the loopback interface of the caller's network namespace.
@@ -52,68 +50,23 @@ internal sealed partial class LabPortForwarder(LabDirectory lab)
     /// <param name="outerNamespace">The network namespace to listen in.</param>
     internal async Task RunAsync(string outerNamespace, CancellationToken cancellation)
     {
-        TcpListener[] listeners = [];
-        // Only this short-lived thread changes its namespace. The others stay in the lab's network with the VIPs.
-        Thread thread = new(() => listeners = [.. ListenInNamespace(outerNamespace)]);
-        thread.Start();
-        thread.Join();
-        var ports = listeners.Select(listener => ((IPEndPoint)listener.LocalEndpoint).Port);
-        await File.WriteAllTextAsync($"{PortsFile}.new", string.Join(' ', ports), cancellation);
+        LabHosts hosts = new(lab);
+        using var pooler = await ListenAsync(LabPlan.PoolerPort);
+        using var dashboard = await ListenAsync(LabPlan.DashboardPort);
+        using var database = await ListenAsync(0);
+        await File.WriteAllTextAsync(
+            $"{PortsFile}.new",
+            $"{pooler.Port} {dashboard.Port} {database.Port}",
+            cancellation
+        );
         File.Move($"{PortsFile}.new", PortsFile);
-        await Task.WhenAll(listeners.Zip(s_targetPorts, (listener, port) => ServeAsync(listener, port, cancellation)));
-    }
+        await Task.WhenAll(
+            pooler.ServeAsync(() => new IPEndPoint(LabPlan.Vip, LabPlan.PoolerPort), cancellation),
+            dashboard.ServeAsync(() => new IPEndPoint(LabPlan.Vip, LabPlan.DashboardPort), cancellation),
+            database.ServeAsync(() => new IPEndPoint(hosts.Database.PrimaryAddress, LabPlan.DatabasePort), cancellation)
+        );
 
-    private static IEnumerable<TcpListener> ListenInNamespace(string namespacePath)
-    {
-        using var handle = File.OpenHandle(namespacePath);
-        if (SetNamespace((int)handle.DangerousGetHandle(), CloneNewNet) != 0)
-            throw new ClusterException($"cannot enter {namespacePath}: {Marshal.GetLastPInvokeErrorMessage()}");
-        foreach (var port in s_targetPorts)
-            yield return TryListen(port) ?? TryListen(0)!;
+        Task<TcpRelay> ListenAsync(int port) =>
+            TcpRelay.ListenAsync(outerNamespace, IPAddress.Loopback, hosts.Info.IsExperiment ? 0 : port);
     }
-
-    /// <summary>Returns null if the port is in use.</summary>
-    private static TcpListener? TryListen(int port)
-    {
-        TcpListener listener = new(IPAddress.Loopback, port);
-        try
-        {
-            listener.Start();
-            return listener;
-        }
-        catch (SocketException) when (port != 0)
-        {
-            listener.Dispose();
-            return null;
-        }
-    }
-
-    private static async Task ServeAsync(TcpListener listener, int port, CancellationToken cancellation)
-    {
-        while (!cancellation.IsCancellationRequested)
-            _ = ForwardAsync(await listener.AcceptTcpClientAsync(cancellation), port);
-    }
-
-    private static async Task ForwardAsync(TcpClient client, int port)
-    {
-        using var downstream = client;
-        using TcpClient upstream = new();
-        try
-        {
-            await upstream.ConnectAsync(LabPlan.Vip, port);
-            downstream.NoDelay = upstream.NoDelay = true;
-            // The side that closes first has sent all its data.
-            await Task.WhenAny(
-                downstream.GetStream().CopyToAsync(upstream.GetStream()),
-                upstream.GetStream().CopyToAsync(downstream.GetStream())
-            );
-        }
-        catch (SocketException e)
-        {
-            await Console.Error.WriteLineAsync($"{LabPlan.Vip}:{port}: {e.Message}");
-        }
-    }
-
-    [LibraryImport("libc", EntryPoint = "setns", SetLastError = true)]
-    private static partial int SetNamespace(int descriptor, int kind);
 }

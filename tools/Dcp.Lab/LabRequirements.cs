@@ -27,7 +27,7 @@ internal static class LabRequirements
         if (!Environment.IsPrivilegedProcess)
             return "a lab requires root to create namespaces, a bridge and mounts";
         if (FindMissingPackages() is { Count: > 0 } packages)
-            return $"missing packages: {string.Join(' ', packages)} (use 'dcp lab up --install' or apt-get)";
+            return $"missing packages: {string.Join(' ', packages)} (use apt-get, or 'up' or 'experiment' with --install)";
         var probe = await ExternalTool.RunAsync(
             [.. LabNamespace.UnshareCommand, "ip", "link", "add", "br0", "type", "bridge"],
             ExternalTool.DefaultTimeout

@@ -6,8 +6,8 @@ using Dcp.Cluster.Pacemaker;
 namespace Dcp.Lab;
 
 /// <summary>
-/// The state of a lab, as text or JSON. <c>Trouble</c> is the first problem found, <c>Connect</c> the pooler's URI, and
-/// <c>Page</c> the dashboard's URL.
+/// The state of a lab, as text or JSON. <c>Trouble</c> is the first problem found, <c>Connect</c> the pooler's URI,
+/// <c>Page</c> the dashboard's URL, and <c>Direct</c> the database's URI.
 /// </summary>
 internal sealed record LabStatus(
     string Name,
@@ -17,7 +17,8 @@ internal sealed record LabStatus(
     IReadOnlyList<LabHostStatus> Hosts,
     string? Trouble,
     string? Connect,
-    string? Page
+    string? Page,
+    string? Direct
 )
 {
     internal static async Task<LabStatus> ReadAsync(LabHosts hosts)
@@ -31,10 +32,9 @@ internal sealed record LabStatus(
             view?.IsFencingEnabled ?? false,
             [.. hosts.Nodes.Select(host => GetHostStatus(host, view, hosts.Vips))],
             await hosts.FindProblemAsync(),
-            ports is { Pooler: var port }
-                ? $"postgresql://{LabPlan.User}@127.0.0.1:{port}/{LabPlan.DatabaseName}"
-                : null,
-            ports is { Dashboard: var dashboardPort } ? $"http://127.0.0.1:{dashboardPort}/" : null
+            ports is { Pooler: var port } ? LabPortForwarder.GetUri(port) : null,
+            ports is { Dashboard: var dashboardPort } ? $"http://127.0.0.1:{dashboardPort}/" : null,
+            ports?.Database is { } databasePort ? LabPortForwarder.GetUri(databasePort) : null
         );
     }
 
@@ -53,6 +53,8 @@ internal sealed record LabStatus(
         text.Append(Trouble is null ? "status: healthy\n" : $"problem: {Trouble}\n");
         if (Connect is not null)
             text.Append($"connect:   psql {Connect}\ndashboard: {Page}\n");
+        if (Direct is not null)
+            text.Append($"direct:    psql {Direct}\n");
         return text.ToString();
     }
 

@@ -36,6 +36,7 @@ internal static class LabCommand
         command.Add(CreateExec());
         command.Add(LabDrillCommand.Create());
         command.Add(LabSoakCommand.Create());
+        command.Add(LabExperimentCommand.Create());
         command.Add(CreateDown());
         foreach (var internalCommand in LabInternalCommands.Create())
             command.Add(internalCommand);

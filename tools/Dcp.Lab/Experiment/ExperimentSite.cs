@@ -1,0 +1,209 @@
+using System.Net;
+using System.Security.Cryptography;
+using Dcp.Client;
+using Dcp.Cluster;
+using Dcp.Cluster.Processes;
+using Dcp.Workload;
+using Dcp.Workload.Connections;
+using Dcp.Workload.Report;
+using Dcp.Workload.Running;
+using Dcp.Workload.Running.Comparing;
+using Dcp.Workload.Running.Workers;
+using Dcp.Workload.Sampling;
+using Dcp.Workload.Workloads;
+
+namespace Dcp.Lab.Experiment;
+
+/// <summary>
+/// An experiment's cluster and database, and the ways to reach them. The clients run in the lab's network, while this
+/// process stays outside, where it sees the processes of every host. Disposal removes whatever was created.
+/// </summary>
+internal sealed class ExperimentSite(
+    LabDirectory lab,
+    ExperimentOptions options,
+    Action<string> log,
+    TimeProvider clock
+) : IAsyncDisposable
+{
+    /// <summary>Corosync's token timeout in a cluster with dcp's defaults.</summary>
+    private const int TokenMs = 3000;
+
+    /// <summary>For the sampler, the health checks and the setup.</summary>
+    private const int SpareConnections = 10;
+
+    private const string FreeConnectionsSql = """
+        SELECT current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
+            - count(datid) FROM pg_stat_activity
+        """;
+
+    private static readonly TimeSpan s_settleTimeout = TimeSpan.FromMinutes(3);
+
+    private readonly string _schema = $"dcp_experiment_{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
+    private OutsideDatabase? _outside;
+    private LabHosts? _hosts;
+
+    internal LabHosts Hosts => _hosts ?? throw new InvalidOperationException("The lab has not started.");
+
+    /// <summary>The URI by which this process reaches the workloads' tables.</summary>
+    internal string TablesUri => InSchema(DatabaseUri);
+
+    internal LabHost Holder =>
+        Hosts.GetVipHolders() is [var holder] ? holder : throw new ClusterException("no single host holds the VIP");
+
+    private string DatabaseUri => options.DatabaseUri ?? LabPortForwarder.GetUri(Ports.Database!.Value);
+
+    private (int Pooler, int Dashboard, int? Database) Ports =>
+        new LabPortForwarder(lab).Ports ?? throw new ClusterException($"lab '{lab.Name}' was removed");
+
+    private string ConsoleUri => GetLabUri($"127.0.0.1:{Ports.Pooler}", "pgbouncer");
+
+    internal async Task StartAsync(CancellationToken cancellation)
+    {
+        if (await LabRequirements.FindMissingAsync() is { } missing)
+            throw new ClusterException(missing);
+        if (options.DatabaseUri is not null)
+        {
+            var uri = PostgresUri.Parse(options.DatabaseUri);
+            OutsideDatabase.Validate(uri);
+            var dialect = await CheckCapacityAsync(cancellation);
+            log($"creating the schema {_schema} in {uri.WithoutPassword}");
+            await ExecuteAsync($"CREATE SCHEMA {_schema}");
+            _outside = new(lab, uri, dialect == Dialect.CockroachDb);
+        }
+
+        LabBuilder builder = new(lab, new LabInfo(2, TokenMs, IsExperiment: true), log, clock)
+        {
+            PoolSize = options.PoolSize,
+            OutsideDatabase = _outside,
+        };
+        _hosts = await builder.BuildAsync(cancellation);
+        if (_outside is null)
+        {
+            await CheckCapacityAsync(cancellation);
+            await ExecuteAsync("CREATE EXTENSION pg_stat_statements");
+        }
+    }
+
+    internal RunOptions CreateRun(string workload, int clients, string target)
+    {
+        RunOptions run = new()
+        {
+            Workload = workload,
+            Uri = TablesUri,
+            SetupUri = TablesUri,
+            Target = target,
+            Connections = clients,
+            Workers = options.Workers,
+        };
+        var isDirect = target == RunGroup.DirectTarget;
+        if (isDirect && _outside is not null)
+            return run;
+        var address = isDirect
+            ? $"{Hosts.Database.PrimaryAddress}:{LabPlan.DatabasePort}"
+            : $"{LabPlan.Vip}:{LabPlan.PoolerPort}";
+        return run with
+        {
+            Uri = InSchema(GetLabUri(address, LabPlan.DatabaseName)),
+            Launcher = new ProcessLauncher(Hosts.Client.WrapInNetwork),
+        };
+    }
+
+    internal SamplingOptions CreateSampling(RunOptions run) =>
+        new()
+        {
+            Run = run,
+            DatabaseUri = DatabaseUri,
+            DatabasePid = _outside is null ? Hosts.Database.FindPid() : null,
+            ConsoleUri = run.Target == RunGroup.DirectTarget ? null : ConsoleUri,
+            PoolerPid = Holder.FindPoolerPid(),
+        };
+
+    /// <summary>Gives the next run new tables, and a database without the last run's sessions.</summary>
+    internal async Task ResetAsync(string workload, Dictionary<string, string> size, CancellationToken cancellation)
+    {
+        SimpleQuerySettings settings = new(
+            new IPEndPoint(IPAddress.Loopback, Ports.Pooler),
+            LabPlan.User,
+            "pgbouncer",
+            _outside?.ClientPassword,
+            "dcp experiment"
+        );
+        using (var console = await SimpleQueryClient.ConnectAsync(settings, cancellation))
+            await console.QueryAsync("RECONNECT", cancellation);
+        Dictionary<string, string> arguments = new(size) { [TableInitializer.FreshFlagName] = "true" };
+        await new WorkloadSetup(clock).RunAsync(workload, TablesUri, arguments, new Progress<string>(), cancellation);
+        if (_outside is null)
+            await DatabaseMaintenance.CheckpointAsync(DatabaseUri, cancellation);
+    }
+
+    internal async Task SetMaintenanceAsync(bool isOn, CancellationToken cancellation)
+    {
+        string[] command = [.. SelfCommand.Arguments, "cluster", "maintenance", isOn ? "on" : "off"];
+        if (await Holder.RunAsync(command, s_settleTimeout, cancellation) is { Ok: false } result)
+            throw new ClusterException($"cannot change the cluster's maintenance mode: {result.ErrorMessage}");
+    }
+
+    internal Task WaitUntilStableAsync(CancellationToken cancellation) =>
+        Hosts.WaitUntilStableAsync(s_settleTimeout, cancellation);
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_hosts is not null)
+        {
+            log("removing the lab");
+            await LabCleaner.CleanAsync(lab, clock);
+        }
+
+        if (_outside is null)
+            return;
+        await _outside.DisposeAsync();
+        log($"dropping the schema {_schema}");
+        await ExecuteAsync($"DROP SCHEMA {_schema} CASCADE");
+    }
+
+    private string GetLabUri(string address, string database) =>
+        $"postgresql://{LabPlan.User}{(_outside is null ? "" : $":{_outside.ClientPassword}")}@{address}/{database}";
+
+    /// <summary>Keeps the workloads away from the user's tables. Both targets get the user's own options.</summary>
+    private string InSchema(string uri)
+    {
+        if (_outside is null)
+            return uri;
+        var startup = $"{PostgresUri.Parse(DatabaseUri)["options"]} -c search_path={_schema}".TrimStart();
+        return $"{uri}{(uri.Contains('?', StringComparison.Ordinal) ? '&' : '?')}options={Uri.EscapeDataString(startup)}";
+    }
+
+    private Task<Dialect> CheckCapacityAsync(CancellationToken cancellation) =>
+        ConnectionFactory.WithConnectionAsync(
+            PostgresUri.Parse(DatabaseUri),
+            "dcp experiment",
+            null,
+            async (connection, server) =>
+            {
+                // After a power cut, the dead host's sessions last for a while.
+                var needed =
+                    Math.Max(options.Rounds > 0 ? options.Clients : 0, 2 * options.PoolSize) + SpareConnections;
+                if (
+                    server.Dialect == Dialect.PostgreSql
+                    && await connection.QueryScalarAsync<long>(FreeConnectionsSql, cancellation) is var free
+                    && free < needed
+                )
+                    throw new ClusterInputException(
+                        $"the experiment needs {needed} connections, but the database's max_connections leaves {free}; "
+                            + "lower --clients and --pool-size"
+                    );
+                return server.Dialect;
+            },
+            cancellation
+        );
+
+    /// <summary>Cannot be canceled, so that it is always known whether the schema exists.</summary>
+    private Task ExecuteAsync(string sql) =>
+        ConnectionFactory.WithConnectionAsync(
+            PostgresUri.Parse(DatabaseUri),
+            "dcp experiment",
+            null,
+            (connection, _) => connection.RunAsync(sql, CancellationToken.None),
+            CancellationToken.None
+        );
+}
