@@ -14,6 +14,8 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class ReadOnlyRepeat
 {
+    internal const string BeginSql = "BEGIN READ ONLY";
+
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static bool IsDue(ClientSession session, ClientRequest request) =>
         session.ConsumedBytes < session.Lease.ReadOnlyRepeatEnd && MayHaveCommitted(session, request);
@@ -29,7 +31,7 @@ internal static class ReadOnlyRepeat
             return RelayResult.SessionEnded;
         }
 
-        if (await ServerQuery.RunAsync(server, "BEGIN READ ONLY") is { } error)
+        if (await ServerQuery.RunAsync(server, BeginSql) is { } error)
             return
                 (
                     !session.RetainsServer
@@ -55,7 +57,26 @@ internal static class ReadOnlyRepeat
     private static bool MayHaveCommitted(ClientSession session, ClientRequest request) =>
         request.Length > 0
         && session.ConsumedBytes + request.Length <= session.Lease.ReadOnlyRepeatEnd
-        && (!request.IsSingleStatement || request.Analysis.HasAny(PendingCommit.DataTraits));
+        && (!request.IsSingleStatement || request.Analysis.HasAny(PendingCommit.DataTraits))
+        && !(session.Lease.Server is { Dialect.HasFollowerReads: true } && IsHistorical(request));
+
+    /// <summary>
+    /// CockroachDB refuses AS OF SYSTEM TIME in a block. None is needed, because such a statement cannot write.
+    /// </summary>
+    private static bool IsHistorical(ClientRequest request)
+    {
+        if (!request.RunsOnlyFirstStatement)
+            return false;
+        SqlLexer lexer = new(request.Sql);
+        var hasClause = false;
+        while (lexer.Read() && !lexer.IsStatementEnd)
+        {
+            var next = lexer;
+            hasClause |= next.Skip("as"u8) && next.Skip("of"u8) && next.Skip("system"u8) && next.Is("time"u8);
+        }
+
+        return hasClause && !lexer.Read();
+    }
 
     /// <summary>The answer would make a driver take the primary for a standby.</summary>
     private static bool ReadsAccessMode(ClientRequest request) =>

@@ -221,7 +221,7 @@ internal sealed partial class BuiltIns
     [GeneratedRegex(
         "^(random|random_normal|normal_rand|array_(sample|shuffle)|clock_timestamp|timeofday|timezone|gen_.*|pgp_.*"
             + "|.*u[ul]id.*|lo_.*|loread|lowrite|pg_(notify|logical_emit_message)|pg_sleep.*"
-            + "|(unordered_)?unique_rowid|(cluster_logical|(experimental_)?follower_read|with_min)_timestamp"
+            + "|version|(unordered_)?unique_rowid|(cluster_logical|(experimental_)?follower_read|with_min)_timestamp"
             + "|with_max_staleness|value|unistr|txid_status|current_query|brin_summarize.*|binary_upgrade_.*|pg_.*_size"
             + "|pg_(xact|is|stat|ls|read|control|buffercache|current|last|get|lock|blocking|partition|sequence)_.*)$"
     )]
@@ -232,11 +232,11 @@ internal sealed partial class BuiltIns
     private static partial Regex WritePattern();
 
     /// <summary>
-    /// Volatile functions that a standby can run, because they only return a number, a time or a key.
+    /// Volatile functions that a standby can run, because they only return a number, a time, a key or a version.
     /// </summary>
     [GeneratedRegex(
         "^(random|random_normal|clock_timestamp|timeofday|pg_sleep.*|gen_random_(uuid|bytes)|gen_salt|uuid_generate_.*"
-            + "|uuidv[47])$"
+            + "|uuidv[47]|version)$"
     )]
     private static partial Regex StandbySafePattern();
 

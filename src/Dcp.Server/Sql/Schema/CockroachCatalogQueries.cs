@@ -12,8 +12,10 @@ internal sealed partial class CockroachCatalogQueries
 {
     /// <summary>
     /// CockroachDB ignores SET LOCAL outside a transaction block, even among several statements. The caller ends it.
+    /// Before 26.1, the catalog waits for any open schema change, so the queries need time limits.
     /// </summary>
-    private const string BeginSql = "BEGIN;SET LOCAL statement_timeout=0;SET LOCAL search_path=pg_catalog;";
+    private const string BeginSql =
+        "BEGIN;SET LOCAL statement_timeout=60000;SET LOCAL lock_timeout=50;SET LOCAL search_path=pg_catalog;";
 
     /// <summary>The schemas of users. Up to 22.2, some built-in functions have none.</summary>
     private const string UserSchemas =

@@ -41,6 +41,12 @@ public sealed record FakeClusterOptions
     /// </summary>
     public IReadOnlyDictionary<string, string> Tenants { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>A table whose open schema changes block pg_class. In CockroachDB, those of any table do.</summary>
+    public string? CatalogBlockingTable { get; init; }
+
+    /// <summary>Sees each statement before its node runs it. The statement is rejected if this returns false.</summary>
+    internal Func<FakeNode, string, bool> Admit { get; init; } = (_, _) => true;
+
     /// <summary>The locality of each node, in order. The last one also applies to all further nodes.</summary>
     public IReadOnlyList<string> Localities { get; init; } = ["region=eu-west1,zone=a"];
 }

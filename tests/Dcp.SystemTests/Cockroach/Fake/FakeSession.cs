@@ -23,6 +23,7 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
     private readonly FakeFrameReader _clientReader = new(client);
     private readonly FakeStatementRewriter _rewriter = new(node);
     private readonly FakeTransactions _transactions = new(node.Cluster.Version);
+    private readonly FakeStalePlans _stalePlans = new();
     private readonly SemaphoreSlim _clientWriteLock = new(1, 1);
     private readonly Lock _lock = new();
     private readonly TaskCompletionSource _closedSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -209,6 +210,9 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
                 _responseSignal = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             }
 
+            if (node.Cluster.Version.ReportsStalePlansLate)
+                _stalePlans.OnRequest(message.Span);
+
             // The transferred session continues on another node.
             if (type != 'X' || _rewriter.ExportedSessionName is null)
                 _transactions.Forward(_rewriter.Rewrite(type, message).Span, output);
@@ -301,7 +305,7 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
             }
 
             if (type == 'Z' || _transactions.ShouldForward(message.Span))
-                output.Write(RewriteResponse(type, message).Span);
+                _stalePlans.WriteResponse(RewriteResponse(type, message).Span, output);
 
             return null;
         }

@@ -15,6 +15,10 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
     /// <summary>A query that fails as COMMIT does outside a transaction block.</summary>
     internal const string NoTransactionMarker = "dcp_stand_in_idle";
 
+    /// <summary>A query that fails as AS OF SYSTEM TIME does in a transaction block.</summary>
+    internal const string HistoricalMarker = "dcp_stand_in_timestamp";
+
+    private const string RejectedMarker = "dcp_stand_in_rejected";
     private const string RetryMarker = "dcp_stand_in_retry";
     private const string DiscardMarker = "dcp_stand_in_discard";
     private const string FollowerReadResetMarker = "dcp_stand_in_history";
@@ -34,6 +38,8 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
             "40001",
             "restart transaction: TransactionRetryWithProtoRefreshError: TransactionRetryError: retry txn (RETRY_SERIALIZABLE)"
         ),
+        [RejectedMarker] = ("0A000", "rejected by the test"),
+        [HistoricalMarker] = ("0A000", "inconsistent AS OF SYSTEM TIME timestamp"),
         [DiscardMarker] = ("25006", "cannot execute DISCARD ALL in a read-only transaction"),
         // Issue 124150.
         [FollowerReadResetMarker] = ("42601", "AS OF SYSTEM TIME specified with READ WRITE mode"),
@@ -140,17 +146,41 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
     }
 
     private string Rewrite(string sql) =>
-        GetLocalResult(sql) is { } result
-            ? $"SELECT '{result}'::text"
-            : GetRejectionMarker(sql)
-                ?? RewriteMigration(sql)
-                ?? FakeSettings.Rewrite(_version, RewriteCatalogQuery(sql));
+        !node.Cluster.Options.Admit(node, sql) ? RejectedMarker
+        : GetLocalResult(sql) is { } result ? $"SELECT '{result}'::text"
+        : GetRejectionMarker(sql)
+            ?? RewriteMigration(sql)
+            ?? FakeSettings.Rewrite(_version, RewriteCatalogQuery(BlockCatalog(RewriteWorkloadSql(sql))));
 
-    /// <summary>CockroachDB keeps defaults of arguments as texts, and old versions have empty tables.</summary>
+    /// <summary>Translates the workloads' SQL, except for computed columns and inverted indexes.</summary>
+    private static string RewriteWorkloadSql(string sql) =>
+        sql.StartsWith("CREATE TABLE", StringComparison.Ordinal)
+            ? sql.Replace(" STRING", " TEXT", StringComparison.Ordinal)
+            : sql.Replace("CREATE STATISTICS dcp_init FROM", "ANALYZE", StringComparison.Ordinal)
+                .Replace(
+                    "[SHOW STATISTICS FOR TABLE flights]",
+                    "(SELECT count(*), now() FROM flights) AS s (row_count, created)",
+                    StringComparison.Ordinal
+                );
+
+    private string BlockCatalog(string sql) =>
+        _version.HasBlockingCatalog && node.Cluster.Options.CatalogBlockingTable is { } table
+            ? RelationsTableRegex()
+                .Replace(sql, $"(SELECT * FROM $0 WHERE NOT EXISTS(SELECT FROM {table} WHERE false)) AS pg_class")
+            : sql;
+
+    /// <summary>
+    /// CockroachDB keeps argument defaults as texts and declares version() volatile. Old versions have empty tables.
+    /// </summary>
     private string RewriteCatalogQuery(string sql) =>
         EmptyCatalogTableRegex()
             .Replace(
-                sql.Replace("proargdefaults::text", "pg_get_expr(proargdefaults,0)", StringComparison.Ordinal),
+                sql.Replace("proargdefaults::text", "pg_get_expr(proargdefaults,0)", StringComparison.Ordinal)
+                    .Replace(
+                        "provolatile::text",
+                        "CASE proname WHEN 'version' THEN 'v' ELSE provolatile::text END",
+                        StringComparison.Ordinal
+                    ),
                 match =>
                     match.Groups["name"].Value == "pg_trigger" && _version.ListsTriggers
                         ? match.Value
@@ -233,6 +263,9 @@ internal sealed partial class FakeStatementRewriter(FakeNode node)
 
     [GeneratedRegex(@"(?<=from\s+)(?:pg_catalog\.)?(?<name>pg_trigger|pg_locks)\b", RegexOptions.IgnoreCase)]
     private static partial Regex EmptyCatalogTableRegex();
+
+    [GeneratedRegex(@"(?<=from\s+)(?:pg_catalog\.)?pg_class\b", RegexOptions.IgnoreCase)]
+    private static partial Regex RelationsTableRegex();
 
     [GeneratedRegex(@"\bxmin\b|\btxid_current_snapshot\b")]
     private static partial Regex RowVersionsRegex();

@@ -14,6 +14,7 @@ namespace Dcp.SystemTests.Cockroach.Fake;
 /// <item>A schema change first commits the transaction block (autocommit_before_ddl). Without that setting, COMMIT and
 /// ROLLBACK outside a block are errors.</item>
 /// <item>SET LOCAL does nothing outside a block, even among several statements (release notes of 21.2).</item>
+/// <item>A statement with AS OF SYSTEM TIME is refused in a block. Elsewhere it reads the present data.</item>
 /// </list>
 /// It must see the response to one request before the next request, so it cannot serve a batch that contains a Query.
 /// </summary>
@@ -47,11 +48,20 @@ internal sealed partial class FakeTransactions(FakeVersion version)
         {
             case 'Q':
                 var sql = FakeMessages.ReadText(message, 5);
-                var translated = RewriteQuery(sql);
+                var translated = RewriteQuery(RewriteHistorical(sql));
                 serverOutput.Write(translated == sql ? message : FakeMessages.Create('Q', translated));
                 return;
             case 'P':
                 var (name, text) = ReadFirstTwoStrings(message);
+                if (RewriteHistorical(text) is var present && present != text)
+                    message = FakeMessages.Create(
+                        'P',
+                        (byte[])
+                            [
+                                .. Encoding.UTF8.GetBytes($"{name}\0{present}"),
+                                .. message[(6 + Encoding.UTF8.GetByteCount(name + text))..],
+                            ]
+                    );
                 _sqlByStatement[name] = SplitStatements(text).FirstOrDefault("");
                 _expectedResponses.Enqueue(("", false));
                 break;
@@ -118,6 +128,11 @@ internal sealed partial class FakeTransactions(FakeVersion version)
         _heldParameterStatuses.Clear();
         return null;
     }
+
+    private string RewriteHistorical(string sql) =>
+        _isInBlock && HistoricalRegex().IsMatch(sql)
+            ? FakeStatementRewriter.HistoricalMarker
+            : HistoricalRegex().Replace(sql, "");
 
     private string RewriteQuery(string sql)
     {
@@ -261,6 +276,9 @@ internal sealed partial class FakeTransactions(FakeVersion version)
         RegexOptions.Singleline
     )]
     private static partial Regex StatementRegex();
+
+    [GeneratedRegex(@"\bas of system time\s+('[^']*'|\w+\(\))", RegexOptions.IgnoreCase)]
+    private static partial Regex HistoricalRegex();
 
     [GeneratedRegex(@"^(begin|start)\b", RegexOptions.IgnoreCase)]
     private static partial Regex BeginsBlockRegex();

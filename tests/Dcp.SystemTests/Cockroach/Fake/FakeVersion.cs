@@ -59,5 +59,11 @@ internal sealed class FakeVersion(string tag)
     /// <summary>A backoff is listed as <c>2</c>, and its default as <c>2ms</c> (logic_test/pg_catalog).</summary>
     internal bool ListsRetryBackoff => IsAtLeast(25, 4);
 
+    /// <summary>A changed result type is reported at Execute. Fixed in February 2026.</summary>
+    internal bool ReportsStalePlansLate => !IsAtLeast(26, 2);
+
+    /// <summary>Reads of pg_class wait for an open schema change.</summary>
+    internal bool HasBlockingCatalog => !IsAtLeast(26, 1);
+
     private bool IsAtLeast(int year, int release) => _number >= new Version(year, release);
 }
