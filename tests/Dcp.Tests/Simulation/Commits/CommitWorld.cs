@@ -89,10 +89,15 @@ internal sealed class CommitWorld : IAsyncDisposable
         return [.. clients.Select(client => client.View)];
     }
 
-    private SimClient LogIn()
+    /// <summary>
+    /// After KILL, a login needs a server, and the wait after a failed connection can outlast query_timeout.
+    /// </summary>
+    private SimClient LogIn(int attemptCount = 20)
     {
         var client = _world.BeginLogin();
         AdvanceUntil(() => client.IsLoggedIn || client.IsClosed);
+        if (client.FatalError?.SqlState == SqlState.QueryCanceled && attemptCount > 1)
+            return LogIn(attemptCount - 1);
         Assert.True(client.IsLoggedIn, $"not logged in: {client.FatalError}");
         return client;
     }

@@ -24,7 +24,14 @@ internal static class Coverage
             var entry = ledger[statement.Token];
             var hasMoved = entry.Attempts.Distinct().Count() > 1;
             if (entry.CommitCount > 0)
-                yield return response.IsComplete ? Situation.WriteCommitted : Situation.CommittedInDoubt;
+                yield return response.IsComplete
+                    ? Situation.WriteCommitted
+                    : statement.Kind switch
+                    {
+                        StatementKind.Copy => Situation.CopyInDoubt,
+                        StatementKind.CommitPrepared => Situation.SecondPhaseInDoubt,
+                        _ => Situation.CommittedInDoubt,
+                    };
             if (
                 hasMoved
                 && hasSucceeded

@@ -21,6 +21,13 @@ internal sealed class Driver
         if (request.Protocol == Protocol.Simple)
         {
             FrontendMessages.WriteQuery(output, string.Join("; ", statements.Select(statement => statement.Sql)));
+
+            // Some drivers send the data without waiting. After an error, the database ignores it.
+            if (statements is [{ Kind: StatementKind.Copy }])
+            {
+                FrontendMessages.WriteCopyData(output, "row\n"u8);
+                FrontendMessages.WriteCopyDone(output);
+            }
         }
         else
         {

@@ -29,6 +29,11 @@ internal enum FaultKind
     /// <summary>A CockroachDB node drains for a while.</summary>
     Drain,
 
+    /// <summary>
+    /// The primary crashes, its synchronous standby is promoted, and the old primary returns as a standby.
+    /// </summary>
+    Promotion,
+
     /// <summary>The operator runs KILL, and RESUME a moment later.</summary>
     Kill,
 

@@ -109,6 +109,13 @@ internal sealed class FaultInjector(
                 host.IsDraining = true;
                 RunAfter(s_downtime, host.Start);
                 break;
+            case FaultKind.Promotion:
+                var primary = Hosts.Single(candidate => !candidate.IsStandby);
+                primary.Stop(null);
+                Hosts.ForEach(each => each.SetRole(isStandby: each == primary));
+                backend.Link.Close();
+                RunAfter(s_downtime, primary.Start);
+                break;
             case FaultKind.Kill:
                 _ = KillCommand.KillAsync(pooler, [.. pooler.Registry.Databases]);
                 RunAfter(s_downtime, () => PoolSet.Resume(pooler.Registry.Databases));

@@ -26,7 +26,7 @@ internal sealed class HistoryGenerator(System.Random random, Ledger ledger, Setu
     }
 
     private Packet[] CreateJob(Protocol protocol) =>
-        random.Next(16) switch
+        random.Next(19) switch
         {
             < 3 => [CreatePacket(new Request(protocol, CreateDataStatement()))],
             3 => [CreatePacket(new Request(protocol, Create(StatementKind.Call)))],
@@ -37,8 +37,18 @@ internal sealed class HistoryGenerator(System.Random random, Ledger ledger, Setu
                 CreatePacket(new Request(protocol, Create(Pick([StatementKind.Read, StatementKind.HiddenWrite])))),
             ],
             8 => Group(protocol, CreateReadOnlyTransaction(), joinOneIn: 4),
+            9 => SendEach(Create(StatementKind.Copy)),
+            10 => SendEach(new(StatementKind.Begin), Create(StatementKind.Copy), new(StatementKind.Commit)),
+            11 =>
+            [
+                .. Group(protocol, [new(StatementKind.Begin), CreateDataStatement(), Statement.Prepare], joinOneIn: 2),
+                .. SendEach(Create(StatementKind.CommitPrepared)),
+            ],
             _ => Group(protocol, CreateTransaction(protocol), joinOneIn: Pick([1, 2, 4, 100])),
         };
+
+    private Packet[] SendEach(params Statement[] statements) =>
+        [.. statements.Select(statement => CreatePacket(new Request(Protocol.Simple, statement)))];
 
     private Statement[] CreateTransaction(Protocol protocol)
     {

@@ -38,6 +38,8 @@ internal sealed class LedgerBackend
         WriteReady();
         while (await Link.ReadAsync() is (not FrontendCode.Terminate and var code, var body) && !_isKilled)
         {
+            if (code is FrontendCode.CopyData or FrontendCode.CopyDone or FrontendCode.CopyFail)
+                continue;
             if (IsIdle && _host.IsDraining)
             {
                 Kill(ErrorFields.Error(SqlState.AdminShutdown, "server is shutting down"));
@@ -82,6 +84,20 @@ internal sealed class LedgerBackend
             await Link.Signal.WaitAsync();
         timer.Cancel();
         return !_isCanceled && !_isKilled;
+    }
+
+    /// <summary>Asks for the data of a COPY. Returns false if the connection ends before the data does.</summary>
+    internal async Task<bool> TryReceiveCopyAsync()
+    {
+        ServerMessages.WriteCopyInResponse(Link.Output, default, []);
+        Link.Flush();
+        while (await Link.ReadAsync() is var (code, _) && !_isKilled)
+        {
+            if (code is not (FrontendCode.CopyData or FrontendCode.Sync or FrontendCode.Flush))
+                return code == FrontendCode.CopyDone;
+        }
+
+        return false;
     }
 
     private async Task HandleAsync(FrontendCode code, byte[] body)

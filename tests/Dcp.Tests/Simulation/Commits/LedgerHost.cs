@@ -22,16 +22,14 @@ internal sealed class LedgerHost
     internal LedgerHost(MemoryTransport network, string address, Ledger ledger, FaultInjector faults, bool isStandby)
     {
         (_network, _endPoint, Ledger, _faults) = (network, new(IPAddress.Parse(address), 5432), ledger, faults);
-        IsStandby = isStandby;
-        Defaults[TargetRole.HotStandbyParameter] = isStandby ? "on" : "off";
         Defaults[TargetRole.DefaultReadOnlyParameter] = "off";
-        Schema.Wal = new WalPosition(isStandby, 100, 1);
+        SetRole(isStandby);
         Start();
     }
 
     internal Ledger Ledger { get; }
 
-    internal bool IsStandby { get; }
+    internal bool IsStandby { get; private set; }
 
     internal Dictionary<string, string> Defaults { get; } = ScriptedParameters.CreateDefaults();
 
@@ -41,6 +39,14 @@ internal sealed class LedgerHost
 
     /// <summary>As on a CockroachDB node, a request between transactions gets an error and does not run.</summary>
     internal bool IsDraining { get; set; }
+
+    /// <summary>Gives the host a role on the next timeline. Its sessions stay, as in a promotion.</summary>
+    internal void SetRole(bool isStandby)
+    {
+        IsStandby = isStandby;
+        Defaults[TargetRole.HotStandbyParameter] = isStandby ? "on" : "off";
+        Schema.Wal = new WalPosition(isStandby, 100, ++Schema.Timeline);
+    }
 
     internal void Start()
     {

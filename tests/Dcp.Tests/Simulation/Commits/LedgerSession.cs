@@ -55,19 +55,15 @@ internal sealed class LedgerSession(LedgerHost host, LedgerBackend backend)
     private StatementResult ControlTransaction(Statement statement)
     {
         var wasInBlock = Status != TransactionStatus.Idle;
-        var tag = statement.Kind switch
-        {
-            StatementKind.RollbackTo => "ROLLBACK",
-            StatementKind.Commit when Status == TransactionStatus.Failed => "ROLLBACK",
-            var kind => kind.ToString().ToUpperInvariant(),
-        };
+        var tag =
+            statement.Kind == StatementKind.Commit && Status == TransactionStatus.Failed ? "ROLLBACK" : statement.Tag;
         var error = MoveTo(_state.Apply(statement));
         if (statement.Kind == StatementKind.Begin)
             _isReadOnlyBlock |= statement.Name.Contains("READ ONLY", StringComparison.OrdinalIgnoreCase);
         if (!wasInBlock && Status != TransactionStatus.Idle)
             Parameters.BeginTransaction();
         else if (wasInBlock && Status == TransactionStatus.Idle)
-            Parameters.EndTransaction(committed: tag == "COMMIT" && error is null);
+            Parameters.EndTransaction(committed: tag != "ROLLBACK" && error is null);
         return error is null ? StatementResult.Success(tag) : StatementResult.Failed(error);
     }
 
@@ -77,6 +73,9 @@ internal sealed class LedgerSession(LedgerHost host, LedgerBackend backend)
         entry.Attempts.Add(backend.Link);
         if (statement.Writes.Length > 0 && (_isReadOnlyBlock || host.IsStandby))
             return StatementResult.Failed(ReadOnlySqlState, "cannot write in a read-only transaction");
+
+        if (statement.Kind == StatementKind.Copy && !await backend.TryReceiveCopyAsync())
+            return StatementResult.Failed(SqlState.ProtocolViolation, "the COPY is incomplete");
 
         // A procedure has already committed when it takes its time or fails.
         if (statement.Kind == StatementKind.Call && MoveTo(_state.Insert(token++).Commit()) is { } commitError)
@@ -89,8 +88,7 @@ internal sealed class LedgerSession(LedgerHost host, LedgerBackend backend)
             _state = _state.Insert(token);
         return statement.Kind switch
         {
-            StatementKind.Insert => StatementResult.Success("INSERT 0 1"),
-            StatementKind.Call => StatementResult.Success("CALL"),
+            _ when !statement.HasRows => StatementResult.Success(statement.Tag),
             StatementKind.ChangingRead => StatementResult.Success(
                 "SELECT 1",
                 [

@@ -89,12 +89,12 @@ internal sealed class ResponseChecker(ClientView client, Ledger ledger, bool rep
             }
 
             var hasFailed = _state.Status == TransactionStatus.Failed;
-            if (statement.Kind == StatementKind.Commit && tag != "COMMIT" && (_isBlockLost || !hasFailed))
+            if (statement.Kind == StatementKind.Commit && tag != statement.Tag && (_isBlockLost || !hasFailed))
             {
                 Report(ViolationKind.LostTransactionCommitsSilently, $"got the tag {tag} and no error for COMMIT");
                 _state = _state.RollBack();
             }
-            else if (statement.Kind == StatementKind.Commit && tag == "COMMIT" && hasFailed)
+            else if (statement.Kind == StatementKind.Commit && tag == statement.Tag && hasFailed)
             {
                 Report(ViolationKind.ImpossibleResponse, "got the tag COMMIT in a failed block");
             }

@@ -24,7 +24,11 @@ internal sealed record Setup(Retries Retries, Topology Topology, WorldOptions Op
 
     /// <summary>CockroachDB drains instead of interrupting its sessions with 57P01.</summary>
     internal FaultKind[] FaultKinds { get; } =
-    [.. Enum.GetValues<FaultKind>().Except([Topology == Topology.Cockroach ? FaultKind.Restart : FaultKind.Drain])];
+    [
+        .. Enum.GetValues<FaultKind>()
+            .Except([Topology == Topology.Cockroach ? FaultKind.Restart : FaultKind.Drain])
+            .Where(kind => kind != FaultKind.Promotion || Topology == Topology.PrimaryAndStandby),
+    ];
 
     internal static Setup Choose(Retries retries, System.Random random)
     {

@@ -12,6 +12,12 @@ internal enum StatementKind
     RollbackTo,
     Insert,
 
+    /// <summary>COPY FROM STDIN, which inserts its token after the last data.</summary>
+    Copy,
+
+    /// <summary>The second phase of a two-phase commit. Its token records that it has taken effect.</summary>
+    CommitPrepared,
+
     /// <summary>A read that always returns the same row, so that it can be replayed.</summary>
     Read,
 
@@ -34,11 +40,18 @@ internal sealed record Statement(StatementKind Kind, int Token = 0, string Name 
 {
     internal const string TokenParameter = "$1";
 
+    private const string PrepareSql = "prepare transaction 'x'";
+
+    /// <summary>The first phase makes the writes durable and ends the block, so it has the rules of a COMMIT.</summary>
+    internal static readonly Statement Prepare = new(StatementKind.Commit, Name: "prepare");
+
     /// <summary>The text before the token or the name. A longer prefix comes before a shorter one.</summary>
     private static readonly (StatementKind Kind, string Prefix)[] s_prefixes =
     [
         (StatementKind.Begin, "begin"),
+        (StatementKind.CommitPrepared, "commit prepared '"),
         (StatementKind.Commit, "commit"),
+        (StatementKind.Copy, "copy ledger from stdin where id = "),
         (StatementKind.RollbackTo, "rollback to savepoint "),
         (StatementKind.Rollback, "rollback"),
         (StatementKind.Savepoint, "savepoint "),
@@ -54,6 +67,18 @@ internal sealed record Statement(StatementKind Kind, int Token = 0, string Name 
 
     internal bool IsTransactionControl => Kind <= StatementKind.RollbackTo;
 
+    /// <summary>The tag of a successful statement without rows.</summary>
+    internal string Tag =>
+        Kind switch
+        {
+            StatementKind.Commit when this == Prepare => "PREPARE TRANSACTION",
+            StatementKind.CommitPrepared => "COMMIT PREPARED",
+            StatementKind.RollbackTo => "ROLLBACK",
+            StatementKind.Insert => "INSERT 0 1",
+            StatementKind.Copy => "COPY 1",
+            _ => Kind.ToString().ToUpperInvariant(),
+        };
+
     internal bool HasRows => Kind is StatementKind.Read or StatementKind.ChangingRead or StatementKind.HiddenWrite;
 
     /// <summary>The statement reads or writes data, so it may take time or fail.</summary>
@@ -63,7 +88,10 @@ internal sealed record Statement(StatementKind Kind, int Token = 0, string Name 
     internal int[] Writes =>
         Kind switch
         {
-            StatementKind.Insert or StatementKind.HiddenWrite => [Token],
+            StatementKind.Insert or StatementKind.HiddenWrite or StatementKind.Copy or StatementKind.CommitPrepared =>
+            [
+                Token,
+            ],
             StatementKind.Call => [Token, Token + 1],
             _ => [],
         };
@@ -76,11 +104,13 @@ internal sealed record Statement(StatementKind Kind, int Token = 0, string Name 
     /// <summary>Returns null for any other SQL. The token of a text with a parameter is 0.</summary>
     internal static Statement? Parse(string sql)
     {
+        if (sql == PrepareSql)
+            return Prepare;
         foreach (var (kind, prefix) in s_prefixes)
         {
             if (!sql.StartsWith(prefix, StringComparison.OrdinalIgnoreCase))
                 continue;
-            var argument = sql[prefix.Length..].Trim(' ', '"', ')');
+            var argument = sql[prefix.Length..].Trim(' ', '"', '\'', ')');
             return int.TryParse(argument, CultureInfo.InvariantCulture, out var token)
                 ? new(kind, token)
                 : new(kind, Name: argument);
@@ -92,6 +122,12 @@ internal sealed record Statement(StatementKind Kind, int Token = 0, string Name 
     private string Format(string argument)
     {
         var prefix = s_prefixes.First(item => item.Kind == Kind).Prefix;
-        return Kind == StatementKind.Call ? $"{prefix}{argument})" : $"{prefix.TrimEnd()} {argument}".TrimEnd();
+        return Kind switch
+        {
+            StatementKind.Commit when this == Prepare => PrepareSql,
+            StatementKind.CommitPrepared => $"{prefix}{argument}'",
+            StatementKind.Call => $"{prefix}{argument})",
+            _ => $"{prefix.TrimEnd()} {argument}".TrimEnd(),
+        };
     }
 }

@@ -20,6 +20,8 @@ internal enum Situation
     QueryTimedOut,
     StateRefused,
     RolledBackToSavepoint,
+    CopyInDoubt,
+    SecondPhaseInDoubt,
 }
 
 /// <summary>Counts faults, situations and violations, and keeps the shortest history of each violation.</summary>

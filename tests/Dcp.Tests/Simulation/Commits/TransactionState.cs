@@ -30,6 +30,7 @@ internal sealed record TransactionState(
                 "25P01",
             (StatementKind.Release or StatementKind.RollbackTo, _) when FindSavepoint(statement) < 0 => "3B001",
             (StatementKind.Call, TransactionStatus.InTransaction) => "2D000",
+            (StatementKind.CommitPrepared, TransactionStatus.InTransaction) => "25001",
             _ => null,
         };
 
@@ -43,7 +44,7 @@ internal sealed record TransactionState(
             StatementKind.Savepoint => this with { Savepoints = Savepoints.Add((statement.Name, Pending)) },
             StatementKind.Release => this with { Savepoints = Savepoints[..FindSavepoint(statement)] },
             StatementKind.RollbackTo => RollBackTo(FindSavepoint(statement)),
-            StatementKind.Insert or StatementKind.HiddenWrite => Insert(statement.Token),
+            _ when statement.Writes.Length == 1 => Insert(statement.Token),
             StatementKind.Call => Insert(statement.Token).Commit().Insert(statement.Token + 1),
             _ => this,
         };
