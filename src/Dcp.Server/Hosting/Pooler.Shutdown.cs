@@ -116,7 +116,9 @@ internal sealed partial class Pooler
             firstReactor.Schedule(immediate ? s_disconnectPollInterval : s_drainInterval, () => Drain(mode, startedAt));
     }
 
-    /// <summary>The old process's clients count too. After a second takeover, commands reach them only from here.</summary>
+    /// <summary>
+    /// The old process's clients count too. After a second takeover, commands reach them only from here.
+    /// </summary>
     private bool WaitsForOldProcess(ShutdownMode mode) =>
         OldProcess is { } oldProcess
         && mode switch

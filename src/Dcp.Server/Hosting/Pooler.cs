@@ -31,6 +31,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     private readonly Lock _lock = new();
 
     private readonly ConfigFileWatcher _fileWatcher;
+    private readonly ConfigActivator _activator;
     private readonly AdminConsole _console;
     private readonly ExtraListeners _extraListeners;
     private readonly ClusterService? _cluster;
@@ -112,6 +113,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         _fileWatcher = new ConfigFileWatcher(this);
         _otlpExporter = new OtlpExporter(this, transport.Reactors[0].Clock);
         Host = new SessionHost(registry, pools, Log, _console, transport.Reactors);
+        _activator = new ConfigActivator(Host);
         _clientListeners = new ClientListeners(transport, Log, () => registry.Settings, Host.Accept);
         _extraListeners = new ExtraListeners(transport, Frontends, Host);
         Peers = new PeerService(Host, transport);
@@ -178,7 +180,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     {
         var settings = Host.Settings;
         StartedAt = _transport.Reactors[0].Clock.GetUtcNow();
-        if (LoadTls(settings) is { Count: > 0 } problems)
+        if (_activator.LoadTls(settings) is { Count: > 0 } problems)
             throw new IOException(string.Join('\n', problems));
         try
         {
@@ -202,7 +204,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         var firstReactor = _transport.Reactors[0];
         firstReactor.Post(OnHeartbeat);
         Host.Pools.ConfigureTargets();
-        OpenForcedUserPools();
+        _activator.OpenForcedUserPools();
         _cluster?.Start();
     }
 
@@ -245,7 +247,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
 
             foreach (var setting in SettingsTable.FindPendingRestart(Host.Settings, config.Pooler))
                 Log.Warn($"{setting.Name} has changed, which requires a restart");
-            var tlsErrors = Apply(ConfigLoader.MergeReloaded(Host.Registry.Config, config));
+            var tlsErrors = _activator.Apply(ConfigLoader.MergeReloaded(Host.Registry.Config, config));
             foreach (var text in tlsErrors)
                 Log.Error(text);
             if (tlsErrors.Count > 0)
@@ -281,11 +283,11 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             LogProblems(problems.ToList());
 
             // A key and its certificate are replaced one after the other. Until they match, the old ones stay in use.
-            foreach (var text in LoadTls(config.Pooler))
+            foreach (var text in _activator.LoadTls(config.Pooler))
                 Log.Error(text);
             if (config.Pooler.ConfFile != Host.Settings.ConfFile)
                 _source = config.Pooler.ConfFile is { } file ? new ConfigSource(file, _source?.Variables) : null;
-            Activate(config);
+            _activator.Activate(config);
             return result;
         }
     }
@@ -334,68 +336,6 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             UnixMode = (UnixFileMode)settings.UnixSocketMode,
             SocketSettings = SocketOptions.From(settings),
         };
-
-    /// <summary>
-    /// Applies a configuration. If its certificates are invalid, returns the reasons and keeps the old configuration.
-    /// </summary>
-    private List<string> Apply(DcpConfig config)
-    {
-        var problems = LoadTls(config.Pooler);
-        if (problems.Count == 0)
-            Activate(config);
-        return problems;
-    }
-
-    private void Activate(DcpConfig config)
-    {
-        Log.Configure(Host.Settings, config.Pooler);
-        if (Host.Registry.Apply(config, Host.Pools) is { Count: > 0 } removedDatabases)
-            Host.StopSessions(StopRequest.DatabaseRemoved, session =>
-                session.Pool is { } pool && removedDatabases.Contains(pool.Database)
-            );
-        Host.ReconfigureSessions();
-        _ = Log.WatchAsync(ModeChange.LogAsync(Host), "reload");
-        Host.Pools.ConfigureTargets();
-        OpenForcedUserPools();
-    }
-
-    /// <summary>Applies certificates and keys. If they are invalid, keeps the old ones and returns why.</summary>
-    private List<string> LoadTls(PoolerSettings settings)
-    {
-        List<string> problems = [];
-        var clientTls = ClientTls.Load(settings, problems);
-        var serverTls = ServerTls.Load(settings, problems);
-        if (clientTls is null || serverTls is null)
-            return [.. problems.Select(text => $"TLS setup failed: {text}")];
-        Host.Tls = clientTls;
-        var hasServerTlsChanged = Host.Registry.ServerTls.SettingsKey != serverTls.SettingsKey;
-        Host.Registry.ServerTls = serverTls;
-        if (!hasServerTlsChanged && serverTls.UserCertificates is null)
-            return [];
-        foreach (var pool in Host.Pools.All)
-        {
-            if (hasServerTlsChanged)
-                pool.Reconnect();
-            pool.ClearLoginFailure();
-        }
-
-        return [];
-    }
-
-    /// <summary>
-    /// Opens servers in pools whose user is known from the start, before the first client connects (min_pool_size).
-    /// </summary>
-    private void OpenForcedUserPools()
-    {
-        foreach (var database in Host.Registry.Databases)
-        {
-            if (database.Config.User is not { } user)
-                continue;
-            var account = Host.Registry.GetAccount(user);
-            if (Host.Registry.GetSettings(database, account).MinServers > 0)
-                Host.Pools.GetOrCreate(database, account).Grow();
-        }
-    }
 
     private void OnConnectionFailed(Connection connection, Exception exception) =>
         Log.InternalError(

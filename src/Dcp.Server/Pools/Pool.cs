@@ -383,11 +383,7 @@ internal sealed partial class Pool
         else
             _autoSizer = null;
         WithLock(scheduler =>
-            scheduler.SetAutoSize(
-                _autoSizer?.Size ?? 0,
-                _autoSizer?.MaxOpen ?? 0,
-                Constraints.OverflowCount + Constraints.LeftoverSessionCount
-            )
+            scheduler.SetAutoSize(_autoSizer?.Size ?? 0, _autoSizer?.MaxOpen ?? 0, Constraints.ExtraCount)
         );
     }
 }

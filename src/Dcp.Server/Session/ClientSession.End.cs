@@ -55,34 +55,8 @@ internal sealed partial class ClientSession
     internal bool Fail(string sqlState, CloseReason reason, string? detail = null) =>
         Interrupt(ErrorFields.Create("FATAL", sqlState, reason.Text, detail), reason);
 
-    /// <summary>
-    /// Ends the session with one of dcp's own errors. The database finishes a request even on a closed connection, and
-    /// applications retry after codes such as 57014. So the error must say if the request may still commit. A protocol
-    /// violation keeps its code, which implies no rollback.
-    /// </summary>
     private bool Interrupt(ErrorFields error, CloseReason? reason = null) =>
-        Fail(
-            MayStillCommit && error.SqlState != SqlState.ProtocolViolation
-                ? ErrorFields.Create(
-                    "FATAL",
-                    SqlState.TransactionResolutionUnknown,
-                    $"{error.Message} (outcome unknown, may have committed)",
-                    error.Detail
-                )
-                : error,
-            reason ?? CloseReason.FromError(error)
-        );
-
-    /// <summary>The server has a request that could commit, or dcp cannot tell, as for a session from PgBouncer.</summary>
-    private bool MayStillCommit =>
-        Lease switch
-        {
-            { Server: { Kind: not ServerKind.Shared } server } => !server.IsReplication,
-            { Server.Replies.IsBusy: true, LostTransaction: null } => StateTracker is null
-                || TrackedStatements is null
-                || ResendRule.Decide(this, Attempt.Unconfirmed) == Resend.Never,
-            _ => false,
-        };
+        Fail(InterruptedRequest.AddOutcome(this, error), reason ?? CloseReason.FromError(error));
 
     /// <inheritdoc cref="Fail(string, string, string?)"/>
     internal bool Fail(ErrorFields error, CloseReason? reason = null)
@@ -141,7 +115,7 @@ internal sealed partial class ClientSession
         }
 
         ReadRouter?.End();
-        CountMode(-1);
+        Pool?.Constraints.CountClients(Mode, -1);
         Pool?.OnClientLeft();
         _slot?.Release();
         Host.CancelKeys.Remove(this);

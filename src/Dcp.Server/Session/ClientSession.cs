@@ -245,49 +245,24 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
             throw new InvalidOperationException("A client has one pool.");
         Assignment = new PoolAssignment(pool, pool.Settings.PoolMode, settings.SessionStateMode, settings);
         Counters = pool.CountersByReactor[Reactor.Index];
-        CountMode(1);
+        pool.Constraints.CountClients(Mode, 1);
     }
 
-    /// <summary>
-    /// Applies reloaded settings. The client keeps its modes (see <see cref="ModeChange"/>), unless it is in session pooling and
-    /// has had no server yet. It has no state then, and would otherwise keep one of the new pool's few servers.
-    /// </summary>
     internal void Reconfigure(PoolerSettings settings)
     {
         Assignment = Assignment with { Settings = settings };
-        if (
-            Mode != PoolMode.Session
-            || Lease.Server is not null
-            || Migration is not null
-            || !ModeChange.HasOldMode(this)
-        )
-            return;
-        Assignment = Assignment with { StateMode = settings.SessionStateMode };
-        ChangeMode(Pool!.Settings.PoolMode);
-        InvalidateRequest();
-        SessionStateTracker.RegisterInitialSettings(this);
+        ModeChange.ApplyIfUnused(this, settings);
     }
 
-    /// <summary>Keeps the pool mode that the state of a client from another process depends on, as a reload would.</summary>
-    internal void InheritMode(bool hasServer, bool hasStatements)
-    {
-        if (hasServer)
-            ChangeMode(PoolMode.Session);
-        else if (hasStatements && Mode == PoolMode.Session)
-            ChangeMode(PoolMode.Transaction);
-    }
+    /// <inheritdoc cref="ModeChange.GetInherited"/>
+    internal void InheritMode(bool hasServer, bool hasStatements) =>
+        ChangeModes(ModeChange.GetInherited(Mode, hasServer, hasStatements), Assignment.StateMode);
 
-    private void ChangeMode(PoolMode mode)
+    internal void ChangeModes(PoolMode mode, SessionStateMode stateMode)
     {
-        CountMode(-1);
-        Assignment = Assignment with { Mode = mode };
-        CountMode(1);
-    }
-
-    private void CountMode(int change)
-    {
-        if (Mode == PoolMode.Session)
-            Pool?.Constraints.CountSessionClients(change);
+        Pool!.Constraints.CountClients(Mode, -1);
+        Assignment = Assignment with { Mode = mode, StateMode = stateMode };
+        Pool.Constraints.CountClients(Mode, 1);
     }
 
     /// <summary>Keeps the client's slot under the connection limits until the session ends.</summary>

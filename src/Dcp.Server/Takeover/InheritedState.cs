@@ -55,8 +55,8 @@ internal sealed class InheritedState(IReadOnlyList<Row> databases, IReadOnlyList
     }
 
     /// <remarks>
-    /// Up to 0.3, dcp does not show whether the operator, an agent or the host has set a state or a weight. Whatever keeps
-    /// connections away then counts as the operator's.
+    /// Up to 0.3, dcp does not show whether the operator, an agent or the host has set a state or a weight. Whatever
+    /// keeps connections away then counts as the operator's.
     /// </remarks>
     private static void ApplyHostStates(TargetSet set, IEnumerable<Row> rows)
     {

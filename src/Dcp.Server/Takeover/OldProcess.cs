@@ -7,9 +7,10 @@ namespace Dcp.Server.Takeover;
 
 /// <summary>
 /// Keeps the operator's decisions in force on the process that this one has taken over, which may keep some clients for
-/// days. It uses that process's console, so it works with every release, and a process passes each command on to its own
-/// predecessor. Pauses are mirrored. The old process cannot load a newer configuration, so its clients of a database that
-/// has moved are evicted: they finish their transactions, are disconnected, and connect to this process. Any thread.
+/// days. It uses that process's console, so it works with every release, and a process passes each command on to its
+/// own predecessor. Pauses are mirrored. The old process cannot load a newer configuration, so its clients of a
+/// database that has moved are evicted: they finish their transactions, are disconnected, and connect to this process.
+/// Any thread.
 /// </summary>
 /// <param name="console">For commands that return at once.</param>
 /// <param name="pauseConsole">For PAUSE, which waits. RESUME or KILL on the other console ends that wait.</param>
@@ -18,7 +19,9 @@ internal sealed class OldProcess(int processId, OldProcessConsole console, OldPr
     /// <summary>The time that an eviction leaves for open transactions.</summary>
     internal static readonly TimeSpan EvictionGrace = TimeSpan.FromSeconds(10);
 
-    /// <summary>A pause keeps sessions from moving, so they get this long, unless the operator gives a command.</summary>
+    /// <summary>
+    /// A pause keeps sessions from moving, so they get this long, unless the operator gives a command.
+    /// </summary>
     private static readonly TimeSpan s_handoverTime = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan s_idleInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_busyInterval = TimeSpan.FromMilliseconds(50);
@@ -83,7 +86,9 @@ internal sealed class OldProcess(int processId, OldProcessConsole console, OldPr
             )
         );
 
-    /// <summary>Ends the old process, because no command could reach its clients after this process has exited.</summary>
+    /// <summary>
+    /// Ends the old process, because no command could reach its clients after this process has exited.
+    /// </summary>
     internal async Task ShutDownAsync()
     {
         Forward("SHUTDOWN");

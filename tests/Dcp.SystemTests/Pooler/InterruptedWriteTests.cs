@@ -3,7 +3,9 @@ using Npgsql;
 
 namespace Dcp.SystemTests.Pooler;
 
-/// <summary>When dcp ends a session whose request waits for a lock, the error tells whether it may still commit.</summary>
+/// <summary>
+/// When dcp ends a session whose request waits for a lock, the error tells whether it may still commit.
+/// </summary>
 public sealed class InterruptedWriteTests(PostgresFixture postgres)
 {
     /// <summary>Each request needs the advisory lock 1: at once, or at its commit through the trigger.</summary>

@@ -90,9 +90,9 @@ internal sealed class TokenWriter : IAsyncDisposable
             builder.ConnectionStringBuilder.SslMode = SslMode.Require;
         builder.UseSslClientAuthenticationOptionsCallback(options =>
         {
-#pragma warning disable CA5398 // The version decides whether a client can move to another process.
+#pragma warning disable CA5397, CA5398 // The version decides whether a client can move to another process.
             options.EnabledSslProtocols = _kind == WriterKind.Tls12 ? SslProtocols.Tls12 : SslProtocols.Tls13;
-#pragma warning restore CA5398
+#pragma warning restore CA5397, CA5398
             options.RemoteCertificateValidationCallback = (_, certificate, _, _) =>
                 (Certificate = certificate?.Subject) is not null;
         });

@@ -3,8 +3,8 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.Runbook;
 
 /// <summary>
-/// Plays a year of operation with the manual's commands, in random orders, while clients write. No acknowledged row may be
-/// missing, and a client may fail only where the manual says so. DCP_YEAR_SEEDS chooses other orders, as in "7 8 9".
+/// Plays a year of operation with the manual's commands, in random orders, while clients write. No acknowledged row may
+/// be missing, and a client may fail only where the manual says so. DCP_YEAR_SEEDS chooses other orders, as in "7 8 9".
 /// </summary>
 [Trait("Category", "Slow")]
 public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDisposable
@@ -55,7 +55,10 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
         string[] acknowledged = [.. _writers.Values.SelectMany(writer => writer.Acknowledged)];
         Assert.Empty(acknowledged.Except(rows));
         Assert.Distinct(rows);
-        Assert.DoesNotContain("internal error", _site.Log, StringComparison.Ordinal);
+
+        // dcp has exited, so its part of the log is complete.
+        var completeLog = _site.Log;
+        Assert.DoesNotContain("internal error", completeLog, StringComparison.Ordinal);
         output.WriteLine($"{acknowledged.Length} acknowledged rows");
     }
 
@@ -179,7 +182,9 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
         return _ => false;
     }
 
-    /// <summary>The primary sends all its changes before it stops. It then returns, and still claims to be one.</summary>
+    /// <summary>
+    /// The primary sends all its changes before it stops. It then returns, and still claims to be one.
+    /// </summary>
     private async Task<Predicate<WriterFailure>> FailOverAsync()
     {
         const string heading = "Prepare for a failover";

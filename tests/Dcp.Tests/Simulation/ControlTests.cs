@@ -271,7 +271,7 @@ public sealed class ControlTests
 
         Assert.True(world.Pooler.ShutdownTask.IsCompleted);
         Assert.Equal("57P01", idle.FatalError?.SqlState);
-        Assert.Equal("57P01", busy.FatalError?.SqlState);
+        Assert.Equal("08007", busy.FatalError?.SqlState);
     }
 
     [Fact]

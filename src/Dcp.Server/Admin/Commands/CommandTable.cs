@@ -60,7 +60,9 @@ internal static class CommandTable
         return Task.CompletedTask;
     }
 
-    /// <summary>Once a takeover has begun, only a command that comes through the new process reaches all clients.</summary>
+    /// <summary>
+    /// Once a takeover has begun, only a command that comes through the new process reaches all clients.
+    /// </summary>
     private static bool WouldMissClients(ConsoleContext context) =>
         context.Control.IsHandingOver
         && !context.Session.Identity.StartupParameters.Any(pair =>

@@ -2,7 +2,9 @@ using Dcp.Server.Takeover;
 
 namespace Dcp.Server.Admin.Commands;
 
-/// <summary>Waits until a command also holds for the clients that an online restart has left on the old process.</summary>
+/// <summary>
+/// Waits until a command also holds for the clients that an online restart has left on the old process.
+/// </summary>
 /// <param name="oldProcess">Null if there is none.</param>
 /// <param name="database">The command's database; empty for all.</param>
 /// <param name="includesPause">Also waits until a pause is complete there.</param>

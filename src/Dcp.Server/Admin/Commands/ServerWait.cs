@@ -32,8 +32,8 @@ internal sealed class ServerWait
             : null;
 
     /// <summary>
-    /// Waits until no server is left, here and on the old process. False if the wait was canceled or has failed; the caller
-    /// then sends no response.
+    /// Waits until no server is left, here and on the old process. False if the wait was canceled or has failed; the
+    /// caller then sends no response.
     /// </summary>
     /// <param name="undo">Undoes the beginning of the command, if it is canceled or times out.</param>
     internal async Task<bool> RunAsync(Func<IEnumerable<ServerConnection>> getServers, Action? undo = null)

@@ -5,8 +5,8 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Diagnostics;
 
 /// <summary>
-/// One line of [databases] that suits the pools of all its observed users. The advice never changes [users] or a wildcard,
-/// because they also apply to databases that were not observed.
+/// One line of [databases] that suits the pools of all its observed users. The advice never changes [users] or a
+/// wildcard, because they also apply to databases that were not observed.
 /// </summary>
 internal sealed class EntryAdvice
 {
@@ -64,7 +64,9 @@ internal sealed class EntryAdvice
         return reason;
     }
 
-    /// <summary>A reload changes neither the modes of connected clients nor the state that they have left on servers.</summary>
+    /// <summary>
+    /// A reload changes neither the modes of connected clients nor the state that they have left on servers.
+    /// </summary>
     internal string DescribeNextSteps()
     {
         var name = EntryLine.QuoteName(_entry.Name);
@@ -94,7 +96,9 @@ internal sealed class EntryAdvice
             yield return ("pinned_overflow", "1");
     }
 
-    /// <summary>Clients may have pins from before observing began, or the line does not decide the pool's size.</summary>
+    /// <summary>
+    /// Clients may have pins from before observing began, or the line does not decide the pool's size.
+    /// </summary>
     private static bool MayLackRoomForPins(PoolTraffic pool) =>
         pool.Applications.Any(application => application.EarlierClientCount > 0)
         || (

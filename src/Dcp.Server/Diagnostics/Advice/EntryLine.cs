@@ -5,13 +5,18 @@ using Dcp.Server.Sql;
 
 namespace Dcp.Server.Diagnostics;
 
-/// <summary>Writes a complete line of [databases]: an entry's own keys, or those of its wildcard, with new values.</summary>
+/// <summary>
+/// Writes a complete line of [databases]: an entry's own keys, or those of its wildcard, with new values.
+/// </summary>
 internal static class EntryLine
 {
-    /// <summary>Stands for keys that the reader may not see. A line that still has it is rejected, and changes nothing.</summary>
+    /// <summary>
+    /// Stands for keys that the reader may not see. A line that still has it is rejected, and changes nothing.
+    /// </summary>
     private const string HiddenKeys = "...";
 
-    /// <param name="isAdmin">The reader may see SQL and commands, which can contain secrets. No reader sees passwords.</param>
+    /// <param name="isAdmin">The reader may see SQL and commands, which can contain secrets. No reader sees
+    /// passwords.</param>
     internal static string Format(DatabaseConfig entry, IEnumerable<(string Key, string Value)> changes, bool isAdmin)
     {
         OrderedDictionary<string, string> pairs = [];

@@ -37,8 +37,8 @@ internal sealed record PoolAdvice(PoolMode Mode, int? Size, string Reason)
         if (settings.AutoSizeBounds is not null)
             return new(mode, null, "The pool keeps its automatic size.");
 
-        // A percentile would miss a few long transactions, such as a nightly job's. A pinned client's own transactions count
-        // twice, so the sum can exceed the number of clients. Pins must still leave a server for a new client.
+        // A percentile would miss a few long transactions, such as a nightly job's. A pinned client's own transactions
+        // count twice, so the sum can exceed the number of clients. Pins must still leave a server for a new client.
         var (running, pinned, clients) = (traffic.PeakTransactions, traffic.Pinned.Peak, traffic.Clients.Peak);
         var demand = (int)Math.Max(Math.Min(running + pinned, clients), pinned + 1);
         var fitsToday = settings.PoolSize == 0 || demand <= settings.PoolSize;

@@ -75,7 +75,7 @@ internal sealed class PoolTraffic
     /// <summary>The configuration lets clients leave state on shared servers.</summary>
     internal bool IgnoresState { get; }
 
-    /// <summary>It does so now, or clients or servers from such a configuration remain.</summary>
+    /// <summary>Such a configuration applies, or clients or servers from one remain.</summary>
     internal bool IsUntracked { get; }
 
     internal ILookup<ObservedApplication, StateAdvice> State { get; }

@@ -69,14 +69,22 @@ internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
     }
 
     /// <summary>
-    /// The number of servers beyond the pool's size for clients that are still in session pooling after the pool has left it.
+    /// The number of servers beyond the pool's size for clients that are still in session pooling after the pool has
+    /// left it.
     /// </summary>
     internal int LeftoverSessionCount =>
         pool.Settings is { PoolSize: > 0, PoolMode: not Config.PoolMode.Session }
             ? Volatile.Read(ref _sessionClientCount)
             : 0;
 
-    internal void CountSessionClients(int change) => Interlocked.Add(ref _sessionClientCount, change);
+    /// <summary>The number of all servers that are allowed beyond the pool's size.</summary>
+    internal int ExtraCount => OverflowCount + LeftoverSessionCount;
+
+    internal void CountClients(Config.PoolMode mode, int change)
+    {
+        if (mode == Config.PoolMode.Session)
+            Interlocked.Add(ref _sessionClientCount, change);
+    }
 
     public bool IsPaused => pool.Database.IsPaused || pool.PoolSet.IsAllPaused;
 

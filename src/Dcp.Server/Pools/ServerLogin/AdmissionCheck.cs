@@ -3,15 +3,16 @@ using Dcp.Net;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Decides a pass-through login that the database has ended with "too many connections". That error proves the password,
-/// but PostgreSQL raises it before it checks the CONNECT privilege, and also for a role that is locked by a limit of 0.
-/// dcp's own pool may be what fills the limit, so one of its servers runs the remaining checks. Reactor thread.
+/// Decides a pass-through login that the database has ended with "too many connections". That error proves the
+/// password, but PostgreSQL raises it before it checks the CONNECT privilege, and also for a role that is locked by a
+/// limit of 0. dcp's own pool may be what fills the limit, so one of its servers runs the remaining checks. Reactor
+/// thread.
 /// </summary>
 internal static class AdmissionCheck
 {
     /// <summary>
-    /// Has a row if the role may connect: its ID, and whether it is below its limit. All names are qualified, because the
-    /// server's last client may have chosen the search path.
+    /// Has a row if the role may connect: its ID, and whether it is below its limit. All names are qualified, because
+    /// the server's last client may have chosen the search path.
     /// </summary>
     internal const string AdmissionSql = """
         SELECT r.oid, r.rolconnlimit OPERATOR(pg_catalog.<) 0 OR r.rolconnlimit OPERATOR(pg_catalog.>)

@@ -4,8 +4,8 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Finds the clients that a change of pool_mode or transaction_state has not reached. They keep the modes of their login,
-/// because their sessions may have state that dcp has not tracked.
+/// Finds the clients that a change of pool_mode or transaction_state has not reached. They keep the modes of their
+/// login, because their sessions may have state that dcp has not tracked.
 /// </summary>
 internal static class ModeChange
 {
@@ -19,7 +19,29 @@ internal static class ModeChange
             }
         && (session.Mode != mode || (mode != PoolMode.Session && session.Assignment.StateMode != stateMode));
 
-    /// <summary>Counts them for the operator; null if there is none. Any thread.</summary>
+    /// <summary>
+    /// Switches a client in session pooling that has had no server yet. It has no state, and would otherwise keep one
+    /// of the new pool's few servers. On the session's reactor.
+    /// </summary>
+    internal static void ApplyIfUnused(ClientSession session, PoolerSettings settings)
+    {
+        if (
+            session is not { Mode: PoolMode.Session, Lease.Server: null, Migration: null, Pool: { } pool }
+            || !HasOldMode(session)
+        )
+            return;
+        session.ChangeModes(pool.Settings.PoolMode, settings.SessionStateMode);
+        session.InvalidateRequest();
+        SessionStateTracker.RegisterInitialSettings(session);
+    }
+
+    /// <summary>A client from another process keeps the pool mode that its state depends on.</summary>
+    internal static PoolMode GetInherited(PoolMode configured, bool hasServer, bool hasStatements) =>
+        hasServer ? PoolMode.Session
+        : hasStatements && configured == PoolMode.Session ? PoolMode.Transaction
+        : configured;
+
+    /// <summary>Counts the clients with an old mode for the operator; null if there is none. Any thread.</summary>
     internal static async Task<string?> DescribeAsync(SessionHost host) =>
         (await host.CollectAsync(HasOldMode)).Count(hasOldMode => hasOldMode) is > 0 and var count
             ? $"the old pool_mode or transaction_state still applies to {Plural.Format(count, "client")}; "

@@ -16,7 +16,8 @@ internal sealed class ObservedPool(string database, string user, ObservedCatalog
     internal Concurrency Concurrency { get; } = new();
 
     /// <summary>
-    /// The last time at which a client with untracked state left (timestamp). Servers from before then may have that state.
+    /// The last time at which a client with untracked state left (timestamp). Servers from before then may have that
+    /// state.
     /// </summary>
     internal long UntrackedUntil { get; set; } = long.MinValue;
 }
