@@ -296,6 +296,6 @@ public sealed class ReadRoutingTests
     private static IEnumerable<int> ParseLags(string targets) =>
         from line in targets.Split('\n', StringSplitOptions.RemoveEmptyEntries)
         let cells = line.Split('|')
-        where cells[^3].Length > 0
-        select int.Parse(cells[^3], CultureInfo.InvariantCulture);
+        where cells[^6].Length > 0
+        select int.Parse(cells[^6], CultureInfo.InvariantCulture);
 }
