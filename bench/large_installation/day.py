@@ -35,6 +35,7 @@ class Day:
         yield "empty", self.rest
         yield "clients arrive", lambda: self.arrive(self.options.clients)
         yield "quiet", self.rest
+        yield "all clients work", self.work_all
         yield "churn", lambda: self.churn(self.options.seconds)
         for minute in range(CHURN_STEP_MINUTES, self.options.churn_minutes + 1, CHURN_STEP_MINUTES):
             yield f"churn, minute {minute}", lambda: self.churn(CHURN_STEP_MINUTES * 60)
@@ -61,6 +62,12 @@ class Day:
     def work(self) -> None:
         names = [f"S_{self.random.randrange(self.options.statements)}" for _ in range(2)]
         self.random.choice(self.clients).batch(*map(execute, names))
+
+    def work_all(self) -> None:
+        """The next garbage collection has to visit every client that has worked, so this is its worst case."""
+        for client in self.clients:
+            client.batch(execute("S_0"))
+        self.churn(2)
 
     def churn(self, seconds: float) -> None:
         for _ in every(1 / self.options.reconnects, seconds):

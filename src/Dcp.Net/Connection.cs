@@ -100,6 +100,18 @@ public abstract partial class Connection : IBufferWriter<byte>
 
     private protected abstract EndPoint? PeerEndPoint { get; }
 
+    /// <summary>
+    /// Reads both addresses without caching them. For a caller that visits all connections: a new reference in each
+    /// would make the next garbage collections visit them all too.
+    /// </summary>
+    public (EndPoint? Local, EndPoint? Remote) PeekEndPoints()
+    {
+        var (local, peer) = PeekSocketEndPoints();
+        return (local, _proxiedClientEndPoint ?? peer);
+    }
+
+    private protected virtual (EndPoint?, EndPoint?) PeekSocketEndPoints() => (LocalEndPoint, PeerEndPoint);
+
     /// <summary>The socket's peer is a load balancer that forwards the bytes of this client.</summary>
     public void SetProxiedClient(EndPoint client) => _proxiedClientEndPoint = client;
 

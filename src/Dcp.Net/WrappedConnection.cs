@@ -149,6 +149,8 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
         OnFailed(error, isSendFailure: false);
     }
 
+    private protected override (EndPoint?, EndPoint?) PeekSocketEndPoints() => Inner.PeekEndPoints();
+
     private protected override void StartReceive()
     {
         _isReceiving = true;

@@ -6,7 +6,10 @@ namespace Dcp.Net.Interop;
 /// <summary>A connection on one of the kernel's sockets. Its addresses and peer are looked up on first use.</summary>
 internal abstract class KernelConnection(Reactor reactor, int fd, AddressFamily family) : Connection(reactor)
 {
-    public override EndPoint? LocalEndPoint => field ??= SocketAddresses.GetLocal(Handle, Family);
+    private EndPoint? _local;
+    private EndPoint? _peer;
+
+    public override EndPoint? LocalEndPoint => _local ??= SocketAddresses.GetLocal(Handle, Family);
 
     public override uint? PeerUserId => PeerCredentials?.UserId;
 
@@ -19,8 +22,11 @@ internal abstract class KernelConnection(Reactor reactor, int fd, AddressFamily 
     /// <summary>The descriptor; -1 once it is closed.</summary>
     private protected int Handle { get; set; } = fd;
 
-    private protected override EndPoint? PeerEndPoint => field ??= SocketAddresses.GetRemote(Handle, Family);
+    private protected override EndPoint? PeerEndPoint => _peer ??= SocketAddresses.GetRemote(Handle, Family);
 
     private Libc.Credentials? PeerCredentials =>
         Family == AddressFamily.Unix ? field ??= SocketAddresses.GetPeerCredentials(Handle) : null;
+
+    private protected override (EndPoint?, EndPoint?) PeekSocketEndPoints() =>
+        (_local ?? SocketAddresses.GetLocal(Handle, Family), _peer ?? SocketAddresses.GetRemote(Handle, Family));
 }

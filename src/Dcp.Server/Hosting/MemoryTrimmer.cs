@@ -1,9 +1,8 @@
 namespace Dcp.Server.Hosting;
 
 /// <summary>
-/// Returns memory after a burst of logins. Transactions allocate nothing, so without this, the memory from logins would
-/// stay in use for the life of the process: half of the memory for each idle client. This causes one pause of some
-/// milliseconds, after the burst and not during it.
+/// Finds the end of a burst of logins, which is the time for a background collection. Transactions allocate nothing, so
+/// the burst's garbage and buffers would otherwise stay for the life of the process.
 /// </summary>
 internal sealed class MemoryTrimmer
 {
@@ -23,12 +22,6 @@ internal sealed class MemoryTrimmer
     private int _quietCallCount;
 
     /// <summary>Checks the allocations since the last call. Any single thread, called regularly.</summary>
-    internal void OnHeartbeat()
-    {
-        if (IsBurstOver(GC.GetTotalAllocatedBytes()))
-            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-    }
-
     /// <param name="allocatedBytes">The number of bytes that the process has allocated so far.</param>
     internal bool IsBurstOver(long allocatedBytes)
     {

@@ -13,7 +13,7 @@ internal sealed class RuntimeMonitor(SessionHost host)
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(333);
 
     /// <summary>The time between two collections while memory is short.</summary>
-    private static readonly TimeSpan s_collectionInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_collectionInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>The time without a refusal after which a shortage is over.</summary>
     private static readonly TimeSpan s_quietTime = TimeSpan.FromSeconds(30);

@@ -319,12 +319,14 @@ internal sealed class SessionHost
     }
 
     /// <summary>Wakes the sessions that can be handed over to <see cref="TakeoverSender"/>.</summary>
-    internal void WakeTransferableSessions() =>
-        ForEachSession(session =>
-        {
-            if (session.IsReadyForTransfer)
-                session.Signal.Set();
-        });
+    internal void WakeTransferableSessions()
+    {
+        foreach (var (reactor, sessionSet) in Reactors.Zip(_sessionSets))
+            reactor.Post(sessionSet.WakeTransferable);
+    }
+
+    /// <summary>Ends a session whose loop is over: now, or soon if many clients leave. On its reactor.</summary>
+    internal void End(ClientSession session) => _sessionSets[session.Reactor.Index].Disconnects.End(session);
 
     /// <summary>Removes a session that has ended. On its reactor.</summary>
     internal void Remove(ClientSession session)

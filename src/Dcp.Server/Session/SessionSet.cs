@@ -13,6 +13,9 @@ internal sealed class SessionSet(Reactor reactor, MemoryBudget memory)
     /// <summary>The number of sessions that a sweep visits in one turn. Ending that many takes a millisecond.</summary>
     internal const int SliceLength = 64;
 
+    /// <summary>Handing a client over costs far more, because all its statements are written out.</summary>
+    private const int TransferSliceLength = 8;
+
     internal static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(200);
 
     private static readonly StopRequest s_internalErrorStopRequest = StopRequest.Fatal(
@@ -25,9 +28,13 @@ internal sealed class SessionSet(Reactor reactor, MemoryBudget memory)
     private readonly Dictionary<long, int> _slotsById = [];
     private readonly Stack<int> _freeSlots = [];
     private bool _isBeating;
+    private bool _isWakingForTransfer;
+
+    internal DisconnectQueue Disconnects { get; } = new(reactor);
 
     internal void Add(ClientSession session)
     {
+        Disconnects.EndOldest();
         if (!_freeSlots.TryPop(out var slot))
         {
             slot = _slots.Count;
@@ -52,15 +59,16 @@ internal sealed class SessionSet(Reactor reactor, MemoryBudget memory)
 
     /// <summary>
     /// Runs an action for each session, one slice in each turn of the loop. If it fails for one, only that session
-    /// ends. A sweep never overtakes an earlier one. It may miss sessions that are added meanwhile.
+    /// ends. A sweep never overtakes an earlier one with the same slice length. It may miss sessions that are added
+    /// meanwhile.
     /// </summary>
-    internal void Sweep(Action<ClientSession> action, Action? onCompleted = null)
+    internal void Sweep(Action<ClientSession> action, Action? onCompleted = null, int sliceLength = SliceLength)
     {
         var slot = 0;
         Action? runSlice = null;
         runSlice = () =>
         {
-            for (var end = Math.Min(slot + SliceLength, _slots.Count); slot < end; slot++)
+            for (var end = Math.Min(slot + sliceLength, _slots.Count); slot < end; slot++)
             {
                 if (_slots[slot] is { } session)
                     RunGuarded(action, session);
@@ -72,6 +80,21 @@ internal sealed class SessionSet(Reactor reactor, MemoryBudget memory)
                 onCompleted?.Invoke();
         };
         runSlice();
+    }
+
+    /// <summary>Wakes the sessions that another process can take over, unless that is under way.</summary>
+    internal void WakeTransferable()
+    {
+        if (_isWakingForTransfer)
+            return;
+        _isWakingForTransfer = true;
+        Sweep(Wake, () => _isWakingForTransfer = false, TransferSliceLength);
+
+        static void Wake(ClientSession session)
+        {
+            if (session.IsReadyForTransfer)
+                session.Signal.Set();
+        }
     }
 
     private static void RunGuarded(Action<ClientSession> action, ClientSession session)

@@ -76,6 +76,7 @@ public sealed class ClientStatementsTests
     [Fact]
     public void Using_packed_statements_allocates_nothing()
     {
+        OptimizedBuild.Require();
         byte[][] names = [.. Enumerable.Range(0, 10).Select(i => Add($"s{i}", $"select {i}").Name.ToArray())];
         UseAll();
         UseAll();

@@ -18,12 +18,11 @@ internal sealed class SocketRow(
     int unixPort
 )
 {
-    private readonly EndPoint? _remote = connection?.RemoteEndPoint;
-    private readonly EndPoint? _local = connection?.LocalEndPoint;
+    private readonly (EndPoint? Local, EndPoint? Remote) _endPoints = connection?.PeekEndPoints() ?? default;
 
-    internal (string? Address, int Port) Remote => Describe(_remote, unixPort);
+    internal (string? Address, int Port) Remote => Describe(_endPoints.Remote, unixPort);
 
-    internal (string? Address, int Port) Local => Describe(_local, unixPort);
+    internal (string? Address, int Port) Local => Describe(_endPoints.Local, unixPort);
 
     internal DateTimeOffset ConnectTime { get; } = ToTime(reactor, connectedAt);
 
@@ -81,11 +80,11 @@ internal sealed class SocketRow(
     private static SocketRow From(ClientSession session)
     {
         var connection = session.Connection;
-        var state = session.State switch
+        var (state, socketState) = session.State switch
         {
-            ClientState.Login => "login",
-            ClientState.Waiting => "waiting",
-            _ => "active",
+            ClientState.Login => ("login", "cl_login"),
+            ClientState.Waiting => ("waiting", "cl_waiting"),
+            _ => ("active", "cl_active"),
         };
         var unixPort = session.Host.Settings.ListenPort;
         return new SocketRow(connection, session.Reactor, session.ConnectedAt, session.RequestedAt, unixPort)
@@ -96,7 +95,7 @@ internal sealed class SocketRow(
                 session.State == ClientState.Idle || (session.Lease.Server is null && state == "active")
                     ? "idle"
                     : state,
-            SocketState = $"cl_{state}",
+            SocketState = socketState,
             Replication = session.Identity.Replication.DisplayName,
             User = session.UserName,
             Database = session.DatabaseName,
