@@ -10,7 +10,6 @@ namespace Dcp.Net;
 public abstract partial class Connection
 {
     private ReceiveState _receiveState;
-    private bool _isInputHeld;
     private bool _isSending;
     private bool _isSendQueued;
     private bool _isShutdownRequested;
@@ -27,6 +26,9 @@ public abstract partial class Connection
         On,
         Stopping,
     }
+
+    internal bool IsInputHeld { get; set; }
+    internal bool IsReceiving => _receiveState == ReceiveState.On;
 
     private bool CanSend => Error == SocketError.Success && _sendError == SocketError.Success && !_isFinished;
 
@@ -86,20 +88,10 @@ public abstract partial class Connection
         || IsClosed
         || _pendingReactorMove is not null;
 
-    /// <summary>Stops or resumes receiving, to slow the peer down. Bytes that are under way still arrive.</summary>
-    public void HoldInput(bool isHeld)
-    {
-        _isInputHeld = isHeld;
-        if (!isHeld)
-            EnsureReceiving();
-        else if (_receiveState == ReceiveState.On && IsAlive)
-            PauseReceiving();
-    }
-
     /// <summary>Starts to receive, when the connection is new or has buffer space again.</summary>
     internal void EnsureReceiving()
     {
-        if (_receiveState != ReceiveState.Off || _isInputHeld || !IsAlive)
+        if (_receiveState != ReceiveState.Off || IsInputHeld || !IsAlive)
             return;
         _receiveState = ReceiveState.On;
         StartReceive();
@@ -194,7 +186,7 @@ public abstract partial class Connection
         Reactor.RunReadyWaiters();
     }
 
-    private void PauseReceiving()
+    internal void PauseReceiving()
     {
         (_receiveState, UnreadLimit) = (ReceiveState.Stopping, MaxUnreadBytes);
         StopReceive();

@@ -40,7 +40,7 @@ public abstract partial class Connection : IBufferWriter<byte>
 
     private InputBuffer _input;
     private OutputQueue _output;
-    private EndPoint? _proxiedClientEndPoint;
+    internal EndPoint? ProxiedClient { get; private set; }
 
     /// <summary>
     /// The reactor that may use the connection; null while it moves to another one. Only the reactor that it leaves
@@ -64,7 +64,7 @@ public abstract partial class Connection : IBufferWriter<byte>
     /// <summary>
     /// The address of the socket's peer, or of the client behind it (<see cref="SetProxiedClient"/>).
     /// </summary>
-    public EndPoint? RemoteEndPoint => _proxiedClientEndPoint ?? PeerEndPoint;
+    public EndPoint? RemoteEndPoint => ProxiedClient ?? PeerEndPoint;
 
     public abstract EndPoint? LocalEndPoint { get; }
 
@@ -100,20 +100,8 @@ public abstract partial class Connection : IBufferWriter<byte>
 
     private protected abstract EndPoint? PeerEndPoint { get; }
 
-    /// <summary>
-    /// Reads both addresses without caching them. For a caller that visits all connections: a new reference in each
-    /// would make the next garbage collections visit them all too.
-    /// </summary>
-    public (EndPoint? Local, EndPoint? Remote) PeekEndPoints()
-    {
-        var (local, peer) = PeekSocketEndPoints();
-        return (local, _proxiedClientEndPoint ?? peer);
-    }
-
-    private protected virtual (EndPoint?, EndPoint?) PeekSocketEndPoints() => (LocalEndPoint, PeerEndPoint);
-
     /// <summary>The socket's peer is a load balancer that forwards the bytes of this client.</summary>
-    public void SetProxiedClient(EndPoint client) => _proxiedClientEndPoint = client;
+    public void SetProxiedClient(EndPoint client) => ProxiedClient = client;
 
     /// <summary>Removes <paramref name="count"/> bytes from the front of <see cref="Input"/>.</summary>
     public void Consume(int count)

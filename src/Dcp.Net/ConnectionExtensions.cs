@@ -1,8 +1,9 @@
+using System.Net;
 using Dcp.Net.Interop;
 
 namespace Dcp.Net;
 
-/// <summary>Operations for a connection that has stalled. On its reactor.</summary>
+/// <summary>Flow control and inspection that few owners of a connection need. On its reactor.</summary>
 public static class ConnectionExtensions
 {
     /// <summary>Resumes receiving until about <paramref name="count"/> more bytes are waiting.</summary>
@@ -10,6 +11,31 @@ public static class ConnectionExtensions
     {
         connection.UnreadLimit = connection.Input.Length + count;
         connection.EnsureReceiving();
+    }
+
+    /// <summary>Stops or resumes receiving, to slow the peer down. Bytes that are under way still arrive.</summary>
+    public static void HoldInput(this Connection connection, bool isHeld)
+    {
+        connection.IsInputHeld = isHeld;
+        if (!isHeld)
+            connection.EnsureReceiving();
+        else if (connection is { IsReceiving: true, IsAlive: true })
+            connection.PauseReceiving();
+    }
+
+    /// <summary>
+    /// Reads both addresses without caching them. For a caller that visits all connections: a new reference in each
+    /// would make the next garbage collections visit them all too.
+    /// </summary>
+    public static (EndPoint? Local, EndPoint? Remote) PeekEndPoints(this Connection connection)
+    {
+        var (local, peer) = connection switch
+        {
+            WrappedConnection wrapped => wrapped.Inner.PeekEndPoints(),
+            KernelConnection socket => socket.PeekSocketEndPoints(),
+            _ => (connection.LocalEndPoint, connection.RemoteEndPoint),
+        };
+        return (local, connection.ProxiedClient ?? peer);
     }
 
     /// <summary>Asks the kernel about the connection; null if it is not a TCP socket.</summary>

@@ -149,8 +149,6 @@ public abstract class WrappedConnection : Connection, IConnectionOwner
         OnFailed(error, isSendFailure: false);
     }
 
-    private protected override (EndPoint?, EndPoint?) PeekSocketEndPoints() => Inner.PeekEndPoints();
-
     private protected override void StartReceive()
     {
         _isReceiving = true;

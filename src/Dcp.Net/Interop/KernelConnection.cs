@@ -27,6 +27,6 @@ internal abstract class KernelConnection(Reactor reactor, int fd, AddressFamily 
     private Libc.Credentials? PeerCredentials =>
         Family == AddressFamily.Unix ? field ??= SocketAddresses.GetPeerCredentials(Handle) : null;
 
-    private protected override (EndPoint?, EndPoint?) PeekSocketEndPoints() =>
+    internal (EndPoint?, EndPoint?) PeekSocketEndPoints() =>
         (_local ?? SocketAddresses.GetLocal(Handle, Family), _peer ?? SocketAddresses.GetRemote(Handle, Family));
 }

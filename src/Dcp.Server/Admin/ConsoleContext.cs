@@ -45,7 +45,7 @@ internal sealed class ConsoleContext(
         Complete(tag);
     }
 
-    /// <summary>Sends a result of any length: one slice in each turn of the loop, as fast as the client reads.</summary>
+    /// <summary>Sends a result of any length: one slice in each turn, as fast as the client reads.</summary>
     internal async Task CompleteAsync<TRow>(FieldDescription[] columns, List<TRow> rows, Func<TRow, string?[]> getCells)
     {
         var client = session.Connection;

@@ -11,7 +11,7 @@ internal sealed class NotificationDispatcher(Reactor reactor, IReadOnlyList<Reac
     private const int MaxQueuedBytes = 256 * 1024;
     private const int MaxRunBytes = 16 * 1024;
 
-    /// <summary>The work of one slice, in bytes to be copied. Waking a client and sending to it count as well.</summary>
+    /// <summary>The work of one slice, in bytes to be copied. Waking a client and sending to it count too.</summary>
     private const int SliceCost = 256 * 1024,
         CostPerClient = 2 * 1024;
 

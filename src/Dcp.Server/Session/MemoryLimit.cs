@@ -18,6 +18,9 @@ internal static class MemoryLimit
     /// <summary>A client with more bytes in buffers is among the causes of a shortage.</summary>
     internal const int MaxSmallBufferBytes = 8 * 1024;
 
+    /// <summary>The same for the characters in its settings and in the texts of PREPARE.</summary>
+    private const int MaxSmallStateLength = 64 * 1024;
+
     private const string Advice = "Raise dcp's memory limit, or add an instance.";
 
     private static readonly TimeSpan s_readTime = TimeSpan.FromSeconds(1);
@@ -61,6 +64,25 @@ internal static class MemoryLimit
                 > MaxSmallBufferBytes
             && !session.Host.Memory.HasRoom(MemoryUse.LargeRequest)
         )
+            session.Stop(StopRequest.FromError(Refuse(session, MemoryUse.LargeRequest)));
+    }
+
+    /// <summary>
+    /// Also disconnects an idle client with much session state, before that state keeps new clients out for good. The
+    /// database has accepted it by the time that dcp stores it, so it cannot be refused in advance.
+    /// </summary>
+    internal static void OnHeartbeat(ClientSession session)
+    {
+        CheckBuffers(session);
+        if (
+            session is not { State: ClientState.Idle, IsStopped: false }
+            || session.Host.Memory.HasRoom(MemoryUse.NewClient)
+        )
+            return;
+        var length = session.SqlPrepared.All.Sum(statement => (long)statement.Sql.Length);
+        foreach (var (_, value) in session.Overrides.Items)
+            length += value.Length;
+        if (length > MaxSmallStateLength)
             session.Stop(StopRequest.FromError(Refuse(session, MemoryUse.LargeRequest)));
     }
 

@@ -113,7 +113,7 @@ internal sealed class SessionSet(Reactor reactor, MemoryBudget memory)
     private void OnHeartbeat()
     {
         if (!memory.HasRoom(MemoryUse.LargeRequest))
-            Sweep(MemoryLimit.CheckBuffers);
+            Sweep(MemoryLimit.OnHeartbeat);
         Sweep(SessionHeartbeat.Run, ScheduleHeartbeat);
     }
 

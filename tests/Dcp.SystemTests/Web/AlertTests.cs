@@ -78,8 +78,6 @@ public sealed class AlertTests
                 "DcpNoTargetUp",
                 "DcpNotReady",
                 "DcpPaused",
-                "DcpEventLoopDelayed",
-                "DcpMemoryLow",
                 "DcpPausesForMemory",
                 "DcpPoolSaturated",
                 "DcpRestarted",
@@ -122,15 +120,25 @@ public sealed class AlertTests
                 ("dcp_target_connect_errors_total{instance=\"a\",owner=\"in\",target=\"one\"}", "0+30x240"),
                 ("dcp_frontend_errors_total{instance=\"a\",frontend=\"in\"}", "0+1x240"),
                 ("dcp_gc_pause_time_seconds_total{instance=\"a\"}", "0+1x240"),
-                ("dcp_reactor_delay_max_seconds{instance=\"a\"}", "0.2x240"),
-                ("dcp_memory_used_bytes{instance=\"a\"}", "50x240"),
-                ("dcp_memory_limit_bytes{instance=\"a\"}", "100x240"),
                 ("dcp_certificate_expiry_timestamp_seconds{instance=\"a\",file=\"a.crt\"}", "86400x240"),
                 ("dcp_cluster_quorum{instance=\"a\"}", "0x240"),
                 ("dcp_cluster_vip_up{instance=\"a\",vip=\"vip1\"}", "0x240"),
                 ("dcp_cluster_problem_count{instance=\"a\",kind=\"fencing\"}", "1x240"),
                 ("dcp_cluster_problem_count{instance=\"a\",kind=\"config\"}", "1x240"),
                 ("dcp_cluster_problem_count{instance=\"a\",kind=\"node\"}", "1x240"),
+            ]
+        );
+
+    [Fact]
+    public Task Alerts_fire_for_a_node_that_lacks_CPU_and_memory() =>
+        AssertFiringAsync(
+            "10m",
+            ["DcpEventLoopDelayed", "DcpMemoryLow"],
+            [
+                ("dcp_build_info{instance=\"a\"}", "1x240"),
+                ("dcp_reactor_delay_max_seconds{instance=\"a\"}", "0.2x240"),
+                ("dcp_memory_used_bytes{instance=\"a\"}", "50x240"),
+                ("dcp_memory_limit_bytes{instance=\"a\"}", "100x240"),
             ]
         );
 

@@ -26,6 +26,26 @@ public sealed class ManyClientsTests
     }
 
     [Fact]
+    public async Task A_wave_of_disconnects_ends_one_slice_at_once_and_the_rest_later()
+    {
+        await using var world = StartWithClients();
+        var (host, remainingCount) = (world.Pooler.Host, 0);
+        List<ClientSession> sessions = [];
+        host.ForEachSession(sessions.Add);
+        world.Run();
+        host.Reactors[0]
+            .Post(() =>
+            {
+                sessions.ForEach(host.End);
+                remainingCount = host.ClientCount;
+            });
+        world.Run();
+
+        Assert.Equal((ClientCount - SessionSet.SliceLength, 0), (remainingCount, host.ClientCount));
+        world.AssertClean();
+    }
+
+    [Fact]
     public async Task A_timeout_reaches_the_clients_of_all_slices()
     {
         await using var world = StartWithClients("client_idle_timeout = 2");

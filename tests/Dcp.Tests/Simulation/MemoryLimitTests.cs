@@ -71,6 +71,23 @@ public sealed class MemoryLimitTests
     }
 
     [Fact]
+    public async Task A_shortage_disconnects_only_clients_with_much_session_state()
+    {
+        await using var world = StartWithLimit(megabytes: 100);
+        var (small, large) = (world.Login(), world.Login());
+        small.Execute("set search_path = 'a'");
+        Assert.Null(large.Execute($"set search_path = '{new string('a', 70_000)}'").Error);
+        world.AdvanceSeconds(1);
+        Assert.False(large.IsClosed);
+
+        world.Pooler.Host.Memory.OtherBytes = 70 << 20;
+        world.AdvanceSeconds(1);
+
+        Assert.Equal("53200", large.FatalError?.SqlState);
+        Assert.Equal("fine", small.Execute("echo fine").Row);
+    }
+
+    [Fact]
     public async Task Large_requests_that_wait_for_a_server_stay_within_the_limit()
     {
         await using var world = StartWithLimit(megabytes: 2);
