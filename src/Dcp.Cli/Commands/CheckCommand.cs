@@ -33,7 +33,7 @@ internal static class CheckCommand
         Option<bool> askOption = new("--ask")
         {
             Description =
-                "Also log in to the databases, run auth_query, and check their limits and row-level security.",
+                "Also log in to the databases, try dcp's own statements, and check limits and row-level security.",
         };
         Command command = new(Name, "Check a configuration. Reports every problem with its line or variable.")
         {

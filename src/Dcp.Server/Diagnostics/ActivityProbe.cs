@@ -15,17 +15,17 @@ internal static class ActivityProbe
     private const int SampleCount = 8;
 
     /// <summary>Users can change the defaults of their role, so the queries rely on none of them.</summary>
-    private const string SetupSql =
+    internal const string SetupSql =
         "SET search_path = pg_catalog, pg_temp; SET application_name = 'dcp diagnosis'; SET statement_timeout = 3000";
 
-    private const string ActiveSql = """
+    internal const string ActiveSql = """
         SELECT 1 WHERE pg_sleep(0.025) IS NULL;
         SELECT pid, wait_event_type, left(query, 1000) FROM pg_stat_activity
         WHERE state = 'active' AND backend_type = 'client backend' AND pid <> pg_backend_pid()
         """;
 
     /// <summary>Idle sessions come last, because only the first rows are kept.</summary>
-    private const string SessionsSql = """
+    internal const string SessionsSql = """
         SELECT pid, application_name, state, floor(extract(epoch FROM clock_timestamp() - state_change))::bigint,
             left(query, 1000),
             CASE WHEN wait_event_type = 'Lock' OR state IS NULL THEN array_to_string(pg_blocking_pids(pid), ' ') END

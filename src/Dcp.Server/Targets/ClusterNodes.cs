@@ -3,10 +3,10 @@ namespace Dcp.Server.Targets;
 /// <summary>Asks the nodes of a CockroachDB cluster for the list of all nodes, one node at a time.</summary>
 internal sealed class ClusterNodes
 {
-    private const string NodesSql = "SELECT sql_address FROM crdb_internal.gossip_nodes WHERE is_live";
+    internal const string NodesSql = "SELECT sql_address FROM crdb_internal.gossip_nodes WHERE is_live";
 
     /// <summary>Later versions only allow access to their internals after this setting.</summary>
-    private const string AllowInternalsSql = "SET allow_unsafe_internals = true";
+    internal const string AllowInternalsSql = "SET allow_unsafe_internals = true";
 
     /// <summary>
     /// The last query without allow_unsafe_internals was rejected. A node writes each rejection to its audit log.

@@ -15,11 +15,12 @@ internal static class DatabaseChecks
             return tlsProblems.Select(text => new ConfigProblem(ProblemSeverity.Error, file, 0, text));
         await using var transport = TransportFactory.Create(new() { Kind = TransportKind.Sockets, ReactorCount = 1 });
         var reactor = transport.Reactors[0];
-        return await await ReactorCall.RunAsync(reactor, () => RunAsync(config, new DirectLogin(config, reactor, tls)));
+        return await await ReactorCall.RunAsync(reactor, () => RunAsync(config, reactor, tls));
     }
 
-    private static async Task<IEnumerable<ConfigProblem>> RunAsync(DcpConfig config, DirectLogin login)
+    private static async Task<IEnumerable<ConfigProblem>> RunAsync(DcpConfig config, Reactor reactor, ServerTls tls)
     {
+        DirectLogin login = new(config, reactor, tls);
         var loginProblems = await LoginCheck.CheckAsync(config, login);
         var failedEntries = loginProblems
             .Where(p => p.Severity == ProblemSeverity.Error)
@@ -31,12 +32,8 @@ internal static class DatabaseChecks
             .. await ConnectionLimitCheck.CheckAsync(config, login, HasFailed),
             .. await ScramSecretCheck.CheckAsync(config, login, HasFailed),
             .. await RowSecurityCheck.CheckAsync(config, login),
-            .. await ImmutableFunctionCheck.CheckAsync(
-                config,
-                login,
-                config.Entries.Where(entry =>
-                    LoginCheck.CanTry(config, entry) && !failedEntries.Contains((entry.At.File, entry.At.Line))
-                )
+            .. await new OwnStatementCheck(config, login, reactor).RunAsync(
+                config.Entries.Where(entry => LoginCheck.CanTry(config, entry) && !HasFailed(entry))
             ),
         ];
 

@@ -32,6 +32,33 @@ internal sealed class DirectLogin(DcpConfig config, Reactor reactor, ServerTls t
     internal async Task<(CheckSession? Session, Outcome Outcome)> OpenAsync(DatabaseConfig entry, string user) =>
         await TryHostsAsync(entry, user, target => GetSecretAsync(entry, target, user), CheckSession.OpenAsync);
 
+    /// <summary>Logs in as a server that the pool does not count. The caller closes its connection.</summary>
+    internal Task<(ServerConnection? Server, Outcome Outcome)> OpenServerAsync(DatabaseConfig entry, Pool pool)
+    {
+        return TryHostsAsync(
+            entry,
+            pool.User.Name,
+            target => GetSecretAsync(entry, target, pool.User.Name),
+            ConnectAsync
+        );
+
+        async Task<(ServerConnection?, ConnectFailure?)> ConnectAsync(ConnectRequest request)
+        {
+            var (opened, failure) = await DatabaseConnection.OpenAsync(request, connection =>
+                connection.LogInAsync(pool.PoolSet.ScramKeys)
+            );
+            using (opened)
+            {
+                if (opened?.LoginState is not { } login)
+                    return (null, failure);
+                ServerConnection server = new(pool, reactor);
+                server.OnConnected(opened.Host.Detach(), request.Target, request.EndPoint, "");
+                server.OnLoggedIn(login.Parameters, login.ProcessId, login.CancelKey);
+                return (server, null);
+            }
+        }
+    }
+
     /// <summary>Asks for the SCRAM challenge of a user, without a login.</summary>
     internal Task<(string? Challenge, Outcome Outcome)> GetChallengeAsync(DatabaseConfig entry, string user) =>
         TryHostsAsync(

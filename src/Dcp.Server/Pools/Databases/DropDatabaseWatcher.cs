@@ -23,7 +23,7 @@ internal sealed class DropDatabaseWatcher(PoolSet pools)
     /// <summary>
     /// 1262 is pg_database. The names are qualified, because the previous client may have left a search_path.
     /// </summary>
-    private const string LocksSql = """
+    internal const string LocksSql = """
         SELECT d.datname FROM pg_catalog.pg_locks l, pg_catalog.pg_database d
         WHERE l.classid OPERATOR(pg_catalog.=) 1262::pg_catalog.oid AND l.objid OPERATOR(pg_catalog.=) d.oid
         AND l.granted AND (l.mode OPERATOR(pg_catalog.=) 'AccessExclusiveLock'::pg_catalog.text

@@ -13,7 +13,7 @@ internal static class FollowerReads
     internal const string SettingName = "default_transaction_use_follower_reads";
 
     /// <summary>The age of the data in seconds, which depends on the cluster's settings.</summary>
-    private const string AgeSql = "SELECT extract(epoch FROM statement_timestamp() - follower_read_timestamp())";
+    internal const string AgeSql = "SELECT extract(epoch FROM statement_timestamp() - follower_read_timestamp())";
 
     /// <summary>The most by which the clocks of two nodes may differ (--max-offset).</summary>
     private static readonly TimeSpan s_maxClockOffset = TimeSpan.FromMilliseconds(500);

@@ -40,7 +40,7 @@ internal static class CrashCheck
     }
 
     /// <summary>Asks whether the host has restarted since the server's login, and whether it still runs.</summary>
-    private static string GetSql(ServerConnection server) =>
+    internal static string GetSql(ServerConnection server) =>
         "SELECT stats_reset>pg_catalog.now()-interval "
         + $"'{server.Reactor.Elapsed(server.ConnectedAt, server.Reactor.Now).TotalMilliseconds:F0} ms',"
         + $"EXISTS(SELECT FROM pg_catalog.pg_stat_activity WHERE pid={server.ProcessId} "

@@ -1,0 +1,235 @@
+using Dcp.Server.Config;
+using Dcp.Server.Diagnostics;
+using Dcp.Server.Pools;
+using Dcp.Server.PoolSizing;
+using Dcp.Server.Session;
+using Dcp.Server.Sql;
+using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
+using Dcp.Wire;
+using Attempt = System.Func<Dcp.Server.Pools.ServerConnection, System.Threading.Tasks.Task<Dcp.Wire.ErrorFields?>>;
+
+namespace Dcp.Server.Hosting;
+
+/// <summary>One kind of statement that dcp sends for its own purposes.</summary>
+/// <param name="Consequence">A sentence that says what follows if the database rejects it.</param>
+/// <param name="EndsSession">The next statement needs a new session.</param>
+internal sealed record OwnStatement(string Name, string Consequence, Attempt RunAsync, bool EndsSession = false);
+
+/// <summary>
+/// The kinds of statements that a pool sends by itself. Each runs the pooler's own code or text, and changes nothing
+/// outside its session. Statements that an operator wrote, such as connect_query, may write and are left out.
+/// </summary>
+internal sealed class OwnStatements(Pool pool, Dialect dialect, bool isStandby)
+{
+    private const string CustomSetting = "dcp_check.sample";
+    private const string NoMigration = "A drain disconnects pinned clients. Set move_sessions=0.";
+
+    private static readonly ErrorFields s_unexpectedResponse = ErrorFields.Error(
+        SqlState.ProtocolViolation,
+        CloseReason.UnexpectedResponse.Text
+    );
+
+    private readonly DatabaseConfig _entry = pool.Database.Config;
+    private SessionMigration? _migration;
+    private ErrorFields? _exportError;
+
+    /// <summary>Null until the catalog query has succeeded.</summary>
+    internal SchemaGraph? Catalog { get; private set; }
+
+    /// <summary>In the order in which they must run.</summary>
+    internal IEnumerable<OwnStatement> All =>
+        [.. ForSessions(), .. ForPassthrough(), .. ForHosts(), .. ForActivity(), .. ForMigration()];
+
+    private IEnumerable<OwnStatement> ForSessions()
+    {
+        yield return new(
+            "catalog query",
+            "In transaction pooling, every transaction then costs a session state query and a reset.",
+            LoadCatalogAsync
+        );
+        yield return new(
+            "settings restore",
+            "Clients that change a setting fail in transaction pooling. Use pool_mode=session.",
+            RestoreSettingsAsync
+        );
+        yield return new(
+            "session state query",
+            "In transaction pooling, a client that may have changed its session keeps its server connection.",
+            QueryStateAsync
+        );
+        yield return new(
+            "session reset",
+            "dcp closes the server connections that it cannot reset, so the database gets many more logins.",
+            server => ServerReset.RunAsync(server)
+        );
+        yield return new(
+            "read-only transaction",
+            "A read that loses its server cannot be repeated, and its client is disconnected.",
+            Send(ReadOnlyRepeat.BeginSql, "COMMIT")
+        );
+        if (dialect.HasListen && !isStandby)
+            yield return new("LISTEN", "Clients get no notifications.", Send("LISTEN dcp_check", "UNLISTEN *"));
+    }
+
+    private IEnumerable<OwnStatement> ForPassthrough()
+    {
+        var config = pool.PoolSet.Registry.Config;
+        if (!dialect.HasRoleIds || (config.Pooler.AuthType != AuthType.Passthrough && !config.Hba.HasPassthrough))
+            yield break;
+        yield return new("role ID query", "Pass-through logins may fail.", Query(PasswordVerifier.RoleIdSql));
+        yield return new(
+            "admission query",
+            "Pass-through logins fail while the database has no free connection.",
+            async server => (await ServerQuery.QueryAsync(server, AdmissionCheck.AdmissionSql, pool.User.Name)).Error
+        );
+    }
+
+    private IEnumerable<OwnStatement> ForHosts()
+    {
+        var routesReads = _entry.Reads.Mode != ReadsMode.Off;
+        if (_entry.SessionAttrs != SessionAttrs.Any)
+            yield return new(
+                "role query",
+                "dcp may not find a host that matches target_session_attrs.",
+                Query(TargetRole.RoleSql)
+            );
+        if (_entry.SessionAttrs != SessionAttrs.Any && dialect.HasStandbys && !isStandby)
+            yield return new(
+                "timeline query",
+                "dcp cannot tell a replaced primary from the new one.",
+                Query(HostInfo.TimelineSql)
+            );
+        if (routesReads && dialect.HasStandbys)
+            yield return new("WAL position query", "All reads go to the primary.", Query(WalPosition.FullSql));
+        if (routesReads && _entry.FollowerReads)
+            yield return new(
+                "follower read query",
+                "dcp does not know the age of follower reads. Remove follower_reads.",
+                Query(FollowerReads.AgeSql)
+            );
+        if (_entry.Locality is not null && dialect.HasLocalities)
+            yield return new("locality query", "dcp cannot prefer the nearest nodes.", Query(ServerLogin.LocalitySql));
+        if (_entry.DiscoversNodes)
+            yield return new(
+                "node list query",
+                "dcp uses only the hosts in its configuration.",
+                async server => (await QueryInternalsAsync(server, ClusterNodes.NodesSql)).Result.Error,
+                EndsSession: true
+            );
+    }
+
+    private IEnumerable<OwnStatement> ForActivity()
+    {
+        if (!dialect.HasActivityViews)
+            yield break;
+        yield return new("crash check", "A read whose server closes without an error is not repeated.", server =>
+            Query(CrashCheck.GetSql(server))(server)
+        );
+        if (pool.Settings.EvictsForDropDatabase)
+            yield return new(
+                "database lock query",
+                "Idle server connections can block DROP DATABASE.",
+                Query(DropDatabaseWatcher.LocksSql)
+            );
+        if (pool.Settings.PinnedOverflow)
+            yield return new(
+                "free connections query",
+                "pinned_overflow adds no connections.",
+                Query(PinnedOverflow.HeadroomQuery)
+            );
+        yield return new(
+            "activity query",
+            "dcp cannot diagnose a slow pool, or see the database's load for pool_size=auto.",
+            Query($"{ActivityProbe.SetupSql};{ActivityProbe.ActiveSql};{ActivityProbe.SessionsSql};{PostgresLoad.Sql}")
+        );
+    }
+
+    private IEnumerable<OwnStatement> ForMigration() =>
+        dialect.CanMigrateSessions && pool.Settings.MigratesSessions
+            ?
+            [
+                new("session export", NoMigration, ExportAsync, EndsSession: true),
+                new("session import", NoMigration, ImportAsync),
+            ]
+            : [];
+
+    private static Attempt Query(string sql) => async server => (await ServerQuery.QueryAsync(server, sql)).Error;
+
+    private static Attempt Send(params string[] statements) =>
+        async server =>
+        {
+            ErrorFields? error = null;
+            foreach (var sql in statements)
+                error ??= await ServerQuery.RunAsync(server, sql);
+            return error;
+        };
+
+    /// <summary>Later refreshes send other queries than the first.</summary>
+    private async Task<ErrorFields?> LoadCatalogAsync(ServerConnection server)
+    {
+        SchemaLoader loader = new();
+        await loader.LoadAsync(server, FunctionDeclarations.None, isClientWaiting: true);
+        Catalog = (await loader.LoadAsync(server, FunctionDeclarations.None, isClientWaiting: false))?.Graph;
+        if (Catalog is not null)
+            return null;
+
+        // The loader only logs its error.
+        var sql = dialect.HasNativeCatalog
+            ? CatalogQueries.SelectRows(CatalogQueries.Parts, null, hasSqlBodies: false)
+            : CockroachCatalogQueries.SelectAll;
+        return server.IsUsable
+            ? (await SchemaLoader.QueryAsync(server, sql)).Error ?? s_unexpectedResponse
+            : server.ConnectionLostError;
+    }
+
+    private static async Task<ErrorFields?> RestoreSettingsAsync(ServerConnection server)
+    {
+        var settings = ParameterValues
+            .Empty.With("search_path", "pg_catalog")
+            .With(CustomSetting, "1")
+            .With(SettingNames.Role, server.Pool.User.Name);
+        return (await SettingsRestore.RunAsync(server, settings)).Error
+            ?? (await SettingsRestore.RunAsync(server, ParameterValues.Empty)).Error;
+    }
+
+    private Task<ErrorFields?> QueryStateAsync(ServerConnection server)
+    {
+        var sql = StateProbeSql.Build(StateEffects.AllSessionState, [CustomSetting], dialect);
+        return ServerQuery.RunAsync(server, StateProbeSql.WrapWithoutTimeout(sql, listsSettings: true, isStandby));
+    }
+
+    private async Task<ErrorFields?> ExportAsync(ServerConnection server)
+    {
+        var (result, needsInternals) = await QueryInternalsAsync(server, "SELECT crdb_internal.serialize_session()");
+        _migration = result.FirstValue is { } serialized ? new(serialized, needsInternals) : null;
+        return _exportError = result.Error;
+    }
+
+    private async Task<ErrorFields?> ImportAsync(ServerConnection server) =>
+        _migration is null
+            ? _exportError ?? s_unexpectedResponse
+            : (
+                await QueryInternalsAsync(
+                    server,
+                    $"SELECT crdb_internal.deserialize_session(decode('{_migration.SerializedSession}','hex'))"
+                )
+            )
+                .Result
+                .Error;
+
+    /// <summary>CockroachDB 26.1 and later reject a query of their internals until the session allows it.</summary>
+    private static async Task<(ServerQueryResult Result, bool NeedsInternals)> QueryInternalsAsync(
+        ServerConnection server,
+        string sql
+    )
+    {
+        var result = await ServerQuery.QueryAsync(server, sql);
+        return
+            result.Error?.SqlState == SqlState.InsufficientPrivilege
+            && server.IsUsable
+            && await ServerQuery.RunAsync(server, ClusterNodes.AllowInternalsSql) is null
+            ? (await ServerQuery.QueryAsync(server, sql), true)
+            : (result, false);
+    }
+}
