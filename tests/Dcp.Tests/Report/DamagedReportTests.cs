@@ -46,6 +46,7 @@ public sealed class DamagedReportTests
     [InlineData(11.0, 0, 1, 0, 0, "The failover failed: the database has 1 duplicated row.")]
     [InlineData(11.0, 0, 0, 1, 0, "The failover failed: requests that got an error wrote rows.")]
     [InlineData(11.0, 0, 0, 0, 3, "The failover failed: 3 clients did not return.")]
+    [InlineData(26.0, 0, 0, 0, 0, "the run ended before the writes resumed")]
     public void The_worst_failover_is_the_headline(
         double? moved,
         int lost,

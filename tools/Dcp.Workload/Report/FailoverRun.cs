@@ -13,6 +13,11 @@ internal sealed record FailoverRun(RunResult Run, FailoverResult Failover)
     /// <summary>Clients that were hung or disconnected at the end.</summary>
     public int MissingClients => Run.Losses is { } losses ? losses.Hung + losses.Disconnected : 0;
 
+    /// <summary>
+    /// Without a later row, the longest gap is one from before the cut. Requests in flight shorten a real gap a little.
+    /// </summary>
+    public bool HasResumed => Ledger.GapMs / 1000 >= (Failover.MovedSecond - Failover.CutSecond) / 2;
+
     /// <summary>The reason why the failover failed; null if it worked.</summary>
     public string? Problem =>
         Run.Partial is not null ? $"the run ended early ({Run.Partial})"
@@ -20,6 +25,7 @@ internal sealed record FailoverRun(RunResult Run, FailoverResult Failover)
         : Ledger.Lost > 0 ? $"the database lacks {Numbers.CountWithNoun(Ledger.Lost, "acknowledged row")}"
         : Ledger.Duplicated > 0 ? $"the database has {Numbers.CountWithNoun(Ledger.Duplicated, "duplicated row")}"
         : MissingClients > 0 ? $"{Numbers.CountWithNoun(MissingClients, "client")} did not return"
+        : !HasResumed ? "the run ended before the writes resumed"
         : Ledger.Unacknowledged > Requests.Unanswered ? "requests that got an error wrote rows"
         : null;
 

@@ -52,7 +52,7 @@ internal static class FailoverSection
 
     /// <summary>A gap that never ended has no row after it, so its length is unknown.</summary>
     private static string FormatGap(FailoverRun item, double ms) =>
-        item.MissingClients > 0 ? "–" : Numbers.RoundedLatency(ms);
+        item.MissingClients > 0 || !item.HasResumed ? "–" : Numbers.RoundedLatency(ms);
 
     private static Html RenderRow(FailoverRun item, int index)
     {
