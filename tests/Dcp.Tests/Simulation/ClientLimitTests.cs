@@ -143,7 +143,7 @@ public sealed class ClientLimitTests
         Assert.All(clients, client => Assert.False(client.IsClosed));
         world.AdvanceSeconds(1);
 
-        Assert.All(clients, client => Assert.Equal("25P04", client.FatalError?.SqlState));
+        Assert.All(clients, client => Assert.Equal("08007", client.FatalError?.SqlState));
         Assert.Empty(world.Database.Backends);
         world.AssertClean();
     }
