@@ -288,21 +288,22 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         reactor.Post(() =>
             movedClient.Attach(reactor, connection =>
                 transfer.Client.Restore(_host!, connection, movedServer?.Descriptor, session =>
-                    RestoreServer(session.Pool!, transfer.Server!, reactor, movedServer!)
+                    RestoreServer(session, transfer.Server!, reactor, movedServer!)
                 )
             )
         );
     }
 
     private ServerConnection? RestoreServer(
-        Pool pool,
+        ClientSession session,
         ServerTransfer transfer,
         Reactor reactor,
         MovedConnection movedServer
     )
     {
+        session.InheritMode(hasServer: true, hasStatements: false);
         ServerConnection? server = null;
-        movedServer.Attach(reactor, connection => server = transfer.Restore(pool, connection, isIdle: false));
+        movedServer.Attach(reactor, connection => server = transfer.Restore(session.Pool, connection, isIdle: false));
         if (_movedDatabases.Contains(transfer.Database))
             server?.MarkForClose(CloseReason.ConfigurationChanged);
         return server;

@@ -34,6 +34,28 @@ public sealed class InheritedStateTests(PostgresFixture postgres)
         Assert.Equal("True", await direct.ScalarAsync($"select '{await query}'::timestamptz > '{liftedAt}'"));
     }
 
+    [Theory]
+    [InlineData("session", "transaction")]
+    public async Task A_client_keeps_its_state_although_the_pool_mode_has_changed(string before, string after)
+    {
+        await using ProcessChain chain = new();
+        chain.Config.Databases["app"] = $"host=127.0.0.1 port={postgres.Port} pool_size=1";
+        chain.Config.Settings["pool_mode"] = before;
+        await chain.StartAsync();
+        await using var client = await chain.Current.ConnectAsync();
+        await client.ExecuteAsync("set lock_timeout = '7s'");
+        await using NpgsqlCommand prepared = new("select current_setting('lock_timeout')", client);
+        await prepared.PrepareAsync(TestContext.Current.CancellationToken);
+
+        chain.Config.Settings["pool_mode"] = after;
+        await chain.RestartAsync();
+        await chain.First.WaitForExitAsync();
+
+        Assert.Equal("7s", await prepared.ExecuteScalarAsync(TestContext.Current.CancellationToken));
+        await using var other = await chain.Current.ConnectAsync();
+        Assert.Equal("0", await other.ScalarAsync("show lock_timeout"));
+    }
+
     [Fact]
     public async Task A_replaced_primary_is_used_after_neither_kind_of_restart()
     {
