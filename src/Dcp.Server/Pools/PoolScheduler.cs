@@ -489,7 +489,9 @@ internal sealed partial class PoolScheduler
             return reason;
         if (_constraints.IsPaused)
             return CloseReason.Paused;
-        if (_maxOpen > 0 && OpenCount - closingCount > _maxOpen + (HasWaiters ? _settings.ReserveServers : 0))
+
+        // The reserve stays open until it is idle for long, or a load that needs it often would log in each time.
+        if (_maxOpen > 0 && OpenCount - closingCount > _maxOpen + ReserveSize)
             return CloseReason.AbovePoolSize;
         return _lifetimePolicy.TryRetire(server, _maxOpen, now) ? CloseReason.LifetimeExpired : null;
     }

@@ -179,7 +179,7 @@ public sealed class PoolSchedulerTests
     }
 
     [Fact]
-    public void A_reserve_server_is_closed_when_no_client_waits()
+    public void A_reserve_server_stays_open_when_no_client_waits()
     {
         FakePool pool = new(
             s_sizeTwoSettings with
@@ -191,10 +191,7 @@ public sealed class PoolSchedulerTests
         );
         var (first, second) = (pool.OpenServer(), pool.OpenServer());
 
-        var closeDecision = pool.Release(first);
-
-        Assert.Equal(CloseReason.AbovePoolSize, closeDecision.CloseReason);
-        pool.Close(closeDecision);
+        Assert.Equal(PoolAction.MakeIdle, pool.Release(first).Action);
         Assert.Equal(PoolAction.MakeIdle, pool.Release(second).Action);
     }
 

@@ -118,9 +118,11 @@ public sealed class LimitTests
 
     [Fact]
     [WholeRequests("The requests of different clients must arrive in order.")]
-    public async Task The_reserve_is_used_after_a_long_wait_and_closed_afterwards()
+    public async Task The_reserve_is_used_after_a_long_wait_and_closed_by_the_idle_timeout()
     {
-        await using var world = World.Start("default_pool_size = 1\nreserve_pool_size = 1\nreserve_pool_timeout = 3");
+        await using var world = World.Start(
+            "default_pool_size = 1\nreserve_pool_size = 1\nreserve_pool_timeout = 3\nserver_idle_timeout = 60"
+        );
         var (one, two, three) = (world.Login(), world.Login(), world.Login());
         one.SendQuery("sleep 20000");
         world.Run();
@@ -136,6 +138,10 @@ public sealed class LimitTests
         world.AdvanceSeconds(30);
 
         Assert.Equal("three", three.ReadResponse().Row);
+        Assert.Equal(2, world.PoolStats().Servers.Count);
+        three.SendQuery("echo again");
+        world.AdvanceSeconds(50);
+        Assert.Equal("again", three.ReadResponse().Row);
         Assert.Single(world.PoolStats().Servers);
         world.AssertClean();
     }
