@@ -126,7 +126,8 @@ internal static class CatalogQueries
         new(
             'c',
             "pg_constraint",
-            $"(conbin IS NOT NULL OR contype='f') AND oid>={FirstUserOid}",
+            // A foreign key writes only with CASCADE, SET NULL or SET DEFAULT.
+"(conbin IS NOT NULL OR confupdtype IN ('c','n','d') OR confdeltype IN ('c','n','d')) " + $"AND oid>={FirstUserOid}",
             "CASE contype WHEN 'f' THEN confrelid ELSE greatest(conrelid,contypid) END,"
                 + "CASE conrelid WHEN 0 THEN 'y' ELSE 'w' END,"
                 + $"CASE contype WHEN 'f' THEN 'r'||conrelid ELSE {DependencyIds("conbin")} END"
