@@ -25,7 +25,10 @@ internal struct ResidualState
     /// <summary>The session may have used a temporary table, after which temp_buffers cannot be changed.</summary>
     internal bool HasUsedTempTables { get; private set; }
 
-    /// <summary>A cached plan may contain a value of the last client's session.</summary>
+    /// <summary>A probe has found a temporary schema, which the session keeps even if it is empty.</summary>
+internal bool HasTempSchema { get; set; }
+
+/// <summary>A cached plan may contain a value of the last client's session.</summary>
     internal bool HasSessionInPlans { get; private set; }
 
     /// <summary>The settings with which cached plans have read dates and times; null if they have none.</summary>

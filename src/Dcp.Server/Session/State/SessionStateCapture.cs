@@ -155,7 +155,10 @@ internal static class SessionStateCapture
     )
     {
         var tracker = session.StateTracker!;
-        var plan = CreatePlan(session, server);
+
+// This comes first, because the catalog may arrive at any moment, and the plan would then be too old.
+var calledKeys = tracker.TakeUnknownCalls();
+var plan = CreatePlan(session, server);
 
         // Unknown code may have deallocated all statements. Only a probe that was prepared before would show that.
         var canaryStatement =
@@ -180,26 +183,24 @@ internal static class SessionStateCapture
         if (canaryStatement is not null && server.IsUsable)
             await DeallocationProbe.RunAsync(server, canaryStatement);
 
-        return
-            error is null
-            && tracker.TakeUnknownCalls() is { } calledKeys
-            && server is { IsUsable: true, Dialect.HasNativeCatalog: true }
-            ? await ProbeNewSettingsAsync(session, server, plan, result, calledKeys)
-            : (plan, result, error);
+        server.Residue.HasTempSchema |= result.HasTempSchema;
+return error is null && server.IsUsable && (calledKeys is not null || result.HasTempSchema) ? await ProbeAgainAsync(session, server, plan, result, calledKeys) : (plan, result, error);
     }
 
-    /// <summary>Probes again if functions that dcp had not analyzed use further custom settings.</summary>
-    private static async Task<(ProbePlan, StateProbeResult, ErrorFields?)> ProbeNewSettingsAsync(
+    /// <summary>Probes again for temporary objects, or for the custom settings of unanalyzed functions.</summary>
+    private static async Task<(ProbePlan, StateProbeResult, ErrorFields?)> ProbeAgainAsync(
         ClientSession session,
         ServerConnection server,
         ProbePlan plan,
         StateProbeResult result,
-        ulong[] calledKeys
+        ulong[]? calledKeys
     )
     {
-        var hiddenEffects = await server.Pool.Database.Schema.ScanFunctionSettingsAsync(server, calledKeys);
+        if (calledKeys is not null && server.Dialect.HasNativeCatalog) {
+var hiddenEffects = await server.Pool.Database.Schema.ScanFunctionSettingsAsync(server, calledKeys);
         if (hiddenEffects != StateEffects.None)
             session.StateTracker!.OnNewFunctions(calledKeys, hiddenEffects);
+}
 
         var newPlan = CreatePlan(session, server);
         if (!server.IsUsable || ReferenceEquals(newPlan.Probe, plan.Probe))
@@ -267,7 +268,11 @@ internal static class SessionStateCapture
         var defersLocks =
             (probeParts & StateEffects.AdvisoryLocks) != 0 && DeferredLockQuery.IsWorthwhile(session, server);
         probeParts &= defersLocks ? ~StateEffects.AdvisoryLocks : probeParts;
-        if (probeParts == StateEffects.None && namesToQuery is [])
+        // The list of temporary objects is in a catalog table, which may be locked.
+if ((effects & StateEffects.Unknown) != 0 && ((effects | tracker.Pins) & StateEffects.TempObjects) == 0 && !server.Residue.HasTempSchema)
+probeParts = (probeParts & ~StateEffects.TempObjects) | StateProbeSql.TempSchema;
+
+if (probeParts == StateEffects.None && namesToQuery is [])
             return new ProbePlan(categories, namesToQuery, null, IsProbePrepared: false, defersLocks);
 
         // A client that can prepare any statement could replace the probe, and hide what it leaves to another user.

@@ -31,6 +31,8 @@ internal sealed class StateProbeResult
 
     internal List<KeyValuePair<string, string>> PreparedStatements { get; } = [];
 
+    internal bool HasTempSchema { get; private set; }
+
     internal List<string> Channels { get; } = [];
 
     /// <summary>The hash of all settings; null if it was not asked for.</summary>
@@ -67,6 +69,9 @@ internal sealed class StateProbeResult
                 break;
             case 'l':
                 Channels.Add(name);
+                break;
+            case 'm':
+                HasTempSchema = value != "0";
                 break;
             case 't':
                 FoundState |= StateEffects.TempObjects;

@@ -47,6 +47,9 @@ internal static class StateProbeSql
         "SELECT CASE WHEN context OPERATOR(pg_catalog.=) 'user'::pg_catalog.text OR setting OPERATOR(pg_catalog.<>) reset_val"
         + $" THEN 's' ELSE 'd' END,name,{ValueIfSet} FROM pg_catalog.pg_settings WHERE {PostgresOverrideFilter}{ModuleSettingsFilter}";
 
+    /// <summary>Asks only whether the session has ever had a temporary object.</summary>
+    internal const StateEffects TempSchema = StateEffects.Unknown;
+
     private const string StatementTimeout = "statement_timeout";
 
     /// <param name="effects">The state to ask for: <see cref="StateEffects.Settings"/>, Prepares, Listens, TempObjects,
@@ -91,6 +94,9 @@ internal static class StateProbeSql
             );
         if ((effects & StateEffects.Listens) != 0 && dialect.HasListen)
             AppendUnion(sql, $"{SelectRow('l', "c", "''", dialect)} FROM pg_catalog.pg_listening_channels() c");
+        if ((effects & TempSchema) != 0)
+            AppendUnion(sql, SelectRow('m', "''", "pg_catalog.pg_my_temp_schema()", dialect));
+
         if ((effects & StateEffects.TempObjects) != 0)
             AppendUnion(
                 sql,
