@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Dcp.Server.PreparedStatements;
 using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
@@ -8,6 +9,9 @@ namespace Dcp.Server.Pools;
 /// </content>
 internal sealed partial class ReplyQueue
 {
+    /// <summary>Some versions of CockroachDB report a changed result only at the Execute of this statement.</summary>
+    internal Statement? LastBoundStatement { get; private set; }
+
     /// <summary>
     /// Handles a reply. False if it matches no request: the connection is out of step. ReadyForQuery goes to
     /// <see cref="OnReadyForQuery"/>.
@@ -28,6 +32,7 @@ internal sealed partial class ReplyQueue
                     OnDuplicateAccepted(clientStatement);
                 return TryDequeue(RequestKind.Parse);
             case BackendCode.BindComplete:
+                LastBoundStatement = Oldest.Statement;
                 return TryDequeue(RequestKind.Bind);
             case BackendCode.CloseComplete:
                 if (IsResynchronizing)
