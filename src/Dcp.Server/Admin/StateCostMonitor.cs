@@ -69,11 +69,8 @@ internal sealed class StateCostMonitor(IPoolerControl control)
         tracker.TransactionCount = transactions;
         if (!isBusy && transactions < MinTransactions)
         {
-            // Nothing has followed that would show the expensive transactions to be an exception.
             if (tracker.IdlePeriodCount >= MaxIdlePeriods)
                 ResolveProblem(pool, tracker);
-            else if (tracker is { IsReported: false, Costs: { } costs, Share: >= QuietShareThreshold })
-                Report(pool, tracker, costs.OrderByDescending(cost => cost.Value).FirstOrDefault().Key?.Cause);
             return;
         }
 

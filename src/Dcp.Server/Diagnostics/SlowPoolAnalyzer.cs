@@ -181,6 +181,10 @@ internal sealed class SlowPoolAnalyzer(
     /// Idle transactions fill the pool, or one is very old. Without an activity snapshot, an idle transaction is also
     /// suspected if most other statements have hung since it became idle.
     /// </summary>
+    private const string DeadlockAdvice =
+        " If the application opens a second connection during a transaction, this is a deadlock: "
+        + "raise pool_size above its number of workers, or set reserve_pool_size.";
+
     private Finding? FindIdleTransaction()
     {
         ServerHolder[] idleHolders = [.. GetLongHolders(ServerUse.IdleInTransaction)];
@@ -208,6 +212,11 @@ internal sealed class SlowPoolAnalyzer(
                 + (stuckCount > 0 ? $" {stuckText} been stuck since then, possibly on its locks." : "")
                 + QueueText,
             $"KILL_CLIENT {oldest.ClientId} disconnects it. End transactions sooner, or set idle_transaction_timeout."
+                + (
+                    symptoms.HasWaitingClients && idleHolders.Length + stuckCount >= _poolSnapshot.InUseCount
+                        ? DeadlockAdvice
+                        : ""
+                )
         );
     }
 
