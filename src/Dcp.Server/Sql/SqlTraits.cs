@@ -72,17 +72,12 @@ internal enum SqlTraits
     /// </summary>
     PutsSessionInPlan = 1 << 17,
 
-    /// <summary>
-    /// The text may call a PL/pgSQL function with a variable whose type depends on the search path. A backend resolves
-    /// that type only at its first call.
-    /// </summary>
-    ResolvesTypesOnce = 1 << 18,
 
     /// <summary>The text may call a function whose plan has a constant that depends on TimeZone or DateStyle.</summary>
     PutsTimeInPlan = 1 << 21,
 
     /// <summary>The traits after which compiled code may be wrong for another client.</summary>
-    Compiled = PutsSessionInPlan | ResolvesTypesOnce | PutsTimeInPlan,
+    Compiled = PutsSessionInPlan  | PutsTimeInPlan,
 
     /// <summary>The text or its code passes a computed value to set_config. If it is NULL, that is a RESET.</summary>
     SetsComputedValue = 1 << 19,

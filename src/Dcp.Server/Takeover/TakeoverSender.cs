@@ -273,12 +273,6 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
     private async Task TransferServerAsync(ServerConnection server)
     {
         // The new process would assume that the server has no session state.
-        if (server.Residue.TypeScope is not null)
-        {
-            server.Pool.Discard(server, CloseReason.NotResettable);
-            return;
-        }
-
         if (server.Residue.PlanSettings is not null)
             server.Residue.OnSessionInPlans();
 

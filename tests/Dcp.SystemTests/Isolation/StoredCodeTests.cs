@@ -157,23 +157,18 @@ public sealed class StoredCodeTests(PostgresFixture postgres) : IClassFixture<Po
     [InlineData("r t; begin select * into r from t; return r.v")]
     [InlineData("x t.v%type; begin select v into x from t; return x")]
     [InlineData("x kind; begin select v::text into x from t; return x")]
-    public Task A_compiled_function_does_not_keep_another_client_s_types(string body) =>
-        AssertLikeDirectAsync(
-            $"""
-            admin: create schema a create table t(v int); create schema b create table t(v text)
-            admin: create domain a.kind as int; create type b.kind as enum ('x')
-            admin: insert into a.t values (1); insert into b.t values ('x'); grant all on schema a, b to public
-            admin: grant select on a.t, b.t to public; set check_function_bodies = off
-            admin: create function public.f() returns text language plpgsql as 'declare {body}; end'
-            a logs in with -c search_path=a
-            b: set search_path = b
-            a: select public.f()
-            b: select public.f()
-            c: begin; set local search_path = a; select public.f(); commit
-            d: begin; set local search_path = b; select public.f(); commit
-            c: begin; set local search_path = a; select public.f(); commit
-            """
-        );
+    public async Task A_type_that_differs_between_schemas_costs_no_login(string body) {
+var database = await CreateDatabaseAsync("create table t(v int); insert into t values (1); create domain kind as int; "
++ "create schema b create table t(v text); create type b.kind as enum ('x'); "
++ $"grant select on t to public; create function f() returns text language plpgsql as 'declare {body}; end'");
+await using var pooler = await StartAsync();
+using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+var backend = await client.QueryAsync("select pg_backend_pid()");
+
+foreach (var change in (string[])[$"role {Users.Trust}", "search_path = public, b", $"role {Users.Trust}"]) {
+await client.QueryAsync($"begin; set local {change}");
+Assert.Equal(backend, await client.QueryAsync("select pg_backend_pid() where f() = '1'"));
+await client.QueryAsync("commit"); } }
 
     [Theory]
     [InlineData(

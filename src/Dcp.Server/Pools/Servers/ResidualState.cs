@@ -34,11 +34,6 @@ internal bool HasTempSchema { get; set; }
     /// <summary>The settings with which cached plans have read dates and times; null if they have none.</summary>
     internal ParameterValues? PlanSettings { get; private set; }
 
-    /// <summary>
-    /// The scope in which functions have resolved the types of their variables; null if that does not matter. Only the
-    /// end of the connection makes them forget it.
-    /// </summary>
-    internal TypeScope? TypeScope { get; private set; }
 
     internal readonly bool NeedsPlanDiscard => HasSessionInPlans || (Dirty & DirtyState.Plans) != 0;
 
@@ -88,7 +83,6 @@ internal bool HasTempSchema { get; set; }
 
     internal void OnTimeInPlans(ParameterValues settings) => PlanSettings ??= settings;
 
-    internal void OnTypesResolved(TypeScope scope) => TypeScope = scope;
 
     internal void OnTempTableUsed() => HasUsedTempTables = true;
 

@@ -213,8 +213,7 @@ internal static partial class ClientLoop
         session.BecomeActive(server);
         session.BeginActivity(Activity.None);
         session.Lease.OnRented();
-        if (session.StateTracker is { } tracker && !tracker.TryUseServer(server))
-            return CompiledCode.ReplaceServer(session) ? NextAction.Continue : NextAction.End;
+        session.StateTracker?.BeginLease(server);
 
         if (!ReferenceEquals(session.Reported, server.Reported))
             ReportedParameters.CompareWithServer(session, server);

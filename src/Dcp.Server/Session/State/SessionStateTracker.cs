@@ -99,8 +99,6 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     /// <summary>A statement that is not captured yet may have changed the meaning of later texts.</summary>
     internal bool MayHaveChangedScope => (PendingEffects & ScopeEffects) != StateEffects.None;
 
-    /// <summary>The client's last search_path, if that was for one transaction only.</summary>
-    internal string? LastLocalSearchPath { get; private set; }
 
     /// <summary>
     /// The client has changed a setting such as TimeZone in this lease, or has done so for one transaction before.
@@ -157,19 +155,15 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         }
     }
 
-    /// <summary>Marks what a new server must forget first. False if it has state that only its end removes.</summary>
+    /// <summary>Marks what a new server must forget first.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal bool TryUseServer(ServerConnection server)
-    {
-        if (server.Residue.TypeScope is { } scope && !CompiledCode.CanUse(session, scope))
-            return false;
+    internal void BeginLease(ServerConnection server) {
 
         if (server.Residue.PlanSettings is not null)
             CompiledCode.CheckPlanSettings(session, server);
 
         var identity = server.Pool.Database.SignsIdentity ? SignedIdentity.GetOrCreate(session, server) : null;
         server.Residue.OnNextClient(identity?.Name ?? session.UserName, session.Id, server.Pool.ResetsBetweenClients);
-        return true;
     }
 
     /// <summary>Records a statement that is sent to the server.</summary>
@@ -515,8 +509,6 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             return GetUnnamedEffects(change);
 
         var isTracked = session.RecordSettingUse(name);
-        if (change.IsDirect && change.Is(SettingNames.SearchPath))
-            LastLocalSearchPath = change.IsLocal == true ? change.Value : null;
 
         if (change.IsLocal == true)
             return StateEffects.None;

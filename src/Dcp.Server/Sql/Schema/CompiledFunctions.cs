@@ -49,32 +49,6 @@ internal static class CompiledFunctions
             || (!function.IsInExtension && (function.DirectEffect.Effects & StateEffects.Unknown) != 0);
     }
 
-    /// <summary>The PL/pgSQL functions with a variable whose type differs between schemas.</summary>
-    internal static IEnumerable<SchemaRows.Function> FindTypeResolvers(SchemaRows rows)
-    {
-        // Rows with the same columns are interchangeable, unless a function accepts only one of them.
-        HashSet<uint> argumentTypes = [.. rows.Functions.SelectMany(function => function.InputTypes)];
-        var definitions = (
-            from relation in rows.Relations
-            where relation is { ColumnsHash: not null, TypeOids.Length: > 0 }
-            let isDistinct = relation.TypeOids.Any(argumentTypes.Contains)
-            select (relation.Name, Definition: isDistinct ? $"#{relation.TypeOids[0]}" : relation.ColumnsHash)
-        ).Concat(rows.Types.Select(type => (type.Name, Definition: (string?)$"#{type.TypeOids[0]}")));
-        HashSet<ulong> ambiguousKeys =
-        [
-            .. from definition in definitions.Distinct()
-            group definition by definition.Name into sameName
-            where sameName.Count() > 1
-            select NameKey.WithUse(NameKey.From(sameName.Key), NameUse.Type),
-        ];
-
-        // Where each schema has its own copy of a function, each copy is compiled for one schema.
-        return from function in ambiguousKeys.Count == 0 ? [] : rows.Functions
-            where !function.SetsSearchPath && function.UsedNames.Any(ambiguousKeys.Contains)
-            group function by (function.Name, function.UsedNames.Length) into copies
-            where copies.Count() == 1
-            select copies.First();
-    }
 
     /// <summary>The PL/pgSQL functions with a row of a table that only a client's session can have.</summary>
     internal static IEnumerable<SchemaRows.Function> FindTempRowUsers(SchemaRows rows)

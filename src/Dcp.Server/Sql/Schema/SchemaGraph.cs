@@ -210,8 +210,6 @@ internal sealed class SchemaGraph
             Add(function, SqlTraits.PutsSessionInPlan);
         foreach (var function in CompiledFunctions.FindTimeConstants(rows))
             Add(function, SqlTraits.PutsTimeInPlan);
-        foreach (var function in CompiledFunctions.FindTypeResolvers(rows))
-            Add(function, SqlTraits.ResolvesTypesOnce);
 
         void Add(SchemaRows.Function function, SqlTraits trait) =>
             Merge(Effects, function.Key, new NameEffect(StateEffects.None, trait), null);

@@ -147,7 +147,6 @@ internal sealed class SchemaRows
         {
             IsImmutable = volatility == "i",
             IsInExtension = extension is not null,
-            SetsSearchPath = flags.Contains('p'),
             CompiledText = body.CompiledText,
             // A probe could not read the settings that only the function's owner may.
             MentionedSettings = extension is null && !flags.Contains('d') ? body.MentionedSettings : [],
@@ -283,7 +282,6 @@ internal sealed class SchemaRows
 
         internal bool IsInExtension { get; init; }
 
-        internal bool SetsSearchPath { get; init; }
     }
 
     /// <summary>A table, a view, a sequence or a composite type.</summary>
