@@ -73,7 +73,10 @@ internal enum SqlTraits
     PutsSessionInPlan = 1 << 17,
 
 
-    /// <summary>The text may call a function whose plan has a constant that depends on TimeZone or DateStyle.</summary>
+    /// <summary>The text has a PREPARE TRANSACTION, whose locks last until the client decides its outcome.</summary>
+PreparesTransaction = 1 << 18,
+
+/// <summary>The text may call a function whose plan has a constant that depends on TimeZone or DateStyle.</summary>
     PutsTimeInPlan = 1 << 21,
 
     /// <summary>The traits after which compiled code may be wrong for another client.</summary>

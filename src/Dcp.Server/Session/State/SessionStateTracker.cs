@@ -441,7 +441,11 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
 
         _changesSchema |=
             analysis.HasAny(SqlTraits.ChangesSchema) && analysis.Details is not { SchemaChanges.Length: > 0 };
-        if (analysis.Details is { } details)
+        // Other clients may fill the pool while they wait for the locks that only this client's next command releases.
+if (analysis.HasAny(SqlTraits.PreparesTransaction) && mode != SessionStateMode.Refuse) Pins |= StateEffects.PreparedTransaction;
+else if (Pins != StateEffects.None && analysis.ControlsTransaction) Pins &= ~StateEffects.PreparedTransaction;
+
+if (analysis.Details is { } details)
         {
             if ((analysis.Effects & StateEffects.Prepares) != 0)
             {

@@ -295,7 +295,9 @@ internal static class StatementReader
         lexer.Read();
         if (lexer.Is("transaction"u8) && lexer.NextByte != '(' && (lexer.NextByte | 0x20) != 'a')
         {
-            // The transaction's settings stay as after a COMMIT.
+            analyzer.Traits |= SqlTraits.PreparesTransaction;
+
+// The transaction's settings stay as after a COMMIT.
             analyzer.AddStep(new(StepKind.End));
             return;
         }
