@@ -122,7 +122,7 @@ internal static partial class ClientLoop
         if (next == NextAction.Wait)
             session.Signal.Wait(s_resumeCallback, session);
         else
-            session.End();
+            session.Host.End(session);
     }
 
     /// <summary>
