@@ -171,16 +171,7 @@ internal sealed class OwnStatements(Pool pool, Dialect dialect, bool isStandby)
         SchemaLoader loader = new();
         await loader.LoadAsync(server, FunctionDeclarations.None, isClientWaiting: true);
         Catalog = (await loader.LoadAsync(server, FunctionDeclarations.None, isClientWaiting: false))?.Graph;
-        if (Catalog is not null)
-            return null;
-
-        // The loader only logs its error.
-        var sql = dialect.HasNativeCatalog
-            ? CatalogQueries.SelectRows(CatalogQueries.Parts, null, hasSqlBodies: false)
-            : CockroachCatalogQueries.SelectAll;
-        return server.IsUsable
-            ? (await SchemaLoader.QueryAsync(server, sql)).Error ?? s_unexpectedResponse
-            : server.ConnectionLostError;
+        return Catalog is not null ? null : loader.LastError ?? s_unexpectedResponse;
     }
 
     private static async Task<ErrorFields?> RestoreSettingsAsync(ServerConnection server)
@@ -201,7 +192,7 @@ internal sealed class OwnStatements(Pool pool, Dialect dialect, bool isStandby)
 
     private async Task<ErrorFields?> ExportAsync(ServerConnection server)
     {
-        var (result, needsInternals) = await QueryInternalsAsync(server, "SELECT crdb_internal.serialize_session()");
+        var (result, needsInternals) = await QueryInternalsAsync(server, SessionMigration.SerializeSql);
         _migration = result.FirstValue is { } serialized ? new(serialized, needsInternals) : null;
         return _exportError = result.Error;
     }
@@ -209,14 +200,7 @@ internal sealed class OwnStatements(Pool pool, Dialect dialect, bool isStandby)
     private async Task<ErrorFields?> ImportAsync(ServerConnection server) =>
         _migration is null
             ? _exportError ?? s_unexpectedResponse
-            : (
-                await QueryInternalsAsync(
-                    server,
-                    $"SELECT crdb_internal.deserialize_session(decode('{_migration.SerializedSession}','hex'))"
-                )
-            )
-                .Result
-                .Error;
+            : (await QueryInternalsAsync(server, _migration.DeserializeSql)).Result.Error;
 
     /// <summary>CockroachDB 26.1 and later reject a query of their internals until the session allows it.</summary>
     private static async Task<(ServerQueryResult Result, bool NeedsInternals)> QueryInternalsAsync(

@@ -51,6 +51,9 @@ internal sealed class SchemaLoader
     /// <summary>The least pause between two routine refreshes, as a multiple of the time that one takes.</summary>
     internal int PauseFactor => _fullLoadHash is null ? 1 : 20;
 
+    /// <summary>The error of the last refresh that failed.</summary>
+    internal ErrorFields? LastError { get; private set; }
+
     /// <summary>The least pause after failed refreshes: none after the first, then 1 s, doubling up to 64 s.</summary>
     internal TimeSpan Backoff =>
         _failureCount < 2 ? TimeSpan.Zero : TimeSpan.FromSeconds(1 << Math.Min(_failureCount - 2, 6));
@@ -331,6 +334,7 @@ internal sealed class SchemaLoader
         FunctionDeclarations declarations
     )
     {
+        LastError = error;
         var maxRetries = error?.SqlState switch
         {
             SqlState.LockNotAvailable => 4,

@@ -19,11 +19,13 @@ internal sealed record SessionMigration(string SerializedSession, bool NeedsUnsa
     /// <summary>
     /// Returns the session, or NULL if it is too long to be kept: half a megabyte, with its prepared statements.
     /// </summary>
-    private const string SerializeSql =
+    internal const string SerializeSql =
         "SELECT CASE WHEN length(s)<500000 THEN encode(s,'hex') END FROM (SELECT crdb_internal.serialize_session() AS s) AS t";
 
     private const string AllowInternalsSql = "SET allow_unsafe_internals = true";
     private const string ResetInternalsSql = "RESET allow_unsafe_internals";
+
+    internal string DeserializeSql => $"SELECT crdb_internal.deserialize_session(decode('{SerializedSession}','hex'))";
 
     /// <summary>The server is marked for closing, and the client's session can be migrated now.</summary>
     internal static bool IsDue(ClientSession session, ServerConnection server) =>
@@ -88,10 +90,7 @@ internal sealed record SessionMigration(string SerializedSession, bool NeedsUnsa
         var error = await SessionSync.CloseSqlPreparedAsync(server, SqlPreparedStatements.Empty);
         if (NeedsUnsafeInternals)
             error ??= await ServerQuery.RunAsync(server, AllowInternalsSql);
-        error ??= await ServerQuery.RunAsync(
-            server,
-            $"SELECT crdb_internal.deserialize_session(decode('{SerializedSession}','hex'))"
-        );
+        error ??= await ServerQuery.RunAsync(server, DeserializeSql);
         if (NeedsUnsafeInternals)
             error ??= await ServerQuery.RunAsync(server, ResetInternalsSql);
         if (error is null && server.IsUsable)
