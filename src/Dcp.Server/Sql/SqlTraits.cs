@@ -72,15 +72,14 @@ internal enum SqlTraits
     /// </summary>
     PutsSessionInPlan = 1 << 17,
 
-
     /// <summary>The text has a PREPARE TRANSACTION, whose locks last until the client decides its outcome.</summary>
-PreparesTransaction = 1 << 18,
+    PreparesTransaction = 1 << 18,
 
-/// <summary>The text may call a function whose plan has a constant that depends on TimeZone or DateStyle.</summary>
+    /// <summary>The text may call a function whose plan has a constant that depends on TimeZone or DateStyle.</summary>
     PutsTimeInPlan = 1 << 21,
 
     /// <summary>The traits after which compiled code may be wrong for another client.</summary>
-    Compiled = PutsSessionInPlan  | PutsTimeInPlan,
+    Compiled = PutsSessionInPlan | PutsTimeInPlan,
 
     /// <summary>The text or its code passes a computed value to set_config. If it is NULL, that is a RESET.</summary>
     SetsComputedValue = 1 << 19,

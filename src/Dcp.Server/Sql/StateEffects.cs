@@ -74,8 +74,8 @@ internal enum StateEffects
     /// </summary>
     ChangesScope = 1 << 21,
 
-/// <summary>A transaction that waits for its COMMIT PREPARED.</summary>
-PreparedTransaction = 1 << 22,
+    /// <summary>A transaction that waits for its COMMIT PREPARED.</summary>
+    PreparedTransaction = 1 << 22,
 
     /// <summary>All state that a session can be left with.</summary>
     AllSessionState = Settings | UnknownSettingName | Listens | Prepares | TempObjects | AdvisoryLocks | HeldCursors,

@@ -17,7 +17,7 @@ internal static class StateMessages
             "set_config(..., true) in a transaction"
         ),
         (StateEffects.PreparedTransaction, "prepared transaction", "PREPARE TRANSACTION", "a direct connection"),
-(StateEffects.Listens, "listen", "LISTEN", "a direct connection"),
+        (StateEffects.Listens, "listen", "LISTEN", "a direct connection"),
         (StateEffects.Prepares, "prepared", "PREPARE", "the driver's prepared statements"),
         (StateEffects.TempObjects, "temporary table", "a temporary table", "a regular table"),
         (StateEffects.AdvisoryLocks, "advisory lock", "a session-level advisory lock", "pg_advisory_xact_lock"),

@@ -157,18 +157,24 @@ public sealed class StoredCodeTests(PostgresFixture postgres) : IClassFixture<Po
     [InlineData("r t; begin select * into r from t; return r.v")]
     [InlineData("x t.v%type; begin select v into x from t; return x")]
     [InlineData("x kind; begin select v::text into x from t; return x")]
-    public async Task A_type_that_differs_between_schemas_costs_no_login(string body) {
-var database = await CreateDatabaseAsync("create table t(v int); insert into t values (1); create domain kind as int; "
-+ "create schema b create table t(v text); create type b.kind as enum ('x'); "
-+ $"grant select on t to public; create function f() returns text language plpgsql as 'declare {body}; end'");
-await using var pooler = await StartAsync();
-using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
-var backend = await client.QueryAsync("select pg_backend_pid()");
+    public async Task A_type_that_differs_between_schemas_costs_no_login(string body)
+    {
+        var database = await CreateDatabaseAsync(
+            "create table t(v int); insert into t values (1); create domain kind as int; "
+                + "create schema b create table t(v text); create type b.kind as enum ('x'); "
+                + $"grant select on t to public; create function f() returns text language plpgsql as 'declare {body}; end'"
+        );
+        await using var pooler = await StartAsync();
+        using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        var backend = await client.QueryAsync("select pg_backend_pid()");
 
-foreach (var change in (string[])[$"role {Users.Trust}", "search_path = public, b", $"role {Users.Trust}"]) {
-await client.QueryAsync($"begin; set local {change}");
-Assert.Equal(backend, await client.QueryAsync("select pg_backend_pid() where f() = '1'"));
-await client.QueryAsync("commit"); } }
+        foreach (var change in (string[])[$"role {Users.Trust}", "search_path = public, b", $"role {Users.Trust}"])
+        {
+            await client.QueryAsync($"begin; set local {change}");
+            Assert.Equal(backend, await client.QueryAsync("select pg_backend_pid() where f() = '1'"));
+            await client.QueryAsync("commit");
+        }
+    }
 
     [Theory]
     [InlineData(

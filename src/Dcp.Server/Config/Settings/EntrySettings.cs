@@ -53,8 +53,8 @@ internal static class EntrySettings
             new OptionalSwitchKind(),
             s => s.RetryDrainedAsWritten,
             (s, v) => s with { RetryDrainedAsWritten = v },
-            "Retries requests that a draining CockroachDB node never started. Default: 1 with flavor=cockroachdb. On "
-                + "any database, 0 also disables retries after a server connection is lost. See docs/retries.md."
+            "On any database, 0 stops dcp from repeating reads after a server connection is lost. 1, the default with "
+                + "flavor=cockroachdb, also retries requests that a draining node never started. See docs/retries.md."
         )
             .PerDatabase()
             .PgBouncerDefault("0");

@@ -26,14 +26,13 @@ internal struct ResidualState
     internal bool HasUsedTempTables { get; private set; }
 
     /// <summary>A probe has found a temporary schema, which the session keeps even if it is empty.</summary>
-internal bool HasTempSchema { get; set; }
+    internal bool HasTempSchema { get; set; }
 
-/// <summary>A cached plan may contain a value of the last client's session.</summary>
+    /// <summary>A cached plan may contain a value of the last client's session.</summary>
     internal bool HasSessionInPlans { get; private set; }
 
     /// <summary>The settings with which cached plans have read dates and times; null if they have none.</summary>
     internal ParameterValues? PlanSettings { get; private set; }
-
 
     internal readonly bool NeedsPlanDiscard => HasSessionInPlans || (Dirty & DirtyState.Plans) != 0;
 
@@ -82,7 +81,6 @@ internal bool HasTempSchema { get; set; }
     internal void OnSessionInPlans() => HasSessionInPlans = true;
 
     internal void OnTimeInPlans(ParameterValues settings) => PlanSettings ??= settings;
-
 
     internal void OnTempTableUsed() => HasUsedTempTables = true;
 

@@ -279,7 +279,12 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
         if (code == BackendCode.ErrorResponse)
         {
             _failedRequest = server.Replies.OldestRequest;
-if (_failedRequest.Kind == RequestKind.Execute && !server.Dialect.HasNativeCatalog && StatementErrors.IsStalePlan(body)) server.Replies.LastBoundStatement?.IsRetired = true;
+            if (
+                _failedRequest.Kind == RequestKind.Execute
+                && !server.Dialect.HasNativeCatalog
+                && StatementErrors.IsStalePlan(body)
+            )
+                server.Replies.LastBoundStatement?.IsRetired = true;
 
             StatementTimer?.OnError(body);
         }

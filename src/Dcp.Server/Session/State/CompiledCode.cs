@@ -21,7 +21,6 @@ internal static class CompiledCode
             server.Residue.OnTimeInPlans(session.Parameters);
             CheckPlanSettings(session, server);
         }
-
     }
 
     /// <summary>Marks the server's plans for discarding if this client may read their dates differently.</summary>
@@ -35,8 +34,4 @@ internal static class CompiledCode
         if (differs)
             server.Residue.OnSessionInPlans();
     }
-
-
-
-
 }

@@ -156,9 +156,9 @@ internal static class SessionStateCapture
     {
         var tracker = session.StateTracker!;
 
-// This comes first, because the catalog may arrive at any moment, and the plan would then be too old.
-var calledKeys = tracker.TakeUnknownCalls();
-var plan = CreatePlan(session, server);
+        // This comes first, because the catalog may arrive at any moment, and the plan would then be too old.
+        var calledKeys = tracker.TakeUnknownCalls();
+        var plan = CreatePlan(session, server);
 
         // Unknown code may have deallocated all statements. Only a probe that was prepared before would show that.
         var canaryStatement =
@@ -184,7 +184,9 @@ var plan = CreatePlan(session, server);
             await DeallocationProbe.RunAsync(server, canaryStatement);
 
         server.Residue.HasTempSchema |= result.HasTempSchema;
-return error is null && server.IsUsable && (calledKeys is not null || result.HasTempSchema) ? await ProbeAgainAsync(session, server, plan, result, calledKeys) : (plan, result, error);
+        return error is null && server.IsUsable && (calledKeys is not null || result.HasTempSchema)
+            ? await ProbeAgainAsync(session, server, plan, result, calledKeys)
+            : (plan, result, error);
     }
 
     /// <summary>Probes again for temporary objects, or for the custom settings of unanalyzed functions.</summary>
@@ -196,11 +198,12 @@ return error is null && server.IsUsable && (calledKeys is not null || result.Has
         ulong[]? calledKeys
     )
     {
-        if (calledKeys is not null && server.Dialect.HasNativeCatalog) {
-var hiddenEffects = await server.Pool.Database.Schema.ScanFunctionSettingsAsync(server, calledKeys);
-        if (hiddenEffects != StateEffects.None)
-            session.StateTracker!.OnNewFunctions(calledKeys, hiddenEffects);
-}
+        if (calledKeys is not null && server.Dialect.HasNativeCatalog)
+        {
+            var hiddenEffects = await server.Pool.Database.Schema.ScanFunctionSettingsAsync(server, calledKeys);
+            if (hiddenEffects != StateEffects.None)
+                session.StateTracker!.OnNewFunctions(calledKeys, hiddenEffects);
+        }
 
         var newPlan = CreatePlan(session, server);
         if (!server.IsUsable || ReferenceEquals(newPlan.Probe, plan.Probe))
@@ -269,10 +272,14 @@ var hiddenEffects = await server.Pool.Database.Schema.ScanFunctionSettingsAsync(
             (probeParts & StateEffects.AdvisoryLocks) != 0 && DeferredLockQuery.IsWorthwhile(session, server);
         probeParts &= defersLocks ? ~StateEffects.AdvisoryLocks : probeParts;
         // The list of temporary objects is in a catalog table, which may be locked.
-if ((effects & StateEffects.Unknown) != 0 && ((effects | tracker.Pins) & StateEffects.TempObjects) == 0 && !server.Residue.HasTempSchema)
-probeParts = (probeParts & ~StateEffects.TempObjects) | StateProbeSql.TempSchema;
+        if (
+            (effects & StateEffects.Unknown) != 0
+            && ((effects | tracker.Pins) & StateEffects.TempObjects) == 0
+            && !server.Residue.HasTempSchema
+        )
+            probeParts = (probeParts & ~StateEffects.TempObjects) | StateProbeSql.TempSchema;
 
-if (probeParts == StateEffects.None && namesToQuery is [])
+        if (probeParts == StateEffects.None && namesToQuery is [])
             return new ProbePlan(categories, namesToQuery, null, IsProbePrepared: false, defersLocks);
 
         // A client that can prepare any statement could replace the probe, and hide what it leaves to another user.

@@ -99,7 +99,6 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     /// <summary>A statement that is not captured yet may have changed the meaning of later texts.</summary>
     internal bool MayHaveChangedScope => (PendingEffects & ScopeEffects) != StateEffects.None;
 
-
     /// <summary>
     /// The client has changed a setting such as TimeZone in this lease, or has done so for one transaction before.
     /// </summary>
@@ -157,8 +156,8 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
 
     /// <summary>Marks what a new server must forget first.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    internal void BeginLease(ServerConnection server) {
-
+    internal void BeginLease(ServerConnection server)
+    {
         if (server.Residue.PlanSettings is not null)
             CompiledCode.CheckPlanSettings(session, server);
 
@@ -442,10 +441,12 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         _changesSchema |=
             analysis.HasAny(SqlTraits.ChangesSchema) && analysis.Details is not { SchemaChanges.Length: > 0 };
         // Other clients may fill the pool while they wait for the locks that only this client's next command releases.
-if (analysis.HasAny(SqlTraits.PreparesTransaction) && mode != SessionStateMode.Refuse) Pins |= StateEffects.PreparedTransaction;
-else if (Pins != StateEffects.None && analysis.ControlsTransaction) Pins &= ~StateEffects.PreparedTransaction;
+        if (analysis.HasAny(SqlTraits.PreparesTransaction) && mode != SessionStateMode.Refuse)
+            Pins |= StateEffects.PreparedTransaction;
+        else if (Pins != StateEffects.None && analysis.ControlsTransaction)
+            Pins &= ~StateEffects.PreparedTransaction;
 
-if (analysis.Details is { } details)
+        if (analysis.Details is { } details)
         {
             if ((analysis.Effects & StateEffects.Prepares) != 0)
             {

@@ -297,7 +297,7 @@ internal static class StatementReader
         {
             analyzer.Traits |= SqlTraits.PreparesTransaction;
 
-// The transaction's settings stay as after a COMMIT.
+            // The transaction's settings stay as after a COMMIT.
             analyzer.AddStep(new(StepKind.End));
             return;
         }

@@ -127,7 +127,8 @@ internal static class CatalogQueries
             'c',
             "pg_constraint",
             // A foreign key writes only with CASCADE, SET NULL or SET DEFAULT.
-"(conbin IS NOT NULL OR confupdtype IN ('c','n','d') OR confdeltype IN ('c','n','d')) " + $"AND oid>={FirstUserOid}",
+            "(conbin IS NOT NULL OR confupdtype IN ('c','n','d') OR confdeltype IN ('c','n','d')) "
+                + $"AND oid>={FirstUserOid}",
             "CASE contype WHEN 'f' THEN confrelid ELSE greatest(conrelid,contypid) END,"
                 + "CASE conrelid WHEN 0 THEN 'y' ELSE 'w' END,"
                 + $"CASE contype WHEN 'f' THEN 'r'||conrelid ELSE {DependencyIds("conbin")} END"

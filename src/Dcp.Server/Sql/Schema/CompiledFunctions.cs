@@ -49,7 +49,6 @@ internal static class CompiledFunctions
             || (!function.IsInExtension && (function.DirectEffect.Effects & StateEffects.Unknown) != 0);
     }
 
-
     /// <summary>The PL/pgSQL functions with a row of a table that only a client's session can have.</summary>
     internal static IEnumerable<SchemaRows.Function> FindTempRowUsers(SchemaRows rows)
     {

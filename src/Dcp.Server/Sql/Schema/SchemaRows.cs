@@ -281,7 +281,6 @@ internal sealed class SchemaRows
         internal bool IsImmutable { get; init; }
 
         internal bool IsInExtension { get; init; }
-
     }
 
     /// <summary>A table, a view, a sequence or a composite type.</summary>
