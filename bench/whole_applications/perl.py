@@ -1,7 +1,5 @@
 """Applications in Perl, with DBD::Pg."""
 
-from collections.abc import Mapping
-
 from .application import WorkerApplication
 from .packages import PROGRAMS, Debian
 
@@ -9,7 +7,6 @@ from .packages import PROGRAMS, Debian
 class RequestTracker(WorkerApplication):
     name = "rt"
     packages = Debian("request-tracker5 rt5-db-postgresql rt5-standalone")
-    settings: Mapping[str, str] = {"track_sequences": "always"}
     check = """SELECT t.subject, a.content, p.name FROM tickets t
                JOIN transactions x ON x.objectid = t.id AND x.type = 'Comment'
                JOIN attachments a ON a.transactionid = x.id

@@ -22,7 +22,6 @@ class PhpApplication(Application):
 class Roundcube(PhpApplication):
     name = "roundcube"
     packages = Debian("roundcube-core roundcube-pgsql")
-    settings: Mapping[str, str] = {"track_sequences": "always"}
     check = """SELECT u.username, g.name, c.name FROM users u JOIN contactgroups g USING (user_id)
                JOIN contactgroupmembers USING (contactgroup_id) JOIN contacts c USING (contact_id)"""
 

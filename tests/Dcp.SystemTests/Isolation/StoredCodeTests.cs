@@ -240,6 +240,29 @@ public sealed class StoredCodeTests(PostgresFixture postgres) : IClassFixture<Po
             """
         );
 
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("on delete restrict", false)]
+    [InlineData("on delete cascade", true)]
+    [InlineData("on update set null", true)]
+    [InlineData("on delete set default", true)]
+    public async Task A_foreign_key_reaches_a_trigger_only_if_its_action_writes(string action, bool isCostly)
+    {
+        var database = await CreateDatabaseAsync(
+            $"create table parent(id int primary key); create table child(id int references parent {action}); "
+                + "create function f() returns trigger language plpgsql as 'begin execute tg_argv[0]; end'; "
+                + "create trigger f after update or delete on child for each row execute function f()"
+        );
+        await using var pooler = await StartAsync();
+        using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+
+        await client.QueryAsync("delete from parent");
+        await client.QueryAsync("select 1");
+
+        var causes = (await pooler.ConsoleAsync("SHOW STATE_CAUSES")).Output;
+        Assert.Equal(isCostly, causes.Contains("writes to parent", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task The_names_of_a_departed_client_do_not_affect_others()
     {

@@ -98,9 +98,21 @@ public sealed class StateCostTests
         Assert.Empty(harness.Pooler.Log.Problems.All);
     }
 
+    [Fact]
+    public async Task A_finished_migration_is_not_a_problem()
+    {
+        await using var harness = await PoolerHarness.StartAsync();
+        var pool = CreatePool(harness);
+        AdvancePeriod(harness, pool, 220, 220, s_listenCause);
+        for (var i = 0; i < 5; i++)
+            AdvancePeriod(harness, pool, 5, 0, s_listenCause);
+
+        Assert.Empty(harness.Pooler.Log.Problems.All);
+    }
+
     [Theory]
-    [InlineData(1, 200)]
-    [InlineData(25, 4)]
+    [InlineData(2, 200)]
+    [InlineData(50, 4)]
     public async Task A_quiet_pool_has_a_problem_while_most_of_its_transactions_are_expensive(
         int periods,
         int transactions

@@ -1,5 +1,4 @@
 using Dcp.Server.Config;
-using Dcp.Server.Config.Schema;
 using Dcp.Server.Session;
 using Dcp.Server.Telemetry;
 

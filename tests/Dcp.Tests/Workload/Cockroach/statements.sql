@@ -407,3 +407,5 @@ BEGIN ISOLATION LEVEL READ COMMITTED
 BEGIN ISOLATION LEVEL SERIALIZABLE
 ----
 BEGIN READ ONLY
+----
+SELECT 'm'::text,''::text,pg_catalog.pg_my_temp_schema()::text

@@ -1,0 +1,34 @@
+using Dcp.SystemTests.Support;
+
+namespace Dcp.SystemTests.Isolation;
+
+/// <summary>Clients that arrive before dcp has read the catalog are served, and keep their state.</summary>
+public sealed class UnreadCatalogTests(PostgresFixture postgres) : IClassFixture<PostgresFixture>
+{
+    [Theory]
+    [InlineData("begin; reindex table pg_depend")]
+    [InlineData("do $$begin for n in 1..3100 loop execute format('create type t%s as enum ()', n); end loop; end$$")]
+    public async Task A_function_s_setting_stays_with_its_client(string obstacleSql)
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var admin = await postgres.ConnectAsync(database, Users.Admin);
+        await admin.ExecuteAsync(
+            "create function enter(id text) returns text language sql "
+                + "as $$select set_config('app.tenant', id, false)$$"
+        );
+        await admin.ExecuteAsync(obstacleSql);
+        await using var pooler = await DcpProcess.StartAsync(
+            PoolerConfig.For(postgres.Server, ("default_pool_size", 4))
+        );
+
+        await Task.WhenAll(Enumerable.Range(0, 32).Select(VisitAsync));
+
+        async Task VisitAsync(int id)
+        {
+            using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Trust);
+            await client.QueryAsync($"select enter('{id}')");
+            for (var i = 0; i < 3; i++)
+                Assert.Equal([$"{id}"], await client.QueryAsync("select current_setting('app.tenant', true)"));
+        }
+    }
+}
