@@ -2,9 +2,7 @@ using System.Net.Sockets;
 
 namespace Dcp.Net;
 
-/// <content>
-/// Closing, and failures.
-/// </content>
+/// <content>Closing, and failures.</content>
 public abstract partial class Connection
 {
     /// <summary>

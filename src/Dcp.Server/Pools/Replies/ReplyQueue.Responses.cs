@@ -4,9 +4,7 @@ using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
 
-/// <content>
-/// The server's responses, message by message.
-/// </content>
+/// <content>The server's responses, message by message.</content>
 internal sealed partial class ReplyQueue
 {
     /// <summary>Some versions of CockroachDB report a changed result only at the Execute of this statement.</summary>
@@ -128,9 +126,7 @@ internal sealed partial class ReplyQueue
         while (TryDequeueSynthetic(out _)) { }
     }
 
-    /// <summary>
-    /// Undoes the effects of the oldest batch on prepared statements, because it will never be answered.
-    /// </summary>
+    /// <summary>Undoes the oldest batch's effects on prepared statements, as it will never be answered.</summary>
     internal void OnBatchLost() => OnError();
 
     private bool OnPrependedResponse(BackendCode code)
