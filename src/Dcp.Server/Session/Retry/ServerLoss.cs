@@ -55,7 +55,10 @@ internal sealed class ServerLoss
     internal static bool CanSwitchServer(ClientSession session) =>
         session
             is {
-                StateTracker.IsPinned: false,
+                // A prepared transaction outlives its server.
+                StateTracker.Pins: StateEffects.None
+                    or StateEffects.PreparedTransaction,
+                ActiveStatements: not { IsUnnamedOnlyOnServer: true },
                 TrackedStatements: not null,
                 Subscription: null,
                 ReadRouter: not { IsOnStandby: true },
