@@ -7,7 +7,24 @@ namespace Dcp.SystemTests.Workload;
 [Trait("Category", "Tools")]
 public sealed class WorkloadProgramTests(PostgresFixture postgres)
 {
-    public static TheoryData<string> WorkloadNames => [.. WorkloadRegistry.All.Select(w => w.Name)];
+    public static TheoryData<string> WorkloadNames => [.. WorkloadRegistry.All.Select(w => w.Name).Except(["ledger"])];
+
+    /// <summary>Unlike the others, this workload begins empty and has no size.</summary>
+    [Fact]
+    public async Task The_ledger_is_initialized_run_and_verified()
+    {
+        var uri = FlightsFixture.GetUri(postgres.Port, await postgres.CreateDatabaseAsync());
+        (await RunWorkloadAsync("init", "ledger", "--uri", uri)).EnsureSuccess();
+        (await RunWorkloadAsync("init", "ledger", "--uri", uri, "--fresh")).EnsureSuccess();
+
+        var run = await RunWorkloadAsync("run", "ledger", "--uri", uri, "-c", "8", "-i", "80", "--workers", "2", "-q");
+
+        Assert.Matches("errors +0\n", run.EnsureSuccess().Output);
+        var verification = await RunWorkloadAsync("verify", "ledger", "--uri", uri);
+        Assert.All(verification.EnsureSuccess().Lines, line =>
+            Assert.StartsWith("ok: ", line, StringComparison.Ordinal)
+        );
+    }
 
     [Theory]
     [MemberData(nameof(WorkloadNames))]
