@@ -61,9 +61,7 @@ public abstract partial class Connection : IBufferWriter<byte>
     /// </summary>
     public IConnectionOwner? Owner { get; set; }
 
-    /// <summary>
-    /// The address of the socket's peer, or of the client behind it (<see cref="SetProxiedClient"/>).
-    /// </summary>
+    /// <summary>The socket's peer, or the client behind it (<see cref="SetProxiedClient"/>).</summary>
     public EndPoint? RemoteEndPoint => ProxiedClient ?? PeerEndPoint;
 
     public abstract EndPoint? LocalEndPoint { get; }

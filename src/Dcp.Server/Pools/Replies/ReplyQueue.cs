@@ -91,9 +91,7 @@ internal sealed partial class ReplyQueue
     /// <summary>The server ignores all requests until the next Sync, or until the end of a COPY.</summary>
     internal bool IsIgnoringRequests => _isSkippingUntilSync || _isInCopyIn;
 
-    /// <summary>
-    /// A query follows messages of a batch without a Sync. If one of them fails, the server skips it.
-    /// </summary>
+    /// <summary>A query follows a batch without a Sync. If that fails, the server skips the query.</summary>
     internal bool MaySkipQuery =>
         _positions.LastBatchMessage >= _firstPosition
         && _positions.LastSync < _positions.LastBatchMessage
