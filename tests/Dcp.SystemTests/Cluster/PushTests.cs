@@ -21,7 +21,7 @@ public sealed class PushTests
     public async Task A_push_outlasts_the_death_of_a_node_and_of_the_command()
     {
         await using var lab = await LabScope.UpAsync("--nodes", "3");
-        await RunAsync(lab, "ha1", "sed -i 's/^pool_mode.*/&\\nmax_client_conn = 777/' /etc/dcp/dcp.ini");
+        await RunAsync(lab, "ha1", "sed -i 's/^max_client_conn.*/max_client_conn = 777/' /etc/dcp/dcp.ini");
 
         // The command waits after its commit until ha3 is off.
         var push = RunAsync(
