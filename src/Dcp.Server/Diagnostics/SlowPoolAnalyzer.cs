@@ -18,6 +18,10 @@ internal sealed class SlowPoolAnalyzer(
     ActivitySnapshot? activity
 )
 {
+    private const string DeadlockAdvice =
+        " If the application opens a second connection during a transaction, this is a deadlock: "
+        + "raise pool_size above its number of workers, or set reserve_pool_size.";
+
     private readonly PoolSnapshot _poolSnapshot = pool.Snapshot();
     private readonly ServerHolder[] _holders = [.. allHolders[pool].OrderBy(holder => holder.Since)];
 
@@ -181,10 +185,6 @@ internal sealed class SlowPoolAnalyzer(
     /// Idle transactions fill the pool, or one is very old. Without an activity snapshot, an idle transaction is also
     /// suspected if most other statements have hung since it became idle.
     /// </summary>
-    private const string DeadlockAdvice =
-        " If the application opens a second connection during a transaction, this is a deadlock: "
-        + "raise pool_size above its number of workers, or set reserve_pool_size.";
-
     private Finding? FindIdleTransaction()
     {
         ServerHolder[] idleHolders = [.. GetLongHolders(ServerUse.IdleInTransaction)];
