@@ -19,6 +19,7 @@ FAULTS: dict[str, Callable[[Stack], Awaitable[None]]] = {
     "lost-replies": lose_replies,
     "crash": lambda stack: asyncio.to_thread(stack.database.crash),
     "proxy-restart": Stack.restart_proxy,
+    "online-restart": Stack.restart_online,
     "failover": lambda stack: asyncio.to_thread(stack.database.fail_over),
 }
 PROXY_FAULTS = ("lost-replies", "proxy-restart")

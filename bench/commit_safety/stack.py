@@ -35,6 +35,8 @@ class Stack:
         self.database = Database(directory, tls if setup.has_tls else {})
         self.relay = Relay(self.database)
         self.proxy_port = choose_port()
+        self.dcp_command: list[str] = []
+        self.restart_count = 0
 
     async def start(self, dcp: str | None) -> None:
         """Starts the servers. Clients then connect to `port`."""
@@ -50,7 +52,20 @@ class Stack:
             self.port = choose_port()
             entry = f"{self.describe_hosts()} {SETTINGS[self.setup.settings]}"
             file = self.write_ini("dcp.ini", self.port, entry, "transaction", POOL_SIZE)
-            Server([dcp, "serve", file], self.port, self.directory / "dcp.log", as_postgres=False)
+            self.dcp_command = [dcp, "serve", file]
+            Server(self.dcp_command, self.port, self.directory / "dcp.log", as_postgres=False)
+
+    async def restart_online(self) -> None:
+        """Replaces dcp with -R. The old process may still have clients when the next fault hits."""
+        if not self.dcp_command:
+            return
+        self.restart_count += 1
+        log = self.directory / f"dcp-{self.restart_count}.log"
+        server = Server([*self.dcp_command, "-R"], self.port, log, as_postgres=False)
+        while "takeover: accepting clients" not in log.read_text():
+            if server.process.poll() is not None:
+                raise RuntimeError(f"the online restart failed: see {log}")
+            await asyncio.sleep(0.02)
 
     def describe_hosts(self) -> str:
         """A proxy hides a failover behind one address. Without a proxy, dcp has to find the primary."""
@@ -97,7 +112,7 @@ class Stack:
             [pgbouncer]
             listen_addr = 127.0.0.1
             listen_port = {port}
-            unix_socket_dir =
+            unix_socket_dir = {self.directory if name == "dcp.ini" else ""}
             auth_file = {self.directory}/users
             pool_mode = {pool_mode}
             default_pool_size = {pool_size}
