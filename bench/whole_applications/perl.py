@@ -1,5 +1,7 @@
 """Applications in Perl, with DBD::Pg."""
 
+from collections.abc import Mapping
+
 from .application import WorkerApplication
 from .packages import PROGRAMS, Debian
 
@@ -11,6 +13,7 @@ class RequestTracker(WorkerApplication):
                JOIN transactions x ON x.objectid = t.id AND x.type = 'Comment'
                JOIN attachments a ON a.transactionid = x.id
                JOIN objecttopics o ON o.objectid = t.id JOIN topics p ON p.id = o.topic"""
+    settings: Mapping[str, str] = {"track_sequences": "always"}
 
     def install(self) -> None:
         database = {

@@ -24,6 +24,7 @@ class Roundcube(PhpApplication):
     packages = Debian("roundcube-core roundcube-pgsql")
     check = """SELECT u.username, g.name, c.name FROM users u JOIN contactgroups g USING (user_id)
                JOIN contactgroupmembers USING (contactgroup_id) JOIN contacts c USING (contact_id)"""
+    settings: Mapping[str, str] = {"track_sequences": "always"}
 
     def install(self) -> None:
         self.enable_extensions()

@@ -26,6 +26,12 @@ internal sealed class StateCostMonitor(IPoolerControl control)
     private const double BusyShareThreshold = 0.25,
         QuietShareThreshold = 0.5;
 
+    /// <summary>This many replaced servers are a problem, unless a minute passes without one.</summary>
+    private const int MinReplacements = 10,
+        MaxPeriodsWithoutReplacement = 12;
+
+    private const string ReplacementAdvice = "Give these clients their own entry with pool_mode = session.";
+
     private const string SetLocalAdvice = "Use SET LOCAL or set_config(..., true) for per-transaction settings.";
     private const string HarmlessFunctionsAdvice =
         "If a function leaves no session state, add it to harmless_functions.";
@@ -43,8 +49,11 @@ internal sealed class StateCostMonitor(IPoolerControl control)
         _checkedAt = clock.GetTimestamp();
         foreach (var (pool, tracker) in _trackers)
         {
-            if (pool.IsRemoved && _trackers.Remove(pool))
-                ResolveProblem(pool, tracker);
+            if (!pool.IsRemoved || !_trackers.Remove(pool))
+                continue;
+
+            ResolveProblem(pool, tracker);
+            ResolveReplacements(pool, tracker);
         }
 
         var pools = control.Host.Pools.All;
@@ -57,6 +66,8 @@ internal sealed class StateCostMonitor(IPoolerControl control)
         var totals = CostTotals.From(pool);
         if (!_trackers.TryGetValue(pool, out var tracker))
             _trackers[pool] = tracker = new Tracker();
+
+        CheckReplacements(pool, tracker);
         var transactions = totals.Transactions - tracker.PreviousTotals.Transactions;
 
         // One transaction often causes both a probe and a reset, so the sum would count it twice.
@@ -100,6 +111,33 @@ internal sealed class StateCostMonitor(IPoolerControl control)
         Report(pool, tracker, topCause);
     }
 
+    private void CheckReplacements(Pool pool, Tracker tracker)
+    {
+        var (replacements, log) = (pool.Replacements, control.Host.Log);
+        var count = replacements.TakeCount();
+        tracker.PeriodsWithoutReplacement = count > 0 ? 0 : tracker.PeriodsWithoutReplacement + 1;
+        if (tracker.PeriodsWithoutReplacement == MaxPeriodsWithoutReplacement)
+            ResolveReplacements(pool, tracker);
+
+        if (count == 0 || (tracker.ReplacementCount += count) < MinReplacements)
+            return;
+
+        var text = Printable.Sanitize(
+            $"{pool.GetName()}: dcp keeps replacing server connections: {replacements.LastReason}."
+                + (replacements.LastCause is { } cause ? DescribeTopCause(cause) : "")
+        );
+        if (log.Problems.Add(ProblemKind.State, GetReplacementSubject(pool), text, count, ReplacementAdvice))
+            log.Warn($"{text} {ReplacementAdvice}");
+    }
+
+    private void ResolveReplacements(Pool pool, Tracker tracker)
+    {
+        control.Host.Log.Problems.Resolve(ProblemKind.State, GetReplacementSubject(pool));
+        tracker.ReplacementCount = 0;
+    }
+
+    private static string GetReplacementSubject(Pool pool) => $"{pool.GetName()} logins";
+
     private void Report(Pool pool, Tracker tracker, StateCause? topCause)
     {
         var log = control.Host.Log;
@@ -126,8 +164,9 @@ internal sealed class StateCostMonitor(IPoolerControl control)
 
     /// <summary>A function that sets something is not harmless: the next client would get the setting.</summary>
     private static string GetAdvice(StateCause? topCause) =>
-        $" {topCause?.Reason}".Contains(" sets ", StringComparison.Ordinal) ? SetLocalAdvice
-        : $"{topCause?.Reason}".Contains("calls ", StringComparison.Ordinal) ? HarmlessFunctionsAdvice
+        topCause is not null && ((topCause.Effects | topCause.CodeEffects) & StateEffects.Settings) != 0
+            ? SetLocalAdvice
+        : topCause is { CodeEffects: not StateEffects.None } ? HarmlessFunctionsAdvice
         : $"{SetLocalAdvice} {HarmlessFunctionsAdvice}";
 
     private readonly record struct CostTotals(long Transactions, long Probes, long Resets)
@@ -160,6 +199,10 @@ internal sealed class StateCostMonitor(IPoolerControl control)
         internal long TransactionCount { get; set; }
 
         internal int IdlePeriodCount { get; set; }
+
+        internal long ReplacementCount { get; set; }
+
+        internal int PeriodsWithoutReplacement { get; set; }
 
         internal bool IsReported { get; set; }
     }

@@ -91,7 +91,7 @@ internal sealed record ServerHolder(Pool Pool, long ClientId, ServerUse Use, lon
             PinReason =
                 session.Mode == PoolMode.Session
                     ? "session pooling"
-                    : StateMessages.Describe(session.StateTracker?.Pins ?? StateEffects.None),
+                    : StateKinds.Describe(session.StateTracker?.Pins ?? StateEffects.None),
         };
     }
 }

@@ -20,7 +20,7 @@ internal sealed class SlowPoolAnalyzer(
 {
     private const string DeadlockAdvice =
         " If the application opens a second connection during a transaction, this is a deadlock: "
-        + "raise pool_size above its number of workers, or set reserve_pool_size.";
+        + "raise pool_size above its number of workers, or set reserve_pool_size and a short reserve_pool_timeout.";
 
     private readonly PoolSnapshot _poolSnapshot = pool.Snapshot();
     private readonly ServerHolder[] _holders = [.. allHolders[pool].OrderBy(holder => holder.Since)];

@@ -38,10 +38,11 @@ internal sealed partial class Pool
     /// <summary>One of the pool's roles may not call set_config, so dcp uses SET. Any thread.</summary>
     internal bool RefusesSetConfig { get; set; }
 
+    internal Replacements Replacements { get; } = new();
+
     internal DefaultsChangeDetector DefaultsChangeDetector { get; } = new();
 
-    /// <summary>Null until a client has asked for a sequence value in a later transaction. Any thread.</summary>
-    internal SequenceReadPredictor? SequenceReadPredictor { get; set; }
+    internal SequenceUse Sequences;
 
     /// <summary>
     /// Closes all servers because their host or login has changed, perhaps to another database. The old servers'

@@ -397,7 +397,7 @@ internal sealed partial class PoolScheduler
                 reason = PoolReason.UsingReserve;
             }
         }
-        else if (client.Kind == ServerKind.Dedicated && IsAtMaxOpen)
+        else if (client.Kind == ServerKind.Dedicated && IsAtMaxOpen && !CanUseReserve(client, now))
         {
             return new PoolDecision(PoolAction.Evict, PoolReason.Full, Client: client);
         }

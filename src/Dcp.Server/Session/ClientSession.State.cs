@@ -66,8 +66,8 @@ internal sealed partial class ClientSession
     internal void ReleaseServer()
     {
         BecomeIdle();
-        ReadRouter?.OnLeaseEnded(Lease.Server!);
-        ActiveStatements?.ClientStatements.OnLeaseEnded(hasPendingRequests: Lease.Server!.Replies.Count > 0);
+        ReadRouter?.OnLeaseEnded(Lease.ActiveServer);
+        ActiveStatements?.ClientStatements.OnLeaseEnded(hasPendingRequests: Lease.ActiveServer.Replies.Count > 0);
         Lease.Return();
     }
 
@@ -78,7 +78,7 @@ internal sealed partial class ClientSession
     internal void DiscardServer(CloseReason reason)
     {
         StateTracker?.TakePendingEffects();
-        ReadRouter?.OnLeaseEnded(Lease.Server!);
+        ReadRouter?.OnLeaseEnded(Lease.ActiveServer);
         Lease.Discard(reason);
         BecomeIdle();
     }
@@ -98,14 +98,14 @@ internal sealed partial class ClientSession
     /// </summary>
     internal void RollBackAndRelease()
     {
-        if (Lease.Server!.Replies.IsInSync)
+        if (Lease.ActiveServer.Replies.IsInSync)
         {
             ReleaseServer();
             return;
         }
 
         StateTracker?.TakePendingEffects();
-        ReadRouter?.OnLeaseEnded(Lease.Server!);
+        ReadRouter?.OnLeaseEnded(Lease.ActiveServer);
         Lease.RollBack();
         BecomeIdle();
     }

@@ -263,8 +263,6 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
         Pool!.Constraints.CountClients(Mode, -1);
         Assignment = Assignment with { Mode = mode, StateMode = stateMode };
         Pool.Constraints.CountClients(Mode, 1);
-        if (mode == PoolMode.Session)
-            (_stateTracker, Statements, ActiveStatements, ReadRouter) = (null, null, null, null);
     }
 
     /// <summary>Keeps the client's slot under the connection limits until the session ends.</summary>

@@ -39,6 +39,9 @@ internal sealed record ClientTransferState
     /// <summary>The custom settings that the client has used.</summary>
     internal IReadOnlyList<string> CustomSettings { get; init; } = [];
 
+    /// <inheritdoc cref="SequenceValues.ByOid"/>
+    internal IReadOnlyList<KeyValuePair<uint, long>> Sequences { get; init; } = [];
+
     /// <summary>The parameters at the end of the login.</summary>
     internal required ParameterValues LoginParameters { get; init; }
 
@@ -114,12 +117,15 @@ internal sealed record ClientTransferState
         );
         session.OnSqlPrepared(SqlPreparedStatements.From(SqlPrepared));
         PoolAssigner.Assign(session, database);
+        if (!HasPartialParameters)
+            session.InheritMode(serverDescriptor is not null, hasStatements: Statements.Count + SqlPrepared.Count > 0);
         RestoreSettings(session);
         session.Waiter.IsInLogin = false;
         // An accepted client stays connected, whatever the limits are here.
         _ = ClientSlot.TryAcquire(session, database.ClientLimit, session.Settings!, isExempt: true);
         host.CancelKeys.Restore(session, CancelKey, CancelKeyTail);
         RestoreStatements(session);
+        session.Lease.Sequences.Restore(session, Sequences);
         session.EnsureReadRouter(isNewClient: false);
         SessionStages.Resume(session, serverDescriptor is null ? null : createServer(session), HasPartialParameters);
     }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
+using Dcp.Server.Sql;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
@@ -19,6 +20,19 @@ internal enum RequestPath : byte
     Intercept,
 }
 
+/// <summary>The progress of a lease, which decides whether another server would serve as well.</summary>
+internal enum LeasePhase : byte
+{
+    /// <summary>The server may have answered the client. Also the phase between leases.</summary>
+    Answered,
+
+    /// <summary>The server has come from the pool, and has received nothing since.</summary>
+    Unused,
+
+    /// <summary>The server has received something, but has answered no request of the client.</summary>
+    FirstRequest,
+}
+
 /// <summary>
 /// A client's time with a server. It begins with a server from the pool and ends in one of two ways:
 /// <see cref="Return"/> or <see cref="RollBack"/>, after which the server is clean for another client, or
@@ -33,11 +47,6 @@ internal sealed class Lease(ClientSession session)
     /// </summary>
     internal const int MaxLostServers = 5;
 
-    /// <summary>
-    /// The limit for servers that earlier clients have made unusable for this one. A whole pool may be affected.
-    /// </summary>
-    private const int MaxTaintedServers = 100;
-
     private long _queryStartedAt;
     private long _queryRequestedAt;
     private int _lastLossRequestNumber = -1;
@@ -46,8 +55,7 @@ internal sealed class Lease(ClientSession session)
     private bool _isQueryRunning;
     private PrependedSync? _prependedSync;
 
-    /// <summary>Tracks which server has the client's latest sequence values.</summary>
-    internal SequenceIsolation Sequences;
+    internal SequenceTracker Sequences;
 
     /// <summary>Decides whether the running statements may be canceled if the client disconnects.</summary>
     internal PendingCommit PendingCommit;
@@ -56,8 +64,18 @@ internal sealed class Lease(ClientSession session)
 
     internal RequestJournal Journal;
 
+    /// <summary>The client's SQL statements that this server has not been asked to prepare yet; null if none.</summary>
+    internal List<SqlPreparedStatement>? MissingSqlPrepared { get; set; }
+
     /// <summary>The client's server; null between leases.</summary>
     internal ServerConnection? Server { get; private set; }
+
+    /// <summary>The server, for code that only runs during a lease.</summary>
+    internal ServerConnection ActiveServer
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => Server ?? ThrowNoServer();
+    }
 
     /// <summary>The beginning of the present transaction, or of the lease.</summary>
     internal long StartedAt { get; private set; }
@@ -86,11 +104,9 @@ internal sealed class Lease(ClientSession session)
 
     internal bool IsIntercepting => Path == RequestPath.Intercept;
 
-    /// <summary>The server has come from the pool, and has received nothing since.</summary>
-    internal bool IsUnused { get; private set; }
+    internal LeasePhase Phase { get; private set; }
 
-    /// <summary>No request of the client has been answered in this lease.</summary>
-    internal bool IsFirstRequest { get; private set; }
+    internal bool IsUnused => Phase == LeasePhase.Unused;
 
     /// <summary>The position in the client's stream up to which requests are a <see cref="ReadOnlyRepeat"/>.</summary>
     internal long ReadOnlyRepeatEnd { get; private set; }
@@ -136,9 +152,6 @@ internal sealed class Lease(ClientSession session)
     /// <summary>A number that changes with each response, in all leases of the client.</summary>
     internal int RequestNumber { get; private set; }
 
-    /// <summary>The <see cref="RequestNumber"/> when the server last got a request while it was idle.</summary>
-    internal int StartedRequestNumber { get; private set; }
-
     /// <summary>The client's open transaction, from the loss of its server until another has it; else null.</summary>
     internal LostTransaction? LostTransaction { get; private set; }
 
@@ -160,13 +173,11 @@ internal sealed class Lease(ClientSession session)
         if (Server is not null)
             throw new InvalidOperationException("A client has one server at a time.");
 
-        (Server, CanMigrate) = (server, true);
+        (Server, CanMigrate, session.Waiter.Kind) = (server, true, ServerKind.Shared);
         PendingCommit = default;
         Journal.OnAnswered();
         StartedAt = session.Reactor.Now;
         server.Connection!.Owner = session.Signal;
-        if (server.Residue.SequenceOwnerId == session.Id)
-            Sequences.OnServerLinked(server);
 
         server.Link(session.Id, session.RequestedAt);
     }
@@ -181,7 +192,7 @@ internal sealed class Lease(ClientSession session)
         var server = Server!;
         if (session.ToClient.IsReportedStandby && server.InRecovery == false)
             ReportedParameters.ReportPromotion(session);
-        IsUnused = IsFirstRequest = true;
+        Phase = LeasePhase.Unused;
         server.MarkServed();
     }
 
@@ -196,12 +207,7 @@ internal sealed class Lease(ClientSession session)
         Path = path;
     }
 
-    /// <summary>
-    /// Counts a server that has received nothing of the client. False if there were too many in a row.
-    /// </summary>
-    /// <param name="isTainted">The server is alive, but earlier clients have made it useless for this one.</param>
-    internal bool TryCountLostServer(bool isTainted = false) =>
-        ++LostServerCount < (isTainted ? MaxTaintedServers : MaxLostServers);
+    internal int CountLostServer() => ++LostServerCount;
 
     /// <summary>Records that the current request lost its server. Returns how often that has happened to it.</summary>
     internal int CountLoss()
@@ -231,11 +237,11 @@ internal sealed class Lease(ClientSession session)
     internal void OnRequestFailed()
     {
         _hasFailedSinceSync |= ParametersBeforeSync is not null;
-        Sequences.OnRequestFailed(session, Server!);
+        Sequences.OnRequestFailed();
     }
 
     /// <summary>Records that the server has answered one of dcp's own queries.</summary>
-    internal void MarkUsed() => IsUnused = false;
+    internal void MarkUsed() => Phase = IsUnused ? LeasePhase.FirstRequest : Phase;
 
     /// <summary>
     /// Gives the server back. If the client may have left state there, the server is reset before its next client. A
@@ -252,9 +258,6 @@ internal sealed class Lease(ClientSession session)
         var isMidMessage = session.ToServer.IsMidMessage;
         if (isMidMessage)
             session.ToServer.DiscardRemainder();
-
-        if (Probes.PipelinedProbe is not null)
-            AbandonPipelined(server);
 
         if (server.DedicatedStartupParameters is not null)
             Discard(CloseReason.ClientLeft);
@@ -306,6 +309,7 @@ internal sealed class Lease(ClientSession session)
     internal void OnServerInSync()
     {
         Probes.DropUnanswered();
+        Sequences.OnTransactionEnded();
         if (ParametersBeforeSync is not { } previousOverrides)
             return;
 
@@ -322,9 +326,8 @@ internal sealed class Lease(ClientSession session)
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void OnQueryStarted()
     {
-        IsUnused = false;
+        MarkUsed();
         _isQueryRunning = true;
-        StartedRequestNumber = RequestNumber;
         var (server, now) = (Server!, session.Reactor.Now);
         _queryStartedAt = _queryRequestedAt = now;
         server.OnRequestSent(now);
@@ -341,7 +344,7 @@ internal sealed class Lease(ClientSession session)
     /// <summary>Counts the queries that the server has answered, and the transactions that ended with them.</summary>
     internal void OnQueriesCompleted(int queryCount, int transactionCount)
     {
-        (LostServerCount, IsFirstRequest) = (0, false);
+        (LostServerCount, Phase) = (0, LeasePhase.Answered);
         RequestNumber++;
         Journal.OnAnswered();
         var counters = session.Counters;
@@ -400,19 +403,20 @@ internal sealed class Lease(ClientSession session)
             observer.OnTransactionEnded();
     }
 
+    private static ServerConnection ThrowNoServer() => throw new InvalidOperationException("The client has no server.");
+
     private ServerConnection End()
     {
         var server = Server!;
-        if (PrependedSync is not null || Probes.PipelinedProbe is not null)
-            AbandonPipelined(server);
+        PrependedSync?.End();
 
         session.StateTracker?.OnTransactionEnded();
         Observer?.OnTransactionEnded();
-        Sequences.EndLease();
+        Sequences.EndLease(server);
         (ParametersBeforeSync, _hasFailedSinceSync, Probes) = (null, false, default);
-        Server = null;
-        AwaitsNotification = IsUnused = IsFirstRequest = IsInReadOnlyRepeat = _isQueryRunning = false;
-        Path = RequestPath.Relay;
+        (Server, MissingSqlPrepared) = (null, null);
+        AwaitsNotification = IsInReadOnlyRepeat = _isQueryRunning = false;
+        (Path, Phase) = (RequestPath.Relay, LeasePhase.Answered);
         session.ToClient.TakeEvents();
         session.InvalidateRequest();
         server.Unlink();
@@ -420,22 +424,12 @@ internal sealed class Lease(ClientSession session)
         return server;
     }
 
-    /// <summary>
-    /// Adds a pipelined probe that is no longer needed to the reply queue, so that its response is expected.
-    /// </summary>
-    private void AbandonPipelined(ServerConnection server)
-    {
-        PrependedSync?.End();
-        if (Probes.TakePipelined() is not null)
-            server.Replies.ExpectAppended();
-    }
-
     private void ReturnToPool(ServerConnection server, bool isDisconnecting)
     {
         if (server.HasNewReports && !server.MatchesReported(server.Overrides))
             server.Residue.MarkDirty(DirtyState.Settings);
 
-        var usedSequence = session.StateTracker is { UsedSequence: true };
+        var cause = session.StateTracker?.Cause;
         var resetAction = session.StateTracker?.EndLease(isDisconnecting) ?? ResetAction.None;
 
         // The client has left before a probe could show whether its code has deallocated all statements.
@@ -449,13 +443,13 @@ internal sealed class Lease(ClientSession session)
 
         if (resetAction == ResetAction.Close)
         {
+            server.Pool.Replacements.Add(CloseReason.NotResettable.Text, cause);
             Discard(CloseReason.NotResettable);
             return;
         }
 
         End();
         var runsResetQuery = server.Pool.AlwaysRunsResetQuery || (isDisconnecting && session.Mode == PoolMode.Session);
-        Task? pendingReturn = null;
         if (
             runsResetQuery
             || resetAction == ResetAction.Reset
@@ -463,17 +457,9 @@ internal sealed class Lease(ClientSession session)
             || IsSchemaRefreshDue(server)
             || IsAuditDue(server)
         )
-            pendingReturn = ResetAndReturnAsync(
-                server,
-                runsResetQuery,
-                resetAction == ResetAction.Reset,
-                isDisconnecting
-            );
+            _ = ResetAndReturnAsync(server, runsResetQuery, resetAction == ResetAction.Reset, isDisconnecting);
         else
             server.Pool.Return(server);
-
-        if (usedSequence)
-            Sequences.OnServerReleased(session, server, pendingReturn);
     }
 
     /// <summary>

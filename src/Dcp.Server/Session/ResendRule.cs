@@ -39,7 +39,7 @@ internal static class ResendRule
     /// <remarks>The response must still be unread, so that the server has its status from before the request.</remarks>
     internal static Resend Decide(ClientSession session, Attempt attempt)
     {
-        var (work, dialect) = (session.Lease.PendingCommit, session.Lease.Server!.Dialect);
+        var (work, dialect) = (session.Lease.PendingCommit, session.Lease.ActiveServer.Dialect);
         if (attempt != Attempt.Unconfirmed)
             return attempt == Attempt.NotStarted || (attempt == Attempt.Failed && !work.MayCommitUnreported(dialect))
                 ? Resend.Unchanged
@@ -94,7 +94,7 @@ internal static class ResendRule
             if (clientStatements?.Find(statement.Name) is { HasDuplicateParse: false } clientStatement)
                 clientStatements.Remove(clientStatement);
             else if (clientStatements is null && server is not null)
-                StatementAliases.SendClose(server, statement.Name);
+                server.Own.Close(statement.Name);
         }
     }
 }

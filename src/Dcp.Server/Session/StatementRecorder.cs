@@ -45,12 +45,10 @@ internal static class StatementRecorder
         if (isBound)
             session.StartupDefaults?.OnBind(server, analysis, bind, session.LexerRules);
         session.TrackedStatements?.RecordEffects(analysis);
-        if ((analysis.AllEffects & StateEffects.ReadsCurrval) != 0)
-            session.Lease.Sequences.OnRead(session, analysis, sql, bind);
         foreach (ref readonly var step in analysis.Steps)
         {
             if (step.Kind is StepKind.DiscardAll or StepKind.DiscardSequences)
-                session.Lease.Sequences.Discard();
+                session.Lease.Sequences.Discard(server);
         }
     }
 
@@ -64,7 +62,7 @@ internal static class StatementRecorder
         LexerRules rules
     )
     {
-        var (log, replies) = (session.SettingLog, session.Lease.Server!.Replies);
+        var (log, replies) = (session.SettingLog, session.Lease.ActiveServer.Replies);
 
         // A client that keeps its server may have no capture or end of a lease that clears its log.
         if (
@@ -181,7 +179,10 @@ internal static class StatementRecorder
     )
     {
         var lease = session.Lease;
-        if (lease.Server!.Dialect.HasTransactionalSet || (lease.PendingCommit.Traits & PendingCommit.DataTraits) == 0)
+        if (
+            lease.ActiveServer.Dialect.HasTransactionalSet
+            || (lease.PendingCommit.Traits & PendingCommit.DataTraits) == 0
+        )
             return false;
         foreach (ref readonly var change in changes)
         {

@@ -7,19 +7,12 @@ namespace Dcp.Server.Sql;
 /// </summary>
 internal static class ObservedAnalysis
 {
-    /// <summary>The code that the text runs may leave state. No other analysis has this trait.</summary>
-    internal const SqlTraits HasCatalogEffects = (SqlTraits)(1 << 30);
-
     /// <param name="withCatalog">The analysis of the text with the database's catalog.</param>
     internal static SqlAnalysis From(in SqlAnalysis withCatalog, ReadOnlySpan<byte> sql, LexerRules rules)
     {
         if (
             withCatalog is
-            {
-                AllEffects: StateEffects.None,
-                Details: null,
-                Traits: QuickScan.ReadTraits or QuickScan.WriteTraits or QuickScan.UpdateTraits
-            }
+            { AllEffects: StateEffects.None, Details: null, Traits: QuickScan.ReadTraits or QuickScan.WriteTraits }
         )
             return withCatalog;
 
@@ -28,7 +21,7 @@ internal static class ObservedAnalysis
             ? own
             : own with
             {
-                Traits = own.Traits | HasCatalogEffects,
+                Traits = own.Traits | SqlTraits.HasCatalogEffects,
             };
     }
 }

@@ -50,6 +50,9 @@ internal readonly record struct SqlAnalysis(
     /// <summary>A failed transaction accepts the text only if it begins with a rollback or a commit.</summary>
     internal bool MayLeaveFailure => Steps is [{ Kind: StepKind.End or StepKind.RollbackToSavepoint }, ..];
 
+    internal bool MayAdvanceSequence =>
+        HasAny(SqlTraits.UsesSequence | SqlTraits.CalledCodeWrites) || (AllEffects & StateEffects.Unknown) != 0;
+
     internal ReadOnlySpan<SessionStep> Steps => Details is null ? default : Details.Steps;
 
     /// <summary>Names of prepared statements in the text.</summary>
@@ -69,6 +72,23 @@ internal readonly record struct SqlAnalysis(
         || (AllEffects & ~StateEffects.StandbySafe) != 0;
 
     internal bool HasAny(SqlTraits traits) => (Traits & traits) != 0;
+
+    /// <summary>The text or its code may pass a computed value for this setting to set_config.</summary>
+    internal bool MayCompute(string name) =>
+        HasAny(SqlTraits.SetsComputedValue)
+        && (Computes(name) || (AllEffects & (StateEffects.AnySetting | StateEffects.UnknownSettingName)) != 0);
+
+    /// <summary>As <see cref="MayCompute"/>, and the setting's name is not computed.</summary>
+    internal bool Computes(string name)
+    {
+        foreach (ref readonly var step in Steps)
+        {
+            if (step.Value == default && step.Name.Text is { } stepName && SettingNames.AreEqual(stepName, name))
+                return true;
+        }
+
+        return Details?.SettingsChangedByCode.Contains(name, StringComparer.OrdinalIgnoreCase) == true;
+    }
 
     /// <summary>Reads a text.</summary>
     /// <param name="sql">The body of a Query, or the part of a Parse's body after the name.</param>

@@ -50,4 +50,9 @@ internal sealed class SqlDetails
 
 /// <summary>A statement that costs a probe or a reset, and the reason in words.</summary>
 /// <param name="Reason">The rest of a sentence about the statement: "calls f, which runs EXECUTE".</param>
-internal sealed record StateCause(StoredFingerprint Statement, string Reason);
+internal sealed record StateCause(
+    StoredFingerprint Statement,
+    string Reason,
+    StateEffects Effects = default,
+    StateEffects CodeEffects = default
+);

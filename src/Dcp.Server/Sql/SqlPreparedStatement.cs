@@ -37,11 +37,16 @@ internal sealed record SqlPreparedStatement(
         return new(name, sql, scope, LogicalClock.Next(), isPortable);
     }
 
-    /// <summary>The setting belongs to a <see cref="ScopeSettings"/>.</summary>
+    /// <summary>The settings that belong to a <see cref="ScopeSettings"/>.</summary>
+    internal static readonly string[] ScopeSettingNames =
+    [
+        SettingNames.SearchPath,
+        .. SettingNames.NullSettings,
+        .. SettingNames.LiteralSettings,
+    ];
+
     internal static bool IsScopeSetting(string setting) =>
-        SettingNames.AffectsScope(setting)
-        && !SettingNames.ReferencesObject(setting)
-        && !SettingNames.AreEqual(setting, SettingNames.ClientEncoding);
+        ScopeSettingNames.Contains(setting, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>This statement of a server can stand in for a client's.</summary>
     internal bool CanServe(SqlPreparedStatement requested) =>

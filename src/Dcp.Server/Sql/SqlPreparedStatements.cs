@@ -78,6 +78,9 @@ internal sealed class SqlPreparedStatements
         return Count == requested.Count;
     }
 
+    internal List<SqlPreparedStatement> FindMissingIn(SqlPreparedStatements other) =>
+        [.. _statements.Where(statement => other.Find(statement.Name) is null)];
+
     /// <summary>The names of the statements that do not serve one of <paramref name="requested"/>.</summary>
     internal IEnumerable<string> FindObsolete(SqlPreparedStatements requested) =>
         from statement in _statements

@@ -72,11 +72,8 @@ internal enum SqlTraits
     /// </summary>
     PutsSessionInPlan = 1 << 17,
 
-    /// <summary>The text has a PREPARE TRANSACTION, whose locks last until the client decides its outcome.</summary>
-    PreparesTransaction = 1 << 18,
-
-    /// <summary>The text may call a function whose plan has a constant that depends on TimeZone or DateStyle.</summary>
-    PutsTimeInPlan = 1 << 21,
+    /// <summary>The text may call a function whose plan may have a constant that depends on TimeZone.</summary>
+    PutsTimeInPlan = 1 << 18,
 
     /// <summary>The traits after which compiled code may be wrong for another client.</summary>
     Compiled = PutsSessionInPlan | PutsTimeInPlan,
@@ -84,11 +81,14 @@ internal enum SqlTraits
     /// <summary>The text or its code passes a computed value to set_config. If it is NULL, that is a RESET.</summary>
     SetsComputedValue = 1 << 19,
 
-    /// <summary>The text or its code passes or assigns an empty string, which may become such a value.</summary>
-    PassesEmptyString = 1 << 20,
+    /// <summary>The text has a PREPARE TRANSACTION, whose locks last until the client decides its outcome.</summary>
+    PreparesTransaction = 1 << 20,
 
-    /// <summary>One UPDATE or DELETE, which rarely advances a sequence, although a trigger may.</summary>
-    UpdateOrDelete = 1 << 22,
+    /// <summary>The text or its code asks for a temporary object. Any other CREATE only may make one.</summary>
+    NamesTempObject = 1 << 21,
+
+    /// <summary>The code that the text runs may leave state. Only in an <see cref="ObservedAnalysis"/>.</summary>
+    HasCatalogEffects = 1 << 22,
 
     /// <summary>The traits that a caller gets from the functions that it calls.</summary>
     Inherited =
@@ -101,6 +101,6 @@ internal enum SqlTraits
         | CalledCodeWrites
         | CalledCodeSetsLocal
         | SetsComputedValue
-        | PassesEmptyString
+        | NamesTempObject
         | Compiled,
 }

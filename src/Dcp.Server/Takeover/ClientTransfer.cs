@@ -28,6 +28,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
             Parameters = session.Parameters,
             OverrideNames = [.. session.Parameters.Names.Where(name => session.Overrides[name] is not null)],
             CustomSettings = session.DefinedCustomSettings,
+            Sequences = [.. session.Lease.Sequences.Values?.ByOid ?? []],
             LoginParameters = session.LoginValues.Overrides.WithAll(session.LoginValues.Reported),
             SqlPrepared = session.SqlPrepared.All,
             CancelKey = session.CancelKey.Value,
@@ -97,6 +98,13 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
             writer.WriteNumber(statement.ShapeHash);
             writer.WriteBytes(statement.ParameterTypes);
         }
+
+        writer.WriteNumber(client.Sequences.Count);
+        foreach (var (oid, value) in client.Sequences)
+        {
+            writer.WriteNumber(oid);
+            writer.WriteNumber(value);
+        }
     }
 
     internal static ClientTransferState ReadExtensions(ref TransferReader reader, ClientTransferState client)
@@ -131,6 +139,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
         {
             SqlPrepared = prepared,
             Statements = statements,
+            Sequences = reader.IsAtEnd ? [] : ReadSequences(ref reader),
         };
     }
 
@@ -157,6 +166,14 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
             reader.ReadBytes().ToArray(),
             reader.ReadNumber() == 0 ? null : ServerTransfer.Read(ref reader)
         );
+    }
+
+    private static List<KeyValuePair<uint, long>> ReadSequences(ref TransferReader reader)
+    {
+        List<KeyValuePair<uint, long>> values = [];
+        for (var remaining = reader.ReadCount(); remaining > 0; remaining--)
+            values.Add(new((uint)reader.ReadNumber(), reader.ReadNumber()));
+        return values;
     }
 
     private static ScramKeys? ReadKeys(ReadOnlySpan<byte> clientKey, ReadOnlySpan<byte> serverKey) =>

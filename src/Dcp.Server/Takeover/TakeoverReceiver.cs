@@ -189,6 +189,8 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
                     AdoptClient(message.Body);
                 else if (message.Kind == TransferKind.Password)
                     PasswordTransfer.Restore(_host!.Pools, message.Body);
+                else if (message.Kind == TransferKind.SequenceCalls)
+                    AdoptSequenceCalls(new(message.Body));
                 else if (message.Kind == TransferKind.StoppedAccepting)
                     StartAccepting();
                 else if (message.Kind == TransferKind.Cancel)
@@ -239,7 +241,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
 
     private async Task AddServerAsync(ServerTransfer transfer, Connection connection)
     {
-        if (transfer.Restore(FindPool(transfer), connection, isIdle: true) is not { } server)
+        if (transfer.Restore(FindPool(transfer.Database, transfer.User), connection, isIdle: true) is not { } server)
             return;
         // The old process may not know all the state that its clients have left, so the server is always reset.
         var error = transfer.HasPreparedStatements
@@ -264,9 +266,12 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         server.Pool.Return(server);
     }
 
-    private Pool? FindPool(ServerTransfer transfer) =>
-        !_movedDatabases.Contains(transfer.Database) && _host!.Registry.FindOrCreate(transfer.Database) is { } database
-            ? _host.Pools.GetOrCreate(database, _host.Registry.GetAccount(transfer.User))
+    private void AdoptSequenceCalls(TransferReader reader) =>
+        FindPool(reader.ReadText(), reader.ReadText())?.Sequences.OnCalls((SequenceCalls)reader.ReadNumber());
+
+    private Pool? FindPool(string name, string user) =>
+        !_movedDatabases.Contains(name) && _host!.Registry.FindOrCreate(name) is { } database
+            ? _host.Pools.GetOrCreate(database, _host.Registry.GetAccount(user))
             : null;
 
     private void AdoptClient(byte[] body)
@@ -301,7 +306,6 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         MovedConnection movedServer
     )
     {
-        session.InheritMode(hasServer: true, hasStatements: false);
         ServerConnection? server = null;
         movedServer.Attach(reactor, connection => server = transfer.Restore(session.Pool, connection, isIdle: false));
         if (_movedDatabases.Contains(transfer.Database))

@@ -95,6 +95,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
 
         // The client may have logged in after the takeover began.
         TransferPassword(new(session.DatabaseName, session.UserName));
+        TransferSequenceCalls(session.Pool!);
         TransferWriter body = new();
         new ClientTransfer(clientState, movedClient.UnreadInput, detachedServer?.Transfer).Write(body);
         MovedConnection.WriteTls(body, movedClient.Tls, detachedServer?.MovedConnection.Tls);
@@ -218,6 +219,8 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
     {
         foreach (var name in _host.Pools.VerifiedPasswords.Names)
             TransferPassword(name);
+        foreach (var pool in _host.Pools.All)
+            TransferSequenceCalls(pool);
         Enqueue(new OutgoingMessage(TransferKind.StoppedAccepting, new TransferWriter(), []));
         foreach (var pool in _host.Pools.All)
             TransferIdleServers(pool);
@@ -255,6 +258,18 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
     {
         if (PasswordTransfer.Capture(_host.Pools, name) is { } body)
             Enqueue(new OutgoingMessage(TransferKind.Password, body, []));
+    }
+
+    private void TransferSequenceCalls(Pool pool)
+    {
+        if (pool.Sequences.Calls == SequenceCalls.None)
+            return;
+
+        TransferWriter body = new();
+        body.WriteText(pool.Database.Name);
+        body.WriteText(pool.User.Name);
+        body.WriteNumber((long)pool.Sequences.Calls);
+        Enqueue(new OutgoingMessage(TransferKind.SequenceCalls, body, []));
     }
 
     private void TransferIdleServers(Pool pool)

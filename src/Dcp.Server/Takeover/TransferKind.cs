@@ -41,4 +41,7 @@ internal enum TransferKind : byte
 
     /// <summary>PostgreSQL's ErrorResponse.</summary>
     Error = (byte)'E',
+
+    /// <summary>A pool whose clients call lastval or currval. An older process ignores it.</summary>
+    SequenceCalls = (byte)'q',
 }

@@ -133,5 +133,5 @@ public sealed partial class BackendLogin
         return LoginStep.Continue;
     }
 
-    private LoginStep FailWrongPasswordType(string reason) => Fail(WrongTypeMessage, reason);
+    private LoginStep FailWrongPasswordType(string reason) => Fail(WrongTypeMessage, reason, isWrongPasswordType: true);
 }

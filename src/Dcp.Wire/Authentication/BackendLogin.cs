@@ -165,10 +165,14 @@ public sealed partial class BackendLogin
 
     private LoginStep FailMalformed(byte type) => Fail($"malformed message '{ToPrintable(type)}'");
 
-    private LoginStep Fail(string text, string? reason = null)
+    private LoginStep Fail(string text, string? reason = null, bool isWrongPasswordType = false)
     {
         _stage = Stage.Failed;
-        Failure = new($"server login failed: {text}", SqlState.ProtocolViolation) { Reason = reason };
+        Failure = new($"server login failed: {text}", SqlState.ProtocolViolation)
+        {
+            Reason = reason,
+            IsWrongPasswordType = isWrongPasswordType,
+        };
         return LoginStep.Failed;
     }
 

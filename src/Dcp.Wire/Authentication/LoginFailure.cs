@@ -14,4 +14,7 @@ public sealed record LoginFailure(string Message, string SqlState, ErrorFields? 
 
     /// <summary>The server has refused the login after successful authentication.</summary>
     public bool IsAfterAuthentication { get; init; }
+
+    /// <summary>The secret is missing, or its kind does not suit the server's method.</summary>
+    public bool IsWrongPasswordType { get; init; }
 }

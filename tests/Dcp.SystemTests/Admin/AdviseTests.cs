@@ -23,7 +23,8 @@ public sealed class AdviseTests(PostgresFixture postgres, BrowserFixture browser
     /// <summary>The statements of a client, separated by "|", and the state that the advice lists for them.</summary>
     private static readonly (string Script, string State)[] s_cases =
     [
-        ("select harmless()|begin|set local work_mem = '5MB'|insert into t default values|select lastval()|commit", ""),
+        ("select harmless()|begin|set local work_mem = '5MB'|insert into t default values|commit", ""),
+        ("begin|insert into t default values|select lastval()|commit", "follow sequence value"),
         ("select set_config('app.tenant', '1', true)|select pg_advisory_xact_lock(7)", ""),
         ("create table if not exists plain (n int)|create temp table gone (n int) on commit drop", ""),
         ("set search_path = a, public", "follow setting search_path"),
@@ -48,7 +49,7 @@ public sealed class AdviseTests(PostgresFixture postgres, BrowserFixture browser
         ("select run('select 1')", "query unknown code"),
         ("select dblink_get_connections()", "limit extension state"),
         ("select setseed(0.5)", "limit random seed"),
-        ("select nextval('t_id_seq')|select lastval()", "limit sequence value"),
+        ("select nextval('t_id_seq')|select lastval()", "follow sequence value"),
     ];
 
     private readonly int _webPort = Ports.Reserve();
@@ -258,6 +259,7 @@ public sealed class AdviseTests(PostgresFixture postgres, BrowserFixture browser
         config.Databases["app"] = $"{entry} {keys}";
         config.Databases["real"] = entry;
         config.Settings["observe_traffic"] = "1";
+        config.Settings["track_sequences"] = "always";
         return config.WithoutBackgroundWork();
     }
 

@@ -97,6 +97,25 @@ public sealed class AppliedAdviceTests(PostgresFixture postgres) : IAsyncLifetim
     }
 
     [Fact]
+    public async Task A_pool_whose_clients_call_lastval_is_advised_to_track_sequences()
+    {
+        await ConfigureAsync($"dbname={await postgres.CreateDatabaseAsync()} pool_mode=session pool_size=1");
+        await (await ConnectAsync(1))[0].ExecuteAsync("create sequence ids; select nextval('ids'); select lastval()");
+
+        await ApplyAsync();
+
+        Assert.EndsWith(
+            "pool_mode=transaction transaction_state=follow track_sequences=always",
+            _config.Databases["app"],
+            StringComparison.Ordinal
+        );
+        var clients = await ConnectAsync(2);
+        var ownId = await clients[0].ScalarAsync("select nextval('ids')");
+        await clients[1].ExecuteAsync("select nextval('ids')");
+        Assert.Equal(ownId, await clients[0].ScalarAsync("select lastval()"));
+    }
+
+    [Fact]
     public async Task A_quiet_pool_gets_room_for_its_pins()
     {
         const string work = "create temp table if not exists scratch (n int)";

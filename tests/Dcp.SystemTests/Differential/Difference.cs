@@ -9,6 +9,15 @@ internal sealed record Difference(Step[] Steps, string StateQuery, List<string> 
     /// <summary>The types or SQLSTATEs of the first messages that differ. One fault rarely has several kinds.</summary>
     internal string Kind => $"{GetKind(Expected)} / {GetKind(Actual)}";
 
+    /// <summary>
+    /// A sequence value may be gone after a DISCARD that failed, or after any statement while dcp lacks the catalog.
+    /// A function's RESET then has the limits of one in dynamic SQL.
+    /// </summary>
+    internal bool IsDocumentedLimit(Profile profile) =>
+        Actual.Count(IsUndefinedValue) > Expected.Count(IsUndefinedValue)
+            ? profile.StartsCold || Mentions("discard")
+            : profile.StartsCold && Mentions("public.reset_");
+
     private int EqualPrefixLength => Expected.Zip(Actual).TakeWhile(pair => pair.First == pair.Second).Count();
 
     public override string ToString()
@@ -18,6 +27,11 @@ internal sealed record Difference(Step[] Steps, string StateQuery, List<string> 
         return steps.Replace(StateQuery, "LOOK", StringComparison.Ordinal)
             + $"{stateQuery}\n  directly:    {FormatRemainder(Expected)}\n  through dcp: {FormatRemainder(Actual)}";
     }
+
+    private static bool IsUndefinedValue(string line) => BlockingClient.IsError(line, "55000");
+
+    private bool Mentions(string text) =>
+        Array.Exists(Steps, step => $"{step}".Contains(text, StringComparison.OrdinalIgnoreCase));
 
     private string GetKind(List<string> response) =>
         response.ElementAtOrDefault(EqualPrefixLength) switch

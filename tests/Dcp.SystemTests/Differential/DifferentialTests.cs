@@ -17,6 +17,22 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
     private static readonly int s_firstSeed = ReadIntVariable("DCP_SEQUENCES_FIRST") ?? 0;
     private static readonly int s_maxShrunkPerKind = ReadIntVariable("DCP_SEQUENCES_SHRUNK") ?? 1;
 
+    /// <summary>
+    /// The operator asks for these closes, they end a client's session, or only a new session can serve its SET.
+    /// Any other costs a needless login.
+    /// </summary>
+    private static readonly string[] s_requestedCloses =
+    [
+        "database configuration changed",
+        "database removed",
+        "paused",
+        "invalid server parameter",
+        "terminating connection due to administrator command",
+        "client disconnect while server was not ready",
+        "server conn crashed?",
+        "temp_buffers cannot be changed",
+    ];
+
     public static TheoryData<string> Profiles => SelectNames(Profile.All);
 
     public static TheoryData<string> Postgres15Profiles =>
@@ -96,12 +112,17 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
         Sequence? previous = null;
         for (var seed = s_firstSeed; seed < s_firstSeed + s_sequenceCount; seed++)
         {
+            if (profile.StartsCold)
+                await environment.SwitchToNewEntryAsync();
             var sequence = SequenceGrammar.Generate(seedOffset + seed, profile);
             if (environment.Run(sequence) is not { } difference)
             {
                 previous = sequence;
                 continue;
             }
+
+            if (difference.IsDocumentedLimit(profile))
+                continue;
 
             failureKinds.Add(difference.Kind);
             await environment.SwitchToNewEntryAsync();
@@ -110,6 +131,21 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
 
             previous = null;
         }
+
+        reports.AddRange(
+            from close in environment.ReadServerCloses()
+            where !s_requestedCloses.Contains(close.Reason)
+            // A pool learns once that set_config is revoked.
+            where
+                !(
+                    close is ("could not restore client settings", "1")
+                    && profile.SetupSql.Contains(Schema.HardeningSql, StringComparison.Ordinal)
+                )
+            // SET tracing lasts as long as its connection.
+            where
+                !(environment.IsCockroach && close.Reason.StartsWith("its session may hold", StringComparison.Ordinal))
+            select $"dcp has replaced {close.Count} servers: {close.Reason}"
+        );
 
         var summary = $"{failureKinds.Count} of {s_sequenceCount} sequences differ";
         output.WriteLine($"{profile.Name}: {summary}, and retries hid {environment.HiddenConflictCount} conflicts");

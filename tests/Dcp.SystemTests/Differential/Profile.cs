@@ -7,6 +7,11 @@ internal sealed record Profile(string Name)
 {
     private const string RoundRobinSetting = "server_round_robin";
 
+    /// <summary>dcp reads a catalog of this size only after it has served its first clients.</summary>
+    private const string LargeCatalogSql =
+        "create schema padding; do $$begin for n in 1..3100 loop "
+        + "execute format('create function padding.f%s() returns int return 1', n); end loop; end$$;";
+
     /// <summary>
     /// The profiles for PostgreSQL. Most use round robin, so that every transaction gets another server.
     /// </summary>
@@ -34,6 +39,8 @@ internal sealed record Profile(string Name)
         new("hardened") { SetupSql = Schema.HardeningSql + Schema.DefaultsSql },
         new("hardened-roles") { SetupSql = Schema.HardeningSql + Schema.LoginMaySetSql },
         new("latin1") { Encoding = "LATIN1" },
+        new("cold-large") { StartsCold = true, SetupSql = LargeCatalogSql },
+        new("cold-blocked") { StartsCold = true, LocksCatalog = true },
     ];
 
     /// <summary>Further keys of the database entry.</summary>
@@ -52,6 +59,11 @@ internal sealed record Profile(string Name)
     internal bool AlwaysSwitchesServer { get; init; } = true;
 
     internal bool HasStandby { get; init; }
+
+    /// <summary>Each sequence begins with an entry that has neither servers nor a copy of the catalog.</summary>
+    internal bool StartsCold { get; init; }
+
+    internal bool LocksCatalog { get; init; }
 
     /// <summary>Privileges on settings exist from PostgreSQL 15.</summary>
     internal int MinPostgresVersion { get; init; } = 15;

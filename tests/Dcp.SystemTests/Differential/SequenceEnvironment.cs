@@ -16,6 +16,7 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
     private FakeCluster? _cockroach;
     private PoolerProcess _pooler = null!;
     private BlockingClient _console = null!;
+    private BlockingClient? _lockHolder;
     private int _entryCount;
     private int _firstOrderId;
     private bool _hasTimedOut;
@@ -42,10 +43,22 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
         foreach (var database in (string[])[PooledDatabase, DirectDatabase])
         {
             _adminClients.Add(new BlockingClient(ServerAddress, database, Users.Admin));
-            _adminClients[^1].Execute(SubstituteDatabase(Schema.ResetSql + profile.SetupSql, database));
+            _adminClients[^1]
+                .Execute(
+                    SubstituteDatabase(
+                        "drop schema if exists padding cascade;" + Schema.ResetSql + profile.SetupSql,
+                        database
+                    )
+                );
         }
 
         AlignDatabases();
+        if (profile.LocksCatalog)
+        {
+            _lockHolder = new BlockingClient(ServerAddress, PooledDatabase, Users.Admin);
+            _lockHolder.Execute("begin; lock pg_catalog.pg_extension");
+        }
+
         if (profile.HasStandby)
         {
             _standby = await server.StartStandbyAsync();
@@ -60,6 +73,7 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
         DirectPool = new DirectConnections(_cockroach?.Address ?? ServerAddress, DirectDatabase, profile.User);
         _config.Settings[PoolerConfig.ReactorsSetting] = "1";
         _config.Settings["ignore_startup_parameters"] = "";
+        _config.Settings["track_sequences"] = "always";
         _config.Settings["log_connections"] = _config.Settings["log_disconnections"] = "0";
         foreach (var (name, value) in profile.AllSettings)
             _config.Settings[name] = value;
@@ -109,9 +123,16 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
     /// <summary>Makes a round trip through dcp's event loop, which reads the bytes that were sent before it.</summary>
     internal void WaitForPoolerRead() => _console.Execute("SHOW VERSION");
 
+    /// <summary>The reasons for which dcp has closed servers, and so had to log in again, with their counts.</summary>
+    internal IEnumerable<(string Reason, string Count)> ReadServerCloses() =>
+        from line in _console.Execute("SHOW CLOSES")
+        let cells = line.Split('|')
+        where cells is [_, "server", _, not "0", ..]
+        select (cells[2], cells[3]);
+
     internal void Reconnect() => _console.Execute("RECONNECT");
 
-    /// <summary>Makes both databases equal again after a retry or an allowed error has used other order IDs.</summary>
+    /// <summary>Makes both databases equal again after a retry has used other order IDs.</summary>
     internal void AlignDatabases()
     {
         _firstOrderId += 1000;
@@ -149,6 +170,7 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
     public async ValueTask DisposeAsync()
     {
         _console?.Dispose();
+        _lockHolder?.Dispose();
         DirectPool?.Dispose();
         _adminClients.ForEach(admin => admin.Dispose());
         if (_pooler is not null)
@@ -178,6 +200,9 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
     /// <summary>Opens all server connections, so that there are some to move between.</summary>
     private void FillPool()
     {
+        if (profile.StartsCold)
+            return;
+
         List<BlockingClient> clients =
         [
             .. Sequence.ClientLetters.Select(_ => new BlockingClient(PoolerAddress, EntryName, profile.User)),

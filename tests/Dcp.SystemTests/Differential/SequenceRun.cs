@@ -60,11 +60,6 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
     private Difference? RunStep(Step step)
     {
         _completedSteps.Add(step);
-        foreach (var (client, pair) in _clients)
-        {
-            if (client != (step as Step.SendPipelines)?.Client)
-                pair.SequenceValues.OnOtherActivity();
-        }
 
         switch (step)
         {
@@ -115,7 +110,6 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
             return rejection;
 
         _hasInserted |= pipeline.Statements.Any(one => one.Sql.StartsWith("insert", StringComparison.Ordinal));
-        var wasInTransaction = pair.Direct.IsInTransaction;
         var (expected, actual) = pipeline.MeetsConflict
             ? ExchangeWithConflict(pair, pipeline)
             : Exchange(pair, pipeline);
@@ -127,34 +121,16 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
             actual.RemoveAll(IsConfirmation);
         }
 
-        var allowedErrorIndex = pair.SequenceValues.ApplyLimits(pipeline, wasInTransaction, expected, actual);
-        if (allowedErrorIndex is not { } index)
-            return Compare(pair, expected, actual) ?? (signalsTarget ? CompareTarget() : null);
+        return Compare(pair, expected, actual) ?? (signalsTarget ? CompareTarget() : null);
 
-        if (!AreEquivalent(expected[..index], actual[..index]))
-            return CreateDifference(expected, actual);
-
-        // The error has aborted a transaction on one side only.
-        if (pair.Direct.IsInTransaction || pipeline.Messages.Length > 1 || pipeline.Statements.Count() > 1)
-        {
-            Disconnect(client);
-            environment.AlignDatabases();
-        }
-
-        return null;
-
-        static bool IsConfirmation(string line) =>
-            line[0] is '1' or '2' or 'n' or 'T' && !SequenceValues.DescribesRead(line);
+        static bool IsConfirmation(string line) => line[0] is '1' or '2' or 'n' or 'T';
     }
 
     private (List<string> Expected, List<string> Actual) Exchange(ConnectionPair pair, Pipeline pipeline)
     {
         var expected = SendDirect(pair, pipeline);
 
-        // An error on one side only may change the number of responses.
-        var mayFail = pipeline.Statements.Any(statement => statement.ReadsSequence);
-        var responseCount = mayFail ? pipeline.ResponseCount : expected.Count(line => line[0] == 'Z');
-        return (expected, SendPooled(pair, pipeline, responseCount));
+        return (expected, SendPooled(pair, pipeline, expected.Count(line => line[0] == 'Z')));
     }
 
     /// <summary>
@@ -325,8 +301,5 @@ internal sealed class SequenceRun(SequenceEnvironment environment, Sequence sequ
         BlockingClient Direct,
         BlockingClient Pooled,
         KeyValuePair<string, string>[] Startup
-    )
-    {
-        internal SequenceValues SequenceValues { get; } = new();
-    }
+    );
 }

@@ -29,12 +29,6 @@ internal sealed record Statement(string Sql)
     public bool SignalsTarget =>
         Sql.Contains(TargetPid, StringComparison.Ordinal) || ParameterValues.Contains(TargetPid);
 
-    public bool InsertsOrder => Sql.StartsWith("insert into public.orders", StringComparison.Ordinal);
-
-    public bool ReadsSequence =>
-        Sql.Contains("lastval()", StringComparison.OrdinalIgnoreCase)
-        || Sql.Contains("currval(", StringComparison.Ordinal);
-
     public bool ResetsInFunction => MayReset && Sql.StartsWith("select", StringComparison.Ordinal);
 
     /// <summary>May give another response after an earlier statement of its batch.</summary>

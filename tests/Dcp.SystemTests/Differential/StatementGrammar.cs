@@ -203,7 +203,7 @@ internal sealed class StatementGrammar(Random random, SequenceFocus focus, Profi
     private Statement NextFunctionCall()
     {
         var setting = Pick(focus.Settings);
-        var (name, suffix, value) = (setting.Name, setting.RoutineSuffix, Text.QuoteLiteral(Pick(setting.Values)));
+        var (name, suffix, value) = (setting.Name, setting.RoutineSuffix, NextArgument(setting));
 
         // In session pooling, a function's RESET does not restore a startup parameter. The fake would undo that RESET
         // in a rollback, as PostgreSQL does, but keep dcp's SET after it, as CockroachDB does.
@@ -228,12 +228,23 @@ internal sealed class StatementGrammar(Random random, SequenceFocus focus, Profi
         };
     }
 
+    /// <summary>
+    /// A computed role or tenant that equals a database's default restores the startup value, because no query tells
+    /// it from NULL. GuestTests has that rule.
+    /// </summary>
+    private string NextArgument(Setting setting) =>
+        Text.QuoteLiteral(
+            Pick(setting.Values) is var value && value is "none" or "nobody" && focus.HasAny(Features.Startup)
+                ? setting.Values[1]
+                : value
+        );
+
     private Statement NextProcedureCall()
     {
         var setting = Pick(focus.Settings);
         return setting == Setting.SessionUser || random.Next(3) > 0
             ? Pick("call public.undo()", "call public.keep()", "do $$ begin rollback; end $$")
-            : $"call public.commit_{setting.RoutineSuffix}({Text.QuoteLiteral(Pick(setting.Values))})";
+            : $"call public.commit_{setting.RoutineSuffix}({NextArgument(setting)})";
     }
 
     private Statement NextReset() =>

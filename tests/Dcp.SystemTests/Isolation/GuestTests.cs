@@ -179,16 +179,11 @@ public sealed class GuestTests(PostgresFixture postgres)
     [Theory]
     [InlineData("select public.act_as(null)")]
     [InlineData("select public.act_as(public.nothing())")]
-    [InlineData("select public.act_as('none')")]
-    [InlineData("select public.enter(null)")]
     [InlineData("select public.enter('')")]
     [InlineData("select public.leave()")]
     [InlineData("select public.log_out()")]
-    [InlineData("select public.enter(public.nothing())")]
     [InlineData("select public.enter(coalesce(null, ''))")]
-    [InlineData("select public.enter(nullif('', ''))")]
     [InlineData("select public.enter_or_leave(null)")]
-    [InlineData("select public.enter_checked(null)")]
     [InlineData("insert into public.exits values (null)")]
     [InlineData("select public.use_schema(null)")]
     [InlineData("select public.use_schema('\"$user\", public')")]
@@ -203,7 +198,6 @@ public sealed class GuestTests(PostgresFixture postgres)
     [InlineData("reset all; set local search_path = other; select public.set_any('work_mem', '5MB')")]
     [InlineData("reset all; set local search_path = other; select public.enter('b')")]
     [InlineData("begin; reset all; set local search_path = other\nselect public.set_any('work_mem', '5MB')\ncommit")]
-    [InlineData("begin; reset role; set local role none\nselect public.set_any('work_mem', '5MB')\ncommit")]
     public async Task Startup_values_survive_a_computed_NULL_or_a_hidden_RESET(string script)
     {
         await using var setup = await StartAsync(FunctionsSql);
@@ -235,6 +229,27 @@ public sealed class GuestTests(PostgresFixture postgres)
                     Send.Sync,
                 ]
             );
+    }
+
+    /// <summary>No query tells a computed NULL from the default, so the reading with fewer rights counts.</summary>
+    [Theory]
+    [InlineData("select public.act_as('none')", "acme")]
+    [InlineData("select public.enter(null)", "NULL")]
+    [InlineData("select public.enter(public.nothing())", "NULL")]
+    [InlineData("select public.enter(nullif('', ''))", "NULL")]
+    [InlineData("select public.enter_checked(null)", "NULL")]
+    [InlineData("begin; reset role; set local role none\nselect public.set_any('work_mem', '5MB')", "acme")]
+    public async Task A_computed_default_restores_the_startup_role_but_no_tenant(string script, string tenant)
+    {
+        await using var setup = await StartAsync(FunctionsSql);
+        using var anna = await setup.LogInAsync(
+            KeyValuePair.Create("options", $"-c role={_role} -c search_path=shop -c app.tenant=acme")
+        );
+
+        foreach (var sql in script.Split('\n'))
+            await anna.Pooled.QueryAsync(sql);
+
+        Assert.Equal([$"{_role}|shop|{tenant}|"], await anna.Pooled.QueryAsync(StateSql));
     }
 
     private Task<Setup> StartAsync(string sql, params (string Name, string Value)[] settings) =>

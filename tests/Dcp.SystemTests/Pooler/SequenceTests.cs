@@ -37,7 +37,7 @@ public sealed class SequenceTests(PostgresFixture postgres)
         AssertUndefined(await QueryAsync(secondClient, query, isExtended));
 
         Assert.Equal(["2"], await QueryAsync(secondClient, "select nextval('numbers')", isExtended));
-        AssertUndefined(await QueryAsync(firstClient, query, isExtended));
+        Assert.Equal(["1"], await QueryAsync(firstClient, query, isExtended));
 
         // Within a transaction no other client can use the server.
         await QueryAsync(firstClient, "begin", isExtended);
@@ -87,7 +87,12 @@ public sealed class SequenceTests(PostgresFixture postgres)
     {
         var database = await CreateDatabaseAsync();
         await using var pooler = await DcpProcess.StartAsync(
-            PoolerConfig.For(postgres.Server, ("default_pool_size", 2), ("server_round_robin", 1))
+            PoolerConfig.For(
+                postgres.Server,
+                ("default_pool_size", 2),
+                ("server_round_robin", 1),
+                ("track_sequences", "always")
+            )
         );
         using var firstClient = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
         using var secondClient = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);

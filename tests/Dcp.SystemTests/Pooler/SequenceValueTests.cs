@@ -43,7 +43,7 @@ public sealed class SequenceValueTests(PostgresFixture postgres)
             // Like a PHP request, each round is a new client. The first one teaches the pool.
             using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
             var id = await client.QueryAsync(InsertSql);
-            if (round > 1)
+            if (round > 0)
                 await other.QueryAsync(InsertSql);
 
             Assert.Equal(id, await client.QueryAsync(s_reads[read]));
@@ -55,7 +55,7 @@ public sealed class SequenceValueTests(PostgresFixture postgres)
     public async Task The_first_call_works_in_a_transaction_on_another_server(string read)
     {
         var database = await CreateDatabaseAsync();
-        await using var pooler = await StartAsync(poolSize: 2);
+        await using var pooler = await StartAsync(poolSize: 2, tracking: "always");
         using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
         using var other = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
         await other.QueryAsync("begin");
@@ -146,6 +146,10 @@ public sealed class SequenceValueTests(PostgresFixture postgres)
     [Theory]
     [InlineData("update orders set id = id")]
     [InlineData("delete from orders where false")]
+    [InlineData("begin; update orders set id = id")]
+    [InlineData("begin; insert into orders values (0)")]
+    [InlineData("begin; insert into orders select last_value from pg_sequences")]
+    [InlineData("begin; select setval('orders_id_seq', 7, false)")]
     public async Task The_first_call_after_a_write_without_a_new_value_gets_no_other_client_s(string sql)
     {
         var database = await CreateDatabaseAsync();
@@ -185,7 +189,7 @@ public sealed class SequenceValueTests(PostgresFixture postgres)
     }
 
     [Fact]
-    public async Task A_client_that_never_asks_stops_paying_for_the_values()
+    public async Task A_pool_that_never_asks_pays_nothing_for_the_values()
     {
         var database = await CreateDatabaseAsync();
         await using CountingRelay relay = new(postgres.Port);
@@ -195,13 +199,12 @@ public sealed class SequenceValueTests(PostgresFixture postgres)
         for (var i = 0; i < 10; i++)
         {
             await php.QueryAsync(InsertSql);
-            await php.QueryAsync("select lastval()");
             await worker.QueryAsync(InsertSql);
         }
 
         relay.ReadAndResetCounts();
         for (var i = 0; i < 10; i++)
-            await worker.QueryAsync(InsertSql);
+            await (i % 2 == 0 ? worker : php).QueryAsync(InsertSql);
 
         Assert.Equal((10, 10), relay.ReadAndResetCounts());
     }
@@ -226,6 +229,85 @@ public sealed class SequenceValueTests(PostgresFixture postgres)
         Assert.Equal(1, relay.ReadAndResetCounts().RoundTrips);
     }
 
+    [Theory]
+    [InlineData("select setval('orders_id_seq', 99)", "select lastval()", "99")]
+    [InlineData("select setval('spare', 99)", "select lastval()", "1")]
+    [InlineData("select 1", "insert into log select id from orders where id = lastval() returning n", "1")]
+    [InlineData(
+        "select 1",
+        "select sum(b - a) from (select nextval('spare') a, currval('spare') b from generate_series(1, 3)) s",
+        "0"
+    )]
+    [InlineData("select run('select set' || $$val('orders_id_seq', 99)$$)", "select currval('orders_id_seq')", "99")]
+    [InlineData("begin\ninsert into late values (1)\nselect lastval()\ncommit", "select lastval()", "2")]
+    [InlineData("create table other(n int)", "select currval('orders_id_seq')", "1")]
+    public async Task A_value_follows_the_client_s_later_statements(string between, string read, string expected)
+    {
+        var database = await CreateDatabaseAsync(
+            """
+            create sequence spare; create table log(n int); create table late(n int);
+            create function run(sql text) returns void language plpgsql as 'begin execute sql; end';
+            create function audit() returns trigger language plpgsql
+                as 'begin insert into orders default values; return null; end';
+            create constraint trigger audit after insert on late initially deferred
+                for each row execute function audit()
+            """
+        );
+        await using var pooler = await StartAsync(poolSize: 1, tracking: "always");
+        using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        using var other = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        foreach (var sql in (string[])["select nextval('spare')", InsertSql, between])
+        {
+            foreach (var request in sql.Split('\n'))
+                await client.QueryAsync(request);
+            await other.QueryAsync("select nextval('spare')");
+        }
+
+        Assert.Equal([expected], await client.QueryAsync(read));
+    }
+
+    [Fact]
+    public async Task The_error_for_a_write_before_the_pool_s_first_call_names_the_setting()
+    {
+        var database = await CreateDatabaseAsync();
+        await using var pooler = await StartAsync(poolSize: 1);
+        await using var client = await pooler.ConnectAsync(database, Users.Admin);
+        await using var other = await pooler.ConnectAsync(database, Users.Admin);
+        await client.ExecuteAsync(InsertSql);
+        await other.ExecuteAsync(InsertSql);
+
+        var error = await Assert.ThrowsAsync<Npgsql.PostgresException>(() => client.ScalarAsync("select lastval()"));
+
+        Assert.Contains("track_sequences = always", error.Hint, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Values_and_their_tracking_survive_an_online_restart(bool staysConnected)
+    {
+        var database = await CreateDatabaseAsync();
+        using SharedTempDirectory sockets = new();
+        var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 1), ("unix_socket_dir", sockets.Path));
+        await using var old = await DcpProcess.StartAsync(config);
+        await using var first = await old.ConnectAsync(database, Users.Admin);
+        await first.ExecuteAsync($"{InsertSql}; select lastval()");
+        await first.ExecuteAsync(InsertSql);
+        if (!staysConnected)
+            await first.CloseAsync();
+
+        await using var current = await DcpProcess.TakeOverAsync(config, old);
+        await old.WaitForExitAsync();
+
+        await using var second = await current.ConnectAsync(database, Users.Admin);
+        await using var third = await current.ConnectAsync(database, Users.Admin);
+        await second.ExecuteAsync(InsertSql);
+        await third.ExecuteAsync(InsertSql);
+        Assert.Equal("3", await second.ScalarAsync("select lastval()"));
+        if (staysConnected)
+            Assert.Equal("2 2", await first.ScalarAsync("select lastval() || ' ' || currval('orders_id_seq')"));
+    }
+
     private static Request Run(string name, string sql, params string[] values) =>
         Request.Create(
             sql,
@@ -233,9 +315,14 @@ public sealed class SequenceValueTests(PostgresFixture postgres)
             (Action<IBufferWriter<byte>>[])[Send.Parse(name, sql), Send.Bind(name, values), Send.Execute, Send.Sync]
         );
 
-    private Task<PoolerProcess> StartAsync(int poolSize) =>
+    private Task<PoolerProcess> StartAsync(int poolSize, string tracking = "auto") =>
         DcpProcess.StartAsync(
-            PoolerConfig.For(postgres.Server, ("default_pool_size", poolSize), ("server_round_robin", 1))
+            PoolerConfig.For(
+                postgres.Server,
+                ("default_pool_size", poolSize),
+                ("server_round_robin", 1),
+                ("track_sequences", tracking)
+            )
         );
 
     private Task<PoolerProcess> StartBeforeAsync(CountingRelay relay, string database)

@@ -36,6 +36,7 @@ public sealed class InheritedStateTests(PostgresFixture postgres)
 
     [Theory]
     [InlineData("session", "transaction")]
+    [InlineData("transaction", "session")]
     public async Task A_client_keeps_its_state_although_the_pool_mode_has_changed(string before, string after)
     {
         await using ProcessChain chain = new();

@@ -10,11 +10,13 @@ public sealed class StateCostTests
 {
     private static readonly StateCause s_listenCause = new(
         StoredFingerprint.FromSql("select add_job(1)"u8),
-        "calls add_job, which runs LISTEN"
+        "calls add_job, which runs LISTEN",
+        CodeEffects: StateEffects.Listens
     );
     private static readonly StateCause s_settingCause = new(
         StoredFingerprint.FromSql("select enter(1)"u8),
-        "calls enter, which sets app.id"
+        "calls enter, which sets app.id",
+        CodeEffects: StateEffects.Settings
     );
 
     [Fact]
@@ -96,6 +98,26 @@ public sealed class StateCostTests
             AdvancePeriod(harness, pool, transactions, costlyTransactions, s_listenCause);
 
         Assert.Empty(harness.Pooler.Log.Problems.All);
+    }
+
+    [Fact]
+    public async Task Repeated_replacements_of_servers_are_a_problem_until_they_stop()
+    {
+        await using var harness = await PoolerHarness.StartAsync();
+        var (pool, problems) = (CreatePool(harness), harness.Pooler.Log.Problems);
+        for (var i = 0; i < 10; i++)
+        {
+            Assert.Empty(problems.All);
+            pool.Replacements.Add("its state remains", s_listenCause);
+            harness.Transport.Advance(StateCostMonitor.Period);
+        }
+
+        Assert.Matches(
+            "keeps replacing server connections: its state remains.*add_job",
+            Assert.Single(problems.All).Text
+        );
+        harness.Transport.Advance(TimeSpan.FromMinutes(2));
+        Assert.NotNull(Assert.Single(problems.All).EndedAt);
     }
 
     [Fact]

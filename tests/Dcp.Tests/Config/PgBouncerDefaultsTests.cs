@@ -27,6 +27,7 @@ public sealed class PgBouncerDefaultsTests
         ["log_format"] = "text is PgBouncer's format",
         ["tls_records"] = "neither clients nor the database can tell",
         ["reactors"] = "neither clients nor the database can tell",
+        ["track_sequences"] = "nothing is tracked with transaction_state = ignore",
         ["transport"] = "neither clients nor the database can tell",
     };
 

@@ -126,7 +126,7 @@ public sealed class SettingsTableTests
         foreach (var setting in SettingsTable.All.Where(s => s.Name != "defaults"))
         {
             var changedSettings = GetCandidateValues(setting)
-                .Append(keyFile)
+                .Concat([keyFile, "always"])
                 .Select(v => setting.Apply(PoolerSettings.Default, v))
                 .FirstOrDefault(c => c is not null && !setting.HasSameValue(c, PoolerSettings.Default));
 

@@ -55,7 +55,11 @@ public sealed partial class ResetRewriteTests
         int rules = 0
     )
     {
-        var rewrite = ResetRewrite.Create([.. Encoding.UTF8.GetBytes(sql), 0], (LexerRules)rules, s_startupParameters);
+        var rewrite = ResetRewrite.Create(
+            [.. Encoding.UTF8.GetBytes(sql), 0],
+            (LexerRules)rules,
+            s_startupParameters.Where(name => StartupRestore.IsAscii(s_startupParameters, name))
+        );
         Assert.Equal(
             expected,
             rewrite is null

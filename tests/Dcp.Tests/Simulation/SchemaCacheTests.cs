@@ -72,7 +72,7 @@ public sealed class SchemaCacheTests
 
         // Until the catalog is loaded, any statement may have changed the session.
         Assert.Equal("x", client.Execute("echo x").Row);
-        Assert.Equal(1, CountResets(world));
+        Assert.Equal(1, world.Pools.All.Sum(pool => pool.CountersByReactor.Sum(counters => counters.StateProbes)));
         world.Database.Backends[0].Kill(null);
         world.Database.Schema.Functions = [];
         world.Database.HangOnText = null;

@@ -122,12 +122,12 @@ public sealed class ServerResponseTests
         await using var world = World.Start();
         var server = AcquireServer(world);
         server.Residue.OnSequencesDiscarded();
-        server.Residue.OnLinked(7);
-        server.Residue.OnLinked(7);
+        server.Residue.OnSequenceUsed(7, hasCurrentValues: true);
+        server.Residue.OnSequenceUsed(7, hasCurrentValues: true);
         Assert.Equal(7, server.Residue.SequenceOwnerId);
-        server.Residue.OnLinked(8);
+        server.Residue.OnSequenceUsed(8, hasCurrentValues: true);
         Assert.DoesNotContain(server.Residue.SequenceOwnerId, (long[])[7, 8]);
-        server.Residue.OnLinked(7);
+        server.Residue.OnSequenceUsed(7, hasCurrentValues: true);
         Assert.DoesNotContain(server.Residue.SequenceOwnerId, (long[])[7, 8]);
     }
 

@@ -152,13 +152,13 @@ public sealed class QuickScanTests
                             own,
                             observed with
                             {
-                                Traits = observed.Traits & ~ObservedAnalysis.HasCatalogEffects,
+                                Traits = observed.Traits & ~SqlTraits.HasCatalogEffects,
                             },
                             SchemaEffects.Untracked
                         );
                         Assert.Equal(
                             (effects & ~StateEffects.Transient) != 0,
-                            observed.HasAny(ObservedAnalysis.HasCatalogEffects)
+                            observed.HasAny(SqlTraits.HasCatalogEffects)
                         );
                     }
                 },

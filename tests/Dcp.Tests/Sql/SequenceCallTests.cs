@@ -6,40 +6,44 @@ namespace Dcp.Tests.Sql;
 public sealed class SequenceCallTests
 {
     [Theory]
-    [InlineData("SELECT LASTVAL()", "lastval()")]
-    [InlineData("select pg_catalog . currval( 'a.\"B\"' :: regclass ), 1", "currval('a.\"B\"'::pg_catalog.regclass)")]
-    [InlineData("select * from t where a = lastval() or b = currval('s')", "lastval() currval('s')")]
+    [InlineData("SELECT LASTVAL()", "LASTVAL()")]
+    [InlineData("select pg_catalog . currval( 'a' :: regclass ), 1", "pg_catalog . currval( 'a' :: regclass )")]
+    [InlineData("select * from t where a in (lastval(), currval('s'))", "lastval() currval('s')")]
+    [InlineData("select currval(name), currval(f($1, 'it''s')) from t", "currval(name) currval(f($1, 'it''s'))")]
+    [InlineData("begin;; insert into t values (1, currval('grün')); commit", "currval('grün')")]
+    [InlineData("select * from (select 1, lastval()) x", "lastval()")]
     [InlineData("select 'lastval()', lastval -- currval('s')", "")]
     [InlineData("select * from lastval()", "")]
     [InlineData("select lastval() from t, currval('s')", "")]
+    [InlineData("select * from (select 1 where true) x, currval('s')", "")]
+    [InlineData("delete from t using currval('s')", "")]
     [InlineData("select mine.lastval()", "")]
     [InlineData("begin; declare c cursor for select lastval()", "")]
-    [InlineData("select currval(name) from t", "")]
-    [InlineData("select currval(drop_all('s'))", "")]
-    [InlineData("select currval('it''s')", "")]
+    [InlineData("create function f() returns int8 begin atomic select 1; select lastval(); end", "")]
+    [InlineData("discard sequences; select lastval()", "")]
+    [InlineData("call p(lastval())", "")]
+    [InlineData("select currval('s' || lastval())", "")]
+    [InlineData("select currval('s', 1)", "")]
+    [InlineData("select lastval(1)", "")]
     [InlineData("select currval('s'", "")]
-    [InlineData("select currval('grün'), currval($1), currval('a\\')", "? ? ?")]
-    public void Only_calls_that_are_safe_to_run_for_any_client_are_found(string sql, string expected) =>
-        Assert.Equal(
-            expected,
-            string.Join(
-                ' ',
-                SequenceCall.FindAll(Encoding.UTF8.GetBytes(sql), default, default).Select(call => call.Text ?? "?")
-            )
-        );
-
-    [Fact]
-    public void A_value_keeps_the_column_name_and_the_argument()
+    public void Calls_are_found_only_if_a_subquery_can_replace_each(string sql, string expected)
     {
-        var sql = "select pg_catalog.lastval(), currval('s') as n\0"u8;
-        Dictionary<string, long> values = new() { ["lastval()"] = -1, ["currval('s')"] = 7 };
+        var bytes = Encoding.UTF8.GetBytes(sql);
 
-        var result = SequenceCall.Substitute(sql, SequenceCall.FindAll(sql, default, default), values);
+        var calls = SequenceCall.FindAll(bytes, default).Select(call => Encoding.UTF8.GetString(bytes[call.Span]));
 
-        Assert.Equal(
-            "select (SELECT '-1'::pg_catalog.int8 AS lastval), "
-                + "(SELECT '7'::pg_catalog.int8 AS currval WHERE ('s')::pg_catalog.regclass IS NOT NULL) as n\0",
-            Encoding.UTF8.GetString(result)
-        );
+        Assert.Equal(expected, string.Join(' ', calls));
     }
+
+    [Theory]
+    [InlineData("select NEXTVAL('Orders_id_seq')", "orders_id_seq", false)]
+    [InlineData("nextval('\"a\".\"b\"'::text::regclass)", "b", false)]
+    [InlineData("execute 'select setval(''s'', 1)'", "s", true)]
+    [InlineData("select nextval('s' || tenant)", null, false)]
+    [InlineData("select \"setval\"($1, 1)", null, true)]
+    public void An_advance_names_its_sequence_or_may_mean_any(string sql, string? name, bool isSetval) =>
+        Assert.Equal(
+            [(name is null ? NameKey.AnyName : NameKey.From(name), isSetval)],
+            SequenceIndex.FindAdvances(sql)
+        );
 }

@@ -110,7 +110,7 @@ internal sealed class SocketRow(
             StatementCount = session.ActiveStatements?.ClientStatements.Count ?? 0,
             PinReason = session.StateTracker is { WaitsForLock: true, IsPinned: false }
                 ? "waits for an advisory lock"
-                : StateMessages.Describe(session.StateTracker?.Pins ?? StateEffects.None),
+                : StateKinds.Describe(session.StateTracker?.Pins ?? StateEffects.None),
         };
     }
 

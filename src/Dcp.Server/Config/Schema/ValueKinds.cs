@@ -69,6 +69,11 @@ internal static class ValueKinds
         ("ignore", Config.SessionStateMode.Ignore)
     );
 
+    public static readonly ChoiceKind<SequenceTracking> TrackSequences = new(
+        ("auto", SequenceTracking.Auto),
+        ("always", SequenceTracking.Always)
+    );
+
     public static readonly ChoiceKind<AuthType> AuthType = new(
         ("any", Config.AuthType.Any),
         ("trust", Config.AuthType.Trust),

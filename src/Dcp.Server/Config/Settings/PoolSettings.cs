@@ -46,6 +46,8 @@ public sealed partial record PoolerSettings
     public int MaxPreparedStatements { get; init; }
     public SessionStateMode SessionStateMode { get; init; } = SessionStateMode.Follow;
 
+    public SequenceTracking TrackSequences { get; init; }
+
     public bool PinnedOverflow { get; init; }
 
     public bool ServerCleanAlways { get; init; }
@@ -105,6 +107,14 @@ public enum PoolMode
     Session,
     Transaction,
     Statement,
+}
+
+/// <summary>The time from which a pool reads its clients' sequence values after each write.</summary>
+public enum SequenceTracking
+{
+    /// <summary>From the pool's first call of lastval or currval.</summary>
+    Auto,
+    Always,
 }
 
 /// <summary>
@@ -353,6 +363,14 @@ internal static class PoolSettings
         )
             .PerDatabaseAndUser()
             .PgBouncerDefault("ignore"),
+        new TypedSetting<SequenceTracking>(
+            "track_sequences = auto",
+            ValueKinds.TrackSequences,
+            s => s.TrackSequences,
+            (s, v) => s with { TrackSequences = v },
+            "When dcp begins to keep each client's lastval and currval. With auto, it begins at a pool's first such "
+                + "call, which may fail. Set always if the application makes these calls, as PHP's lastInsertId does."
+        ).PerDatabaseAndUser(),
         new SwitchSetting(
             "pinned_overflow = 1",
             s => s.PinnedOverflow,

@@ -1,5 +1,6 @@
 using Dcp.Server.Config;
 using Dcp.Server.Config.Schema;
+using Dcp.Server.Sql;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Diagnostics;
@@ -89,6 +90,9 @@ internal sealed class EntryAdvice
         if (Array.TrueForAll(Pools, pool => GetMode(pool) == PoolMode.Session))
             yield break;
         yield return (StateKey, "follow");
+        var uses = Pools.SelectMany(pool => pool.Applications).SelectMany(application => application.Uses);
+        if (uses.Any(use => use.Kind == SessionStateKind.SequenceValue))
+            yield return ("track_sequences", "always");
         if (_size is { } size)
             yield return (SizeKey, $"{size}");
 

@@ -1,6 +1,7 @@
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Session;
+using Dcp.Server.Sql;
 
 namespace Dcp.Server.Diagnostics;
 

@@ -64,6 +64,17 @@ internal sealed class OwnStatements(Pool pool, Dialect dialect, bool isStandby)
             server => ServerReset.RunAsync(server)
         );
         yield return new(
+            "sequence discard",
+            "In transaction pooling, a client that calls lastval or currval may be disconnected. Use RETURNING.",
+            ServerReset.DiscardSequencesAsync
+        );
+        if (dialect.HasNativeCatalog)
+            yield return new(
+                "sequence value query",
+                "If clients call lastval or currval, each write costs more queries, which may log errors.",
+                Query(SequenceReading.GetSql(SequenceSet.Any))
+            );
+        yield return new(
             "read-only transaction",
             "A read that loses its server cannot be repeated, and its client is disconnected.",
             Send(ReadOnlyRepeat.BeginSql, "COMMIT")

@@ -7,15 +7,10 @@ namespace Dcp.Server.Pools;
 internal static class PoolWaitExtensions
 {
     /// <summary>Takes a server for dcp's own use; null if none is free in time. On that reactor.</summary>
-    internal static async Task<ServerConnection?> BorrowAsync(
-        this Pool pool,
-        Reactor reactor,
-        TimeSpan timeout,
-        long preferredServerId = 0
-    )
+    internal static async Task<ServerConnection?> BorrowAsync(this Pool pool, Reactor reactor, TimeSpan timeout)
     {
         Signal signal = new(reactor);
-        Waiter waiter = new(signal) { PreferredServerId = preferredServerId };
+        Waiter waiter = new(signal);
         using Deadline deadline = new(signal, timeout);
         var server = pool.Rent(waiter);
         while (server is null && waiter.Failure is null && !deadline.IsExpired)

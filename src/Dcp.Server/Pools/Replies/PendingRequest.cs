@@ -12,7 +12,9 @@ internal record struct PendingRequest
     internal RequestKind Kind { readonly get; set; }
 
     /// <summary>The request is dcp's own, so the client does not see the reply.</summary>
-    internal bool IsInternal { get; init; }
+    internal bool IsInternal { readonly get; set; }
+
+    internal Placement Placement { readonly get; set; }
 
     /// <summary>The server did not receive the request. dcp answers it when its turn comes.</summary>
     internal bool IsSynthetic { get; init; }

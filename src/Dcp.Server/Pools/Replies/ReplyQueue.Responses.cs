@@ -16,8 +16,6 @@ internal sealed partial class ReplyQueue
     /// </summary>
     internal bool OnResponse(BackendCode code)
     {
-        if (PrependedCount > 0)
-            return OnPrependedResponse(code);
         SkipRequestsWithoutReply();
         WasReplyInternal = false;
         switch (code)
@@ -79,9 +77,6 @@ internal sealed partial class ReplyQueue
     /// <summary>Handles ReadyForQuery. False if no request expects it.</summary>
     internal bool OnReadyForQuery(TransactionStatus status)
     {
-        // A prepended statement has failed. The server is of no further use, so the queue stays as it is.
-        if (PrependedCount > 0)
-            return WasReplyInternal = _isSkippingUntilSync;
         SkipRequestsWithoutReply();
         WasReplyInternal = false;
         if (OldestKind is not (RequestKind.Query or RequestKind.Sync or RequestKind.FunctionCall))
@@ -114,7 +109,7 @@ internal sealed partial class ReplyQueue
     {
         reply = default;
         SkipRequestsWithoutReply();
-        if (!Oldest.IsSynthetic || PrependedCount > 0)
+        if (!Oldest.IsSynthetic)
             return false;
         reply = Oldest.SyntheticReply;
         Dequeue();
@@ -128,22 +123,6 @@ internal sealed partial class ReplyQueue
 
     /// <summary>Undoes the oldest batch's effects on prepared statements, as it will never be answered.</summary>
     internal void OnBatchLost() => OnError();
-
-    private bool OnPrependedResponse(BackendCode code)
-    {
-        WasReplyInternal = true;
-        PrependedCount -= code == BackendCode.CommandComplete ? 1 : 0;
-        _isSkippingUntilSync |= code == BackendCode.ErrorResponse;
-        return code
-            is BackendCode.ParseComplete
-                or BackendCode.BindComplete
-                or BackendCode.CloseComplete
-                or BackendCode.DataRow
-                or BackendCode.CommandComplete
-                or BackendCode.ErrorResponse
-                or BackendCode.NoticeResponse
-                or BackendCode.NotificationResponse;
-    }
 
     private void BeginCopyIn()
     {

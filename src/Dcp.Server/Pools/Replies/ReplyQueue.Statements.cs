@@ -53,8 +53,7 @@ internal sealed partial class ReplyQueue
     internal bool HasEarlierBatch => _positions.LastBatchEnd >= _firstPosition;
 
     /// <summary>The current batch has no Sync or query at its end yet. A Sync from dcp would end it.</summary>
-    internal bool IsBatchOpen =>
-        _endPosition == _firstPosition ? HasUnsyncedBatch : _positions.LastBatchMessage > _positions.LastBatchEnd;
+    internal bool IsBatchOpen => HasRequests ? _positions.LastBatchMessage > _positions.LastBatchEnd : HasUnsyncedBatch;
 
     /// <summary>
     /// An unanswered request may change whether the client has this name, whether the server has this

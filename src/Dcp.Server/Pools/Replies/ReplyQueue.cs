@@ -71,22 +71,22 @@ internal sealed partial class ReplyQueue
     internal bool IsResynchronizing { get; private set; }
 
     /// <summary>Replies are missing, or a batch is open.</summary>
-    internal bool IsBusy => _endPosition > _firstPosition || HasUnsyncedBatch || _isInCopyIn;
+    internal bool IsBusy => HasRequests || HasUnsyncedBatch || _isInCopyIn;
 
     /// <summary>No reply is missing and no transaction is open, so the server may be released.</summary>
     internal bool IsInSync => !IsBusy && !NeedsResync && Status == TransactionStatus.Idle;
 
-    /// <summary>
-    /// The number of dcp's unanswered statements in front of a client's first request. They take no position, so that
-    /// the request is tracked as if it were alone.
-    /// </summary>
-    internal int PrependedCount { get; private set; }
+    /// <summary>The server has not answered all of dcp's statements before the client's request.</summary>
+    internal bool AwaitsPrepended => Oldest.Placement == Placement.Before;
 
-    /// <summary>
-    /// dcp has sent Bind, Execute and Sync behind a client's last request. They take their positions with
-    /// <see cref="ExpectAppended"/>, so that the client's response ends first.
-    /// </summary>
-    internal bool HasAppended { get; private set; }
+    /// <summary>The server owes nothing at all, not even to dcp's statements around a request.</summary>
+    internal bool IsSettled => _endPosition == _firstPosition && !HasUnsyncedBatch && !_isInCopyIn && !NeedsResync;
+
+    /// <summary>There are other unanswered requests than dcp's statements before and after a client's.</summary>
+    private bool HasRequests =>
+        _endPosition > _firstPosition
+        && Oldest.Placement != Placement.After
+        && SlotAt(_endPosition - 1).Placement != Placement.Before;
 
     /// <summary>The server ignores all requests until the next Sync, or until the end of a COPY.</summary>
     internal bool IsIgnoringRequests => _isSkippingUntilSync || _isInCopyIn;
@@ -152,17 +152,15 @@ internal sealed partial class ReplyQueue
         Enqueue() = request;
     }
 
-    internal void OnPrepended() => PrependedCount++;
-
-    internal void OnAppended() => HasAppended = true;
-
-    internal void ExpectAppended()
+    /// <summary>Records one of dcp's messages that belongs to no batch of the client.</summary>
+    internal void OnSentAround(RequestKind kind, Placement placement)
     {
-        HasAppended = false;
-        OnSent(RequestKind.Bind);
-        OnSent(RequestKind.Execute);
-        OnSent(RequestKind.Sync);
+        ref var request = ref Enqueue();
+        (request.Kind, request.Placement, request.IsInternal) = (kind, placement, true);
     }
+
+    /// <summary>The kind of the unanswered request that has this many before it.</summary>
+    internal RequestKind GetKind(int index) => SlotAt(_firstPosition + index).Kind;
 
     /// <summary>Marks the position of a request. False if the server will not answer it.</summary>
     private bool TrackRequest(RequestKind request, bool invalidatesUnnamed)
@@ -213,10 +211,7 @@ internal sealed partial class ReplyQueue
     /// <summary>Handles the complete response to a query, which is the only request and has succeeded.</summary>
     internal void CompleteQuery(TransactionStatus status)
     {
-        Debug.Assert(
-            OldestKind == RequestKind.Query && _endPosition == _firstPosition + 1,
-            "only one query may be unanswered"
-        );
+        Debug.Assert(OldestKind == RequestKind.Query, "the oldest request must be a query");
         // A simple query sets no other field, so only the kind is cleared.
         Oldest.Kind = RequestKind.None;
         _firstPosition++;
@@ -228,8 +223,11 @@ internal sealed partial class ReplyQueue
     /// <summary>Handles the complete response to a batch, which has succeeded and has changed no statement.</summary>
     internal void CompleteBatch(TransactionStatus status)
     {
-        while (_firstPosition < _endPosition)
-            SlotAt(_firstPosition++) = default;
+        for (var kind = RequestKind.None; kind != RequestKind.Sync; _firstPosition++)
+        {
+            ref var request = ref Oldest;
+            (kind, request) = (request.Kind, default);
+        }
 
         WasReplyInternal = _awaitsOnlyReadyForQuery = HasUnsyncedBatch = false;
         _syncsInCopyCount = 0;
@@ -237,15 +235,13 @@ internal sealed partial class ReplyQueue
     }
 
     /// <summary>
-    /// Records an internal Close and Sync. The reply to the Close is a marker: every uncertain ReadyForQuery from the
+    /// Expects dcp's own Close and Sync. The reply to the Close is a marker: every uncertain ReadyForQuery from the
     /// failed COPY arrives before it.
     /// </summary>
     internal void Resynchronize()
     {
         Debug.Assert(NeedsResync && !IsBusy, "only a doubt about the end of a COPY may be left");
         IsResynchronizing = true;
-        OnSent(new PendingRequest { Kind = RequestKind.Close, IsInternal = true });
-        OnSent(new PendingRequest { Kind = RequestKind.Sync, IsInternal = true });
     }
 
     internal void Reset()

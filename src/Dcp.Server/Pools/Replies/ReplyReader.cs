@@ -1,4 +1,5 @@
 using Dcp.Server.PreparedStatements;
+using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
@@ -48,6 +49,9 @@ internal static class ReplyReader
             or BackendCode.NoticeResponse when FinalMessages.TryRecord(server, code, body):
                 return new(ReplyKind.Final);
             case BackendCode.ErrorResponse:
+                // dcp's record of the session already assumes that the prepended statements succeed.
+                if (replies.AwaitsPrepended)
+                    server.MarkForClose(CloseReason.SettingsRestoreFailed);
                 server.OnError(isShutdown: ShutdownError.Matches(body));
                 events = ServerEvents.Failed;
                 break;

@@ -12,7 +12,7 @@ internal enum DirtyState : byte
     /// <summary>Custom settings with unknown names, and the seed of random().</summary>
     Settings = 1 << 0,
 
-    /// <summary>Numbers from sequences that their client has discarded.</summary>
+    /// <summary>The results of currval and lastval, if they are not the next client's.</summary>
     Sequences = 1 << 1,
 
     /// <summary>Cached plans, which may contain the values of a client's settings as constants.</summary>

@@ -30,6 +30,7 @@ internal static class ExtensionState
         if (await SchemaLoader.QueryAsync(server, Sql) is { Error: null, FirstValue: "f" } && server.IsUsable)
             return true;
 
+        server.Pool.Replacements.Add("an extension has state that no reset removes");
         server.Pool.Discard(server, CloseReason.NotResettable);
         return false;
     }

@@ -18,6 +18,7 @@ namespace Dcp.Server.Pools;
 internal static class ServerReset
 {
     internal const string DiscardPlansSql = "DISCARD PLANS";
+    internal const string DiscardSequencesSql = "DISCARD SEQUENCES";
 
     private const string ResetSessionSql =
         "RESET SESSION AUTHORIZATION;RESET ROLE;RESET ALL;CLOSE ALL;UNLISTEN *;"
@@ -75,7 +76,7 @@ internal static class ServerReset
             : shouldAudit ? await SessionAudit.RunAsync(server)
             : null;
         if (error is not null)
-            pool.Discard(server, CloseReason.ResetFailed.WithDetail(error.Message));
+            CloseAfterFailure(server, CloseReason.ResetFailed, error);
         else if (
             pool.Database.Schema.IsRefreshDue(pool, server.Reactor.Now)
             && !await pool.Database.Schema.RefreshAsync(server)
@@ -116,7 +117,7 @@ internal static class ServerReset
             : needsReset ? await RunAsync(server)
             : null;
         if (error is not null)
-            pool.Discard(server, CloseReason.ResetQueryFailed.WithDetail(error.Message));
+            CloseAfterFailure(server, CloseReason.ResetQueryFailed, error);
         else if (shouldRefreshSchema && !await pool.Database.Schema.RefreshAsync(server))
             pool.Discard(server, CloseReason.NotInSyncAfterReset);
         else
@@ -137,6 +138,23 @@ internal static class ServerReset
         return (await SettingsRestore.RunAsync(server, desired)).Error;
     }
 
+    /// <summary>Removes the server's <see cref="DirtyState"/>.</summary>
+    internal static async Task<ErrorFields?> CleanAsync(ServerConnection server)
+    {
+        var dirty = server.Residue.Dirty;
+        var keepSequences = (dirty & DirtyState.Sequences) == 0;
+        var error = dirty == DirtyState.Sequences ? null : await RunAsync(server, keepSequences);
+        return error
+            ?? (keepSequences || server.Residue.SequenceOwnerId == 0 ? null : await DiscardSequencesAsync(server));
+    }
+
+    /// <summary>After an error, the server has to be closed.</summary>
+    internal static async Task<ErrorFields?> DiscardSequencesAsync(ServerConnection server)
+    {
+        server.Residue.OnSequencesDiscarded();
+        return (await ServerQuery.QueryAsync(server, DiscardSequencesSql)).Error;
+    }
+
     /// <summary>Rolls back an idle transaction, resets the server and returns it to its pool.</summary>
     internal static async Task RollBackAsync(ServerConnection server)
     {
@@ -150,6 +168,15 @@ internal static class ServerReset
     /// A new seed for random(), so that the next client's numbers do not follow from another's setseed().
     /// </summary>
     internal static string GenerateSeed() => $"{RandomNumberGenerator.GetInt32(1_000_000) / 1_000_000.0:F6}";
+
+    private static void CloseAfterFailure(ServerConnection server, CloseReason reason, ErrorFields error)
+    {
+        reason = reason.WithDetail(error.Message);
+        if (!error.IsFatal)
+            server.Pool.Replacements.Add(reason.Text);
+
+        server.Pool.Discard(server, reason);
+    }
 
     /// <summary>Applies the settings of connect_query again after a reset.</summary>
     private static async Task<ErrorFields?> RestoreLoginSettingsAsync(ServerConnection server)
@@ -202,9 +229,20 @@ internal static class ServerReset
     private static async Task<ErrorFields?> RunOnPostgresAsync(ServerConnection server, bool keepSequences)
     {
         var discardsPlans = server.Residue.NeedsPlanDiscard;
-        var discardSql = (keepSequences ? "" : "DISCARD SEQUENCES;") + (discardsPlans ? $"{DiscardPlansSql};" : "");
-        var sql = $"{ResetSessionSql}{discardSql}SELECT pg_catalog.setseed({GenerateSeed()});{ListPreparedSql}";
-        var result = await ServerQuery.QueryAsync(server, sql);
+        var discardSql =
+            (keepSequences ? "" : $"{DiscardSequencesSql};") + (discardsPlans ? $"{DiscardPlansSql};" : "");
+        // Each SET would be another text in the database's statement statistics.
+        var usesSet = server.Pool.RefusesSetConfig;
+        var seedSql = usesSet
+            ? $"SET seed={GenerateSeed()}"
+            : $"SELECT pg_catalog.set_config('seed','{GenerateSeed()}',false)";
+        var result = await ServerQuery.QueryAsync(server, $"{ResetSessionSql}{discardSql}{seedSql};{ListPreparedSql}");
+        if (!usesSet && result.Error?.SqlState == SqlState.InsufficientPrivilege && server.IsUsable)
+        {
+            server.Pool.RefusesSetConfig = true;
+            return await RunOnPostgresAsync(server, keepSequences);
+        }
+
         if (!keepSequences)
             server.Residue.OnSequencesDiscarded();
         StringBuilder deallocateSql = new();

@@ -113,7 +113,7 @@ internal static class SessionAudit
             select $"setting {name}",
         ];
         if (result.FoundState != StateEffects.None)
-            findings.Add(StateMessages.Describe(result.FoundState));
+            findings.Add(StateKinds.Describe(result.FoundState));
 
         if (result.PreparedStatements.Exists(prepared => server.SqlPrepared[prepared.Key] is null))
             findings.Add("prepared statement");

@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.Buffers.Binary;
 using System.Text;
 using Dcp.Server.PreparedStatements;
 using Dcp.Server.Sql;
@@ -136,29 +134,33 @@ internal static class SettingsRestore
 
     /// <summary>Writes a step without a Sync.</summary>
     /// <param name="canCacheStatement">The server may keep <see cref="SetConfigStatement"/> prepared.</param>
-    internal static void WriteStep(ServerConnection server, in RestoreStep step, bool canCacheStatement = false)
+    internal static void WriteStep(
+        ServerConnection server,
+        Placement placement,
+        in RestoreStep step,
+        bool canCacheStatement = false
+    )
     {
-        var (output, sql) = (server.Connection!, step.Sql ?? step.SetText);
+        var (own, sql) = (new OwnMessages(server, placement), step.Sql ?? step.SetText);
         var statementName =
             sql is null && !step.IsLocal && !step.IsSecret && canCacheStatement ? SetConfigStatement.ServerName : [];
         if (statementName.Length == 0)
         {
-            FrontendMessages.WriteParse(output, "", sql ?? (step.IsLocal ? SetLocalSql : SetConfigSql));
+            own.Parse(sql ?? (step.IsLocal ? SetLocalSql : SetConfigSql));
         }
         else if (!server.Statements.TryTouch(SetConfigStatement))
         {
             // The server may still have it, although it is invalidated.
             server.Statements.Add(SetConfigStatement);
-            FrontendMessages.WriteClose(output, ObjectKind.Statement, statementName);
-            FrontendMessages.WriteParse(output, statementName, SetConfigStatement.Body);
+            own.Close(statementName);
+            own.Parse(statementName, SetConfigStatement.Body);
         }
 
         if (sql is null)
-            WriteBind(output, statementName, step.Name!, step.Value!);
+            own.BindText(statementName, step.Name!, step.Value!);
         else
-            FrontendMessages.WriteBind(output, ""u8, ""u8, [0, 0, 0, 0, 0, 0]);
-
-        FrontendMessages.WriteExecute(output, ""u8);
+            own.Bind();
+        own.Execute();
     }
 
     /// <summary>
@@ -202,37 +204,6 @@ internal static class SettingsRestore
         List<RestoreStep> steps = [];
         AddSteps(server.Pool.Database.Schema.Effects, ParameterValues.Empty, values, steps);
         return (await RunAsync(server, steps)).Error;
-    }
-
-    /// <summary>
-    /// Sets these values with the privileges of the login, whichever role the session has at the moment.
-    /// </summary>
-    /// <param name="isLocal">Selects the values that only hold until the end of the transaction.</param>
-    internal static async Task<ErrorFields?> SetAsLoginAsync(
-        ServerConnection server,
-        ParameterValues values,
-        Predicate<string> isLocal
-    )
-    {
-        List<RestoreStep> steps = [];
-        AddSteps(server.Pool.Database.Schema.Effects, ParameterValues.Empty, values, steps);
-        if (steps.Contains(UseLoginRoleStep) && !values.HasRoleSetting)
-        {
-            var roleResult = await ServerQuery.QueryAsync(server, "SHOW role");
-            if (roleResult.FirstValue is null)
-                return roleResult.Error ?? server.ConnectionLostError;
-
-            steps.Add(new(null, SettingNames.Role, roleResult.FirstValue, IsLocal: true));
-        }
-
-        return (
-            await RunAsync(
-                server,
-                steps.ConvertAll(step =>
-                    step is { Sql: null } && isLocal(step.Name!) ? step with { IsLocal = true, SetText = null } : step
-                )
-            )
-        ).Error;
     }
 
     /// <summary>Runs the steps on a server without pending replies. Its record is not updated.</summary>
@@ -280,12 +251,7 @@ internal static class SettingsRestore
             steps = [new(OwnTransaction.GetBeginSql(server)), .. steps, new("COMMIT")];
 
         foreach (var step in steps)
-        {
-            WriteStep(server, step);
-            server.Replies.OnSent(RequestKind.Parse);
-            server.Replies.OnSent(RequestKind.Bind);
-            server.Replies.OnSent(RequestKind.Execute);
-        }
+            WriteStep(server, Placement.Within, step);
 
         var result = await ServerQuery.FinishBatchAsync(server);
         if (needsTransaction && server is { CanRunQuery: true, Replies.Status: TransactionStatus.Failed })
@@ -348,29 +314,5 @@ internal static class SettingsRestore
             if (desired[name] is { } value)
                 steps.Add(new(null, name, value));
         }
-    }
-
-    private static void WriteBind(
-        IBufferWriter<byte> output,
-        ReadOnlySpan<byte> statementName,
-        string name,
-        string value
-    )
-    {
-        var buffer = ArrayPool<byte>.Shared.Rent(Encoding.UTF8.GetMaxByteCount(name.Length + value.Length) + 16);
-
-        // No parameter formats, two parameters, and no result formats.
-        BinaryPrimitives.WriteInt32BigEndian(buffer, 2);
-        var offset = sizeof(int);
-        foreach (var text in (ReadOnlySpan<string>)[name, value])
-        {
-            var length = WireText.GetBytes(text, buffer.AsSpan(offset + sizeof(int)));
-            BinaryPrimitives.WriteInt32BigEndian(buffer.AsSpan(offset), length);
-            offset += sizeof(int) + length;
-        }
-
-        BinaryPrimitives.WriteInt16BigEndian(buffer.AsSpan(offset), 0);
-        FrontendMessages.WriteBind(output, ""u8, statementName, buffer.AsSpan(0, offset + sizeof(short)));
-        ArrayPool<byte>.Shared.Return(buffer);
     }
 }

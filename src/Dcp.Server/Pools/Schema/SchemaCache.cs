@@ -48,10 +48,12 @@ internal sealed class SchemaCache
 
     private volatile SchemaEffects _effects;
     private volatile bool _isStale = true;
-    private volatile bool _hasScannedFunctionSettings;
+    private volatile bool _isLoading = true;
 
-    /// <summary>The running search of all functions; null if there is none.</summary>
-    private TaskCompletionSource? _search;
+    /// <summary>The read of all functions, which stands in for the catalog until that is read; else null.</summary>
+    private Task<SchemaGraph?>? _functionsRead;
+
+    private volatile FunctionScan? _lastScan;
     private long _refreshCount;
     private long _nextRefreshAt;
     private long _earliestRefreshAt;
@@ -64,10 +66,18 @@ internal sealed class SchemaCache
     /// <summary>The custom settings that the database's clients and functions have named.</summary>
     internal CustomSettingNames CustomSettings { get; } = new();
 
-    /// <summary>
-    /// <see cref="CustomSettings"/> includes the settings named in functions, from at least one scan.
-    /// </summary>
-    internal bool HasScannedFunctionSettings => _hasScannedFunctionSettings;
+    /// <summary>The catalog has neither been read nor been found unreadable.</summary>
+    internal bool IsLoading => _isLoading;
+
+    /// <summary>Null unless the catalog has all changes that clients have made.</summary>
+    internal SequenceIndex? CurrentSequences
+    {
+        get
+        {
+            lock (_gate)
+                return _pendingChanges.Count == 0 ? _effects.Sequences : null;
+        }
+    }
 
     /// <summary>No refresh has started yet.</summary>
     internal bool NeedsFirstLoad => Volatile.Read(ref _refreshCount) == 0;
@@ -97,55 +107,67 @@ internal sealed class SchemaCache
         lock (_gate)
             changes.CompletedAtRefresh = _refreshCount;
 
+        Volatile.Write(ref _functionsRead, null);
         if (changes.NeedsRefresh)
             ScheduleRefresh();
     }
 
     /// <summary>Records names that a client has called, and that the last refresh did not have.</summary>
-    /// <returns>True if one of them is new.</returns>
-    internal bool RecordUnknownCalls(ulong[] nameHashes)
+    internal void RecordUnknownCalls(ulong[] keys)
     {
-        bool isNew;
         lock (_gate)
         {
-            var previousCount = _unknownCalls.Count;
-            if (previousCount < MaxNonFunctions)
-                _unknownCalls.UnionWith(nameHashes);
-
-            isNew = _unknownCalls.Count > previousCount;
+            if (_unknownCalls.Count < MaxNonFunctions)
+                _unknownCalls.UnionWith(keys);
         }
 
         ScheduleRefresh();
-        return isNew;
     }
 
     /// <summary>
     /// Looks for custom settings in functions that no refresh has seen. No query lists these settings, so a client
     /// would lose one whose name is unknown. The caller owns the server, which is in sync.
     /// </summary>
-    /// <param name="calledKeys">The unknown functions that a client has called.</param>
+    /// <param name="calledKeys">The functions that were unknown when a client called them.</param>
     /// <returns>Their effects that no probe would show.</returns>
     internal async Task<StateEffects> ScanFunctionSettingsAsync(ServerConnection server, params ulong[] calledKeys)
     {
-        var knownEffects = _effects;
-        if (await _loader.ReadChangedFunctionsAsync(server) is not var (rows, graph))
+        var known = _effects;
+        SchemaGraph? graph;
+        if (!known.HasCatalog)
         {
-            await SearchAllFunctionsAsync(server);
-            return StateEffects.None;
+            graph = await ReadAllFunctionsAsync(server);
+        }
+        else if (
+            _lastScan is { } last
+            && last.Schema == known
+            && calledKeys.Length > 0
+            && calledKeys.All(last.Keys.Contains)
+        )
+        {
+            graph = last.Graph;
+        }
+        else if ((graph = await ReadFunctionsAsync(server, known)) is not null)
+        {
+            _lastScan = new(
+                known,
+                [
+                    .. calledKeys,
+                    .. _lastScan is { } other && other.Schema == known ? other.Keys.Intersect(graph.Effects.Keys) : [],
+                ],
+                graph
+            );
         }
 
-        foreach (var name in graph.Effects.Values.SelectMany(effect => effect.Settings))
-            CustomSettings.AddFromFunction(name);
-
-        foreach (var key in rows.Functions.SelectMany(function => function.UsedNames).Distinct())
-        {
-            if (knownEffects.Find(key) is { } effect && (effect.Effects & HiddenEffects) != 0)
-                graph.AddEffect(graph.Effects, key, effect);
-        }
-
-        return calledKeys.Aggregate(StateEffects.None, (effects, key) =>
-            effects | (graph.Effects.GetValueOrDefault(key, NameEffect.None).Effects & HiddenEffects)
-        );
+        // A client keeps its server if the functions that it has called cannot be read at the moment.
+        return HiddenEffects
+            & calledKeys.Aggregate(StateEffects.None, (effects, key) =>
+                effects
+                | (
+                    (graph?.Effects.GetValueOrDefault(key) ?? known.Find(key))?.Effects
+                    ?? (graph is null ? StateEffects.UnknownSettingName : default)
+                )
+            );
     }
 
     /// <summary>Makes the next refresh due as soon as the pause after the last one allows.</summary>
@@ -224,35 +246,52 @@ internal sealed class SchemaCache
             entry.Reads.Mode != ReadsMode.Off
         );
 
-    /// <summary>Reading the source of all functions may take seconds, so callers share one search.</summary>
-    private async Task SearchAllFunctionsAsync(ServerConnection server)
+    /// <summary>Reading the source of all functions may take seconds, so callers share one read.</summary>
+    private async Task<SchemaGraph?> ReadAllFunctionsAsync(ServerConnection server)
     {
-        TaskCompletionSource search = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        while (Interlocked.CompareExchange(ref _search, search, null) is { } runningSearch)
+        TaskCompletionSource<SchemaGraph?> read = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        while (Interlocked.CompareExchange(ref _functionsRead, read.Task, null) is { } sharedRead)
         {
-            await runningSearch.Task;
-            if (_hasScannedFunctionSettings)
-                return;
+            if (await sharedRead is { } sharedGraph)
+                return sharedGraph;
         }
 
+        SchemaGraph? graph = null;
         try
         {
-            if (!server.IsUsable)
-                return;
-
-            foreach (var row in (await ServerQuery.QueryAsync(server, CatalogQueries.SelectCustomSettings)).Rows)
-            {
-                if (row is [{ } name])
-                    CustomSettings.TryAddFromCode(name);
-            }
-
-            _hasScannedFunctionSettings |= server.IsUsable;
+            return graph = await ReadFunctionsAsync(server, _effects);
         }
         finally
         {
-            Volatile.Write(ref _search, null);
-            search.SetResult();
+            if (graph is null)
+                Volatile.Write(ref _functionsRead, null);
+
+            read.SetResult(graph);
         }
+    }
+
+    private async Task<SchemaGraph?> ReadFunctionsAsync(ServerConnection server, SchemaEffects known)
+    {
+        if (
+            await _loader.ReadFunctionsAsync(
+                server,
+                onlyChanged: known.HasCatalog,
+                GetDeclarations(server.Pool.Database.Config)
+            )
+            is not var (rows, graph)
+        )
+            return null;
+
+        foreach (var name in graph.Effects.Values.SelectMany(effect => effect.Settings))
+            CustomSettings.AddFromFunction(name);
+
+        foreach (var key in rows.Functions.SelectMany(function => function.UsedNames).Distinct())
+        {
+            if (known.Find(key) is { } effect && (effect.Effects & HiddenEffects) != 0)
+                graph.AddEffect(graph.Effects, key, effect);
+        }
+
+        return graph;
     }
 
     /// <returns>
@@ -294,6 +333,7 @@ internal sealed class SchemaCache
     {
         lock (_gate)
         {
+            _functionsRead = null;
             var completedCount = isOnPrimary
                 ? _pendingChanges.RemoveAll(changes => changes.CompletedAtRefresh < refreshNumber)
                 : 0;
@@ -311,7 +351,7 @@ internal sealed class SchemaCache
                 effects = ApplyChange(effects, change);
 
             _effects = effects;
-            _hasScannedFunctionSettings = true;
+            (_isLoading, _lastScan) = (false, null);
         }
     }
 
@@ -328,6 +368,9 @@ internal sealed class SchemaCache
 
         return effects.With(change);
     }
+
+    /// <summary>The functions that a schema lacks, as read after calls of these names.</summary>
+    private sealed record FunctionScan(SchemaEffects Schema, HashSet<ulong> Keys, SchemaGraph Graph);
 }
 
 /// <summary>The changes of the schema in one lease. Under the lock of <see cref="SchemaCache"/>.</summary>

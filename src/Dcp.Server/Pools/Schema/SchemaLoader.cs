@@ -134,22 +134,41 @@ internal sealed class SchemaLoader
     }
 
     /// <summary>
-    /// Reads the functions that have changed since the last refresh, without recording them. Null if that is not
-    /// possible. Any thread.
+    /// Reads functions without recording them. Null if another attempt may succeed; a database that refuses the query
+    /// counts as having none. Any thread.
     /// </summary>
-    internal async Task<(SchemaRows Rows, SchemaGraph Graph)?> ReadChangedFunctionsAsync(ServerConnection server)
+    /// <param name="onlyChanged">Those that the last refresh had may be left out.</param>
+    internal async Task<(SchemaRows Rows, SchemaGraph Graph)?> ReadFunctionsAsync(
+        ServerConnection server,
+        bool onlyChanged,
+        FunctionDeclarations declarations
+    )
     {
+        var sql = (onlyChanged ? _changedFunctionsSql : null)
+            ?? CatalogQueries.SelectRows(CatalogQueries.FunctionParts, null, SupportsSqlBodies(server));
         if (
-            (_changedFunctionsSql, _lastSnapshot) is not ({ } sql, { BuiltIns: { } builtIns } snapshot)
-            || await QueryAsync(server, sql) is not { Error: null } result
+            !server.IsUsable
+            || await QueryAsync(server, sql)
+                is not { Error: null or { SqlState: ['4', '2', ..] or ['0', 'A', ..] } } result
         )
             return null;
 
+        if (!onlyChanged && result.Error is null)
+            result.Rows.AddRange(
+                (
+                    await QueryAsync(
+                        server,
+                        CatalogQueries.SelectRows(CatalogQueries.SetConfigParts, null, hasSqlBodies: false)
+                    )
+                ).Rows
+            );
+
+        var builtIns = _lastSnapshot?.BuiltIns ?? BuiltIns.Minimal;
         return await ComputeAsync(result.Rows.Count + (result.ByteCount >> 8), () =>
         {
             SchemaRows rows = new();
             rows.Add(result.Rows);
-            return (rows, new SchemaGraph(rows, builtIns, snapshot.Declarations));
+            return (rows, new SchemaGraph(rows, builtIns, declarations));
         });
     }
 

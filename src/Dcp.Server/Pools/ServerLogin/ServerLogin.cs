@@ -248,11 +248,7 @@ internal static partial class ServerLogin
     private static string? DescribeMissingPassword(ServerConnection server, LoginFailure failure)
     {
         var pool = server.Pool;
-        if (
-            failure.ServerError is not null
-            || !failure.Message.EndsWith("wrong password type", StringComparison.Ordinal)
-            || pool.Credentials.Secret.Kind != SecretKind.NoPassword
-        )
+        if (!failure.IsWrongPasswordType || pool.Credentials.Secret.Kind != SecretKind.NoPassword)
             return null;
         var text = $"No password for user \"{pool.User.Name}\": add it to auth_file.";
         pool.PoolSet.Log.ServerLoginFailed(server.LogName, text);

@@ -14,8 +14,6 @@ internal static class OwnTransaction
     /// </summary>
     private const string IsolationSql = "SET LOCAL transaction_isolation TO 'read committed'";
 
-    private const string StatementName = "PGBOUNCER_isolation";
-
     internal static bool NeedsIsolation(ServerConnection server) => server.InRecovery == true || MayBeDeferred(server);
 
     /// <summary>
@@ -39,27 +37,8 @@ internal static class OwnTransaction
     /// </summary>
     internal static void BeginBatch(ServerConnection server)
     {
-        if (!BeginsDeferred(server))
-            return;
-
-        // A canceled batch may have left the statement.
-        Close();
-        FrontendMessages.WriteParse(server.Connection!, StatementName, IsolationSql);
-        RecordSent(RequestKind.Parse);
-        FrontendMessages.WriteBind(server.Connection!, "", StatementName, [], [], []);
-        RecordSent(RequestKind.Bind);
-        FrontendMessages.WriteExecute(server.Connection!, ""u8);
-        RecordSent(RequestKind.Execute);
-        Close();
-
-        void Close()
-        {
-            FrontendMessages.WriteClose(server.Connection!, ObjectKind.Statement, "PGBOUNCER_isolation"u8);
-            RecordSent(RequestKind.Close);
-        }
-
-        void RecordSent(RequestKind kind) =>
-            server.Replies.OnSent(new PendingRequest { Kind = kind, IsInternal = true });
+        if (BeginsDeferred(server))
+            server.Own.Run(IsolationSql);
     }
 
     internal static bool BeginsDeferred(ServerConnection server) =>

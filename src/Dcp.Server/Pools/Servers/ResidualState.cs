@@ -14,13 +14,16 @@ internal struct ResidualState
     internal DirtyState Dirty { get; private set; }
 
     /// <summary>
-    /// The id of the only client that has used the server since its last DISCARD SEQUENCES, and so may have taken
-    /// values from sequences; 0 for none, negative for several.
+    /// The id of the only client that may have advanced a sequence since the last DISCARD SEQUENCES; 0 for none,
+    /// negative for several.
     /// </summary>
     internal long SequenceOwnerId { get; private set; }
 
-    /// <summary>The id of the last client that may have taken a value from a sequence here.</summary>
-    internal long LastSequenceUserId { get; private set; }
+    /// <summary>
+    /// All sequence values of the session, to recognize new ones without a discard. Null if they are unknown, or if the
+    /// database has no cached sequence.
+    /// </summary>
+    internal SequenceReading? KnownSequences { get; set; }
 
     /// <summary>The session may have used a temporary table, after which temp_buffers cannot be changed.</summary>
     internal bool HasUsedTempTables { get; private set; }
@@ -62,12 +65,6 @@ internal struct ResidualState
     /// <param name="isShared">Clients of different logins share it.</param>
     internal void OnTakenOver(bool isShared) => (HasUsedTempTables, _lastLogin) = (true, isShared ? "" : null);
 
-    internal void OnLinked(long clientId)
-    {
-        if (SequenceOwnerId != clientId)
-            SequenceOwnerId = SequenceOwnerId == 0 ? clientId : SeveralClientsId;
-    }
-
     internal void MarkDirty(DirtyState state) => Dirty |= state;
 
     /// <summary>Records that the statements that remove <see cref="Dirty"/> have been sent.</summary>
@@ -84,12 +81,14 @@ internal struct ResidualState
 
     internal void OnTempTableUsed() => HasUsedTempTables = true;
 
-    internal void OnSequenceUsed(long clientId) => LastSequenceUserId = clientId;
+    /// <param name="hasCurrentValues">The client has neither written elsewhere nor discarded its values since.</param>
+    internal void OnSequenceUsed(long clientId, bool hasCurrentValues) =>
+        SequenceOwnerId =
+            SequenceOwnerId == 0 || (SequenceOwnerId == clientId && hasCurrentValues) ? clientId : SeveralClientsId;
 
-    /// <summary>Records a DISCARD SEQUENCES that is sent before this client's request.</summary>
-    /// <param name="clientId">0 if the server has no client.</param>
-    internal void OnSequencesDiscarded(long clientId = 0) => SequenceOwnerId = clientId;
+    internal void OnSequencesDiscarded() =>
+        (SequenceOwnerId, KnownSequences, Dirty) = (0, null, Dirty & ~DirtyState.Sequences);
 
     /// <summary>No client may read the session's sequence values any more.</summary>
-    internal void DisownSequences() => SequenceOwnerId = SeveralClientsId;
+    internal void DisownSequences() => (SequenceOwnerId, KnownSequences) = (SeveralClientsId, null);
 }

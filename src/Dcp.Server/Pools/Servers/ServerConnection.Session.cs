@@ -3,7 +3,6 @@ using Dcp.Server.Config;
 using Dcp.Server.PreparedStatements;
 using Dcp.Server.Sql;
 using Dcp.Server.Targets;
-using Dcp.Wire;
 
 namespace Dcp.Server.Pools;
 
@@ -252,22 +251,12 @@ internal sealed partial class ServerConnection
     /// <summary>Sends the requests of <see cref="ReplyQueue.Resynchronize"/>.</summary>
     internal void Resynchronize()
     {
-        FrontendMessages.WriteClose(Connection!, ObjectKind.Portal, "dcp_resynchronize"u8);
-        FrontendMessages.WriteSync(Connection!);
         Replies.Resynchronize();
+        Own.ClosePortal();
+        Own.Sync();
         Connection!.Flush();
     }
 
-    internal void CloseStatement(Statement statement)
-    {
-        FrontendMessages.WriteClose(Connection!, ObjectKind.Statement, statement.ServerName);
-        Replies.OnSent(
-            new PendingRequest
-            {
-                Kind = RequestKind.Close,
-                IsInternal = true,
-                Statement = statement,
-            }
-        );
-    }
+    internal void CloseStatement(Statement statement) =>
+        Own.Close(statement.ServerName, new() { Statement = statement });
 }

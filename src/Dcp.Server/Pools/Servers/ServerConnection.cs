@@ -55,6 +55,9 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
 
     internal ReplyQueue Replies { get; } = new();
 
+    /// <summary>Sends dcp's own messages, whose replies no client sees.</summary>
+    internal OwnMessages Own => new(this);
+
     /// <summary>The prepared statements on this server.</summary>
     internal ServerStatements Statements => Replies.Statements;
 
@@ -116,13 +119,11 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal override bool IsUsable =>
         Connection is { IsAlive: true } connection
         && connection.Input.IsEmpty
-        && Replies is { IsInSync: true, PrependedCount: 0, HasAppended: false };
+        && Replies is { IsSettled: true, Status: TransactionStatus.Idle };
 
     /// <summary>dcp can send a query of its own, whatever the transaction.</summary>
     internal bool CanRunQuery =>
-        Connection is { IsAlive: true } connection
-        && connection.Input.IsEmpty
-        && Replies is { IsBusy: false, NeedsResync: false };
+        Connection is { IsAlive: true } connection && connection.Input.IsEmpty && Replies.IsSettled;
 
     /// <summary>Another process could take over the server now: no data is in transit in either direction.</summary>
     internal bool IsReadyForTransfer =>
@@ -142,7 +143,6 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
             throw new InvalidOperationException("A server has one client at a time.");
 
         (LinkedClientId, RequestedAt) = (clientId, requestedAt);
-        Residue.OnLinked(clientId);
     }
 
     /// <summary>Records the client for which the server runs auth_query, which leaves nothing in the session.</summary>

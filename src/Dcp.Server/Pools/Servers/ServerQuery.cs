@@ -15,6 +15,9 @@ namespace Dcp.Server.Pools;
 /// </remarks>
 internal static class ServerQuery
 {
+    internal const string SavepointSql = "SAVEPOINT dcp_own";
+    internal const string UndoSql = "ROLLBACK TO SAVEPOINT dcp_own;RELEASE SAVEPOINT dcp_own";
+
     private const int MaxMessageLength = 1024 * 1024;
 
     /// <summary>A row was dropped. Its size is up to a client, so the server stays usable.</summary>
@@ -24,15 +27,28 @@ internal static class ServerQuery
     /// <summary>Runs SQL without reading its rows. Null if it has succeeded.</summary>
     internal static Task<ErrorFields?> RunAsync(ServerConnection server, string sql, TimeSpan? timeout = null)
     {
-        SendQuery(server, sql);
+        server.Own.Query(sql);
         return ReadResponseAsync(server, null, timeout);
     }
 
     /// <summary>Runs SQL that may be in a transaction block, and returns its rows.</summary>
     internal static Task<ServerQueryResult> QueryAsync(ServerConnection server, string sql, TimeSpan? timeout = null)
     {
-        SendQuery(server, OwnTransaction.Wrap(server, sql));
+        server.Own.Query(OwnTransaction.Wrap(server, sql));
         return ReadRowsAsync(server, timeout);
+    }
+
+    /// <summary>Runs SQL whose errors and local settings must not affect the client's transaction block.</summary>
+    internal static async Task<ServerQueryResult> QueryAndUndoAsync(ServerConnection server, string sql)
+    {
+        if (server.Replies.Status == TransactionStatus.Idle)
+            return await QueryAsync(server, sql);
+
+        var result = await QueryAsync(server, $"{SavepointSql};{sql};{UndoSql}");
+        if (server is { CanRunQuery: true, Replies.Status: TransactionStatus.Failed })
+            await RunAsync(server, UndoSql);
+
+        return result;
     }
 
     /// <summary>Runs one statement with one parameter, which the server does not read as SQL.</summary>
@@ -43,40 +59,32 @@ internal static class ServerQuery
         TimeSpan? timeout = null
     )
     {
-        var connection = server.Connection!;
         OwnTransaction.BeginBatch(server);
-        FrontendMessages.WriteParse(connection, "", sql);
-        FrontendMessages.WriteBind(connection, "", "", [], [WireText.GetBytes(parameter)], []);
-        FrontendMessages.WriteDescribe(connection, ObjectKind.Portal, ""u8);
-        FrontendMessages.WriteExecute(connection, ""u8);
-        FrontendMessages.WriteSync(connection);
-        foreach (
-            var request in (ReadOnlySpan<RequestKind>)
-                [RequestKind.Parse, RequestKind.Bind, RequestKind.Describe, RequestKind.Execute, RequestKind.Sync]
-        )
-            server.Replies.OnSent(request);
+        var own = server.Own;
+        own.Parse(sql);
+        own.BindText([], parameter);
+        own.Describe(ObjectKind.Portal, []);
+        own.Execute();
+        own.Sync();
         return ReadRowsAsync(server, timeout);
     }
 
     /// <summary>Runs a statement without parameters that stays prepared on the server, and returns its rows.</summary>
-    /// <param name="isSent">The caller has sent it already, with <see cref="Append"/>.</param>
-    internal static Task<ServerQueryResult> QueryAsync(ServerConnection server, Statement statement, bool isSent)
+    internal static Task<ServerQueryResult> QueryAsync(ServerConnection server, Statement statement)
     {
-        if (!isSent && OwnTransaction.BeginsDeferred(server) && server.Statements.TryTouch(statement))
+        var isPrepared = server.Statements.TryTouch(statement);
+        if (isPrepared && OwnTransaction.BeginsDeferred(server))
             return QueryAsync(server, WireText.GetString(statement.Body.AsSpan(0, statement.Body.IndexOf((byte)0))));
-        if (!isSent)
-            OwnTransaction.BeginBatch(server);
 
-        if (!isSent && !server.Statements.TryTouch(statement))
+        OwnTransaction.BeginBatch(server);
+        if (!isPrepared)
         {
             server.CloseOldestStatements(server.Pool.Settings.MaxPreparedStatements);
             WriteParse(server, statement);
         }
 
-        if (!isSent)
-            Append(server, statement);
-        server.Replies.ExpectAppended();
-        return ReadRowsAsync(server, null);
+        server.Own.Run(statement);
+        return FinishBatchAsync(server);
     }
 
     /// <summary>Prepares a statement without running it. The caller checks that the server has room for it.</summary>
@@ -85,15 +93,6 @@ internal static class ServerQuery
         OwnTransaction.BeginBatch(server);
         WriteParse(server, statement);
         return SyncAsync(server);
-    }
-
-    /// <summary>Sends a statement that the server has prepared, behind a client's request.</summary>
-    internal static void Append(ServerConnection server, Statement statement)
-    {
-        FrontendMessages.WriteBind(server.Connection!, ""u8, statement.ServerName, [0, 0, 0, 0, 0, 0]);
-        FrontendMessages.WriteExecute(server.Connection!, ""u8);
-        FrontendMessages.WriteSync(server.Connection!);
-        server.Replies.OnAppended();
     }
 
     /// <summary>
@@ -123,9 +122,8 @@ internal static class ServerQuery
     /// <inheritdoc cref="SyncAsync"/>
     internal static Task<ServerQueryResult> FinishBatchAsync(ServerConnection server)
     {
-        FrontendMessages.WriteSync(server.Connection!);
-        server.Replies.OnSent(RequestKind.Sync);
-        return ReadRowsAsync(server, null);
+        server.Own.Sync();
+        return ReadRowsAsync(server);
     }
 
     /// <summary>Reads and drops the rest of a response that was meant for another reader.</summary>
@@ -135,24 +133,11 @@ internal static class ServerQuery
     private static void WriteParse(ServerConnection server, Statement statement)
     {
         server.Statements.Add(statement);
-        FrontendMessages.WriteParse(server.Connection!, statement.ServerName, statement.Body);
-        server.Replies.OnSent(
-            new PendingRequest
-            {
-                Kind = RequestKind.Parse,
-                IsInternal = true,
-                Statement = statement,
-            }
-        );
+        server.Own.Parse(statement.ServerName, statement.Body, new() { Statement = statement });
     }
 
-    private static void SendQuery(ServerConnection server, string sql)
-    {
-        FrontendMessages.WriteQuery(server.Connection!, sql);
-        server.Replies.OnSent(RequestKind.Query);
-    }
-
-    private static async Task<ServerQueryResult> ReadRowsAsync(ServerConnection server, TimeSpan? timeout)
+    /// <summary>Reads the response to dcp's messages, up to the next ReadyForQuery.</summary>
+    internal static async Task<ServerQueryResult> ReadRowsAsync(ServerConnection server, TimeSpan? timeout = null)
     {
         ServerQueryResult result = new();
         result.Error = await ReadResponseAsync(server, result, timeout);
@@ -264,6 +249,10 @@ internal static class ServerQuery
             case BackendCode.RowDescription
             or BackendCode.DataRow when result?.TryAdd(code, body) == false:
                 return false;
+            case BackendCode.NoticeResponse
+                when ErrorFields.TryParse(body, out var notice) && notice!.Severity == "INFO":
+                result?.Info = notice.Message;
+                break;
             case BackendCode.NotificationResponse:
                 server.NotificationReader?.Invoke(body);
                 break;

@@ -17,6 +17,9 @@ internal sealed class ServerQueryResult
     /// <summary>The number of statements that have succeeded.</summary>
     internal int CompletedCount { get; set; }
 
+    /// <summary>The message of the last RAISE INFO; null if there was none.</summary>
+    internal string? Info { get; set; }
+
     /// <summary>The size of the rows.</summary>
     internal int ByteCount { get; private set; }
 

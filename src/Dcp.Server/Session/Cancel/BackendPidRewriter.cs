@@ -74,7 +74,7 @@ internal sealed class BackendPidRewriter(ClientSession session) : IAsyncDisposab
 
         if (!_mustCloseUnnamed || session.Lease.Server is not { CanRunQuery: true } ownServer)
             return;
-        StatementAliases.SendClose(ownServer, []);
+        ownServer.Own.Close([]);
         await ServerQuery.SyncAsync(ownServer);
         ownServer.Statements.ClearUnnamed();
         session.Statements?.ClientStatements.ClearUnnamed();

@@ -199,6 +199,19 @@ internal sealed class ClientRequest(ClientSession session)
         return false;
     }
 
+    /// <summary>The prepared statements that the request's messages name.</summary>
+    internal List<byte[]> ListStatementNames()
+    {
+        List<byte[]> names = [];
+        for (var messages = Messages; messages.TryRead(out var type, out var body) && !EndsRequest(type); )
+        {
+            if (StatementHeader.AppliesTo((byte)type) && StatementHeader.TryRead(type, body, out var header))
+                names.Add(header.Name.ToArray());
+        }
+
+        return names;
+    }
+
     /// <summary>These messages after a Bind describe and run the unnamed portal, and end with the Sync.</summary>
     internal static bool IsEndOfStatement(ReadOnlySpan<byte> messages)
     {

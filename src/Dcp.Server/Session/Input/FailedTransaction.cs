@@ -24,8 +24,8 @@ internal static class FailedTransaction
         return status;
     }
 
-    /// <summary>A savepoint survives a rollback to it, so the client's request can do that again.</summary>
-    private static async Task RunFirstStatementAsync(ClientSession session, ServerConnection server)
+    /// <summary>Runs a statement in advance that the client's request can run again, such as ROLLBACK TO.</summary>
+    internal static async Task RunFirstStatementAsync(ClientSession session, ServerConnection server)
     {
         var sql = session.PeekRequest().Sql;
         SqlLexer lexer = new(sql, session.LexerRules);
@@ -34,8 +34,7 @@ internal static class FailedTransaction
         for (; !lexer.IsStatementEnd; lexer.Read())
             length = lexer.TokenEnd;
 
-        FrontendMessages.WriteQuery(server.Connection!, sql[..length]);
-        server.Replies.OnSent(RequestKind.Query);
+        server.Own.Query(sql[..length]);
         var error = await ServerQuery.DiscardResponseAsync(server, session.Settings!.QueryTimeout);
 
         // Any other error will stop the client's request at the same statement.

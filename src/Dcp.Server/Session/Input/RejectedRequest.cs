@@ -38,17 +38,12 @@ internal sealed class RejectedRequest : ResponseRewriter
         ?? session.StateTracker?.GetRejection(server, analysis)
         ?? GetPrepareError(session, server, analysis);
 
-    internal static void SendQuery(ServerConnection server, ErrorFields rejection)
-    {
-        FrontendMessages.WriteQuery(server.Connection!, FailingSql);
-        RecordSent(server, RequestKind.Query, new RejectedRequest(rejection, SqlState.SyntaxError));
-    }
+    internal static void SendQuery(ServerConnection server, ErrorFields rejection) =>
+        Replace(server, new RejectedRequest(rejection, SqlState.SyntaxError)).Query(FailingSql);
 
-    internal static void SendParse(ServerConnection server, ErrorFields rejection)
-    {
-        FrontendMessages.WriteParse(server.Connection!, FailingStatementName, [.. FailingSql, 0, 0, 0]);
-        RecordSent(server, RequestKind.Parse, new RejectedRequest(rejection, SqlState.SyntaxError));
-    }
+    internal static void SendParse(ServerConnection server, ErrorFields rejection) =>
+        Replace(server, new RejectedRequest(rejection, SqlState.SyntaxError))
+            .Parse(FailingStatementName, [.. FailingSql, 0, 0, 0]);
 
     /// <summary>Replaces a Bind or Describe with a Bind of a statement that no server has.</summary>
     internal static void SendBind(
@@ -58,9 +53,8 @@ internal sealed class RejectedRequest : ResponseRewriter
         ClientStatement? statement = null
     )
     {
-        FrontendMessages.WriteBind(server.Connection!, "", "PGBOUNCER_refused", [], [], []);
         RejectedRequest rewriter = new(rejection, SqlState.InvalidStatementName);
-        RecordSent(server, RequestKind.Bind, FailedDescribe.WrapIfDescribe(type, statement, rewriter));
+        Replace(server, FailedDescribe.WrapIfDescribe(type, statement, rewriter)).Bind(FailingStatementName);
     }
 
     internal override bool WriteError(Connection client, RequestKind failedRequest, ReadOnlySpan<byte> body)
@@ -92,6 +86,6 @@ internal sealed class RejectedRequest : ResponseRewriter
         return isMissing ? session.SqlPrepared.Find(name)?.PrepareError : null;
     }
 
-    private static void RecordSent(ServerConnection server, RequestKind request, ResponseRewriter? rewriter) =>
-        server.Replies.OnSent(new PendingRequest { Kind = request, ResponseRewriter = rewriter });
+    private static OwnMessages Replace(ServerConnection server, ResponseRewriter? rewriter) =>
+        new(server, Placement.Instead, rewriter);
 }

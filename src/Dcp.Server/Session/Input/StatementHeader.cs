@@ -109,18 +109,6 @@ internal readonly ref struct StatementHeader
         return NameEnd - 1;
     }
 
-    /// <summary>Writes a Parse in pieces, so that a long one needs no contiguous memory.</summary>
-    internal static void WriteParse(Connection output, ReadOnlySpan<byte> name, ReadOnlySpan<byte> afterName)
-    {
-        Span<byte> header = stackalloc byte[MessageScanner.HeaderSize];
-        header[0] = (byte)FrontendCode.Parse;
-        BinaryPrimitives.WriteInt32BigEndian(header[1..], 4 + name.Length + 1 + afterName.Length);
-        output.Write(header);
-        output.Write(name);
-        output.Write([0]);
-        output.Write(afterName);
-    }
-
     /// <summary>Most names are empty, so that case needs no search.</summary>
     private static int FindNameEnd(ReadOnlySpan<byte> body) =>
         !body.IsEmpty && body[0] == 0 ? 0 : body.IndexOf((byte)0);

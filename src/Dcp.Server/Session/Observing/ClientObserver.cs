@@ -9,9 +9,6 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class ClientObserver
 {
-    /// <summary>After a statement with one of these, the transaction may have its own sequence value.</summary>
-    private const SqlTraits MayUseSequence = SqlTraits.Dml | SqlTraits.CallsRoutine | SqlTraits.UsesSequence;
-
     private readonly ClientSession _session;
     private readonly ObservedTraffic _traffic;
     private readonly ObservedPool _pool;
@@ -21,7 +18,6 @@ internal sealed class ClientObserver
     private ObservedApplication? _application;
     private StatePredictor? _predictor;
     private ObservedStatements? _statements;
-    private SqlTraits _transactionTraits;
     private long? _pinnedAt;
     private bool _isInTransaction;
     private bool _mayStateHaveChanged;
@@ -69,7 +65,7 @@ internal sealed class ClientObserver
         if (!_isInTransaction)
             return;
 
-        (_isInTransaction, _transactionTraits) = (false, SqlTraits.None);
+        _isInTransaction = false;
         _application!.Concurrency.OnTransactionEnded();
         _pool.Concurrency.OnTransactionEnded();
         if (_mayStateHaveChanged)
@@ -81,7 +77,6 @@ internal sealed class ClientObserver
     {
         if (MayLeaveState(analysis))
             Examine(analysis, sql, bind);
-        _transactionTraits |= analysis.Traits;
     }
 
     /// <summary>Records a Parse of a client whose prepared statements are not tracked.</summary>
@@ -104,10 +99,7 @@ internal sealed class ClientObserver
     internal void OnUntrackedBind(ReadOnlySpan<byte> name, ReadOnlySpan<byte> bind)
     {
         if (_statements is not { IsEmpty: false } || _statements.Find(name) is not { } statement)
-        {
-            _transactionTraits |= MayUseSequence;
             return;
-        }
 
         var analysis = statement.Analyze(_session);
         if (!MayLeaveState(analysis))
@@ -146,9 +138,7 @@ internal sealed class ClientObserver
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool MayLeaveState(in SqlAnalysis analysis) =>
-        analysis.AllEffects != StateEffects.None
-        || analysis.HasAny(ObservedAnalysis.HasCatalogEffects)
-        || _catalog.IsPending;
+        analysis.AllEffects != StateEffects.None || analysis.HasAny(SqlTraits.HasCatalogEffects) || _catalog.IsPending;
 
     private void Examine(in SqlAnalysis analysis, ReadOnlySpan<byte> sql, ReadOnlySpan<byte> bind)
     {
@@ -157,12 +147,6 @@ internal sealed class ClientObserver
             Application.RecordUnchecked();
             return;
         }
-
-        var mayHaveOwnValue =
-            (_transactionTraits & MayUseSequence) != 0
-            || (analysis.Traits & (SqlTraits.Dml | SqlTraits.UsesSequence)) == SqlTraits.UsesSequence;
-        if ((analysis.Effects & StateEffects.ReadsCurrval) != 0 && !mayHaveOwnValue)
-            Application.Record(SessionStateKind.SequenceValue, sql);
 
         if (analysis.Effects != StateEffects.None)
         {

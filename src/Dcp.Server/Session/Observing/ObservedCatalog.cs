@@ -122,7 +122,7 @@ internal sealed class ObservedCatalog
                 return "the connection was lost";
 
             FrontendMessages.WriteTerminate(server.Connection!);
-            return _cache.HasScannedFunctionSettings ? null : "the query failed";
+            return _cache.Effects.HasCatalog ? null : "the query failed";
         }
         finally
         {

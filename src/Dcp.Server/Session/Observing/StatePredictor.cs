@@ -8,25 +8,15 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal sealed class StatePredictor(ClientSession session, ObservedApplication application)
 {
-    private int _lockCount;
-    private int _tempObjectCount;
-    private int _cursorCount;
-    private bool _hasPinningSetting;
-    private bool _hasPinningPrepare;
-    private bool _hasPinningListen;
-    private bool _hasPermanentState;
+    /// <summary>The number of objects of each kind that pin the client.</summary>
+    private readonly Dictionary<SessionStateKind, long> _held = [];
 
     internal ObservedApplication Application { get; set; } = application;
 
     /// <summary>The last value that the client has given application_name; null if there was none.</summary>
     internal string? ApplicationName { get; private set; }
 
-    internal bool IsPinned =>
-        _lockCount + _tempObjectCount + _cursorCount > 0
-        || _hasPinningSetting
-        || _hasPinningPrepare
-        || _hasPinningListen
-        || _hasPermanentState;
+    internal bool IsPinned => _held.Count > 0;
 
     /// <summary>Records the effects of a text's own statements, which do not depend on the catalog.</summary>
     /// <param name="bind">The body of its Bind; empty if there is none.</param>
@@ -38,7 +28,8 @@ internal sealed class StatePredictor(ClientSession session, ObservedApplication 
         if ((effects & StateEffects.ReleasesState) != 0 && !analysis.HasAny(SqlTraits.LocallyAnswerable))
             RecordRelease(analysis, firstWord);
 
-        _hasPinningPrepare &= (effects & StateEffects.Deallocates) == 0;
+        if ((effects & StateEffects.Deallocates) != 0)
+            _held.Remove(SessionStateKind.ClockPrepare);
         foreach (ref readonly var step in analysis.Steps)
             RecordStep(step, sql, bind);
 
@@ -62,27 +53,18 @@ internal sealed class StatePredictor(ClientSession session, ObservedApplication 
     {
         var (effects, cause) = (analysis.IndirectEffects, analysis.Details?.StateCause?.Reason);
         if ((effects & StateEffects.ReleasesState) != 0 && analysis.HasAny(SqlTraits.UsesAdvisoryLock))
-            Release(ref _lockCount);
+            Release(SessionStateKind.AdvisoryLock);
 
         // Any CREATE has this effect, but it rarely creates a temporary object.
-        if (
-            (analysis.Traits & (SqlTraits.ChangesSchema | SqlTraits.Dml | SqlTraits.CallsRoutine))
-                == SqlTraits.ChangesSchema
-            || cause?.EndsWith(DdlReader.MayBeTemporaryReason, StringComparison.Ordinal) == true
-        )
+        if (!analysis.HasAny(SqlTraits.NamesTempObject) || (analysis.Effects & StateEffects.TempObjects) != 0)
             effects &= ~StateEffects.TempObjects;
 
         foreach (var name in analysis.Details?.SettingsChangedByCode ?? [])
         {
             if (catalog.NeedsPrivilege(name) && session.ToClient.ReportedSuperuser != "on")
-            {
-                _hasPinningSetting = true;
-                Application.Record(SessionStateKind.PrivilegedSetting, sql, cause, name);
-            }
+                Record(SessionStateKind.PrivilegedSetting, sql, cause, name);
             else
-            {
                 RecordSetting(name, sql, cause);
-            }
         }
 
         Record(effects, sql, cause);
@@ -93,20 +75,20 @@ internal sealed class StatePredictor(ClientSession session, ObservedApplication 
         switch (step.Kind)
         {
             case StepKind.DiscardAll:
-                _lockCount = _tempObjectCount = _cursorCount = 0;
-                _hasPinningSetting = _hasPinningPrepare = _hasPinningListen = false;
+                foreach (var kind in StateKinds.Find(StateEffects.AllSessionState))
+                    _held.Remove(kind);
                 break;
             case StepKind.UnlockAll:
-                _lockCount = 0;
+                _held.Remove(SessionStateKind.AdvisoryLock);
                 break;
             case StepKind.UnlistenAll:
-                _hasPinningListen = false;
+                _held.Remove(SessionStateKind.UnsharedListen);
                 break;
             case StepKind.ReleaseObjects when step.Tag == "CLOSE CURSOR ALL":
-                _cursorCount = 0;
+                _held.Remove(SessionStateKind.HeldCursor);
                 break;
             case StepKind.ReleaseObjects:
-                _tempObjectCount = 0;
+                _held.Remove(SessionStateKind.TempObject);
                 break;
             case StepKind.Set
                 when SettingChange.From(step, bind, session.LexerRules)
@@ -130,7 +112,7 @@ internal sealed class StatePredictor(ClientSession session, ObservedApplication 
     }
 
     private void RecordSetting(string name, ReadOnlySpan<byte> sql, string? cause) =>
-        Application.Record(
+        Record(
             session.Reported[name] is null ? SessionStateKind.Setting : SessionStateKind.ReportedSetting,
             sql,
             cause,
@@ -141,67 +123,60 @@ internal sealed class StatePredictor(ClientSession session, ObservedApplication 
     private void RecordRelease(in SqlAnalysis analysis, scoped in SqlLexer firstWord)
     {
         if (analysis.HasAny(SqlTraits.UsesAdvisoryLock))
-            Release(ref _lockCount);
+            Release(SessionStateKind.AdvisoryLock);
         else if (firstWord.Is("close"u8))
-            Release(ref _cursorCount);
+            Release(SessionStateKind.HeldCursor);
         else if (firstWord.Is("drop"u8))
-            Release(ref _tempObjectCount);
+            Release(SessionStateKind.TempObject);
     }
 
     private void Record(StateEffects effects, ReadOnlySpan<byte> sql, string? cause)
     {
-        if ((effects & StateEffects.AdvisoryLocks) != 0)
-            Acquire(ref _lockCount, SessionStateKind.AdvisoryLock, sql, cause);
-        if ((effects & StateEffects.TempObjects) != 0)
-            Acquire(ref _tempObjectCount, SessionStateKind.TempObject, sql, cause);
-        if ((effects & StateEffects.HeldCursors) != 0)
-            Acquire(ref _cursorCount, SessionStateKind.HeldCursor, sql, cause);
+        const StateEffects certainPins =
+            StateKinds.Immovable | StateEffects.UnknownSettingName | StateEffects.NotRestorable;
+        const StateEffects anySetting = StateEffects.AnySetting | StateEffects.Settings;
+        foreach (var kind in (effects & certainPins) == 0 ? [] : StateKinds.Find(effects & certainPins))
+            Record(kind, sql, cause);
+        if ((effects & StateEffects.ReadsCurrval) != 0)
+            Record(SessionStateKind.SequenceValue, sql, cause);
         if ((effects & StateEffects.NotObservable) != 0)
-            Application.Record(SessionStateKind.Seed, sql, cause);
+            Record(SessionStateKind.Seed, sql, cause);
 
-        if ((effects & StateEffects.UnknownSettingName) != 0)
-        {
-            _hasPinningSetting = true;
-            Application.Record(SessionStateKind.ComputedSetting, sql, cause);
-        }
-        else if (
-            (effects & (StateEffects.AnySetting | StateEffects.Settings))
-            == (StateEffects.AnySetting | StateEffects.Settings)
-        )
-        {
-            Application.Record(SessionStateKind.Setting, sql, cause);
-        }
+        if ((effects & (anySetting | StateEffects.UnknownSettingName)) == anySetting)
+            Record(SessionStateKind.Setting, sql, cause);
 
         if ((effects & StateEffects.Listens) != 0)
         {
             var isShared = NotificationRelay.CanShareListens(session.Pool!.Database.Config);
-            _hasPinningListen |= !isShared;
-            Application.Record(isShared ? SessionStateKind.Listen : SessionStateKind.UnsharedListen, sql, cause);
+            Record(isShared ? SessionStateKind.Listen : SessionStateKind.UnsharedListen, sql, cause);
         }
 
         if ((effects & StateEffects.Prepares) != 0)
         {
             var usesClock = (ParseDependencyScan.Find(sql, session.LexerRules) & ParseDependencies.Clock) != 0;
-            _hasPinningPrepare |= usesClock;
-            Application.Record(usesClock ? SessionStateKind.ClockPrepare : SessionStateKind.SqlPrepare, sql, cause);
+            Record(usesClock ? SessionStateKind.ClockPrepare : SessionStateKind.SqlPrepare, sql, cause);
         }
 
-        _hasPermanentState |= (effects & StateEffects.NotRestorable) != 0;
         if ((effects & StateEffects.NotRestorable) != 0)
-            Application.Record(SessionStateKind.Permanent, sql, cause);
-        else if ((effects & (StateEffects.NotResettable | StateEffects.ExtensionState)) != 0)
-            Application.Record(SessionStateKind.Extension, sql, cause);
+            return;
+        if ((effects & (StateEffects.NotResettable | StateEffects.ExtensionState)) != 0)
+            Record(SessionStateKind.Extension, sql, cause);
         else if ((effects & StateEffects.Unknown) != 0)
-            Application.Record(SessionStateKind.Unknown, sql, cause, cause ?? "");
+            Record(SessionStateKind.Unknown, sql, cause, cause ?? "");
     }
 
-    private void Acquire(ref int count, SessionStateKind kind, ReadOnlySpan<byte> sql, string? cause)
+    private void Record(SessionStateKind kind, ReadOnlySpan<byte> sql, string? cause, string name = "")
     {
-        count = Math.Min(count + 1, short.MaxValue);
-        Application.Record(kind, sql, cause);
+        if (StateKinds.Get(kind).Outcome == StateOutcome.Pin)
+            _held[kind] = _held.GetValueOrDefault(kind) + 1;
+        Application.Record(kind, sql, cause, name);
     }
 
-    private static void Release(ref int count) => count = Math.Max(count - 1, 0);
+    private void Release(SessionStateKind kind)
+    {
+        if (_held.Remove(kind, out var count) && count > 1)
+            _held[kind] = count - 1;
+    }
 
     /// <summary>The text is one statement, and has ON COMMIT DROP.</summary>
     private static bool EndsWithTransaction(SqlLexer lexer)

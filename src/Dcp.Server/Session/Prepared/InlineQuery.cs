@@ -5,22 +5,10 @@ using Dcp.Wire;
 
 namespace Dcp.Server.Session;
 
-/// <summary>
-/// One of dcp's own statements, within a client's batch. It and its portal have a name, so that the
-/// client's unnamed ones remain. The client sees only its errors.
-/// </summary>
+/// <summary>Receives the responses to dcp's statements within a client's batch. The client sees only errors.</summary>
 internal class InlineQuery(ServerConnection server) : ResponseRewriter
 {
-    private const string Name = "PGBOUNCER_inline";
-
-    private static ReadOnlySpan<byte> NameBytes => "PGBOUNCER_inline"u8;
-
-    internal void Run(string sql)
-    {
-        OpenPortal(sql);
-        Fetch(0);
-        ClosePortal();
-    }
+    internal OwnMessages Own => new(server, rewriter: this);
 
     internal override bool WriteError(Connection client, RequestKind failedRequest, ReadOnlySpan<byte> body)
     {
@@ -38,38 +26,5 @@ internal class InlineQuery(ServerConnection server) : ResponseRewriter
     protected static string FormatCurrentValues(IEnumerable<string> names) =>
         string.Join(',', names.Select(name => $"pg_catalog.current_setting({Quote.Literal(name)})"));
 
-    protected void OpenPortal(string sql)
-    {
-        // A canceled batch may have left the statement.
-        Close(ObjectKind.Statement);
-        FrontendMessages.WriteParse(server.Connection!, Name, sql);
-        RecordSent(RequestKind.Parse);
-        FrontendMessages.WriteBind(server.Connection!, Name, Name, [], [], []);
-        RecordSent(RequestKind.Bind);
-        Close(ObjectKind.Statement);
-    }
-
-    protected void Fetch(int rowCount)
-    {
-        FrontendMessages.WriteExecute(server.Connection!, NameBytes, rowCount);
-        RecordSent(RequestKind.Execute);
-    }
-
-    protected void ClosePortal() => Close(ObjectKind.Portal);
-
-    private void Close(ObjectKind kind)
-    {
-        FrontendMessages.WriteClose(server.Connection!, kind, NameBytes);
-        RecordSent(RequestKind.Close);
-    }
-
-    private void RecordSent(RequestKind request) =>
-        server.Replies.OnSent(
-            new PendingRequest
-            {
-                Kind = request,
-                IsInternal = true,
-                ResponseRewriter = this,
-            }
-        );
+    protected void Fetch(int rowCount) => Own.Execute(OwnMessages.InlineName, rowCount);
 }

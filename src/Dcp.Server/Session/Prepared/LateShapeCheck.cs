@@ -59,8 +59,7 @@ internal sealed class LateShapeCheck(
         origin.OnShapeChanged(described);
         server.Replies.MakeInternal(this);
         RejectedRequest.SendBind(server, StatementErrors.ResultTypeChanged);
-        FrontendMessages.WriteSync(server.Connection!);
-        server.Replies.OnSent(RequestKind.Sync);
+        new OwnMessages(server, Placement.Instead).Sync();
         server.Connection!.Flush();
     }
 }

@@ -30,20 +30,9 @@ internal static class PreparedStatementsView
     }
 
     /// <summary>The statement reads the view, or executes one by name that does.</summary>
-    private static bool ReadsView(ClientSession session, in SqlAnalysis analysis)
-    {
-        if (session.StateTracker is not { } tracker)
-            return false;
-
-        var effects = tracker.AddPreparedEffects(analysis.AllEffects);
-        foreach (var (name, isPrepare) in analysis.StatementReferences)
-        {
-            if (!isPrepare && session.TrackedStatements is { } statements)
-                effects |= statements.GetAnalysis(name).AllEffects;
-        }
-
-        return (effects & StateEffects.ReadsPreparedList) != 0;
-    }
+    private static bool ReadsView(ClientSession session, in SqlAnalysis analysis) =>
+        session.StateTracker is { } tracker
+        && ((analysis.AllEffects | tracker.GetExecutedEffects(analysis)) & StateEffects.ReadsPreparedList) != 0;
 
     /// <summary>Makes the server ready. False if the session has ended; the server is then closed.</summary>
     internal static async Task<bool> SetUpAsync(ClientSession session, ServerConnection server)

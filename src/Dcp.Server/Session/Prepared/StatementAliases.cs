@@ -51,7 +51,7 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
     internal void CloseAll(ServerConnection server)
     {
         foreach (var name in _positionByAlias.Keys)
-            SendClose(server, name);
+            server.Own.Close(name);
     }
 
     /// <summary>Marks all statements of the client as aliased, and returns them for the server to prepare.</summary>
@@ -79,7 +79,7 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
             if (clientStatement is null && !IsAliased(reference.Name))
                 continue;
             // The server may have the name from before, perhaps for another statement.
-            SendClose(server, reference.Name);
+            server.Own.Close(reference.Name);
             if (clientStatement is null)
                 continue;
             Register(server, reference.Name);
@@ -103,7 +103,7 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
             if (isKnown && IsInView(name))
                 continue;
             if (isKnown || IsAliased(name))
-                SendClose(server, name);
+                server.Own.Close(name);
             if (!isKnown)
                 continue;
             Register(server, name);
@@ -139,7 +139,7 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
         }
 
         if (deallocatesAll)
-            session.Lease.Server!.Statements.Invalidate();
+            session.Lease.ActiveServer.Statements.Invalidate();
         return deallocatesAll;
     }
 
@@ -147,7 +147,7 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
     internal void CloseIfAliased(ServerConnection server, ReadOnlySpan<byte> name)
     {
         if (IsAliased(name))
-            SendClose(server, name);
+            server.Own.Close(name);
     }
 
     /// <summary>
@@ -156,7 +156,7 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
     /// </summary>
     internal async Task<bool> RemoveAllAsync()
     {
-        var server = session.Lease.Server!;
+        var server = session.Lease.ActiveServer;
         CloseAll(server);
         Clear();
         return await ServerQuery.SyncAsync(server) is not { } error
@@ -184,34 +184,11 @@ internal sealed class StatementAliases(ClientSession session, ClientStatements c
         ViewState = StatementViewState.Closed;
     }
 
-    internal static void SendClose(ServerConnection server, ReadOnlySpan<byte> name)
-    {
-        FrontendMessages.WriteClose(server.Connection!, ObjectKind.Statement, name);
-        server.Replies.OnSent(new PendingRequest { Kind = RequestKind.Close, IsInternal = true });
-    }
-
-    /// <summary>Sends a Sync, so that an earlier error does not make the server skip later messages.</summary>
-    internal static void SendSync(ServerConnection server)
-    {
-        FrontendMessages.WriteSync(server.Connection!);
-        server.Replies.OnSent(new PendingRequest { Kind = RequestKind.Sync, IsInternal = true });
-    }
-
     internal bool IsAliased(ReadOnlySpan<byte> name) =>
         _positionByAlias.GetAlternateLookup<ReadOnlySpan<byte>>().ContainsKey(name);
 
-    private static void SendEmptyParse(ServerConnection server, byte[] name, ResponseRewriter? rewriter)
-    {
-        StatementHeader.WriteParse(server.Connection!, name, Statement.DuplicatePlaceholder.Body);
-        server.Replies.OnSent(
-            new PendingRequest
-            {
-                Kind = RequestKind.Parse,
-                IsInternal = true,
-                ResponseRewriter = rewriter,
-            }
-        );
-    }
+    private static void SendEmptyParse(ServerConnection server, byte[] name, ResponseRewriter? rewriter) =>
+        new OwnMessages(server, rewriter: rewriter).Parse(name, Statement.DuplicatePlaceholder.Body);
 
     /// <summary>Adds the names that these statements mention themselves.</summary>
     private List<StatementReference> ExpandReferences(StatementReference[] references)

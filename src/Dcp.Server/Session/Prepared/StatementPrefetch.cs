@@ -39,20 +39,10 @@ internal static class StatementPrefetch
     {
         foreach (var statement in FindMissing(session, server))
             session.Statements!.GetPreparer(server).RequestShape(statement, rewriter: null);
-        FrontendMessages.WriteSync(server.Connection!);
-        server.Replies.OnSent(RequestKind.Sync);
+        server.Own.Sync();
         var error = await ServerQuery.DiscardResponseAsync(server, session.Settings!.QueryTimeout);
         if (!server.IsUsable)
-        {
-            if (server.Connection!.IsAlive || !session.Lease.TryCountLostServer())
-            {
-                session.Lease.Fail(CloseReason.StatementRestoreFailed, error);
-                return RelayResult.SessionEnded;
-            }
-
-            session.DiscardServer(CloseReason.ServerLost);
-            return RelayResult.NeedServer;
-        }
+            return ServerSwitch.OrFail(session, server, CloseReason.StatementRestoreFailed, error);
 
         session.Lease.MarkUsed();
         if (error?.SqlState != SqlState.QueryCanceled)

@@ -47,18 +47,14 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
     )
     {
         session.Counters.ServerParses++;
-        StatementHeader.WriteParse(server.Connection!, clientStatement.Name, afterName);
-        server.Replies.OnSent(
-            new PendingRequest
-            {
-                Kind = RequestKind.Parse,
-                MayDeallocate = mayExist,
-                ClientStatement = clientStatement,
-            }
+        new OwnMessages(server, Placement.Instead).Parse(
+            clientStatement.Name,
+            afterName,
+            new() { MayDeallocate = mayExist, ClientStatement = clientStatement }
         );
         ConfirmSettings(clientStatement);
         if (!isInView)
-            StatementAliases.SendClose(server, clientStatement.Name);
+            server.Own.Close(clientStatement.Name);
         RecordShape(isInView ? null : EnsurePrepared(clientStatement), clientStatement);
     }
 
@@ -150,15 +146,7 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
             && settingsAtParse.HasOtherSearchPath(scope.CurrentSettings)
                 ? ApplyParseSettings(clientStatement, settingsAtParse, ParseDependencies.Names)
                 : ApplyParseSettings(clientStatement);
-        StatementHeader.WriteParse(server.Connection!, clientStatement.Name, clientStatement.Statement.Body);
-        server.Replies.OnSent(
-            new PendingRequest
-            {
-                Kind = RequestKind.Parse,
-                IsInternal = true,
-                ResponseRewriter = rewriter,
-            }
-        );
+        new OwnMessages(server, rewriter: rewriter).Parse(clientStatement.Name, clientStatement.Statement.Body);
         settingsOverride?.End();
     }
 
@@ -257,16 +245,10 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
     private void Describe(ServerStatement? prepared, ClientStatement? clientStatement, ResponseRewriter? rewriter)
     {
         var name = prepared is null ? clientStatement!.Name : prepared.Statement.ServerName;
-        FrontendMessages.WriteDescribe(server.Connection!, ObjectKind.Statement, name);
-        server.Replies.OnSent(
-            new PendingRequest
-            {
-                Kind = RequestKind.Describe,
-                IsInternal = true,
-                ServerStatement = prepared,
-                ClientStatement = clientStatement,
-                ResponseRewriter = rewriter,
-            }
+        new OwnMessages(server, rewriter: rewriter).Describe(
+            ObjectKind.Statement,
+            name,
+            new() { ServerStatement = prepared, ClientStatement = clientStatement }
         );
     }
 
@@ -284,31 +266,16 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
         if (server.Statements.Find(statement) is { } replaced)
         {
             server.Statements.Remove(statement);
-            FrontendMessages.WriteClose(server.Connection!, ObjectKind.Statement, statement.ServerName);
-            server.Replies.OnSent(
-                new PendingRequest
-                {
-                    Kind = RequestKind.Close,
-                    IsInternal = true,
-                    Statement = statement,
-                    ServerStatement = replaced,
-                }
-            );
+            server.Own.Close(statement.ServerName, new() { Statement = statement, ServerStatement = replaced });
         }
 
         TypeOrigin.OnParse(server);
         server.CloseOldestStatements(session.Host.Settings.MaxPreparedStatements);
         session.Counters.ServerParses++;
-        StatementHeader.WriteParse(server.Connection!, statement.ServerName, typedBody ?? statement.Body);
-        server.Replies.OnSent(
-            new PendingRequest
-            {
-                Kind = RequestKind.Parse,
-                IsInternal = clientStatement is null,
-                Statement = statement,
-                ClientStatement = clientStatement,
-                ResponseRewriter = rewriter,
-            }
+        new OwnMessages(server, clientStatement is null ? Placement.Within : Placement.Instead, rewriter).Parse(
+            statement.ServerName,
+            typedBody ?? statement.Body,
+            new() { Statement = statement, ClientStatement = clientStatement }
         );
         return server.Statements.Add(statement, LogicalClock.Next());
     }
@@ -348,7 +315,7 @@ internal sealed class ParseSettingsOverride : InlineQuery
             settings.Select(setting => setting.Value is { } value ? Quote.Literal(value) : "NULL")
         );
         var currentValues = FormatCurrentValues(settings.Select(setting => setting.Name));
-        OpenPortal(
+        Own.OpenPortal(
             $"SELECT pg_catalog.set_config(n,v,true) FROM ROWS FROM(pg_catalog.unnest(ARRAY[{names},{names}]),"
                 + $"pg_catalog.unnest(ARRAY[{parseValues},{currentValues}])) s(n,v)"
         );
@@ -365,7 +332,7 @@ internal sealed class ParseSettingsOverride : InlineQuery
         }
 
         Fetch(_settingCount);
-        ClosePortal();
+        Own.ClosePortal();
     }
 
     private void SetLocal((string Name, string? Value)[] settings)
@@ -373,7 +340,7 @@ internal sealed class ParseSettingsOverride : InlineQuery
         foreach (var (name, value) in settings)
         {
             if (SetSql.Format(name, value, isLocal: true, mayRespell: true) is { } sql)
-                Run(sql);
+                Own.Run(sql);
         }
     }
 }
@@ -395,9 +362,9 @@ internal sealed class ParseSettingsProbe : InlineQuery
     internal static void Send(ServerConnection server, ClientStatement statement, uint mask)
     {
         ParseSettingsProbe probe = new(server, statement, mask);
-        probe.OpenPortal($"SELECT {FormatCurrentValues(probe._names)}");
+        probe.Own.OpenPortal($"SELECT {FormatCurrentValues(probe._names)}");
         probe.Fetch(1);
-        probe.ClosePortal();
+        probe.Own.ClosePortal();
     }
 
     internal override void OnInternalRow(ReadOnlySpan<byte> body)

@@ -192,11 +192,11 @@ internal sealed class StatementRelay(ClientSession session)
         session.Host.Log.StatementExists(session.LogName, clientStatement.Name);
         GetPreparer(server).EnsurePrepared(Statement.DuplicatePlaceholder);
         session.Counters.ServerParses++;
-        StatementHeader.WriteParse(server.Connection!, Statement.DuplicatePlaceholder.ServerName, afterName);
-        server.Replies.OnSent(
-            new PendingRequest
+        new OwnMessages(server, Placement.Instead).Parse(
+            Statement.DuplicatePlaceholder.ServerName,
+            afterName,
+            new()
             {
-                Kind = RequestKind.Parse,
                 IsDuplicate = true,
                 Statement = Statement.DuplicatePlaceholder,
                 ClientStatement = clientStatement,

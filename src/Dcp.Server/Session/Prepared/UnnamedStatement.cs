@@ -27,45 +27,24 @@ internal static class UnnamedStatement
         if (clientStatements.HasUnnamedBody)
         {
             server.Statements.SetUnnamed(clientStatements);
-            StatementHeader.WriteParse(server.Connection!, [], clientStatements.UnnamedBody);
-            server.Replies.OnSent(
-                new PendingRequest
-                {
-                    Kind = RequestKind.Parse,
-                    IsInternal = true,
-                    UnnamedOwner = clientStatements,
-                    UnnamedVersion = clientStatements.UnnamedVersion,
-                }
+            server.Own.Parse(
+                [],
+                clientStatements.UnnamedBody,
+                new() { UnnamedOwner = clientStatements, UnnamedVersion = clientStatements.UnnamedVersion }
             );
         }
         else if (!server.Statements.HasNoUnnamed)
         {
             // The server has another client's unnamed statement. Once it is closed, the error is the server's own.
             server.Statements.ClearUnnamed();
-            FrontendMessages.WriteClose(server.Connection!, ObjectKind.Statement, []);
-            server.Replies.OnSent(
-                new PendingRequest
-                {
-                    Kind = RequestKind.Close,
-                    IsInternal = true,
-                    UnnamedOwner = clientStatements,
-                }
-            );
+            server.Own.Close([], new() { UnnamedOwner = clientStatements });
         }
     }
 
     internal static void Describe(ServerConnection server, ClientStatements clientStatements)
     {
         EnsureOnServer(server, clientStatements);
-        FrontendMessages.WriteDescribe(server.Connection!, ObjectKind.Statement, []);
-        server.Replies.OnSent(
-            new PendingRequest
-            {
-                Kind = RequestKind.Describe,
-                IsInternal = true,
-                DescribesUnnamed = true,
-            }
-        );
+        server.Own.Describe(ObjectKind.Statement, [], new() { DescribesUnnamed = true });
     }
 
     internal static long GetShape(ServerConnection server, ClientStatements clientStatements) =>

@@ -179,10 +179,8 @@ internal sealed class AbandonedServer
         _drainer.Drain();
         if (_drainer.IsOutOfSync || !_server.Replies.IsBusy)
             return;
-        FrontendMessages.WriteSync(_server.Connection!);
-        _server.Replies.OnSent(RequestKind.Sync);
-        FrontendMessages.WriteQuery(_server.Connection!, "");
-        _server.Replies.OnSent(RequestKind.Query);
+        _server.Own.Sync();
+        _server.Own.Query("");
         _endMarkerCount = 2;
         _server.Connection!.Flush();
     }

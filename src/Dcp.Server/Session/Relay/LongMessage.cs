@@ -142,7 +142,7 @@ internal sealed class LongMessage(FrontendCode type, int length)
         }
 
         statements.OnUnnamedParse(server, afterName, isComplete: true, analysis);
-        StatementHeader.WriteParse(server.Connection!, [], afterName);
+        OwnMessages.WriteParse(server.Connection!, [], afterName);
     }
 
     private byte[] GetHeader()

@@ -43,7 +43,8 @@ internal static class QueryRewriter
             var (aliases, rewriter) = (session.Statements!.EnsureAliases(), new AliasedQuery());
             aliases.PrepareDeallocation(server, analysis.DeallocatedNames);
             aliases.Prepare(server, references, rewriter);
-            StatementAliases.SendSync(server);
+            // An error in those must not make the server skip the query.
+            server.Own.Sync();
             server.Connection!.Write(request.Input[..length]);
             StatementRecorder.OnQuerySent(
                 session,

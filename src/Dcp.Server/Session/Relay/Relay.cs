@@ -20,7 +20,7 @@ internal static class Relay
         Func<ClientSession, bool> tryPlanNext
     )
     {
-        var server = session.Lease.Server!;
+        var server = session.Lease.ActiveServer;
         var client = session.Connection;
         if (GetBlockingReason(session, server) is { } blockingReason)
             return blockingReason;
@@ -91,7 +91,7 @@ internal static class Relay
         )
             return RelayResult.Blocked;
         var lease = session.Lease;
-        var (server, isIntercepted) = (lease.Server!, lease.IsIntercepting);
+        var (server, isIntercepted) = (lease.ActiveServer, lease.IsIntercepting);
         session.InvalidateRequest();
         if (session.Retry is { IsBuffering: true } retry && retry.InspectResponse(server) is { } retryResult)
             return retryResult;
@@ -143,8 +143,8 @@ internal static class Relay
         var lease = session.Lease;
         lease.AwaitsNotification =
             result == RelayResult.InSync
-            && !lease.Server!.Connection!.Input.IsEmpty
-            && !session.ToClient.TryForwardNotifications(lease.Server, session.Connection);
+            && !lease.ActiveServer.Connection!.Input.IsEmpty
+            && !session.ToClient.TryForwardNotifications(lease.ActiveServer, session.Connection);
         return lease.AwaitsNotification ? RelayResult.NeedInput : result;
     }
 

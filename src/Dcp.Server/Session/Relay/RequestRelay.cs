@@ -266,7 +266,7 @@ internal partial struct RequestRelay(int maxLength, bool rejectsQueries = false)
         var result = HandleMessage(session, default, SqlAnalysis.TooLong);
         _isHeaderHeld = result is not (RelayResult.Accepted or RelayResult.Rejected);
         if (!_isHeaderHeld && _isForwarding)
-            session.Lease.Server!.Connection!.Write(_scanner.Header);
+            session.Lease.ActiveServer.Connection!.Write(_scanner.Header);
         return result;
     }
 

@@ -277,21 +277,9 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
         }
 
         if (code == BackendCode.ErrorResponse)
-        {
-            _failedRequest = server.Replies.OldestRequest;
-            if (
-                _failedRequest.Kind == RequestKind.Execute
-                && !server.Dialect.HasNativeCatalog
-                && StatementErrors.IsStalePlan(body)
-            )
-                server.Replies.LastBoundStatement?.IsRetired = true;
-
-            StatementTimer?.OnError(body);
-        }
+            OnError(server, body);
         else if (_failedRequest.Kind != RequestKind.None)
-        {
             _failedRequest = default;
-        }
 
         // After an error in a repeated read, the outcome of its first attempt is unknown.
         if (
@@ -332,6 +320,22 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
         }
 
         return HandleResponse(server, code, body);
+    }
+
+    private void OnError(ServerConnection server, ReadOnlySpan<byte> body)
+    {
+        _failedRequest = server.Replies.OldestRequest;
+        if (
+            _failedRequest.Kind == RequestKind.Execute
+            && !server.Dialect.HasNativeCatalog
+            && StatementErrors.IsStalePlan(body)
+        )
+            server.Replies.LastBoundStatement?.IsRetired = true;
+
+        if (_failedRequest.ResponseRewriter is null && session.Lease.Sequences.GetErrorRewriter(body) is { } rewriter)
+            _failedRequest = _failedRequest with { ResponseRewriter = rewriter };
+
+        StatementTimer?.OnError(body);
     }
 
     private RelayResult StopAtFinalMessage()
@@ -427,7 +431,7 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
         if (_failedRequest is not { ClientStatement: { } clientStatement, Statement: { } statement })
             return;
         var renamedBody = StatementErrors.ReplaceStatementName(body, statement.ServerName, clientStatement.Name);
-        if (_failedRequest.Kind is RequestKind.Bind or RequestKind.Describe && StatementErrors.IsStalePlan(body))
+        if (StatementErrors.IsStalePlan(body))
             statement.IsRetired = true;
         // The server's other statements are probably gone too. Each is prepared again when it is next used.
         if (_failedRequest.Kind is RequestKind.Bind or RequestKind.Describe && StatementErrors.IsUnknownStatement(body))

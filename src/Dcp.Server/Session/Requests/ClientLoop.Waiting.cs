@@ -42,6 +42,10 @@ internal static partial class ClientLoop
         if (waiter.Failure is { } failure)
         {
             waiter.Failure = null;
+
+            if (ServerSwitch.TryRejoinQueue(session))
+                return NextAction.Continue;
+
             session.Fail(failure.SqlState, failure.Reason, failure.Detail);
             return NextAction.End;
         }

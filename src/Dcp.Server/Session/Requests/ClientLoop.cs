@@ -171,7 +171,6 @@ internal static partial class ClientLoop
         switch (TransactionRecovery.IsReplayDue(session) ? RelayResult.NeedServer : session.ToServer.Run(session))
         {
             case RelayResult.NeedServer:
-                session.Lease.Sequences.PreferLastServer(session);
                 return AcquireServer(session);
             case RelayResult.Rejected:
                 BackendMessages.WriteReadyForQuery(session.Connection, session.Lease.StatusWithoutServer);
@@ -202,6 +201,11 @@ internal static partial class ClientLoop
         if (!ReferenceEquals(session.Waiter.Parameters, session.Overrides))
             session.Waiter.Parameters = session.Overrides;
 
+        // Stored code finds the client's sequence values only there, and so does the pool's first call.
+        if (session.Lease.Sequences.ServerId is var serverId and not 0)
+            session.Waiter.PreferredServerId =
+                (session.PeekRequest().Analysis.AllEffects & StateEffects.ReadsCurrval) != 0 ? serverId : 0;
+
         if (session.ServerPool.Rent(session.Waiter) is { } server)
             return LinkServer(session, server);
         session.BecomeWaiting();
@@ -213,13 +217,13 @@ internal static partial class ClientLoop
         session.BecomeActive(server);
         session.BeginActivity(Activity.None);
         session.Lease.OnRented();
-        session.StateTracker?.BeginLease(server);
+        if (session.StateTracker is { } tracker)
+            tracker.BeginLease(server);
+        else
+            server.Residue.DisownSequences();
 
         if (!ReferenceEquals(session.Reported, server.Reported))
             ReportedParameters.CompareWithServer(session, server);
-
-        if (server.Pool.SequenceReadPredictor is { } predictor)
-            session.Lease.Sequences.BeginLease(session, server, predictor);
 
         var counters = session.Counters;
         counters.ServerAssignments++;
@@ -242,12 +246,9 @@ internal static partial class ClientLoop
     /// <summary>Runs one step for a client with a server.</summary>
     private static NextAction StepActive(ClientSession session)
     {
-        var server = session.Lease.Server!;
-        if (session.Lease.IsUnused && !server.Connection!.IsAlive && session.Lease.TryCountLostServer())
-        {
-            session.DiscardServer(CloseReason.ServerLost);
+        var server = session.Lease.ActiveServer;
+        if (session.Lease.IsUnused && !server.Connection!.IsAlive && ServerSwitch.Try(session, CloseReason.ServerLost))
             return NextAction.Continue;
-        }
 
         if (
             session.Lease.PrependedSync is { IsSent: true } prependedSync
@@ -321,7 +322,7 @@ internal static partial class ClientLoop
     /// </summary>
     private static bool TryPlanPipelined(ClientSession session)
     {
-        var (server, request) = (session.Lease.Server!, session.PeekRequest());
+        var (server, request) = (session.Lease.ActiveServer, session.PeekRequest());
         if (server.Replies.IsBatchOpen)
             return InterceptedRequest.NeedsNoStep(session);
         if (PlanRequest(session, server, request).Path == RequestPath.Intercept)
@@ -413,7 +414,7 @@ internal static partial class ClientLoop
     /// </summary>
     private static NextAction OnServerInSync(ClientSession session)
     {
-        var server = session.Lease.Server!;
+        var server = session.Lease.ActiveServer;
         session.Lease.OnServerInSync();
         if (server.HasNewReports)
             ReportedParameters.ReconcileReports(session, server);
@@ -471,7 +472,7 @@ internal static partial class ClientLoop
 
         if (NeedsSequenceFetch(session))
         {
-            await session.Lease.Sequences.Values!.FetchExpectedAsync(server);
+            await SequenceTracker.ReadAsync(session, server);
             if (!server.IsUsable)
             {
                 session.DiscardServer(CloseReason.ServerLost);
@@ -484,7 +485,8 @@ internal static partial class ClientLoop
     }
 
     private static bool NeedsSequenceFetch(ClientSession session) =>
-        session is { Lease: { Sequences.Values.IsFetchDue: true, Server.IsUsable: true }, RetainsServer: false }
+        session.Lease.Sequences.IsReadDue(session)
+        && session is { Lease.Server.IsUsable: true, RetainsServer: false }
         && IsBetweenMessages(session);
 
     private static void RetainOrReleaseServer(ClientSession session)

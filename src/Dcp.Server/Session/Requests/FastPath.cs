@@ -179,7 +179,7 @@ internal static class FastPath
     /// <summary>Returns the number of bytes taken from the input; 0 if the response is not ordinary.</summary>
     private static int WriteResponse(ClientSession session, ReplyQueue replies, ReadOnlySpan<byte> input)
     {
-        var responseLength = MeasureSimpleResponse(input, replies.OldestKind, replies.Count);
+        var responseLength = MeasureSimpleResponse(input, replies.OldestKind, HasDescribe(replies));
         if (responseLength == 0 || !IsResponseEnd(session, input[responseLength..]))
             return 0;
 
@@ -194,9 +194,11 @@ internal static class FastPath
     /// </summary>
     private static int WriteResponseStrippingProbe(ClientSession session, ReplyQueue replies, ReadOnlySpan<byte> input)
     {
-        var responseLength = MeasureSimpleResponse(input, replies.OldestKind, replies.Count - 2);
+        var responseLength = MeasureSimpleResponse(input, replies.OldestKind, HasDescribe(replies));
         var probeLength =
-            responseLength > 0 ? MeasureSimpleResponse(input[responseLength..], RequestKind.Bind, requestCount: 3) : 0;
+            responseLength > 0
+                ? MeasureSimpleResponse(input[responseLength..], RequestKind.Bind, expectsDescription: false)
+                : 0;
         if (probeLength == 0 || !IsResponseEnd(session, input[(responseLength + probeLength)..]))
             return 0;
 
@@ -211,6 +213,10 @@ internal static class FastPath
     private static bool IsResponseEnd(ClientSession session, ReadOnlySpan<byte> rest) =>
         rest is [(byte)BackendCode.ReadyForQuery, 0, 0, 0, 5, (byte)'I' or (byte)'T', ..]
         && (rest.Length == ReadyForQueryLength || session.Lease.Probes.PipelinedProbe is not null);
+
+    private static bool HasDescribe(ReplyQueue replies) =>
+        replies.OldestKind is var first and not RequestKind.Query
+        && replies.GetKind(first == RequestKind.Parse ? 2 : 1) == RequestKind.Describe;
 
     private static List<string?[]> ParseRows(ReadOnlySpan<byte> response)
     {
@@ -228,17 +234,18 @@ internal static class FastPath
     /// The length of a simple response at the start of the input, up to its command tag; 0 if there is none.
     /// </summary>
     /// <param name="firstRequest">The first of the requests that the server owes a reply for.</param>
-    /// <param name="requestCount">The number of these requests.</param>
-    private static int MeasureSimpleResponse(ReadOnlySpan<byte> input, RequestKind firstRequest, int requestCount)
+    private static int MeasureSimpleResponse(
+        ReadOnlySpan<byte> input,
+        RequestKind firstRequest,
+        bool expectsDescription
+    )
     {
         // ParseComplete and BindComplete.
         var confirmations = "1\0\0\0\x04"u8 + "2\0\0\0\x04"u8;
-        var (offset, expectsDescription) = (0, false);
+        var offset = 0;
         if (firstRequest != RequestKind.Query)
         {
-            // Execute and Sync follow them.
             offset = firstRequest == RequestKind.Parse ? confirmations.Length : confirmations.Length / 2;
-            expectsDescription = requestCount - (offset / MessageScanner.HeaderSize) > 2;
             if (!input.StartsWith(confirmations[^offset..]))
                 return 0;
         }

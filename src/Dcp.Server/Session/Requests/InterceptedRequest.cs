@@ -19,6 +19,7 @@ internal static class InterceptedRequest
     /// <summary>The steps in which dcp sends statements of its own, which need the client's settings too.</summary>
     private const RequestSteps StepsWithInternalQueries =
         RequestSteps.RestoreDefaults
+        | RequestSteps.RestoreSqlPrepared
         | RequestSteps.IsolateSequences
         | RequestSteps.PrepareStatementsView
         | RequestSteps.PrepareAhead
@@ -37,7 +38,7 @@ internal static class InterceptedRequest
     /// <summary>Runs the next request, or one of the steps before it.</summary>
     internal static async Task<RelayResult> RunAsync(ClientSession session, RequestSteps steps)
     {
-        var (lease, server) = (session.Lease, session.Lease.Server!);
+        var (lease, server) = (session.Lease, session.Lease.ActiveServer);
         if (await PrepareAsync(session, server, steps) is { } stepResult)
             return stepResult;
         lease.ChangePath(RequestPath.Intercept);
@@ -65,7 +66,7 @@ internal static class InterceptedRequest
     /// <summary>Runs the rest of a batch, because the relay has stopped before a statement that needs a step.</summary>
     internal static async Task<RelayResult> InterceptRestAsync(ClientSession session)
     {
-        var server = session.Lease.Server!;
+        var server = session.Lease.ActiveServer;
         session.Lease.ChangePath(RequestPath.Intercept);
         var result = await SendAsync(session, server, steps: null);
         return await FinishAsync(session, server, result);
@@ -86,12 +87,13 @@ internal static class InterceptedRequest
         session.StartupDefaults?.HasPendingReset = false;
         return session.StartupDefaults is not { } defaults
             || !defaults.CanRestoreNow(server)
-            || await defaults.RestoreAsync(session);
+            || await defaults.RestoreAsync(session, server);
     }
 
     /// <summary>The next statement of a request that has begun can be sent as it is.</summary>
     internal static bool NeedsNoStep(ClientSession session) =>
-        RequestPlanner.PlanWithinRequest(session, session.Lease.Server!, session.PeekRequest()) == RequestSteps.None;
+        RequestPlanner.PlanWithinRequest(session, session.Lease.ActiveServer, session.PeekRequest())
+        == RequestSteps.None;
 
     /// <summary>
     /// Runs the steps before a statement. Null if it can be sent now. After a step with a round trip, it is still in
@@ -103,20 +105,19 @@ internal static class InterceptedRequest
         RequestSteps steps
     )
     {
-        if (
-            HasAny(steps, RequestSteps.IsolateSequences)
-            && (
-                await SequenceIsolation.TrySupplyAsync(session, server)
-                || !session.Lease.Sequences.NeedsIsolation(session, server)
-            )
-        )
+        if (HasAny(steps, RequestSteps.IsolateSequences) && !session.Lease.Sequences.NeedsQuery(session, server))
             steps &= ~RequestSteps.IsolateSequences;
 
         // Within a batch, dcp's statements become part of it.
         if (server.Replies.IsBusy)
         {
+            // An earlier error would skip it, so the server still counts as having other clients' values.
             if (HasAny(steps, RequestSteps.IsolateSequences))
-                SequenceIsolation.DiscardWithinBatch(server);
+            {
+                new InlineQuery(server).Own.Run(ServerReset.DiscardSequencesSql);
+                server.Residue.DisownSequences();
+            }
+
             if (HasAny(steps, RequestSteps.PrepareStatementsView))
                 PreparedStatementsView.SetUpMidBatch(session, server);
             return null;
@@ -124,21 +125,24 @@ internal static class InterceptedRequest
 
         if (
             HasAny(steps, RequestSteps.ReplaceServer)
-            && SessionSync.TryAnotherServer(session, CloseReason.TempBuffersFixed, isTainted: true)
+            && ServerSwitch.TryReplace(session, server, CloseReason.TempBuffersFixed)
         )
             return RelayResult.NeedServer;
         if (HasAny(steps, StepsWithInternalQueries) && session.Lease.PrependedSync is not null)
             return ToResult(await SessionSync.RunAsync(session));
         if (HasAny(steps, RequestSteps.RestoreDefaults))
-            return ToResult(await session.StartupDefaults!.RestoreAsync(session));
+            return ToResult(await session.StartupDefaults!.RestoreAsync(session, server));
         if (HasAny(steps, RequestSteps.GuardStandby))
             return await StandbyGuard.RunAsync(session, server, session.ReadRouter!);
         if (HasAny(steps, RequestSteps.LeavePrimary) && session.ReadRouter!.TryLeavePrimary(server))
             return await MovedTransaction.LeavePrimaryAsync(session, server);
         if (HasAny(steps, RequestSteps.ShowWalPosition) && WalPositionRequest.TryReplace(session, server))
             return RelayResult.NextRequest;
+        if (HasAny(steps, RequestSteps.RestoreSqlPrepared))
+            return await SqlPrepareRestore.RunAsync(session, server);
+
         if (HasAny(steps, RequestSteps.IsolateSequences))
-            return await SequenceIsolation.IsolateAsync(session, server);
+            return await SequenceTracker.IsolateAsync(session, server);
         if (HasAny(steps, RequestSteps.PrepareAhead))
             return await StatementPrefetch.RunAsync(session, server);
         if (HasAny(steps, RequestSteps.PrepareStatementsView))
@@ -191,6 +195,9 @@ internal static class InterceptedRequest
                 if (HasAny(steps, RequestSteps.RewritePids))
                     await (pidRewriter ??= new(session)).RewriteAsync();
                 session.Lease.PrependedSync?.Send(server, session.PeekRequest());
+                if (HasAny(steps, RequestSteps.IsolateSequences))
+                    session.Lease.Sequences.Supply(session, server);
+
                 session.ToServer.BeginIntercepted(
                     isPlanned: steps is not null
                         && !(HasAny(steps, RequestSteps.Rewrite) && QueryRewriter.TrySend(session, server))
@@ -266,7 +273,7 @@ internal static class InterceptedRequest
                 && session.StateTracker is { NeedsCapture: true }
             )
                 return await SessionStateCapture.RunAsync(session);
-            if (!await defaults.RestoreAsync(session))
+            if (!await defaults.RestoreAsync(session, server))
                 return false;
         }
 

@@ -215,7 +215,7 @@ internal static class LocalResponder
             }
 
             if (step.Kind is StepKind.DiscardAll or StepKind.DiscardSequences)
-                session.Lease.Sequences.Discard();
+                session.Lease.Sequences.Discard(server: null);
 
             if (step.Name.Text is { } name)
                 session.RecordSettingUse(name);

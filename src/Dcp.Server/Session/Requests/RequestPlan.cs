@@ -26,7 +26,7 @@ internal enum RequestSteps : uint
     /// <summary>The request is a <see cref="WalPositionRequest"/>.</summary>
     ShowWalPosition = 1 << 5,
 
-    /// <summary>The request calls currval or lastval (<see cref="SequenceIsolation"/>).</summary>
+    /// <summary>The request calls currval or lastval (<see cref="SequenceTracker"/>).</summary>
     IsolateSequences = 1 << 6,
 
     /// <summary>The request reads pg_prepared_statements (<see cref="PreparedStatementsView"/>).</summary>
@@ -60,6 +60,9 @@ internal enum RequestSteps : uint
 
     /// <summary>The server lacks statements of a pipeline (<see cref="StatementPrefetch"/>).</summary>
     PrepareAhead = 1 << 16,
+
+    /// <summary>The request may use a PREPARE that the server lacks (<see cref="SqlPrepareRestore"/>).</summary>
+    RestoreSqlPrepared = 1 << 17,
 }
 
 internal readonly record struct RequestPlan(RequestPath Path, RequestSteps Steps);

@@ -69,6 +69,9 @@ internal static class RequestPlanner
                 steps |= RequestSteps.RestoreDefaults;
         }
 
+        if (session.Lease.MissingSqlPrepared is not null && SqlPrepareRestore.IsDue(session, server))
+            steps |= RequestSteps.RestoreSqlPrepared;
+
         // An earlier request of a pipeline may have removed the signed identity, which only a new lease sends.
         if (
             server.Replies.IsBusy
@@ -126,8 +129,10 @@ internal static class RequestPlanner
         var steps = request.Analysis.IsPlain ? RequestSteps.None : PlanForStatement(session, server, request.Analysis);
         if (
             request.Shape != RequestShape.Batch
-            || !session.Lease.IsUnused
-            || !(server.Residue.HasUsedTempTables || session.Lease.Sequences.CanReturnToLastServer(session, server))
+            || !(
+                (session.Lease.IsUnused && server.Residue.HasUsedTempTables)
+                || server.Residue.KnownSequences is not null
+            )
         )
             return steps;
         for (var statement = request.Statements; statement.Read(); )

@@ -47,7 +47,7 @@ internal sealed class LossInvestigator
     /// <param name="wasRunning">One of the client's statements was running.</param>
     internal static Task<LossCause> FindCauseAsync(ClientSession session, bool wasRunning)
     {
-        var server = session.Lease.Server!;
+        var server = session.Lease.ActiveServer;
         var investigator = server.TargetState is { } host ? s_investigatorsByHost.GetOrCreateValue(host) : new();
         return server.FinalMessage is { } message
             ? investigator.InvestigateMessageAsync(server, message)

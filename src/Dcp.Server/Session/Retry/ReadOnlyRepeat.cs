@@ -33,10 +33,8 @@ internal static class ReadOnlyRepeat
 
         if (await ServerQuery.RunAsync(server, BeginSql) is { } error)
             return
-                (
-                    !session.RetainsServer
-                    && SessionSync.TryAnotherServer(session, CloseReason.BeginFailed, isTainted: false)
-                ) || session.Lease.Fail(CloseReason.BeginFailed, error)
+                (!session.RetainsServer && ServerSwitch.Try(session, CloseReason.BeginFailed))
+                || session.Lease.Fail(CloseReason.BeginFailed, error)
                 ? RelayResult.NeedServer
                 : RelayResult.SessionEnded;
         session.Lease.IsInReadOnlyRepeat = true;

@@ -436,7 +436,12 @@ internal sealed class RequestRetry(ClientSession session)
     /// <param name="server">The server that runs it again; null if that is another one.</param>
     private void Requeue(ServerConnection? server)
     {
-        ResendRule.Requeue(session, session.Lease.Journal.GetSent(session, session.Lease.Server!), _resend, server);
+        ResendRule.Requeue(
+            session,
+            session.Lease.Journal.GetSent(session, session.Lease.ActiveServer),
+            _resend,
+            server
+        );
         OnRequeued();
     }
 }

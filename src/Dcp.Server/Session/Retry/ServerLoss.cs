@@ -33,7 +33,7 @@ internal sealed class ServerLoss
     private ServerLoss(ClientSession session)
     {
         var lease = session.Lease;
-        (_session, _server, _pendingCommit) = (session, lease.Server!, lease.PendingCommit);
+        (_session, _server, _pendingCommit) = (session, lease.ActiveServer, lease.PendingCommit);
         (_status, _wasBusy) = (lease.LostTransaction?.Status ?? lease.ClientStatus, _server.Replies.IsBusy);
 
         // Only requests that cannot commit are replayed.
@@ -70,8 +70,8 @@ internal sealed class ServerLoss
         ServerLoss loss = new(session);
         if (loss._server.AbortReason == CloseReason.RepeatFailed)
             return loss.EndSession(LossErrors.CreateLost(loss._server, LossOutcome.Unknown));
-        if (session.Lease.IsUnused && loss._outcome == LossOutcome.NoWork && session.Lease.TryCountLostServer())
-            return loss.DiscardServer(loss.Reason);
+        if (session.Lease.IsUnused && loss._outcome == LossOutcome.NoWork && loss.TrySwitch(loss.Reason))
+            return RelayResult.NeedServer;
         if (
             loss._status == TransactionStatus.Idle
             && !loss.SentBytes.IsEmpty
@@ -106,13 +106,15 @@ internal sealed class ServerLoss
     {
         if (
             !_session.Pool!.Settings.RetriesUnstarted
-            || (_session.RetainsServer && !_session.Lease.IsFirstRequest)
-            || !_session.Lease.TryCountLostServer()
+            || (_session.RetainsServer && _session.Lease.Phase == LeasePhase.Answered)
+            || !TrySwitch(
+                _server.HasSentShutdown ? CloseReason.NodeDraining : CloseReason.ClosedWhileIdle,
+                hasRequest: true
+            )
         )
             return EndSession(LossErrors.CreateFatal(_server, LossOutcome.NoWork));
-        Requeue(ResendRule.Decide(_session, Attempt.NotStarted));
         _session.Counters.RequestRetries++;
-        return DiscardServer(_server.HasSentShutdown ? CloseReason.NodeDraining : CloseReason.ClosedWhileIdle);
+        return RelayResult.NeedServer;
     }
 
     private bool CanFallBack() =>
@@ -178,7 +180,7 @@ internal sealed class ServerLoss
         if (_server is { FinalMessage: not null, Dialect.DrainsNodes: false, TargetState: { } host })
             _server.Pool.DrainTarget(host, CloseReason.ServerLost, abortsBusy: false);
         if (_outcome == LossOutcome.NoWork)
-            return _session.Lease.TryCountLostServer() ? DiscardServer(Reason) : EndSession();
+            return TrySwitch(Reason) ? RelayResult.NeedServer : EndSession();
 
         // A proxy in front of the database can hide a crash, so a statement gets one chance after a network failure.
         var lossCount = _session.Lease.CountLoss();
@@ -215,13 +217,27 @@ internal sealed class ServerLoss
         _session.Retry?.OnRequeued();
     }
 
+    /// <summary>Moves a client of which the server has run nothing.</summary>
+    private bool TrySwitch(CloseReason reason, bool hasRequest = false) => ServerSwitch.Try(_session, reason, () =>
+        {
+            if (hasRequest)
+                Requeue(ResendRule.Decide(_session, Attempt.NotStarted));
+
+            ForgetServer(transaction: null);
+        });
+
     private RelayResult DiscardServer(CloseReason reason, LostTransaction? transaction = null)
+    {
+        ForgetServer(transaction);
+        _session.DiscardServer(reason);
+        return RelayResult.NeedServer;
+    }
+
+    private void ForgetServer(LostTransaction? transaction)
     {
         _session.ToClient.OnServerLost();
         _session.SettingLog.OnTransactionEnded();
         _session.Lease.SetLostTransaction(transaction);
-        _session.DiscardServer(reason);
-        return RelayResult.NeedServer;
     }
 
     /// <param name="error">Null for the database's own error, if there is one.</param>
@@ -244,7 +260,7 @@ internal sealed class ServerLoss
         if (
             _session.Lease.Journal.HasUnanswered
             && _session.Lease.LostTransaction is null
-            && _server.Replies.PrependedCount == 0
+            && !_server.Replies.AwaitsPrepended
             && FinalMessages.IsUnread(_server) == true
         )
             _session.ToClient.Run(_server, _session.Connection, _session.Statements, isIntercepted: false);

@@ -56,7 +56,7 @@ internal static class TransactionRecovery
     /// </summary>
     internal static async Task<RelayResult> RestoreAsync(ClientSession session, LostTransaction lostTransaction)
     {
-        var server = session.Lease.Server!;
+        var server = session.Lease.ActiveServer;
         var result = lostTransaction.CanReplay
             ? await ReplayAsync(session, server, lostTransaction)
             : await EnterFailedTransactionAsync(session, server);
@@ -74,7 +74,7 @@ internal static class TransactionRecovery
         }
 
         return
-            SessionSync.TryAnotherServer(session, CloseReason.LostDuringRetry, isTainted: false)
+            ServerSwitch.Try(session, CloseReason.LostDuringRetry)
             || session.Lease.Fail(CloseReason.LostDuringRetry, null)
             ? RelayResult.NeedServer
             : RelayResult.SessionEnded;

@@ -5,7 +5,7 @@ namespace Dcp.Server.Session;
 
 /// <summary>
 /// A RESET or DISCARD ALL that was bound in a batch. If the batch continues after it, dcp inserts the statements of a
-/// <see cref="ResetRewrite"/> there. The database then commits or undoes them together with the RESET.
+/// <see cref="StartupRestore"/> there. The database then commits or undoes them together with the RESET.
 /// </summary>
 /// <param name="portal">The name with its terminator; empty if it is unknown.</param>
 internal sealed class BatchReset(ServerConnection server, byte[] portal, ParameterValues lost, string[] restoreSql)
@@ -27,7 +27,7 @@ internal sealed class BatchReset(ServerConnection server, byte[] portal, Paramet
         }
 
         foreach (var sql in restoreSql)
-            Run(sql);
+            Own.Run(sql);
 
         defaults.OnRestoredInRequest(lost.Names);
         return false;

@@ -10,7 +10,7 @@ internal static class CompiledCode
     /// <param name="effects">Its effects, with those of the client's temporary objects.</param>
     internal static void Record(ClientSession session, in SqlAnalysis analysis, StateEffects effects)
     {
-        var server = session.Lease.Server!;
+        var server = session.Lease.ActiveServer;
         var mayCallAnything = (effects & (StateEffects.Unknown | StateEffects.Executes)) != 0;
         var traits = analysis.Traits | (mayCallAnything ? session.Pool!.Database.Schema.Effects.CompiledTraits : 0);
         if ((traits & SqlTraits.PutsSessionInPlan) != 0)
@@ -18,7 +18,7 @@ internal static class CompiledCode
 
         if ((traits & SqlTraits.PutsTimeInPlan) != 0)
         {
-            server.Residue.OnTimeInPlans(session.Parameters);
+            server.Residue.OnTimeInPlans(session.Overrides);
             CheckPlanSettings(session, server);
         }
     }
@@ -26,10 +26,13 @@ internal static class CompiledCode
     /// <summary>Marks the server's plans for discarding if this client may read their dates differently.</summary>
     internal static void CheckPlanSettings(ClientSession session, ServerConnection server)
     {
-        var (planSettings, own) = (server.Residue.PlanSettings!, session.Parameters);
+        var (planSettings, own) = (server.Residue.PlanSettings!, session.Overrides);
         var differs = session.StateTracker!.MayChangeLiteralSettings;
         foreach (var name in ReferenceEquals(planSettings, own) ? [] : SettingNames.LiteralSettings)
-            differs |= planSettings[name] != own[name];
+            differs |=
+                planSettings[name] != own[name]
+                && (planSettings[name] ?? server.Defaults.Reported[name])
+                    != (own[name] ?? server.Defaults.Reported[name]);
 
         if (differs)
             server.Residue.OnSessionInPlans();

@@ -1,4 +1,3 @@
-using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
@@ -59,7 +58,11 @@ internal sealed class PrependedSync
             && !session.Host.IsSuspended
             && IsFullySkippedOnError(session.PeekRequest())
             && (server.Residue.Dirty != DirtyState.All || (server.SqlPrepared.Count == 0 && server.Channels.IsEmpty))
-            && server.SqlPrepared.CanServe(session.SqlPrepared)
+            && SqlPrepareRestore.TryBeginLease(session, server)
+            && (
+                !server.Residue.HasUsedTempTables
+                || desired[SettingNames.TempBuffers] == current[SettingNames.TempBuffers]
+            )
             && !SessionSync.LacksCustomSettings(session, server)
             && !MayBeRejected(server.Pool, desired)
             && session.Channels.Matches(server.Channels)
@@ -103,13 +106,13 @@ internal sealed class PrependedSync
             && _session.Host.Settings.MaxPreparedStatements > 0;
         var sharesTransaction = canShareTransaction && !causesParameterStatus;
         if (!sharesTransaction)
-            WriteStep(server, new(beginSql));
+            SettingsRestore.WriteStep(server, Placement.Before, new(beginSql));
 
         foreach (var step in steps)
-            WriteStep(server, step, canCacheStatement);
+            SettingsRestore.WriteStep(server, Placement.Before, step, canCacheStatement);
 
         if (!sharesTransaction)
-            WriteStep(server, new("COMMIT"));
+            SettingsRestore.WriteStep(server, Placement.Before, new("COMMIT"));
         else
             _session.Lease.ShareTransaction(previousOverrides);
 
@@ -132,7 +135,7 @@ internal sealed class PrependedSync
     {
         var connection = server.Connection!;
         MessageScanner scanner = new(MaxReplyLength);
-        while (server.Replies.PrependedCount > 0 && scanner.TryReadComplete(connection.Input, out var length))
+        while (IsUnanswered(server) && scanner.TryReadComplete(connection.Input, out var length))
         {
             var code = (BackendCode)scanner.Type;
             var body = connection.Input.Slice(MessageScanner.HeaderSize, scanner.BodyLength);
@@ -142,20 +145,20 @@ internal sealed class PrependedSync
             else if (kind == ReplyKind.Final)
                 connection.MarkBroken();
             else if (code == BackendCode.ErrorResponse && ErrorFields.TryParse(body, out _error))
-                RequestReadyForQuery(connection);
+                RequestReadyForQuery(server);
             else if (code == BackendCode.ReadyForQuery && _error is not null)
                 return Fail(server, _error);
             connection.Consume(length);
         }
 
-        if (server.Replies.PrependedCount > 0 && connection.Input.Length > MaxReplyLength)
+        if (IsUnanswered(server) && connection.Input.Length > MaxReplyLength)
             server.Abort(CloseReason.UnexpectedResponse);
 
-        if (server.Replies.PrependedCount > 0 && connection.IsAlive)
+        if (IsUnanswered(server) && connection.IsAlive)
             return RelayResult.NeedInput;
 
         // It is unknown whether a lost server has run the request.
-        if (server.Replies.PrependedCount > 0)
+        if (IsUnanswered(server))
             connection.Consume(connection.Input.Length);
 
         End();
@@ -195,12 +198,14 @@ internal sealed class PrependedSync
             foreach (var sql in ServerReset.CrossUserResetStatements)
                 steps.Add(new(sql));
 
-            server.Residue.OnSequencesDiscarded(_session.Id);
             current = ParameterValues.Empty;
         }
 
         if ((server.Residue.Dirty & DirtyState.Sequences) != 0)
-            steps.Add(new("DISCARD SEQUENCES"));
+        {
+            steps.Add(new(ServerReset.DiscardSequencesSql));
+            server.Residue.OnSequencesDiscarded();
+        }
 
         if ((server.Residue.Dirty & DirtyState.Plans) != 0)
             steps.Add(new(ServerReset.DiscardPlansSql));
@@ -220,39 +225,36 @@ internal sealed class PrependedSync
         );
     }
 
-    private static void WriteStep(ServerConnection server, in RestoreStep step, bool canCacheStatement = false)
+    /// <summary>After an error, the database skips even a query until it gets a Sync.</summary>
+    private static void RequestReadyForQuery(ServerConnection server)
     {
-        SettingsRestore.WriteStep(server, step, canCacheStatement);
-        server.Replies.OnPrepended();
+        server.Own.Sync();
+        server.Connection!.Flush();
     }
 
-    /// <summary>After an error, the database skips even a query until it gets a Sync.</summary>
-    private static void RequestReadyForQuery(Connection connection)
-    {
-        FrontendMessages.WriteSync(connection);
-        connection.Flush();
-    }
+    private bool IsUnanswered(ServerConnection server) => server.Replies.AwaitsPrepended || _error is not null;
 
     /// <summary>Gives the server up, and puts the request back into the input.</summary>
     private RelayResult Fail(ServerConnection server, ErrorFields error)
     {
-        var request = _session.Lease.Journal.GetSent(_session, server);
-        if (request.IsEmpty && HasSentRequest)
+        var request = _session.Lease.Journal.GetSent(_session, server).ToArray();
+        var reason = CloseReason.SettingsRestoreFailed.WithDetail(error.Message);
+        if ((request.Length == 0 && HasSentRequest) || !ServerSwitch.Try(_session, reason, Requeue))
         {
             _session.Lease.Fail(CloseReason.SettingsRestoreFailed, error);
             return RelayResult.SessionEnded;
         }
-
-        server.Replies.OnBatchLost();
-        _session.Retry?.StopRecording();
-        ResendRule.Requeue(_session, request, ResendRule.Decide(_session, Attempt.NotStarted));
-        _ = _session.Lease.TryCountLostServer();
-        _session.DiscardServer(CloseReason.SettingsRestoreFailed.WithDetail(error.Message));
 
         // The cancel request was meant for the client's own request, which no server has begun.
         if (_isCanceled && error.SqlState == SqlState.QueryCanceled)
             RequestRejection.Reject(_session);
 
         return RelayResult.NeedServer;
+
+        void Requeue()
+        {
+            _session.Retry?.StopRecording();
+            ResendRule.Requeue(_session, request, ResendRule.Decide(_session, Attempt.NotStarted));
+        }
     }
 }

@@ -1,7 +1,4 @@
-using System.Buffers;
-using System.Globalization;
 using System.Text;
-using Dcp.Net;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Wire;
@@ -12,13 +9,8 @@ namespace Dcp.Server.Session;
 /// A query with statements after a RESET. They must see the client's startup parameters, so dcp inserts a statement
 /// that sets these again. The client receives nothing of its response.
 /// </summary>
-internal sealed class ResetRewrite : ResponseRewriter
+internal sealed class ResetRewrite : EditedText
 {
-    private readonly ArrayBufferWriter<byte> _sql = new();
-
-    /// <summary>Positions and lengths of the inserted statements, in characters of the sent text.</summary>
-    private readonly List<(int At, int Length)> _insertions = [];
-
     /// <summary>
     /// The number of inserted statements after each of the client's statements whose tag begins with SET or RESET.
     /// Other statements are not counted, because some have semicolons within them.
@@ -32,20 +24,11 @@ internal sealed class ResetRewrite : ResponseRewriter
 
     private ResetRewrite() { }
 
-    /// <summary>The text that is sent.</summary>
-    internal ReadOnlySpan<byte> Sql => _sql.WrittenSpan;
-
     /// <summary>The parameters that are set again after each of their resets.</summary>
     internal HashSet<string> RestoredNames { get; } = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Inserts the statements. Null if none is needed.</summary>
-    /// <param name="refusesSetConfig">As <see cref="Pool.RefusesSetConfig"/>.</param>
-    internal static ResetRewrite? Create(
-        ReadOnlySpan<byte> sql,
-        LexerRules rules,
-        ParameterValues startupParameters,
-        bool refusesSetConfig = false
-    )
+    internal static ResetRewrite? Create(ReadOnlySpan<byte> sql, LexerRules rules, ParameterValues startupParameters)
     {
         // The end of a string with a backslash depends on settings.
         if ((rules & (LexerRules.Uncertain | LexerRules.AsciiUnsafe)) != 0 && sql.Contains((byte)'\\'))
@@ -60,7 +43,7 @@ internal sealed class ResetRewrite : ResponseRewriter
                 continue;
             if (lostParameters.Count > 0)
             {
-                rewrite.Insert(sql[copiedOffset..lexer.TokenStart], lostParameters, isLocal, refusesSetConfig);
+                rewrite.Insert(sql[copiedOffset..lexer.TokenStart], lostParameters, isLocal);
                 copiedOffset = lexer.TokenStart;
             }
 
@@ -72,43 +55,8 @@ internal sealed class ResetRewrite : ResponseRewriter
         }
 
         rewrite.RestoredNames.ExceptWith(lostParameters.Names);
-        rewrite._sql.Write(sql[copiedOffset..].TrimEnd((byte)0));
+        rewrite.Copy(sql[copiedOffset..].TrimEnd((byte)0));
         return copiedOffset > 0 ? rewrite : null;
-    }
-
-    /// <summary>The statements that set these parameters again.</summary>
-    internal static IEnumerable<string> FormatRestore(ParameterValues lostParameters, bool isLocal, bool mayRespell) =>
-        from item in lostParameters.Items.ToArray()
-        let arguments = $"{Quote.Literal(item.Key)},{Quote.Literal(item.Value)},{(isLocal ? "true" : "false")}"
-        select SetSql.Format(item.Key, item.Value, isLocal, mayRespell) ?? $"SELECT pg_catalog.set_config({arguments})";
-
-    /// <summary>The parameter is ASCII, so it can stand in a text of any client_encoding.</summary>
-    internal static bool CanRestore(ParameterValues parameters, string name) =>
-        Ascii.IsValid(name) && Ascii.IsValid(parameters[name]);
-
-    internal override bool WriteError(Connection client, RequestKind failedRequest, ReadOnlySpan<byte> body)
-    {
-        if (
-            !ErrorFields.TryParse(body, out var error)
-            || !int.TryParse(error![ErrorFieldCode.Position], CultureInfo.InvariantCulture, out var position)
-        )
-            return ForwardError(client, body);
-        var insertedLength = 0;
-        foreach (var (at, length) in _insertions)
-        {
-            if (at < position)
-                insertedLength += length;
-        }
-
-        List<ErrorField> fields = [];
-        foreach (var field in error.Fields)
-            fields.Add(
-                field.Code == ErrorFieldCode.Position
-                    ? new ErrorField(field.Code, (position - insertedLength).ToString(CultureInfo.InvariantCulture))
-                    : field
-            );
-        BackendMessages.WriteErrorResponse(client, new ErrorFields([.. fields]));
-        return true;
     }
 
     internal override bool ShouldHide(BackendCode code, ReadOnlySpan<byte> body)
@@ -128,32 +76,16 @@ internal sealed class ResetRewrite : ResponseRewriter
         return false;
     }
 
-    private void Insert(ReadOnlySpan<byte> precedingSql, ParameterValues lostParameters, bool isLocal, bool mayRespell)
+    private void Insert(ReadOnlySpan<byte> precedingSql, ParameterValues lostParameters, bool isLocal)
     {
-        _sql.Write(precedingSql);
-        var restoreSql = string.Concat(FormatRestore(lostParameters, isLocal, mayRespell).Select(sql => $"{sql};"));
+        Copy(precedingSql);
+        var restoreSql = string.Concat(new StartupRestore(lostParameters, _ => isLocal).Sql.Select(sql => $"{sql};"));
         _insertedCounts[^1] = lostParameters.Count;
-        _insertions.Add((CountCharacters(_sql.WrittenSpan), restoreSql.Length));
-        _sql.Write(Encoding.ASCII.GetBytes(restoreSql));
+        Replace([], Encoding.ASCII.GetBytes(restoreSql));
         RestoredNames.UnionWith(lostParameters.Names);
     }
 
-    /// <summary>
-    /// Counts characters as in UTF-8. Positions in errors are counted this way for clients with that encoding.
-    /// </summary>
-    private static int CountCharacters(ReadOnlySpan<byte> text)
-    {
-        var count = 0;
-        foreach (var value in text)
-        {
-            if ((value & 0xC0) != 0x80)
-                count++;
-        }
-
-        return count;
-    }
-
-    /// <summary>The startup parameters that a statement resets, without those that are not ASCII.</summary>
+    /// <summary>The startup parameters that a statement resets.</summary>
     private static (ParameterValues Lost, bool IsLocal) ReadReset(ref SqlLexer lexer, ParameterValues startupParameters)
     {
         if (SetStatement.Read(ref lexer) is not { IsDefault: true } reset)
@@ -162,8 +94,7 @@ internal sealed class ResetRewrite : ResponseRewriter
         // The session's user is no startup parameter, but resetting it also resets the role. RESET ALL does not.
         var resetName = reset.Name == "session_authorization" ? "role" : reset.Name;
         var lostParameters = startupParameters.Where(name =>
-            (resetName?.Equals(name, StringComparison.OrdinalIgnoreCase) ?? !ParameterValues.IsRoleSetting(name))
-            && CanRestore(startupParameters, name)
+            resetName?.Equals(name, StringComparison.OrdinalIgnoreCase) ?? !ParameterValues.IsRoleSetting(name)
         );
         return (lostParameters, reset.IsLocal);
     }

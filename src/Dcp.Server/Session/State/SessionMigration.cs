@@ -41,7 +41,7 @@ internal sealed record SessionMigration(string SerializedSession, bool NeedsUnsa
     /// </summary>
     internal static async Task<bool> ExportAsync(ClientSession session)
     {
-        var server = session.Lease.Server!;
+        var server = session.Lease.ActiveServer;
         var reason = server.CloseReason!;
         // dcp's own prepared statements are not part of the session, and may already exist on the next server.
         server.CloseOldestStatements(maxCount: 0);
@@ -85,9 +85,9 @@ internal sealed record SessionMigration(string SerializedSession, bool NeedsUnsa
     /// </summary>
     internal async Task<bool> ImportAsync(ClientSession session)
     {
-        var server = session.Lease.Server!;
+        var server = session.Lease.ActiveServer;
         // Statements that other clients prepared there by SQL would be in the way.
-        var error = await SessionSync.CloseSqlPreparedAsync(server, SqlPreparedStatements.Empty);
+        var error = await SqlPrepareRestore.CloseOthersAsync(server, SqlPreparedStatements.Empty);
         if (NeedsUnsafeInternals)
             error ??= await ServerQuery.RunAsync(server, AllowInternalsSql);
         error ??= await ServerQuery.RunAsync(server, DeserializeSql);
@@ -101,10 +101,7 @@ internal sealed record SessionMigration(string SerializedSession, bool NeedsUnsa
             return true;
         }
 
-        var isServerLost = !server.Connection!.IsAlive || error?.SqlState == SqlState.AdminShutdown;
-        if (!isServerLost || !session.Lease.TryCountLostServer())
-            return session.Lease.Fail(CloseReason.MigrationFailed, error);
-        session.DiscardServer(CloseReason.FromError(error));
-        return true;
+        return (ServerSwitch.IsLost(server, error) && ServerSwitch.Try(session, CloseReason.FromError(error)))
+            || session.Lease.Fail(CloseReason.MigrationFailed, error);
     }
 }

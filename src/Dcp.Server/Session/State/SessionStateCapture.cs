@@ -13,9 +13,6 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class SessionStateCapture
 {
-    private const StateEffects PinningEffects =
-        StateEffects.TempObjects | StateEffects.AdvisoryLocks | StateEffects.HeldCursors;
-
     /// <summary>The effects that certainly are changes of settings.</summary>
     private const StateEffects SettingEffects =
         StateEffects.Settings
@@ -40,7 +37,9 @@ internal static class SessionStateCapture
         var plan = CreatePlan(session, server);
         if (plan is { Probe: { } probe, IsProbePrepared: true } && server.Statements.TryTouch(probe.Statement))
         {
-            ServerQuery.Append(server, probe.Statement);
+            OwnMessages own = new(server, Placement.After);
+            own.Run(probe.Statement);
+            own.Sync();
             session.Lease.Probes.OnPipelined(probe);
         }
     }
@@ -64,17 +63,14 @@ internal static class SessionStateCapture
         )
             return;
 
-        FrontendMessages.WriteBind(server.Connection!, ""u8, probe.Statement.ServerName, [0, 0, 0, 0, 0, 0]);
-        FrontendMessages.WriteExecute(server.Connection!, ""u8);
-        server.Replies.OnSent(new PendingRequest { Kind = RequestKind.Bind, IsInternal = true });
-        server.Replies.OnSent(new PendingRequest { Kind = RequestKind.Execute, IsInternal = true });
+        server.Own.Run(probe.Statement);
         session.Lease.Probes.OnInline(probe);
     }
 
     /// <summary>Captures the state. False if the session has ended; the server is then closed.</summary>
     internal static async ValueTask<bool> RunAsync(ClientSession session)
     {
-        var server = session.Lease.Server!;
+        var server = session.Lease.ActiveServer;
         var tracker = session.StateTracker!;
         var (plan, result, error) = await GetProbeResultAsync(session, server);
         var categories = plan.Categories;
@@ -123,7 +119,7 @@ internal static class SessionStateCapture
             | TrackLocks(session, server, plan, result)
             | GetHiddenStatePins(session, effects, result);
         tracker.SetPins(effects, unchangedPins | foundPins | GetPolicyPins(session, categories, result) | listenPins);
-        if (tracker is { IsPinned: true, Mode: SessionStateMode.Refuse })
+        if (tracker.Mode == SessionStateMode.Refuse && StateKinds.IsRefused(tracker.Pins))
             return await DiscardStateAsync(session, server);
 
         return !tracker.IsPinned || IsServerSynced(session, server) || await SessionSync.RunAsync(session);
@@ -183,34 +179,18 @@ internal static class SessionStateCapture
         if (canaryStatement is not null && server.IsUsable)
             await DeallocationProbe.RunAsync(server, canaryStatement);
 
-        server.Residue.HasTempSchema |= result.HasTempSchema;
-        return error is null && server.IsUsable && (calledKeys is not null || result.HasTempSchema)
-            ? await ProbeAgainAsync(session, server, plan, result, calledKeys)
-            : (plan, result, error);
-    }
+        if (error is not null || !server.IsUsable || (calledKeys is null && !result.HasTempSchema))
+            return (plan, result, error);
 
-    /// <summary>Probes again for temporary objects, or for the custom settings of unanalyzed functions.</summary>
-    private static async Task<(ProbePlan, StateProbeResult, ErrorFields?)> ProbeAgainAsync(
-        ClientSession session,
-        ServerConnection server,
-        ProbePlan plan,
-        StateProbeResult result,
-        ulong[]? calledKeys
-    )
-    {
+        server.Residue.HasTempSchema |= result.HasTempSchema;
         if (calledKeys is not null && server.Dialect.HasNativeCatalog)
-        {
-            var hiddenEffects = await server.Pool.Database.Schema.ScanFunctionSettingsAsync(server, calledKeys);
-            if (hiddenEffects != StateEffects.None)
-                session.StateTracker!.OnNewFunctions(calledKeys, hiddenEffects);
-        }
+            tracker.Record(await server.Pool.Database.Schema.ScanFunctionSettingsAsync(server, calledKeys));
 
         var newPlan = CreatePlan(session, server);
-        if (!server.IsUsable || ReferenceEquals(newPlan.Probe, plan.Probe))
-            return (plan, result, null);
+        if (server.IsUsable && !ReferenceEquals(newPlan.Probe, plan.Probe))
+            (result, error) = await RunProbeAsync(session, server, plan = newPlan);
 
-        var (newResult, error) = await RunProbeAsync(session, server, newPlan);
-        return (newPlan, newResult, error);
+        return (plan, result, error);
     }
 
     /// <summary>
@@ -272,11 +252,7 @@ internal static class SessionStateCapture
             (probeParts & StateEffects.AdvisoryLocks) != 0 && DeferredLockQuery.IsWorthwhile(session, server);
         probeParts &= defersLocks ? ~StateEffects.AdvisoryLocks : probeParts;
         // The list of temporary objects is in a catalog table, which may be locked.
-        if (
-            (effects & StateEffects.Unknown) != 0
-            && ((effects | tracker.Pins) & StateEffects.TempObjects) == 0
-            && !server.Residue.HasTempSchema
-        )
+        if ((effects & StateEffects.Unknown) != 0 && !tracker.MayHaveTempObjects && !server.Residue.HasTempSchema)
             probeParts = (probeParts & ~StateEffects.TempObjects) | StateProbeSql.TempSchema;
 
         if (probeParts == StateEffects.None && namesToQuery is [])
@@ -340,7 +316,7 @@ internal static class SessionStateCapture
     private static StateEffects GetCategories(StateEffects effects, StateEffects pins)
     {
         var categories =
-            effects & (StateEffects.Settings | StateEffects.Prepares | StateEffects.Listens | PinningEffects);
+            effects & (StateEffects.Settings | StateEffects.Prepares | StateEffects.Listens | StateKinds.Immovable);
         if ((effects & (StateEffects.Resets | StateEffects.UnknownSettingName | StateEffects.AnySetting)) != 0)
             categories |= StateEffects.Settings;
         if ((effects & StateEffects.Deallocates) != 0)
@@ -348,9 +324,9 @@ internal static class SessionStateCapture
         if ((effects & StateEffects.Unlistens) != 0)
             categories |= StateEffects.Listens;
         if ((effects & (StateEffects.Unknown | StateEffects.Discards)) != 0)
-            categories |= StateEffects.Settings | StateEffects.Prepares | StateEffects.Listens | PinningEffects;
+            categories |= StateEffects.Settings | StateEffects.Prepares | StateEffects.Listens | StateKinds.Immovable;
         if ((effects & StateEffects.ReleasesState) != 0)
-            categories |= pins & PinningEffects;
+            categories |= pins & StateKinds.Immovable;
         return categories;
     }
 
@@ -380,16 +356,14 @@ internal static class SessionStateCapture
     {
         // The request may have failed, which changes the probe.
         var pipelinedProbe = session.Lease.Probes.TakePipelined();
-        var result = pipelinedProbe is null
-            ? null
-            : await ServerQuery.QueryAsync(server, pipelinedProbe.Statement, isSent: true);
+        var result = pipelinedProbe is null ? null : await ServerQuery.ReadRowsAsync(server);
         if (plan.Probe is not { } probe || (result is not null && !server.CanRunQuery))
             return (new StateProbeResult([]), server.CanRunQuery ? null : result?.Error);
 
         session.Counters.StateProbes++;
         session.StateTracker?.CauseCounters?.RecordProbe();
         if (!ReferenceEquals(pipelinedProbe, probe))
-            result = plan.IsProbePrepared ? await ServerQuery.QueryAsync(server, probe.Statement, isSent: false) : null;
+            result = plan.IsProbePrepared ? await ServerQuery.QueryAsync(server, probe.Statement) : null;
 
         // A function may have deallocated the probe statement, and then probably all others too.
         if (result?.Error?.SqlState == SqlState.InvalidStatementName && server.CanRunQuery)
@@ -494,14 +468,14 @@ internal static class SessionStateCapture
     private static bool IsServerSynced(ClientSession session, ServerConnection server) =>
         server.Pool.Database.Config.Identity.SettingName is null
         && session.Overrides.Matches(server.Overrides)
-        && server.SqlPrepared.CanServe(session.SqlPrepared)
+        && SqlPrepareRestore.TryBeginLease(session, server)
         && SessionSync.AreChannelsSynced(session, server);
 
     /// <summary>Removes state that should have been refused, and warns the client.</summary>
     private static async Task<bool> DiscardStateAsync(ClientSession session, ServerConnection server)
     {
         var tracker = session.StateTracker!;
-        var description = StateMessages.Describe(tracker.Pins);
+        var description = StateKinds.Describe(tracker.Pins);
         tracker.Pins = StateEffects.None;
         if (await ServerReset.RunAsync(server) is { } error)
             return session.Lease.Fail(CloseReason.StateDropFailed, error);

@@ -80,7 +80,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     internal string[] UnrestorableSettings { get; set; } = [];
 
     /// <summary>The present lease may have taken a value from a sequence.</summary>
-    internal bool UsedSequence { get; private set; }
+    private bool _hasWritten;
 
     /// <summary>The effects of the present lease that are not captured yet.</summary>
     internal StateEffects PendingEffects { get; private set; }
@@ -109,6 +109,8 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
 
     /// <summary>The effects that keep the client on its server.</summary>
     internal StateEffects Pins { get; set; }
+
+    internal bool MayHaveTempObjects => ((Pins | PendingEffects) & StateEffects.TempObjects) != 0;
 
     internal bool IsPinned => Pins != StateEffects.None || session.ActiveStatements is { IsUnnamedOnlyOnServer: true };
 
@@ -163,6 +165,8 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
 
         var identity = server.Pool.Database.SignsIdentity ? SignedIdentity.GetOrCreate(session, server) : null;
         server.Residue.OnNextClient(identity?.Name ?? session.UserName, session.Id, server.Pool.ResetsBetweenClients);
+        if (server.Residue.SequenceOwnerId != 0)
+            session.Lease.Sequences.BeginLease(session, server);
     }
 
     /// <summary>Records a statement that is sent to the server.</summary>
@@ -175,11 +179,14 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         bool isBound = false
     )
     {
-        session.Lease.PendingCommit.Add(analysis, session.Lease.Server!.Replies);
-        if (analysis.HasAny(SqlTraits.UsesSequence))
+        session.Lease.PendingCommit.Add(analysis, session.Lease.ActiveServer.Replies);
+        if ((analysis.AllEffects & (StateEffects.ReadsCurrval | StateEffects.Executes)) != 0)
+            SequenceTracker.OnCall(session, analysis);
+
+        if (analysis.MayAdvanceSequence || _tempObjectEffects != StateEffects.None)
         {
-            UsedSequence = true;
-            session.Lease.Sequences.OnWrite(session, session.Lease.Server!, analysis);
+            _hasWritten = true;
+            session.Lease.Sequences.OnWrite(session, session.Lease.ActiveServer, analysis, sql);
         }
 
         if (_requestsAdvisoryLock || analysis.HasAny(SqlTraits.UsesAdvisoryLock))
@@ -193,7 +200,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             RecordEffects(analysis, bind, isBound);
 
         if (analysis.HasAny(SqlTraits.SetsComputedValue))
-            session.StartupDefaults?.OnComputedValue(session, analysis, sql, bind);
+            session.StartupDefaults?.OnComputedValue(session, session.Lease.ActiveServer, analysis);
     }
 
     /// <summary>Records a statement that may or may not run, and whose parameters are unknown.</summary>
@@ -210,13 +217,18 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     internal void OnUntrackedParse(in SqlAnalysis analysis)
     {
         _untrackedParseEffects |= GetDeferredEffects(analysis);
+        SequenceTracker.OnCall(session, analysis);
         CompiledCode.Record(session, analysis, analysis.AllEffects);
         if (analysis.Details is { } details)
             RecordSchemaChanges(details);
     }
 
     /// <inheritdoc cref="OnUntrackedParse"/>
-    internal void OnUntrackedExecute() => Record(_untrackedParseEffects);
+    internal void OnUntrackedExecute()
+    {
+        session.Lease.Sequences.OnWrite(session, session.Lease.ActiveServer, default, default);
+        Record(_untrackedParseEffects);
+    }
 
     /// <summary>Records changes that the server has reported.</summary>
     internal void OnEvents(ServerEvents events)
@@ -252,27 +264,43 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             return;
 
         if ((effects & StateEffects.Executes) != 0)
+        {
             effects = AddPreparedEffects(effects);
+            session.Lease.Sequences.OnWrite(session, session.Lease.ActiveServer, default, default);
+        }
 
         if ((effects & (StateEffects.Unknown | StateEffects.AnySetting)) != 0)
             MayChangeLexerRules = true;
 
         if ((effects & (StateEffects.TempObjects | StateEffects.Unknown)) != 0)
-            session.Lease.Server!.Residue.OnTempTableUsed();
+            session.Lease.ActiveServer.Residue.OnTempTableUsed();
 
         if ((effects & StateEffects.ExtensionState) != 0)
-            session.Lease.Server!.Residue.MayHaveExtensionState = true;
+            session.Lease.ActiveServer.Residue.MayHaveExtensionState = true;
 
         // A replay would read another value: that of the first attempt, or none.
-        if ((effects & StateEffects.ReadsCurrval) != 0 && !UsedSequence)
+        if ((effects & StateEffects.ReadsCurrval) != 0 && !_hasWritten)
             session.Retry?.ForbidReplay();
 
         PendingEffects |= effects;
         _unverifiedEffects |= effects & UnverifiableEffects;
     }
 
+    /// <summary>The effects of the prepared statements that a text may execute by name.</summary>
+    internal StateEffects GetExecutedEffects(in SqlAnalysis analysis)
+    {
+        var effects = AddPreparedEffects(analysis.AllEffects & StateEffects.Executes);
+        foreach (var (name, isPrepare) in analysis.StatementReferences)
+        {
+            if (!isPrepare && session.TrackedStatements is { } statements)
+                effects |= statements.GetAnalysis(name).AllEffects;
+        }
+
+        return effects;
+    }
+
     /// <summary>Adds the effects of the statements that were prepared by SQL, if a text executes one.</summary>
-    internal StateEffects AddPreparedEffects(StateEffects effects) =>
+    private StateEffects AddPreparedEffects(StateEffects effects) =>
         (effects & StateEffects.Executes) == 0
             ? effects
             : effects
@@ -312,19 +340,9 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     internal ulong[]? TakeUnknownCalls()
     {
         (var keys, _unknownCalls) = (_unknownCalls, []);
-        return (keys.Length > 0 || !Schema.HasScannedFunctionSettings) && (PendingEffects & StateEffects.Unknown) != 0
+        return (keys.Length > 0 || !Schema.Effects.HasCatalog) && (PendingEffects & StateEffects.Unknown) != 0
             ? keys
             : null;
-    }
-
-    /// <summary>Records the effects of unknown calls, also for the clients that make them before a refresh.</summary>
-    internal void OnNewFunctions(ulong[] keys, StateEffects effects)
-    {
-        _schemaChanges = Schema.RecordChange(
-            _schemaChanges,
-            new(keys, effects | StateEffects.Unknown, IsFunction: true)
-        );
-        Record(effects);
     }
 
     /// <summary>
@@ -347,7 +365,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         if (_usesAdvisoryLocks)
             AdvisoryLocks.Remove(session);
 
-        _usesAdvisoryLocks = _requestsAdvisoryLock = UsedSequence = false;
+        _usesAdvisoryLocks = _requestsAdvisoryLock = _hasWritten = false;
         MayChangeLiteralSettings = _setsLiteralSettingsLocally;
         TakePendingEffects();
         OnTransactionEnded();
@@ -395,7 +413,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
             return null;
 
         var sessionState = analysis.Effects & StateEffects.AllSessionState;
-        return sessionState == StateEffects.None ? null : StateMessages.CreateRejection(sessionState);
+        return sessionState == StateEffects.None ? null : StateKinds.CreateRejection(sessionState);
     }
 
     /// <summary>
@@ -441,7 +459,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         _changesSchema |=
             analysis.HasAny(SqlTraits.ChangesSchema) && analysis.Details is not { SchemaChanges.Length: > 0 };
         // Other clients may fill the pool while they wait for the locks that only this client's next command releases.
-        if (analysis.HasAny(SqlTraits.PreparesTransaction) && mode != SessionStateMode.Refuse)
+        if (analysis.HasAny(SqlTraits.PreparesTransaction))
             Pins |= StateEffects.PreparedTransaction;
         else if (Pins != StateEffects.None && analysis.ControlsTransaction)
             Pins &= ~StateEffects.PreparedTransaction;
@@ -472,8 +490,11 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         foreach (var change in details.SchemaChanges)
             _schemaChanges = Schema.RecordChange(_schemaChanges, change);
 
-        if (details.UnknownCallKeys.Length > 0 && Schema.RecordUnknownCalls(details.UnknownCallKeys))
-            _unknownCalls = [.. _unknownCalls, .. details.UnknownCallKeys];
+        if (details.UnknownCallKeys.Length == 0)
+            return;
+
+        Schema.RecordUnknownCalls(details.UnknownCallKeys);
+        _unknownCalls = [.. _unknownCalls.Union(details.UnknownCallKeys)];
     }
 
     /// <summary>Registers the settings in parameters that unknown code may run, and returns their effects.</summary>
@@ -521,7 +542,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         if (change.Is(SettingNames.Seed))
             return StateEffects.NotObservable;
 
-        if (change.Is(SettingNames.Tracing) && session.Lease.Server!.Dialect.HasSessionTracing)
+        if (change.Is(SettingNames.Tracing) && session.Lease.ActiveServer.Dialect.HasSessionTracing)
         {
             session.SettingLog.MarkIncomplete();
             return StateEffects.Settings | StateEffects.NotRestorable | StateEffects.NotResettable;

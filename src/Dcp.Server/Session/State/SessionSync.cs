@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Server.Telemetry;
@@ -39,7 +38,7 @@ internal static class SessionSync
             return true;
         if (
             !session.Overrides.Matches(server.Overrides)
-            || !server.SqlPrepared.CanServe(session.SqlPrepared)
+            || !SqlPrepareRestore.TryBeginLease(session, server)
             || !session.Channels.Matches(server.Channels)
         )
             return false;
@@ -59,7 +58,7 @@ internal static class SessionSync
     /// </summary>
     internal static async Task<bool> RunAsync(ClientSession session)
     {
-        var server = session.Lease.Server!;
+        var server = session.Lease.ActiveServer;
         session.Lease.PrependedSync?.End();
         if (server.Residue.Dirty != DirtyState.None && await ResetServerAsync(session, server) is { } isSessionAlive)
             return isSessionAlive;
@@ -77,12 +76,8 @@ internal static class SessionSync
         if (error is not null || !server.CanRunQuery)
             return HandleFailure(session, server, error, failedStep);
         session.Lease.OnServerResponded();
-        if (!server.SqlPrepared.CanServe(session.SqlPrepared))
-        {
-            error = await RestoreSqlPreparedAsync(session, server);
-            if (error is not null)
-                return session.Lease.Fail(CloseReason.PrepareFailed, error);
-        }
+        if (await SqlPrepareRestore.BeginLeaseAsync(session, server) is { } prepareError)
+            return session.Lease.Fail(CloseReason.PrepareFailed, prepareError);
 
         if (!AreChannelsSynced(session, server))
         {
@@ -109,20 +104,6 @@ internal static class SessionSync
         ReferenceEquals(session.Channels, server.Channels)
         || session.Channels.Matches(server.Channels)
         || (session.StateTracker is { Pins: var pins } && (pins & StateEffects.Listens) != 0);
-
-    /// <summary>
-    /// Removes other clients' statements. Unlike DEALLOCATE, a Close cannot fail if one is already gone.
-    /// </summary>
-    internal static async Task<ErrorFields?> CloseSqlPreparedAsync(
-        ServerConnection server,
-        SqlPreparedStatements retained
-    )
-    {
-        foreach (var name in server.SqlPrepared.FindObsolete(retained))
-            StatementAliases.SendClose(server, Encoding.UTF8.GetBytes(name));
-
-        return server.Replies.IsBusy ? await ServerQuery.SyncAsync(server) : null;
-    }
 
     private static async Task<(ErrorFields? Error, RestoreStep? Failed)> RestoreSettingsAsync(
         ClientSession session,
@@ -197,15 +178,15 @@ internal static class SessionSync
     /// </summary>
     private static async Task<bool?> ResetServerAsync(ClientSession session, ServerConnection server)
     {
-        var skipsSequenceReset = (server.Residue.Dirty & DirtyState.Sequences) == 0;
-        if (await ServerReset.RunAsync(server, skipsSequenceReset) is not { } error)
-        {
-            server.Link(session.Id, session.RequestedAt);
+        if (await ServerReset.CleanAsync(server) is not { } error)
             return null;
-        }
 
-        return TryAnotherServer(session, CloseReason.ResetFailed.WithDetail(error.Message), server.Connection!.IsAlive)
-            || session.Lease.Fail(CloseReason.ResetFailed, error);
+        var reason = CloseReason.ResetFailed.WithDetail(error.Message);
+        return (
+                ServerSwitch.IsLost(server, error)
+                    ? ServerSwitch.Try(session, reason)
+                    : ServerSwitch.TryReplace(session, server, reason)
+            ) || session.Lease.Fail(CloseReason.ResetFailed, error);
     }
 
     /// <summary>Handles a refused setting or a lost server, whose state is now uncertain.</summary>
@@ -231,76 +212,20 @@ internal static class SessionSync
 
         // Only a step that sets one of the client's values is the client's fault. The others remove earlier clients'
         // values.
-        var isServerLost = !server.Connection!.IsAlive || error?.SqlState == SqlState.AdminShutdown;
-        var isCausedByOtherClient =
-            failedStep is { Sql: not null }
-            || (
-                failedStep?.Name is { } name
-                && SettingNames.AreEqual(name, SettingNames.TempBuffers)
-                // The value is valid, but the server has used a temporary table.
-                && error?[ErrorFieldCode.Routine] == "call_int_check_hook"
-            );
+        var isTempBuffersFixed =
+            failedStep?.Name is { } name
+            && SettingNames.AreEqual(name, SettingNames.TempBuffers)
+            // The value is valid, but the server has used a temporary table.
+            && error?[ErrorFieldCode.Routine] == "call_int_check_hook";
+        var reason = isTempBuffersFixed ? CloseReason.TempBuffersFixed : CloseReason.FromError(error);
         return (
                 canSwitchServer
-                && (isServerLost || isCausedByOtherClient)
-                && TryAnotherServer(session, CloseReason.FromError(error), !isServerLost)
+                && (
+                    ServerSwitch.IsLost(server, error)
+                        ? ServerSwitch.Try(session, reason)
+                        : (isTempBuffersFixed || failedStep is { Sql: not null })
+                            && ServerSwitch.TryReplace(session, server, reason)
+                )
             ) || lease.Fail(CloseReason.InvalidParameter, error);
-    }
-
-    /// <summary>Closes a server that has received nothing of the client's request. False after too many.</summary>
-    /// <param name="isTainted">The server is alive, but earlier clients have made it useless for this one.</param>
-    internal static bool TryAnotherServer(ClientSession session, CloseReason reason, bool isTainted)
-    {
-        if (!session.Lease.TryCountLostServer(isTainted))
-            return false;
-
-        if (session.Waiter.IsInLogin)
-            session.Lease.Discard(reason);
-        else
-            session.DiscardServer(reason);
-
-        return true;
-    }
-
-    /// <summary>
-    /// Prepares the client's SQL-level statements on the server, each with its original settings, and removes all
-    /// others. A statement that cannot be prepared now is tried again with the next lease.
-    /// </summary>
-    private static async Task<ErrorFields?> RestoreSqlPreparedAsync(SessionVariables session, ServerConnection server)
-    {
-        if (await CloseSqlPreparedAsync(server, session.SqlPrepared) is { } error)
-            return error;
-
-        List<SqlPreparedStatement> prepared = [];
-        foreach (var statement in session.SqlPrepared.All)
-        {
-            if (server.SqlPrepared.Find(statement.Name) is { } current && current.CanServe(statement))
-            {
-                prepared.Add(current);
-                continue;
-            }
-
-            var scopedOverrides = session
-                .Overrides.Where(name => !SqlPreparedStatement.IsScopeSetting(name))
-                .WithAll(ParameterValues.From(statement.ScopeSettings));
-            var prepareError = (await SettingsRestore.RunAsync(server, scopedOverrides)).Error
-                ?? (await ServerQuery.QueryAsync(server, statement.Sql)).Error;
-            if (prepareError is null)
-                prepared.Add(statement with { PreparedAt = LogicalClock.Next() });
-            else if (!server.IsUsable)
-                return prepareError;
-            else
-                statement.PrepareError = ErrorFields.Create(
-                    "ERROR",
-                    prepareError.SqlState,
-                    prepareError.Message,
-                    prepareError.Detail,
-                    prepareError.Hint
-                );
-        }
-
-        server.OnSqlPrepared(SqlPreparedStatements.From(prepared));
-        server.HoldReports();
-        return (await SettingsRestore.RunAsync(server, session.Overrides)).Error;
     }
 }

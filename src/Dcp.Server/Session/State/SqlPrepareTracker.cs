@@ -77,8 +77,8 @@ internal struct SqlPrepareTracker
             serverStatements.Add(existing ?? statement);
         }
 
-        // A statement that this server could not prepare, perhaps because its table is missing, is still the client's.
-        foreach (var statement in mayHaveDeallocated ? [] : session.SqlPrepared.All)
+        // A statement that this server has not prepared, perhaps because its table is missing, is still the client's.
+        foreach (var statement in mayHaveDeallocated ? session.Lease.MissingSqlPrepared ?? [] : session.SqlPrepared.All)
         {
             if (
                 server.SqlPrepared.Find(statement.Name) is null

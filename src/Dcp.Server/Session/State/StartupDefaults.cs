@@ -57,15 +57,9 @@ internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bo
     /// The text to send instead, if the query may reset parameters and has further statements, which must see them;
     /// null if the query can be sent as it is.
     /// </summary>
-    /// <remarks>Settings that need a privilege are left for afterwards, because the role may lack it.</remarks>
     internal ResetRewrite? GetRewrite(ReadOnlySpan<byte> sql, in SqlAnalysis analysis, LexerRules rules, Pool pool) =>
         MayNeedRewrite(analysis)
-            ? ResetRewrite.Create(
-                sql,
-                rules,
-                values.Where(name => !pool.Database.Schema.Effects.NeedsPrivilege(name)),
-                pool.RefusesSetConfig
-            )
+            ? ResetRewrite.Create(sql, rules, StartupRestore.SelectInline(values, pool.Database.Schema.Effects))
             : null;
 
     /// <summary>Records a Bind. If it is that of a reset, the rest of its batch must see the parameters too.</summary>
@@ -80,16 +74,14 @@ internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bo
         )
             return;
 
-        var lost = values.Where(name =>
-            reset.MayReset(name, server.Dialect)
-            && ResetRewrite.CanRestore(values, name)
-            && !server.Pool.Database.Schema.Effects.NeedsPrivilege(name)
-        );
+        var lost = StartupRestore
+            .SelectInline(values, server.Pool.Database.Schema.Effects)
+            .Where(name => reset.MayReset(name, server.Dialect));
         if (lost.Count == 0)
             return;
 
         // DISCARD ALL commits at once, so a later error must not undo these statements either.
-        var sql = ResetRewrite.FormatRestore(lost, reset.IsLocal == true, server.Pool.RefusesSetConfig);
+        var sql = new StartupRestore(lost, _ => reset.IsLocal == true).Sql;
         _batchReset = new(
             server,
             bind[..(bind.IndexOf((byte)0) + 1)].ToArray(),
@@ -133,7 +125,7 @@ internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bo
         foreach (var (name, _) in values.Items)
         {
             if (
-                (!mayHaveLost && SettingNames.IsUnlisted(name) && ResetRewrite.CanRestore(values, name))
+                (!mayHaveLost && SettingNames.IsUnlisted(name) && StartupRestore.IsAscii(values, name))
                 || (!hasCommitted && overrides[name] is { } value && server.Defaults.IsDefault(name, value))
             )
                 log.OnRestored(name);
@@ -179,14 +171,8 @@ internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bo
     }
 
     /// <summary>Records a statement with <see cref="SqlTraits.SetsComputedValue"/>, after it is in the log.</summary>
-    internal void OnComputedValue(
-        ClientSession session,
-        in SqlAnalysis analysis,
-        ReadOnlySpan<byte> sql,
-        ReadOnlySpan<byte> bind
-    )
+    internal void OnComputedValue(SessionVariables session, ServerConnection server, in SqlAnalysis analysis)
     {
-        var server = session.Lease.Server!;
         if (
             !server.Dialect.CanQueryDefaults
             || (server.Replies is { Status: TransactionStatus.Failed, IsBusy: false } && !analysis.MayLeaveFailure)
@@ -195,10 +181,19 @@ internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bo
 
         foreach (var (name, _) in values.Items)
         {
-            if (!ComputedNull.MayAffect(analysis, name))
+            if (!analysis.MayCompute(name))
                 continue;
 
-            if (ComputedNull.IsLikely(session, name, analysis, sql, bind))
+            // NULL resets a setting, and no query tells that from a change to the database's default. The startup value
+            // returns, because the default may allow more. An empty custom value stays: no tenant is the safest one.
+            var defaultValue = server.Defaults[name] ?? (SettingNames.IsCustom(name) ? "" : SettingNames.NoRole);
+            if (
+                defaultValue.Length > 0
+                && (
+                    (analysis.Computes(name) && !SetsListed(analysis, name))
+                    || (SettingNames.IsUnlisted(name) && session.Overrides[name] != defaultValue)
+                )
+            )
                 log.OnPossibleReset(name);
             else if (SettingNames.IsUnlisted(name))
                 continue;
@@ -253,9 +248,8 @@ internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bo
     /// Sets the parameters again that a RESET has removed. Values that the client has set since are kept; a probe finds
     /// out which these are. False if the session has ended; the server is then closed.
     /// </summary>
-    internal async Task<bool> RestoreAsync(ClientSession session)
+    internal async Task<bool> RestoreAsync(ClientSession session, ServerConnection server)
     {
-        var server = session.Lease.Server!;
         if (!canQueryServer)
         {
             MarkRestored();
@@ -286,9 +280,10 @@ internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bo
         ];
 
         // After a SET LOCAL … TO DEFAULT, the session's own value has to return at the end of the transaction.
-        error ??= await SettingsRestore.SetAsLoginAsync(server, lost, isLocal: name =>
+        StartupRestore restore = new(lost, name =>
             MayHaveReset(server, name) && !log.MayHaveReset(name, server.Dialect, includeLocal: false)
         );
+        error ??= await restore.RunAsync(server);
 
         // The server has them now, which no statement of the client shows.
         if (lost.Count > 0)
@@ -322,12 +317,19 @@ internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bo
 
         foreach (var (name, _) in analysis.HasAny(SqlTraits.SetsComputedValue) ? values.Items : [])
         {
-            if (ComputedNull.MayAffect(analysis, name))
+            if (analysis.MayCompute(name))
                 return true;
         }
 
         return false;
     }
+
+    /// <summary>After the text's own SET, pg_settings shows whether the default was chosen.</summary>
+    private static bool SetsListed(in SqlAnalysis analysis, string name) =>
+        !SettingNames.IsUnlisted(name)
+        && Array.Exists(analysis.Details?.Steps ?? [], step =>
+            step is { Tag: "SET", Name.Text: { } set } && SettingNames.AreEqual(set, name)
+        );
 
     private bool SetsUnlisted(in SqlAnalysis analysis)
     {

@@ -184,7 +184,7 @@ internal sealed class StatementTimer
     private StatementSpan CreateSpan(in SentStatement statement, in CallStats stats, string? sqlState)
     {
         var reactor = _session.Reactor;
-        var server = _session.Lease.Server!;
+        var server = _session.Lease.ActiveServer;
         return new StatementSpan(_owner, statement.Entry!.Fingerprint)
         {
             Parent = statement.Trace,

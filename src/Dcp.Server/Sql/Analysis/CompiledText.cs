@@ -1,5 +1,5 @@
+using System.Buffers;
 using System.Text;
-using System.Text.RegularExpressions;
 
 namespace Dcp.Server.Sql;
 
@@ -7,10 +7,15 @@ namespace Dcp.Server.Sql;
 /// The parts of a function's body that a backend interprets once, and then keeps in plans: those of PL/pgSQL, or those
 /// into which it has inlined a function in SQL.
 /// </summary>
-/// <param name="HasTimeLiteral">A string may be a date or a time, whose value depends on the session.</param>
+/// <param name="HasTimeLiteral">A string can be a date or a time, whose value depends on the session.</param>
 /// <param name="RowTypeKeys">The keys of the tables before %ROWTYPE, without PostgreSQL's own.</param>
-internal sealed partial record CompiledText(bool HasTimeLiteral, ulong[] RowTypeKeys)
+internal sealed record CompiledText(bool HasTimeLiteral, ulong[] RowTypeKeys)
 {
+    private static readonly SearchValues<string> s_relativeTimes = SearchValues.Create(
+        ["now", "today", "tomorrow", "yesterday"],
+        StringComparison.OrdinalIgnoreCase
+    );
+
     internal static CompiledText None { get; } = new(false, []);
 
     internal static CompiledText Scan(ReadOnlySpan<byte> body)
@@ -20,7 +25,7 @@ internal sealed partial record CompiledText(bool HasTimeLiteral, ulong[] RowType
         for (SqlLexer lexer = new(body, LexerRules.Standard); lexer.Read(); )
         {
             if (lexer.IsString)
-                hasTimeLiteral = hasTimeLiteral || TimePattern().IsMatch(Encoding.Latin1.GetString(lexer.Token));
+                hasTimeLiteral |= CanBeTime(lexer.Token);
             else if (PrecedesRowType(lexer) && !SqlLexer.StartsWithIgnoreCase(lexer.Token, "pg_"u8))
                 rowTypeKeys.Add(NameKey.From(lexer.Token));
         }
@@ -28,14 +33,11 @@ internal sealed partial record CompiledText(bool HasTimeLiteral, ulong[] RowType
         return hasTimeLiteral || rowTypeKeys.Count > 0 ? new(hasTimeLiteral, [.. rowTypeKeys]) : None;
     }
 
+    /// <summary>Every date or time that depends on the session has a digit, or is one of four words.</summary>
+    private static bool CanBeTime(ReadOnlySpan<byte> text) =>
+        text.ContainsAnyInRange((byte)'0', (byte)'9')
+        || Encoding.Latin1.GetString(text).AsSpan().ContainsAny(s_relativeTimes);
+
     private static bool PrecedesRowType(SqlLexer lexer) =>
         lexer is { IsName: true, NextByte: (byte)'%' } && lexer.Read() && lexer.IsFollowedBy("rowtype"u8);
-
-    /// <summary>A false match costs little, because plans are kept between clients with the same settings.</summary>
-    [GeneratedRegex(
-        @"\d[-/.]\w{1,9}[-/.]\d|\d:\d\d|^\W*(\d{8}|now|today|tomorrow|yesterday)"
-            + @"|\b(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]{0,6}[-, ]{1,3}\d",
-        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
-    )]
-    private static partial Regex TimePattern();
 }

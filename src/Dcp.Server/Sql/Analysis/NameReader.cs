@@ -31,9 +31,6 @@ internal enum NameContext : byte
 /// </summary>
 internal struct NameReader
 {
-    /// <summary>A call of currval in this statement is taken to ask for its own function's value.</summary>
-    private readonly bool _followsStoredWrite;
-
     private NameContext _context;
     private int _depth;
 
@@ -49,9 +46,6 @@ internal struct NameReader
     /// <summary>The position after the last symbol that was part of an operator.</summary>
     private int _operatorEnd;
 
-    /// <summary>The statement has NULLIF, so its empty string is probably only compared.</summary>
-    private bool _hasNullIf;
-
     /// <summary>The current name, with all its parts, can only be a table or view. Known only within code.</summary>
     private bool _isAtTable;
 
@@ -60,7 +54,7 @@ internal struct NameReader
 
     internal NameReader(NameContext context, ref SqlAnalyzer analyzer)
     {
-        (_context, _followsStoredWrite) = (context, analyzer.HasStoredCodeWritten);
+        _context = context;
         analyzer.UseName(NameKey.EveryStatement);
         if ((context & NameContext.Writes) != 0)
             RecordWrite(ref analyzer);
@@ -124,9 +118,6 @@ internal struct NameReader
         if (lexer.IsString && analyzer.RoutesReads && HostDependentNames.IsReadOnlySetting(lexer.Token))
             analyzer.Traits |= HostDependentNames.Traits;
 
-        if (IsEmptyValue(lexer) && !_hasNullIf)
-            analyzer.Traits |= SqlTraits.PassesEmptyString;
-
         if (lexer.Kind == SqlTokenKind.Symbol && analyzer.LooksUpAllNames)
             VisitSymbol(lexer, ref analyzer);
 
@@ -165,11 +156,6 @@ internal struct NameReader
         _operatorEnd = lexer.TokenEnd;
     }
 
-    /// <summary>An empty string at the end of an argument, an assignment or a branch of CASE.</summary>
-    private static bool IsEmptyValue(scoped in SqlLexer lexer) =>
-        lexer is { IsString: true, Token.IsEmpty: true }
-        && (",);:"u8.Contains(lexer.NextByte) || lexer.IsFollowedBy("else"u8) || lexer.IsFollowedBy("end"u8));
-
     private static bool MayBeginWrite(SqlLexer lexer) =>
         lexer.Read()
         && lexer.Kind == SqlTokenKind.Word
@@ -182,9 +168,6 @@ internal struct NameReader
         var isRoutine = (_context & NameContext.Routine) != 0;
         switch (keyword)
         {
-            case Keyword.Other:
-                _hasNullIf |= lexer.Is("nullif"u8);
-                break;
             case Keyword.CallPrefix:
                 _hasPrefixKeyword = true;
                 break;
@@ -228,8 +211,7 @@ internal struct NameReader
         else if (keyword == Keyword.ExactEffectFunction)
         {
             var effect = BuiltIns.ExactEffects[key];
-            var ownEffects = _followsStoredWrite ? StateEffects.ReadsCurrval : StateEffects.None;
-            analyzer.AddEffects(effect.Effects & ~ownEffects, effect.Description);
+            analyzer.AddEffects(effect.Effects, effect.Description);
             analyzer.Traits |= effect.Traits;
         }
 

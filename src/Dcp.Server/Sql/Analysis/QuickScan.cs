@@ -13,7 +13,6 @@ internal static class QuickScan
     internal const SqlTraits ReadTraits = SqlTraits.Ordinary | SqlTraits.Dml | SqlTraits.Query;
     internal const SqlTraits WriteTraits =
         SqlTraits.Ordinary | SqlTraits.Dml | SqlTraits.UsesSequence | SqlTraits.RequiresPrimary;
-    internal const SqlTraits UpdateTraits = WriteTraits | SqlTraits.UpdateOrDelete;
 
     private static readonly SqlDetails s_beginDetails = new() { Steps = [new(StepKind.Begin)] };
     private static readonly SqlDetails s_endDetails = new() { Steps = [new(StepKind.End)] };
@@ -39,7 +38,7 @@ internal static class QuickScan
                 when !schema.HasReadEffects && !(schema.RoutesReads && PrimaryKeywordScanner.MayContainKeyword(rest)): // select
                 return TryAnalyzeHarmless(rest, rules, schema, ReadTraits, ref analysis);
             case 0x757064617465 or 0x64656c657465 when !schema.HasWriteEffects: // update, delete
-                return TryAnalyzeHarmless(rest, rules, schema, UpdateTraits, ref analysis);
+                return TryAnalyzeHarmless(rest, rules, schema, WriteTraits, ref analysis);
             case 0x696e73657274 when !schema.HasWriteEffects: // insert
                 return TryAnalyzeHarmless(SkipInsertTable(rest), rules, schema, WriteTraits, ref analysis);
             case 0x626567696e when IsAtEnd(rest): // begin

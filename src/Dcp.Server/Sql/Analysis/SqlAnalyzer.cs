@@ -71,10 +71,6 @@ internal struct SqlAnalyzer
     /// <summary>The current statement runs exactly once if the text succeeds.</summary>
     internal readonly bool IsTopLevel => Depth == 0 && DefinitionEffects is null;
 
-    /// <summary>The text is a stored function, and has had a statement that writes or calls nextval.</summary>
-    internal readonly bool HasStoredCodeWritten =>
-        _usedNameKeys is not null && (Traits & SqlTraits.CalledCodeWrites) != 0;
-
     /// <summary>Read routing may be on, so host-dependent names must be detected.</summary>
     internal readonly bool RoutesReads => _schema is not { RoutesReads: false };
 
@@ -196,6 +192,9 @@ internal struct SqlAnalyzer
             _indirectEffects |= effects;
         else
             _effects |= effects;
+
+        if ((effects & StateEffects.TempObjects) != 0 && !isIndirect && DefinitionEffects is null)
+            Traits |= SqlTraits.NamesTempObject;
 
         // The reason with the most expensive effect is the one reported.
         var isUnknown = (effects & StateEffects.Unknown) != 0;
@@ -404,9 +403,6 @@ internal struct SqlAnalyzer
         if ((traits & (SqlTraits.Dml | SqlTraits.Query)) == SqlTraits.Dml)
             traits &= ~SqlTraits.HostDependent;
 
-        if ((traits & SqlTraits.SetsComputedValue) == 0)
-            traits &= ~SqlTraits.PassesEmptyString;
-
         if (
             _locallyAnswerableCount > 0
             && _locallyAnswerableCount == _statementCount
@@ -432,7 +428,9 @@ internal struct SqlAnalyzer
             SchemaChanges = _schemaChanges?.ToArray() ?? [],
             UnknownCallKeys = _unknownCallKeys?.ToArray() ?? [],
             MayReset = _mayReset,
-            StateCause = _reason is null ? null : new StateCause(StoredFingerprint.FromSql(sql), _reason),
+            StateCause = _reason is null
+                ? null
+                : new StateCause(StoredFingerprint.FromSql(sql), _reason, _effects, _indirectEffects),
         };
         return new SqlAnalysis(_effects, _indirectEffects, traits, details);
     }

@@ -57,7 +57,7 @@ internal static class StatementReader
                 return DmlTraits | SqlTraits.Query;
             case "insert" or "update" or "delete" or "merge" or "upsert":
                 NameReader.Read(ref lexer, ref analyzer, context | NameContext.Writes);
-                return DmlTraits | (word is "update" or "delete" ? SqlTraits.UpdateOrDelete : SqlTraits.None);
+                return DmlTraits;
             case "copy":
                 return ReadCopy(ref lexer, ref analyzer);
             case "truncate":

@@ -36,24 +36,19 @@ internal static class CatalogQueries
     private const string RowChecksum = "sum(hashtext(xmin::text))";
 
     /// <summary>
-    /// The custom settings that functions seem to change, used until a refresh gives the exact list.
-    /// </summary>
-    internal const string SelectCustomSettings =
-        SetupSql
-        + "SELECT DISTINCT (regexp_matches(prosrc,'(?:set_config[[:space:]]*[(][[:space:]]*''+|[[:<:]]set[[:space:]]+"
-        + "(?:session[[:space:]]+)?\"?)([a-z_][a-z0-9_]*[.][a-z0-9_.]*[a-z0-9_])','gi'))[1] "
-        + $"FROM pg_proc WHERE oid>={FirstUserOid} AND prosrc ILIKE '%set%'";
-
-    /// <summary>
     /// Letters that describe a function. <c>s</c>: it is in C and only serves a trigger, a type or an index.
-    /// <c>r</c>: its one argument may be a row, so it can be written as a column. <c>p</c>: it sets its search_path.
+    /// <c>r</c>: its one argument may be a row, so it can be written as a column.
     /// <c>d</c>: it runs with the privileges of its owner.
     /// </summary>
     private const string FunctionFlags =
         "concat(CASE WHEN proargtypes::oid[] && '{2275,2281}' OR prolang IN (12,13) AND EXISTS(SELECT FROM pg_type t "
         + "WHERE t.oid=prorettype AND typtype='p' AND typname !~ '^(void|record|any)') THEN 's' END,"
         + "CASE WHEN pronargs=1 AND EXISTS(SELECT FROM pg_type t WHERE t.oid=proargtypes[0] AND typtype IN ('c','p')) "
-        + "THEN 'r' END,CASE WHEN strpos(proconfig::text,'search_path=')>0 THEN 'p' END,CASE WHEN prosecdef THEN 'd' END)";
+        + "THEN 'r' END,CASE WHEN prosecdef THEN 'd' END)";
+
+    private const string ExtensionName =
+        "(SELECT min(extname::text) FROM pg_depend d JOIN pg_extension e ON e.oid=refobjid "
+        + "WHERE classid='pg_proc'::regclass AND objid=x.oid AND deptype='e')";
 
     /// <summary>The types of the arguments that have no default.</summary>
     private const string InputTypes = "array_to_string((proargtypes::oid[])[0:pronargs-pronargdefaults-1],' ')";
@@ -62,11 +57,6 @@ internal static class CatalogQueries
     private const string AliasedFunction =
         "CASE WHEN prolang=12 AND prosrc<>'aggregate_dummy' THEN (SELECT jsonb_object_agg(b.prosrc,b.oid::text) "
         + $"FROM pg_proc b WHERE b.oid<{FirstUserOid} AND b.prolang=12)->>prosrc END";
-
-    /// <summary>A hash of a relation's columns. Temporary ones have none.</summary>
-    private const string ColumnsHash =
-        "CASE WHEN relpersistence<>'t' THEN (SELECT sum(hashtext(concat_ws(' ',attname,atttypid,atttypmod))::int8*attnum) "
-        + "FROM pg_attribute WHERE attrelid=x.oid AND attnum>0 AND NOT attisdropped) END";
 
     /// <summary>The <see cref="SchemaRows.Operator.Reach"/> of an operator.</summary>
     private const string OperatorReach =
@@ -81,7 +71,8 @@ internal static class CatalogQueries
     internal const char FunctionKind = 'f',
         RelationKind = 'r',
         TypeKind = 'y',
-        OperatorKind = 'o';
+        OperatorKind = 'o',
+        SequenceKind = 's';
 
     /// <summary>
     /// The catalog tables to read. Those without a named kind yield a <see cref="SchemaRows.Link"/>: an owner, the kind
@@ -99,22 +90,20 @@ internal static class CatalogQueries
                 + "(SELECT lanname FROM pg_language l WHERE l.oid=prolang),"
                 + $"CASE WHEN prolang IN (12,13) THEN '' WHEN octet_length(prosrc)<{MaxSourceLength} THEN prosrc END,"
                 + "array_to_string(proargnames,','),array_to_string(coalesce(proallargtypes,proargtypes::oid[]),','),"
-                + "(SELECT min(extname::text) "
-                + "FROM pg_depend d JOIN pg_extension e ON e.oid=refobjid "
-                + "WHERE classid='pg_proc'::regclass AND objid=x.oid AND deptype='e')"
+                + ExtensionName
         ),
         new(
             RelationKind,
             "pg_class",
             $"relkind IN ('r','p','v','m','f','S','c') AND oid>={FirstUserOid}",
             "relname,CASE relpersistence WHEN 'u' THEN 'S' ELSE relkind END,"
-                + $"(SELECT concat_ws(' ',t.oid,typarray) FROM pg_type t WHERE t.oid=reltype),{ColumnsHash}"
+                + "(SELECT concat_ws(' ',t.oid,typarray) FROM pg_type t WHERE t.oid=reltype),relpersistence<>'t'"
         ),
         new(
             't',
             "pg_trigger",
             $"(tgfoid>={FirstUserOid} OR tgqual IS NOT NULL)",
-            $"tgrelid,'w',concat_ws(' ',tgfoid,{DependencyIds("tgqual")})"
+            $"tgrelid,CASE WHEN tgdeferrable THEN 'f' ELSE 'w' END,concat_ws(' ',tgfoid,{DependencyIds("tgqual")})"
         ),
         new(
             'w',
@@ -122,15 +111,30 @@ internal static class CatalogQueries
             $"oid>={FirstUserOid}",
             $"ev_class,CASE ev_type WHEN '1' THEN 'v' ELSE 'w' END,{DependencyIds("ev_action")}"
         ),
-        new('d', "pg_attrdef", "true", $"adrelid,'w',{DependencyIds("adbin")}"),
+        new(
+            'd',
+            "pg_attrdef",
+            "true",
+            "adrelid,'w',concat_ws(' ',(SELECT string_agg('s'||refobjid,' ') FROM pg_depend WHERE objid=x.oid "
+                + "AND classid='pg_attrdef'::regclass AND refclassid='pg_class'::regclass AND refobjsubid=0),"
+                + $"{DependencyIds("adbin")})"
+        ),
+        new(
+            SequenceKind,
+            "pg_sequence",
+            "true",
+            "CASE WHEN seqcache=1 THEN 0 WHEN seqmax>2^48 THEN 1 ELSE 2 END,"
+                + "(SELECT min(refobjid) FROM pg_depend WHERE classid='pg_class'::regclass AND objid=seqrelid AND deptype='i')",
+            "seqrelid"
+        ),
+        // A foreign key writes only with CASCADE, SET NULL or SET DEFAULT.
         new(
             'c',
             "pg_constraint",
-            // A foreign key writes only with CASCADE, SET NULL or SET DEFAULT.
             "(conbin IS NOT NULL OR confupdtype IN ('c','n','d') OR confdeltype IN ('c','n','d')) "
                 + $"AND oid>={FirstUserOid}",
             "CASE contype WHEN 'f' THEN confrelid ELSE greatest(conrelid,contypid) END,"
-                + "CASE conrelid WHEN 0 THEN 'y' ELSE 'w' END,"
+                + "CASE WHEN conrelid=0 THEN 'y' WHEN contype='f' THEN 'k' ELSE 'w' END,"
                 + $"CASE contype WHEN 'f' THEN 'r'||conrelid ELSE {DependencyIds("conbin")} END"
         ),
         new('p', "pg_policy", "true", $"polrelid,'u',{DependencyIds("concat(polqual,polwithcheck)")}"),
@@ -175,6 +179,27 @@ internal static class CatalogQueries
             "objid::int8*4096+objsubid"
         ),
         new('e', "pg_event_trigger", "true", "0,'d',evtfoid"),
+    ];
+
+    /// <summary>The functions alone, which is quicker and needs fewer tables than all <see cref="Parts"/>.</summary>
+    internal static readonly Part[] FunctionParts =
+    [
+        Parts[0] with
+        {
+            Columns = Parts[0].Columns[..^ExtensionName.Length] + "NULL",
+        },
+    ];
+
+    /// <summary>The views and defaults that call set_config themselves.</summary>
+    internal static readonly Part[] SetConfigParts =
+    [
+        new(
+            'w',
+            "pg_rewrite",
+            $"oid>={FirstUserOid} AND ev_action ~ ':funcid {ObjectIds.SetConfigOid} '",
+            "0,'e',ev_action"
+        ),
+        new('d', "pg_attrdef", $"adbin ~ ':funcid {ObjectIds.SetConfigOid} '", "0,'e',adbin"),
     ];
 
     /// <summary>

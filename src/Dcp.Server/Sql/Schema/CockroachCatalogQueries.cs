@@ -43,7 +43,7 @@ internal sealed partial class CockroachCatalogQueries
         + "THEN prosrc END,array_to_string(proargnames,','),NULL,NULL "
         + $"FROM pg_proc p LEFT JOIN pg_language l ON l.oid=prolang WHERE pronamespace IN {UserSchemas};"
         + "SELECT 'r',oid::int8,relname,relkind FROM pg_class "
-        + $"WHERE relkind IN ('r','p','v','m') AND relnamespace IN {UserSchemas};"
+        + $"WHERE relkind IN ('r','p','v','m','S') AND relnamespace IN {UserSchemas};"
         + "SELECT 'v',viewname,definition FROM pg_views "
         + "WHERE schemaname NOT IN ('pg_catalog','information_schema','crdb_internal','pg_extension');"
         + "SELECT 't',tgrelid::int8,tgfoid::int8,tgqual::text FROM pg_trigger;"

@@ -20,6 +20,9 @@ internal sealed partial record ObjectIds(uint[] FunctionOids, uint[] RelationOid
     /// <summary>The effect of its calls of set_config; null if there are none, or if they are unknown.</summary>
     internal NameEffect? SettingEffect { get; private init; }
 
+    /// <summary>The sequences that a column's default names, after <c>s</c> in the text.</summary>
+    internal uint[] SequenceOids { get; private init; } = [];
+
     /// <summary>The settings that it reads by name.</summary>
     internal string[] ReadSettings { get; private init; } = [];
 
@@ -33,7 +36,7 @@ internal sealed partial record ObjectIds(uint[] FunctionOids, uint[] RelationOid
         var ids = text[..treeStart]
             .Split(' ', StringSplitOptions.RemoveEmptyEntries)
             .Distinct()
-            .ToLookup(id => char.IsAsciiLetter(id[0]) ? id[0] : 'f', id => id.TrimStart('r', 'y', 'n'));
+            .ToLookup(id => char.IsAsciiLetter(id[0]) ? id[0] : 'f', id => id.TrimStart('r', 'y', 'n', 's'));
         var effect = treeStart == text.Length ? null : ReadSetConfigCalls(text);
         return new(
             [.. ids['f'].Select(ParseId).Where(id => effect is null || id != SetConfigOid)],
@@ -42,6 +45,7 @@ internal sealed partial record ObjectIds(uint[] FunctionOids, uint[] RelationOid
         )
         {
             SettingEffect = effect,
+            SequenceOids = [.. ids['s'].Select(ParseId)],
             ReadSettings = [.. ids['n'].Select(bytes => DecodeName(bytes.Split(','))).OfType<string>()],
         };
     }

@@ -39,9 +39,14 @@ internal sealed class SchemaEffects
             customSettings.AddMentioned(name);
     }
 
-    private SchemaEffects(Dictionary<ulong, NameEffect> effects, bool routesReads, CustomSettingNames? customSettings)
+    private SchemaEffects(
+        Dictionary<ulong, NameEffect> effects,
+        bool routesReads,
+        CustomSettingNames? customSettings,
+        IReadOnlySet<ulong>? nonFunctionKeys = null
+    )
     {
-        _effects = effects;
+        (_effects, _nonFunctionKeys) = (effects, nonFunctionKeys);
         _builtIns = BuiltIns.Minimal;
         RoutesReads = routesReads;
         CustomSettings = customSettings;
@@ -89,6 +94,11 @@ internal sealed class SchemaEffects
     /// <inheritdoc cref="BuiltIns.ChangeableSettings"/>
     internal string[]? ChangeableSettings => _builtIns.ChangeableSettings;
 
+    internal bool HasCatalog => _graph is not null;
+
+    /// <summary>Null if the catalog has not been read.</summary>
+    internal SequenceIndex? Sequences => _graph?.Sequences;
+
     internal SqlAnalysisCache AnalysisCache { get; } = new();
 
     /// <summary>Texts get an <see cref="ObservedAnalysis"/>.</summary>
@@ -121,7 +131,7 @@ internal sealed class SchemaEffects
         foreach (var (name, extension) in BuiltIns.PermanentFunctions)
             effects[NameKey.From(name)] = BuiltIns.InferEffect(name, true, "", extension).WithUsage($"calls {name}");
 
-        return new SchemaEffects(effects, routesReads: true, customSettings);
+        return new SchemaEffects(effects, routesReads: true, customSettings, new HashSet<ulong>());
     }
 
     /// <inheritdoc cref="BuiltIns.NeedsPrivilege"/>

@@ -33,8 +33,6 @@ internal sealed class SchemaGraph
     /// <summary>The keys that depend on a value of the session.</summary>
     private readonly HashSet<ulong> _sessionReaders = [];
 
-    /// <summary>These get their trait only if they reach set_config. Any trait slows a caller's analysis.</summary>
-    private readonly HashSet<ulong> _emptyStringFunctions = [];
     private readonly HashSet<ulong> _tableKeys;
     private readonly HashSet<ulong> _harmlessFunctions;
     private readonly HashSet<ulong> _readFunctions;
@@ -45,7 +43,11 @@ internal sealed class SchemaGraph
         _harmlessFunctions = FunctionDeclarations.ParseKeys(declarations.HarmlessFunctions);
         _readFunctions = FunctionDeclarations.ParseKeys(declarations.ReadFunctions);
         _routesReads = declarations.RoutesReads;
-        _tableKeys = [.. from relation in rows.Relations where !relation.IsType select relation.Key];
+        _tableKeys =
+        [
+            .. from relation in rows.Relations where relation.Class != RelationClass.CompositeType select relation.Key,
+        ];
+        Sequences = new(rows, _dependents, _tableKeys);
         AddTypeKeys(rows);
         FindExtensionOverloads(rows, builtIns);
         AddTypesAndOperators(rows, builtIns);
@@ -53,10 +55,14 @@ internal sealed class SchemaGraph
         foreach (var function in rows.Functions)
             AddFunction(rows, builtIns, function, seen.Add((GetKey(function), function.UsedNames)));
 
-        foreach (var relation in _routesReads ? rows.Relations.Where(relation => relation.IsHostDependent) : [])
+        foreach (
+            var relation in _routesReads
+                ? rows.Relations.Where(relation => relation.Class == RelationClass.SequenceOrUnlogged)
+                : []
+        )
             Merge(Effects, NameKey.WithUse(relation.Key, NameUse.Read), s_hostDependentEffect, null);
 
-        foreach (var relation in rows.Relations.Where(relation => relation.IsForeign))
+        foreach (var relation in rows.Relations.Where(relation => relation.Class == RelationClass.ForeignTable))
             Merge(Effects, NameKey.WithUse(relation.Key, NameUse.Read), s_foreignTableEffect, null);
         foreach (var link in rows.Links)
             AddDependency(rows, builtIns, link);
@@ -80,6 +86,8 @@ internal sealed class SchemaGraph
 
     /// <summary>The names of the IMMUTABLE functions that read the session, without extensions' own.</summary>
     internal SortedSet<string> MislabeledFunctions { get; } = new(StringComparer.Ordinal);
+
+    internal SequenceIndex Sequences { get; }
 
     /// <summary>The key of a type; null for PostgreSQL's own.</summary>
     internal ulong? FindType(uint id) => _typeKeysByOid.TryGetValue(id, out var key) ? key : null;
@@ -149,8 +157,7 @@ internal sealed class SchemaGraph
         if (key == function.Key)
             Effects.TryAdd(key, Keywords.Classify(key) > Keyword.Then ? effect with { } : NameEffect.None);
 
-        if ((effect.Traits & SqlTraits.PassesEmptyString) != 0)
-            _emptyStringFunctions.Add(key);
+        Sequences.AddFunction(key, function);
 
         Merge(Effects, key, effect, effect.Description);
         foreach (var name in hasNewBody ? function.UsedNames : [])
@@ -171,11 +178,11 @@ internal sealed class SchemaGraph
         foreach (var (name, reach, operandTypes, dependencies) in rows.Operators)
         {
             var symbol = Encoding.UTF8.GetBytes(name);
-            var symbolKey = reach == 's' ? NameKey.FromOperator(symbol[0], symbol.AsSpan(1)) : null;
+            var symbolKey = reach == OperatorReach.Symbol ? NameKey.FromOperator(symbol[0], symbol.AsSpan(1)) : null;
             if (symbolKey is not null)
                 _namesByKey[NameKey.WithUse(symbolKey.Value, NameUse.Call)] = $"the operator {name}";
 
-            var otherKey = reach == 'e' ? NameKey.EveryStatement : symbolKey;
+            var otherKey = reach == OperatorReach.AnyStatement ? NameKey.EveryStatement : symbolKey;
             foreach (var key in operandTypes.Select(FindType).Append(otherKey).OfType<ulong>())
                 AddDependency(rows, builtIns, WithoutNativeCode(rows, dependencies), key, isWrite: false);
         }
@@ -217,41 +224,57 @@ internal sealed class SchemaGraph
 
     private void AddDependency(SchemaRows rows, BuiltIns builtIns, SchemaRows.Link link)
     {
-        if (link.Role is 'e' or 'o' or 'y' or 'd' or 'c')
+        if (
+            link.Role
+            is LinkRole.AnyStatement
+                or LinkRole.Cast
+                or LinkRole.DomainCheck
+                or LinkRole.EventTrigger
+                or LinkRole.Aggregate
+        )
         {
             var dependent = link.Role switch
             {
-                'c' => rows.GetFunction(link.OwnerOid) is { } aggregate ? GetKey(aggregate) : (ulong?)null,
-                'd' => NameKey.SchemaChange,
+                LinkRole.Aggregate => rows.GetFunction(link.OwnerOid) is { } aggregate
+                    ? GetKey(aggregate)
+                    : (ulong?)null,
+                LinkRole.EventTrigger => NameKey.SchemaChange,
                 _ => FindType(link.OwnerOid) ?? NameKey.EveryStatement,
             };
-            var dependencies = link.Role == 'o' ? WithoutNativeCode(rows, link.Dependencies) : link.Dependencies;
+            var dependencies =
+                link.Role == LinkRole.Cast ? WithoutNativeCode(rows, link.Dependencies) : link.Dependencies;
             if (dependent is { } key)
                 AddDependency(rows, builtIns, dependencies, key, isWrite: false);
         }
         else if (rows.GetRelation(link.OwnerOid) is { } owner)
         {
             _namesByKey[owner.Key] = owner.Name;
-            if (link.Role == 'l')
+            if (link.Role == LinkRole.Column)
             {
                 AddTypeDependencies(link.Dependencies.TypeOids, NameKey.WithUse(owner.Key, NameUse.Type));
                 return;
             }
 
             // A policy applies to some roles only, whatever its condition is.
-            if (link.Role == 'u')
+            if (link.Role == LinkRole.Policy)
                 _sessionReaders.Add(NameKey.WithUse(owner.Key, NameUse.Read));
 
-            var runsOnWrite = link.Role == 'w' || owner.IsMaterialized;
+            var isWrite = link.Role is LinkRole.Write or LinkRole.DeferredTrigger or LinkRole.Cascade;
+            var runsOnWrite = isWrite || owner.Class == RelationClass.MaterializedView;
             var writeKey = NameKey.WithUse(owner.Key, NameUse.Write);
             AddDependency(
                 rows,
                 builtIns,
                 link.Dependencies,
                 runsOnWrite ? writeKey : NameKey.WithUse(owner.Key, NameUse.Read),
-                link.Role == 'w'
+                isWrite
             );
-            if (link.Role == 'v')
+            if (
+                link is { Role: LinkRole.Cascade, Dependencies.RelationOids: [var id] }
+                && rows.GetRelation(id) is { } child
+            )
+                Sequences.AddCascade(writeKey, NameKey.WithUse(child.Key, NameUse.Write));
+            if (link.Role == LinkRole.View)
                 AddDependency(rows, builtIns, new([], link.Dependencies.RelationOids, []), writeKey, isWrite: true);
         }
     }
@@ -265,6 +288,7 @@ internal sealed class SchemaGraph
     )
     {
         AddTypeDependencies(dependencies.TypeOids, dependent);
+        Sequences.AddExpression(dependent, dependencies);
         MentionedSettings.UnionWith(dependencies.ReadSettings);
         if (dependencies.SettingEffect is { } settingEffect)
             Merge(Effects, dependent, settingEffect, settingEffect.Description);
@@ -385,10 +409,6 @@ internal sealed class SchemaGraph
         var (effects, traits) = (effect.Effects, effect.Traits & SqlTraits.Inherited);
         if ((traits & SqlTraits.ChangesSchema) != 0)
             traits |= SqlTraits.CalledCodeWrites;
-        if ((traits & SqlTraits.SetsComputedValue) == 0)
-            traits &= ~SqlTraits.PassesEmptyString;
-        else if (_emptyStringFunctions.Contains(key))
-            traits |= SqlTraits.PassesEmptyString;
 
         if (key is NameKey.EveryStatement or NameKey.SchemaChange)
             effects &= ~StateEffects.ChangesScope;
@@ -401,7 +421,6 @@ internal sealed class SchemaGraph
         traits &=
             SqlTraits.Compiled
             | SqlTraits.SetsComputedValue
-            | SqlTraits.PassesEmptyString
             | NameKey.GetUse(key) switch
             {
                 NameUse.Call => traits,
@@ -410,7 +429,7 @@ internal sealed class SchemaGraph
             };
 
         if (_harmlessFunctions.Contains(key))
-            effects &= StateEffects.ChangesScope;
+            effects &= StateEffects.ChangesScope | StateEffects.ReadsCurrval;
 
         if (_readFunctions.Contains(key))
             traits &= ~HostDependentNames.Traits;

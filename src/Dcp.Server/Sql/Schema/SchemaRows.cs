@@ -31,6 +31,15 @@ internal sealed class SchemaRows
 
     internal IEnumerable<Operator> Operators => _rowsByKind[CatalogQueries.OperatorKind].Values.Cast<Operator>();
 
+    internal IEnumerable<Sequence> Sequences => _rowsByKind[CatalogQueries.SequenceKind].Values.OfType<Sequence>();
+
+    /// <summary>Includes unlogged tables, which the rows of relations do not tell from sequences.</summary>
+    internal IEnumerable<(ulong Key, uint Oid)> SequenceNames =>
+        from row in _rowsByKind[CatalogQueries.RelationKind]
+        let relation = (Relation)row.Value
+        where relation.Class == RelationClass.SequenceOrUnlogged
+        select (relation.Key, (uint)row.Key);
+
     internal IEnumerable<Link> Links => _rowsByKind.Values.SelectMany(part => part.Values.OfType<Link>());
 
     internal int CountRows(char kind) => _rowsByKind[kind].Count;
@@ -94,7 +103,11 @@ internal sealed class SchemaRows
             var arguments = language == "sql" ? null : ParseArguments(names, types);
             var text = Encoding.UTF8.GetBytes(source);
             var (effect, usedNames) = SqlAnalyzer.AnalyzeFunction(text, arguments);
-            return new(effect, usedNames, mentionedSettings) { CompiledText = CompiledText.Scan(text) };
+            return new(effect, usedNames, mentionedSettings)
+            {
+                CompiledText = CompiledText.Scan(text),
+                SequenceAdvances = SequenceIndex.FindAdvances(source),
+            };
         }
 
         var code = OpaqueCode.FromOtherLanguage(source);
@@ -109,7 +122,7 @@ internal sealed class SchemaRows
 
     private static Function CreateFunction(
         string name,
-        string volatility,
+        Volatility volatility,
         string flags,
         string language,
         string? extension,
@@ -124,7 +137,7 @@ internal sealed class SchemaRows
             };
 
         // A BEGIN ATOMIC body has no text, so only its volatility tells whether it may write.
-        var isVolatile = volatility == "v";
+        var isVolatile = volatility == Volatility.Volatile;
         var mayWriteUnseen = isVolatile && body.UsedNames is [] && language == "sql";
         var declaredEffect = language switch
         {
@@ -134,7 +147,7 @@ internal sealed class SchemaRows
             ),
             "c" or "internal" => BuiltIns.InferEffect(name, isVolatile, flags, extension),
             // STABLE forbids writes, but neither set_config nor a lock.
-            _ when volatility == "s" && extension is null => new NameEffect(
+            _ when volatility == Volatility.Stable && extension is null => new NameEffect(
                 StateEffects.Unknown,
                 description: "is not written in SQL or PL/pgSQL"
             ),
@@ -145,9 +158,10 @@ internal sealed class SchemaRows
             : body.Effect.Merge(declaredEffect, declaredEffect.Description);
         return new Function(name, NameKey.From(name), effect, body.UsedNames, flags.Contains('r'), language == "c")
         {
-            IsImmutable = volatility == "i",
+            IsImmutable = volatility == Volatility.Immutable,
             IsInExtension = extension is not null,
             CompiledText = body.CompiledText,
+            SequenceAdvances = body.SequenceAdvances,
             // A probe could not read the settings that only the function's owner may.
             MentionedSettings = extension is null && !flags.Contains('d') ? body.MentionedSettings : [],
         };
@@ -182,7 +196,7 @@ internal sealed class SchemaRows
                     CatalogQueries.FunctionKind,
                     [
                         { } name,
-                        { } volatility,
+                        [var volatility],
                         { } flags,
                         var ids,
                         { } language,
@@ -193,7 +207,7 @@ internal sealed class SchemaRows
                     ]
                 ) => CreateFunction(
                     name,
-                    volatility,
+                    (Volatility)volatility,
                     flags,
                     language,
                     extension,
@@ -205,17 +219,14 @@ internal sealed class SchemaRows
                     InputTypes = ParseUserTypes(flags),
                     HasArguments = !string.IsNullOrEmpty(types),
                 },
-                (CatalogQueries.RelationKind, [{ } name, { } relationKind, ..]) => new Relation(
+                (CatalogQueries.RelationKind, [{ } name, [var relationKind], ..]) => new Relation(
                     name,
                     NameKey.From(name),
-                    relationKind == "m",
-                    relationKind == "S",
-                    relationKind == "f"
+                    (RelationClass)relationKind
                 )
                 {
-                    IsType = relationKind == "c",
                     TypeOids = ParseUserTypes(columns.ElementAtOrDefault(2)),
-                    ColumnsHash = columns.ElementAtOrDefault(3),
+                    IsPermanent = columns.ElementAtOrDefault(3) == "t",
                 },
                 (CatalogQueries.TypeKind, [{ } name, var arrayId, var ids]) => new UserType(
                     name,
@@ -224,12 +235,17 @@ internal sealed class SchemaRows
                 ),
                 (CatalogQueries.OperatorKind, [{ } name, [var reach], var left, var right, var ids]) => new Operator(
                     name,
-                    reach,
+                    (OperatorReach)reach,
                     ParseUserTypes($"{left} {right}"),
                     GetDependencies(ids)
                 ),
+                (CatalogQueries.SequenceKind, [{ } caching, var table]) => new Sequence(
+                    ObjectIds.ParseId(id),
+                    (SequenceCaching)ObjectIds.ParseId(caching),
+                    ObjectIds.ParseId(table ?? "")
+                ),
                 (not (CatalogQueries.TypeKind or CatalogQueries.OperatorKind), [{ } owner, [var role], var ids]) =>
-                    new Link(ObjectIds.ParseId(owner), role, GetDependencies(ids)),
+                    new Link(ObjectIds.ParseId(owner), (LinkRole)role, GetDependencies(ids)),
                 _ => null,
             };
 
@@ -248,6 +264,8 @@ internal sealed class SchemaRows
     private sealed record Body(NameEffect Effect, ulong[] UsedNames, string[] MentionedSettings)
     {
         internal CompiledText CompiledText { get; init; } = CompiledText.None;
+
+        internal (ulong NameKey, bool IsSetval)[] SequenceAdvances { get; init; } = [];
     }
 
     /// <summary>A function, a procedure or an aggregate.</summary>
@@ -276,6 +294,8 @@ internal sealed class SchemaRows
 
         internal CompiledText CompiledText { get; init; } = CompiledText.None;
 
+        internal (ulong NameKey, bool IsSetval)[] SequenceAdvances { get; init; } = [];
+
         internal bool HasArguments { get; init; }
 
         internal bool IsImmutable { get; init; }
@@ -284,18 +304,13 @@ internal sealed class SchemaRows
     }
 
     /// <summary>A table, a view, a sequence or a composite type.</summary>
-    /// <param name="IsHostDependent">A sequence or an unlogged table, whose rows a standby does not have.</param>
-    internal sealed record Relation(string Name, ulong Key, bool IsMaterialized, bool IsHostDependent, bool IsForeign)
-        : Row
+    internal sealed record Relation(string Name, ulong Key, RelationClass Class) : Row
     {
-        /// <summary>A composite type only, which no statement can read.</summary>
-        internal bool IsType { get; init; }
-
         /// <summary>Its row type, and the array of that.</summary>
         internal uint[] TypeOids { get; init; } = [];
 
-        /// <summary>The same for relations with the same columns; null if it is unknown.</summary>
-        internal string? ColumnsHash { get; init; }
+        /// <summary>False if it may be temporary.</summary>
+        internal bool IsPermanent { get; init; }
     }
 
     /// <summary>A type other than that of a row.</summary>
@@ -304,18 +319,12 @@ internal sealed class SchemaRows
     internal sealed record UserType(string Name, uint[] TypeOids, ObjectIds Dependencies) : Row;
 
     /// <summary>An operator, which any use of one of its operand types may run.</summary>
-    /// <param name="Reach">
-    /// The statements that may run it without such a use. <c>t</c>: none, because PostgreSQL would choose an operator
-    /// of its own for a literal. <c>s</c>: those with its symbol. <c>e</c>: all, as IN and LIKE name no symbol.
-    /// </param>
-    internal sealed record Operator(string Name, char Reach, uint[] OperandTypes, ObjectIds Dependencies) : Row;
+    internal sealed record Operator(string Name, OperatorReach Reach, uint[] OperandTypes, ObjectIds Dependencies)
+        : Row;
+
+    /// <param name="IdentityTableOid">The table whose identity column it fills; 0 for none.</param>
+    internal sealed record Sequence(uint Oid, SequenceCaching Caching, uint IdentityTableOid) : Row;
 
     /// <summary>Something that runs when its owner is used, such as a trigger.</summary>
-    /// <param name="Role">
-    /// <c>w</c>: when the relation is written to. <c>u</c>: when it is used at all. <c>v</c>: the same, and writing
-    /// reaches the relations in it. <c>l</c>: a column of the relation has the type. <c>c</c>: when the aggregate is
-    /// called. <c>y</c> and <c>o</c>: when the type is used, by a domain's check or by a cast. Without an owner,
-    /// <c>e</c>: in any statement, and <c>d</c>: when the schema changes.
-    /// </param>
-    internal sealed record Link(uint OwnerOid, char Role, ObjectIds Dependencies) : Row;
+    internal sealed record Link(uint OwnerOid, LinkRole Role, ObjectIds Dependencies) : Row;
 }

@@ -138,6 +138,25 @@ public sealed class SlowPoolDiagnosisTests
     }
 
     [Fact]
+    public async Task Transactions_that_wait_for_a_second_connection_are_called_a_deadlock()
+    {
+        await using var world = World.Start();
+        var (first, second) = (Login(world, "wiki"), Login(world, "wiki"));
+        first.Execute("begin");
+        second.Execute("begin");
+        Login(world, "wiki").SendQuery("echo 1");
+        world.AdvanceSeconds(10);
+
+        Assert.Matches(
+            "this is a deadlock: raise pool_size .* reserve_pool_size",
+            GetSingleProblemText(world, ProblemKind.Transaction)
+        );
+        first.Execute("commit");
+        second.Execute("commit");
+        world.AssertClean();
+    }
+
+    [Fact]
     public async Task An_idle_transaction_that_holds_up_no_client_is_a_problem_only_when_it_is_old()
     {
         await using var world = World.Start();

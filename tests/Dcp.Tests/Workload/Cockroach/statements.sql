@@ -20,7 +20,7 @@ SELECT 'b',oid::int8,regexp_replace(proname::text,'^.*[.]',''),coalesce(provolat
 ----
 SELECT 'f',p.oid::int8,proname,coalesce(provolatile::text,'v'),prorettype::int8,proargdefaults::text,coalesce(lower(lanname::text),'sql'),CASE WHEN octet_length(prosrc)<900000 THEN prosrc END,array_to_string(proargnames,','),NULL,NULL FROM pg_proc p LEFT JOIN pg_language l ON l.oid=prolang WHERE pronamespace IN (SELECT oid FROM pg_namespace WHERE nspname NOT IN ('pg_catalog','information_schema','crdb_internal','pg_extension'))
 ----
-SELECT 'r',oid::int8,relname,relkind FROM pg_class WHERE relkind IN ('r','p','v','m') AND relnamespace IN (SELECT oid FROM pg_namespace WHERE nspname NOT IN ('pg_catalog','information_schema','crdb_internal','pg_extension'))
+SELECT 'r',oid::int8,relname,relkind FROM pg_class WHERE relkind IN ('r','p','v','m','S') AND relnamespace IN (SELECT oid FROM pg_namespace WHERE nspname NOT IN ('pg_catalog','information_schema','crdb_internal','pg_extension'))
 ----
 SELECT 'v',viewname,definition FROM pg_views WHERE schemaname NOT IN ('pg_catalog','information_schema','crdb_internal','pg_extension')
 ----
@@ -232,9 +232,9 @@ DISCARD ALL
 ----
 DEALLOCATE "mine"
 ----
-SELECT pg_catalog.currval('orders_id_seq')
+SELECT pg_catalog.currval(107::pg_catalog.regclass)
 ----
-SELECT (SELECT '7'::pg_catalog.int8 AS currval WHERE ($1)::pg_catalog.regclass IS NOT NULL)
+SELECT (SELECT '7'::pg_catalog.int8 AS lastval),(SELECT CASE WHEN NOT pg_catalog.has_sequence_privilege(s,'USAGE,SELECT') THEN pg_catalog.currval(s) WHEN s=107 THEN '7'::pg_catalog.int8 ELSE pg_catalog.currval(s) END AS currval FROM (SELECT ($1)::pg_catalog.regclass OFFSET 0) AS dcp(s))
 ----
 SELECT '','','' WHERE false
 ----

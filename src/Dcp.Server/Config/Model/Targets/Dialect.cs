@@ -80,9 +80,6 @@ internal sealed class Dialect(bool isCockroach)
     /// </summary>
     internal bool HasFastDiscardAll { get; } = !isCockroach;
 
-    /// <summary>dcp can use DISCARD SEQUENCES to hide other clients' currval and lastval.</summary>
-    internal bool CanDiscardSequences { get; } = !isCockroach;
-
     /// <summary>There are LISTEN, NOTIFY and a function that lists a session's channels.</summary>
     internal bool HasListen { get; } = !isCockroach;
 

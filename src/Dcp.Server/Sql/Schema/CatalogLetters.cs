@@ -1,0 +1,60 @@
+namespace Dcp.Server.Sql;
+
+/// <summary>The occasion on which a <see cref="SchemaRows.Link"/> runs, with its letter in the queries.</summary>
+internal enum LinkRole
+{
+    /// <summary>A write to the relation: a trigger, rule, default, check or index.</summary>
+    Write = 'w',
+
+    /// <summary>A write to the relation, or the end of its transaction.</summary>
+    DeferredTrigger = 'f',
+
+    /// <summary>A write to the relation, through the action of a foreign key.</summary>
+    Cascade = 'k',
+
+    /// <summary>Any use of the relation.</summary>
+    Policy = 'u',
+
+    /// <summary>Any use of a view or a parent table. A write also reaches the relations in it.</summary>
+    View = 'v',
+
+    /// <summary>A column of the relation has the type.</summary>
+    Column = 'l',
+    Aggregate = 'c',
+    DomainCheck = 'y',
+    Cast = 'o',
+    AnyStatement = 'e',
+    EventTrigger = 'd',
+}
+
+/// <summary>The statements that may run an operator although they use none of its operand types.</summary>
+internal enum OperatorReach
+{
+    /// <summary>PostgreSQL would choose an operator of its own for a literal.</summary>
+    None = 't',
+    Symbol = 's',
+
+    /// <summary>IN and LIKE name no symbol.</summary>
+    AnyStatement = 'e',
+}
+
+/// <summary>The values of pg_class.relkind that dcp tells apart.</summary>
+internal enum RelationClass
+{
+    MaterializedView = 'm',
+    ForeignTable = 'f',
+
+    /// <summary>No statement can read it.</summary>
+    CompositeType = 'c',
+
+    /// <summary>A standby does not have the rows of either.</summary>
+    SequenceOrUnlogged = 'S',
+}
+
+/// <summary>pg_proc.provolatile.</summary>
+internal enum Volatility
+{
+    Immutable = 'i',
+    Stable = 's',
+    Volatile = 'v',
+}
