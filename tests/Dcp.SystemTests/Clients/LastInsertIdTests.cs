@@ -33,7 +33,11 @@ public sealed class LastInsertIdTests(PostgresFixture postgres)
     [Fact]
     public async Task DBD_Pg_gets_its_id_after_a_commit()
     {
-        await using var pooler = await DriverTestPooler.StartAsync(postgres, ("server_round_robin", 1));
+        await using var pooler = await DriverTestPooler.StartAsync(
+            postgres,
+            ("server_round_robin", 1),
+            ("track_sequences", "always")
+        );
 
         var result = await Tool.RunAsync("perl", ["-", .. GetArguments("dbi:Pg", pooler)], input: PerlScript);
 
@@ -43,12 +47,10 @@ public sealed class LastInsertIdTests(PostgresFixture postgres)
     [Fact]
     public async Task PDO_gets_its_id_while_more_clients_write_than_the_pool_has_servers()
     {
-        await using var pooler = await DriverTestPooler.StartAsync(postgres);
+        await using var pooler = await DriverTestPooler.StartAsync(postgres, ("track_sequences", "always"));
         (await Tool.PsqlAsync(pooler.Uri, "create table t(id serial, n int)")).EnsureSuccess();
         string[] arguments = ["-r", PhpScript, .. GetArguments("pgsql", pooler)];
 
-        // The pool learns from the first calls.
-        (await Tool.RunAsync("php", arguments)).EnsureSuccess();
         var results = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Tool.RunAsync("php", arguments)));
 
         Assert.All(results, result => Assert.Equal("done", result.EnsureSuccess().Output));

@@ -14,9 +14,11 @@ internal sealed record Difference(Step[] Steps, string StateQuery, List<string> 
     /// A function's RESET then has the limits of one in dynamic SQL.
     /// </summary>
     internal bool IsDocumentedLimit(Profile profile) =>
-        Actual.Count(IsUndefinedValue) > Expected.Count(IsUndefinedValue)
+        LacksSequenceValue
             ? profile.StartsCold || Mentions("discard")
             : profile.StartsCold && Mentions("public.reset_");
+
+    internal bool LacksSequenceValue => Actual.Count(IsUndefinedValue) > Expected.Count(IsUndefinedValue);
 
     private int EqualPrefixLength => Expected.Zip(Actual).TakeWhile(pair => pair.First == pair.Second).Count();
 

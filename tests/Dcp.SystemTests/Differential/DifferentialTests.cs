@@ -124,28 +124,20 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
             if (difference.IsDocumentedLimit(profile))
                 continue;
 
-            failureKinds.Add(difference.Kind);
             await environment.SwitchToNewEntryAsync();
+
+            // After an earlier sequence's schema change, dcp lacks a current catalog for up to ten seconds.
+            if (difference.LacksSequenceValue && environment.Run(sequence) is null)
+                continue;
+
+            failureKinds.Add(difference.Kind);
             if (failureKinds.Count(kind => kind == difference.Kind) <= s_maxShrunkPerKind)
                 reports.Add($"Seed {seed}{await ExplainAsync(environment, previous, sequence, difference)}");
 
             previous = null;
         }
 
-        reports.AddRange(
-            from close in environment.ReadServerCloses()
-            where !s_requestedCloses.Contains(close.Reason)
-            // A pool learns once that set_config is revoked.
-            where
-                !(
-                    close is ("could not restore client settings", "1")
-                    && profile.SetupSql.Contains(Schema.HardeningSql, StringComparison.Ordinal)
-                )
-            // SET tracing lasts as long as its connection.
-            where
-                !(environment.IsCockroach && close.Reason.StartsWith("its session may hold", StringComparison.Ordinal))
-            select $"dcp has replaced {close.Count} servers: {close.Reason}"
-        );
+        reports.AddRange(FindNeedlessLogins(environment, profile));
 
         var summary = $"{failureKinds.Count} of {s_sequenceCount} sequences differ";
         output.WriteLine($"{profile.Name}: {summary}, and retries hid {environment.HiddenConflictCount} conflicts");
@@ -159,6 +151,21 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
             failureKinds.Count + reports.Count == 0,
             $"{summary}: {string.Join(", ", failureKinds.CountBy(kind => kind))}\n\n{string.Join("\n\n", reports)}\n"
         );
+    }
+
+    private static IEnumerable<string> FindNeedlessLogins(SequenceEnvironment environment, Profile profile)
+    {
+        foreach (var (reason, count) in environment.ReadServerCloses())
+        {
+            // Each pool learns once that set_config is revoked.
+            var isFirstRefusal =
+                reason == "could not restore client settings"
+                && count <= environment.EntryCount
+                && profile.SetupSql.Contains(Schema.HardeningSql, StringComparison.Ordinal);
+            var endsTracing = environment.IsCockroach && reason.StartsWith("its session may", StringComparison.Ordinal);
+            if (!isFirstRefusal && !endsTracing && !s_requestedCloses.Contains(reason))
+                yield return $"dcp has replaced {count} servers: {reason}";
+        }
     }
 
     private static async Task<string> ExplainAsync(

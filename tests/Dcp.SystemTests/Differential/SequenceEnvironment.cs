@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using Dcp.SystemTests.Cockroach.Fake;
 using Dcp.SystemTests.Support;
@@ -17,7 +18,6 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
     private PoolerProcess _pooler = null!;
     private BlockingClient _console = null!;
     private BlockingClient? _lockHolder;
-    private int _entryCount;
     private int _firstOrderId;
     private bool _hasTimedOut;
 
@@ -26,13 +26,15 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
     /// <summary>The number of conflicts that dcp has hidden from a client by a retry.</summary>
     internal int HiddenConflictCount { get; set; }
 
+    internal int EntryCount { get; private set; }
+
     internal string Log => _pooler.Log;
 
     internal bool IsCockroach => _cockroach is not null;
 
     internal bool HasStandby => profile.HasStandby;
 
-    private string EntryName => $"app{_entryCount}";
+    private string EntryName => $"app{EntryCount}";
 
     private IPEndPoint ServerAddress => new(IPAddress.Loopback, server.Port);
 
@@ -124,11 +126,11 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
     internal void WaitForPoolerRead() => _console.Execute("SHOW VERSION");
 
     /// <summary>The reasons for which dcp has closed servers, and so had to log in again, with their counts.</summary>
-    internal IEnumerable<(string Reason, string Count)> ReadServerCloses() =>
+    internal IEnumerable<(string Reason, int Count)> ReadServerCloses() =>
         from line in _console.Execute("SHOW CLOSES")
         let cells = line.Split('|')
         where cells is [_, "server", _, not "0", ..]
-        select (cells[2], cells[3]);
+        select (cells[2], int.Parse(cells[3], CultureInfo.InvariantCulture));
 
     internal void Reconnect() => _console.Execute("RECONNECT");
 
@@ -191,7 +193,7 @@ internal sealed class SequenceEnvironment(PostgresServer server, Profile profile
         var hosts = _standby is null
             ? _cockroach?.EntryOptions ?? $"host=127.0.0.1 port={server.Port}"
             : $"host=127.0.0.1,127.0.0.1 port={server.Port},{_standby.Port} target_session_attrs=primary";
-        _entryCount++;
+        EntryCount++;
         _config.Databases.Clear();
         _config.Databases[EntryName] =
             $"{hosts} dbname={PooledDatabase} pool_size={Sequence.ClientLetters.Length} {profile.EntryOptions}";

@@ -73,7 +73,9 @@ public sealed class SchemaCacheTests
         // Until the catalog is loaded, any statement may have changed the session.
         Assert.Equal("x", client.Execute("echo x").Row);
         Assert.Equal(1, world.Pools.All.Sum(pool => pool.CountersByReactor.Sum(counters => counters.StateProbes)));
-        world.Database.Backends[0].Kill(null);
+
+        foreach (var backend in world.Database.Backends.ToArray())
+            backend.Kill(null);
         world.Database.Schema.Functions = [];
         world.Database.HangOnText = null;
         world.AssertClean();
