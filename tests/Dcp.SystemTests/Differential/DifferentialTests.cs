@@ -26,6 +26,7 @@ public sealed class DifferentialTests(SequenceServers servers, ITestOutputHelper
         "database configuration changed",
         "database removed",
         "paused",
+        "no client listens",
         "invalid server parameter",
         "terminating connection due to administrator command",
         "client disconnect while server was not ready",
