@@ -34,6 +34,7 @@ public sealed class RunSamplingTests : IAsyncLifetime
         );
         await using var connection = await dataSource.OpenConnectionAsync(Cancellation);
         await ExecuteAsync(connection, "create table numbers (id int primary key, n int)");
+        await using var otherUser = await ConnectAsAdminAsync(Postgres.Database);
 
         var sampling = await RunSampling.StartAsync(
             new SamplingOptions
@@ -51,12 +52,7 @@ public sealed class RunSamplingTests : IAsyncLifetime
             for (var id = 0; id < 100; id++)
                 await ExecuteAsync(connection, $"insert into numbers values ({id}, {2 * id})");
             await ExecuteAsync(connection, $"alter role current_user password '{Postgres.UserPassword}'");
-            (
-                await Tool.PsqlAsync(
-                    Postgres.AdminUri.OriginalString,
-                    "create role billing password 'rotated'; select 1 as billing"
-                )
-            ).EnsureSuccess();
+            await ExecuteAsync(otherUser, "create role billing password 'rotated'; select 1 as billing");
             await ExecuteAsync(connection, "begin");
             await ExecuteAsync(connection, "update numbers set n = n + 1");
             await WaitForSamplesAsync(3);
@@ -92,7 +88,7 @@ public sealed class RunSamplingTests : IAsyncLifetime
                     .Select(sample => sample.Values[metric]),
             ];
         Assert.Contains(1, Values(MetricKeys.IdleInTransaction));
-        Assert.All(Values(MetricKeys.OpenSessions), open => Assert.Equal(1, open));
+        Assert.All(Values(MetricKeys.OpenSessions), open => Assert.Equal(2, open));
         HashSet<string> actual = [.. result.Samples.SelectMany(sample => sample.Values.Keys)];
         string[] expected =
         [
@@ -149,19 +145,7 @@ public sealed class RunSamplingTests : IAsyncLifetime
             select query_start::text from pg_stat_activity
             where application_name = 'dcp sampler' and state = 'idle' and query like '%pg_stat_statements(false)%group by queryid%'
             """;
-        await using NpgsqlConnection monitor = new(
-            new NpgsqlConnectionStringBuilder
-            {
-                Host = "127.0.0.1",
-                Port = Postgres.Port,
-                Username = "postgres",
-                Password = Postgres.AdminPassword,
-                Database = "postgres",
-                Pooling = false,
-                Timeout = 60,
-            }.ConnectionString
-        );
-        await monitor.OpenAsync(Cancellation);
+        await using var monitor = await ConnectAsAdminAsync("postgres");
         await using NpgsqlCommand command = new(LastSampleSql, monitor);
 
         // The first sample seen may predate this call, so it does not count.
@@ -175,6 +159,24 @@ public sealed class RunSamplingTests : IAsyncLifetime
             },
             () => $"{sampleTimes.Count} samples"
         );
+    }
+
+    private async Task<NpgsqlConnection> ConnectAsAdminAsync(string database)
+    {
+        NpgsqlConnection connection = new(
+            new NpgsqlConnectionStringBuilder
+            {
+                Host = "127.0.0.1",
+                Port = Postgres.Port,
+                Username = "postgres",
+                Password = Postgres.AdminPassword,
+                Database = database,
+                Pooling = false,
+                Timeout = 60,
+            }.ConnectionString
+        );
+        await connection.OpenAsync(Cancellation);
+        return connection;
     }
 
     private static async Task ExecuteAsync(NpgsqlConnection connection, string sql)
