@@ -254,10 +254,6 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
         ModeChange.ApplyIfUnused(this, settings);
     }
 
-    /// <inheritdoc cref="ModeChange.GetInherited"/>
-    internal void InheritMode(bool hasServer, bool hasStatements) =>
-        ChangeModes(ModeChange.GetInherited(Mode, hasServer, hasStatements), Assignment.StateMode);
-
     internal void ChangeModes(PoolMode mode, SessionStateMode stateMode)
     {
         Pool!.Constraints.CountClients(Mode, -1);

@@ -117,8 +117,10 @@ internal sealed record ClientTransferState
         );
         session.OnSqlPrepared(SqlPreparedStatements.From(SqlPrepared));
         PoolAssigner.Assign(session, database);
+        var hasStatements = Statements.Count + SqlPrepared.Count > 0;
+        var mode = ModeChange.GetInherited(session.Mode, hasServer: serverDescriptor is not null, hasStatements);
         if (!HasPartialParameters)
-            session.InheritMode(serverDescriptor is not null, hasStatements: Statements.Count + SqlPrepared.Count > 0);
+            session.ChangeModes(mode, session.Assignment.StateMode);
         RestoreSettings(session);
         session.Waiter.IsInLogin = false;
         // An accepted client stays connected, whatever the limits are here.

@@ -290,13 +290,7 @@ internal sealed class Lease(ClientSession session)
     {
         var lossError = Server!.ConnectionLostError;
         Discard(error is null ? reason : reason.WithDetail(error.Message));
-        session.Fail(
-            error is null
-                ? lossError
-                : ErrorFields.Create("FATAL", error.SqlState, error.Message, error.Detail, error.Hint),
-            clientReason
-        );
-        return false;
+        return session.Fail(error?.WithSeverity("FATAL") ?? lossError, clientReason);
     }
 
     /// <summary>Ends the lease because the client moves to another process and takes its server along.</summary>

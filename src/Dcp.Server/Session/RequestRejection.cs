@@ -19,12 +19,8 @@ internal static class RequestRejection
     /// response after a cancel request, and do not notice a disconnect.
     /// </summary>
     internal static bool IgnoresCancel(ClientSession session) =>
-        session.PeekRequest()
-            is {
-                IsSingleStatement: true,
-                EndsInput: true,
-                Analysis: { Steps: [{ Kind: StepKind.Begin }, ..] } analysis
-            }
+        session.PeekRequest() is { IsSingleStatement: true, EndsInput: true, Analysis: var analysis }
+        && analysis.Steps is [{ Kind: StepKind.Begin }, ..]
         && analysis.HasAny(SqlTraits.Ordinary);
 
     /// <summary>Answers the next request of a client without a server with an error, or disconnects.</summary>

@@ -135,11 +135,9 @@ internal sealed class SessionHost
     /// <summary>The last secret from auth_query was a SCRAM one. Any thread.</summary>
     internal bool LastSecretWasScram
     {
-        get => Volatile.Read(ref _lastSecretWasScram);
-        set => Volatile.Write(ref _lastSecretWasScram, value);
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
-
-    private bool _lastSecretWasScram;
 
     internal PoolerSettings Settings => Registry.Settings;
 
@@ -164,20 +162,16 @@ internal sealed class SessionHost
     /// <summary>The process is shutting down, and only the console accepts new clients. Any thread.</summary>
     internal bool IsShuttingDown
     {
-        get => Volatile.Read(ref _isShuttingDown);
-        set => Volatile.Write(ref _isShuttingDown, value);
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
-
-    private bool _isShuttingDown;
 
     /// <summary>Receives clients while another process takes them over; null if none does. Any thread.</summary>
     internal ITakeoverSender? TakeoverSender
     {
-        get => Volatile.Read(ref _takeoverSender);
-        set => Volatile.Write(ref _takeoverSender, value);
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
     }
-
-    private ITakeoverSender? _takeoverSender;
 
     /// <summary>
     /// Passes on cancel requests for unknown clients, by process id and secret, to the process that this one is taking
@@ -238,13 +232,6 @@ internal sealed class SessionHost
         : null;
 
     /// <summary>
-    /// The client can be disconnected now without interrupting a transaction. A replication client's stream never ends
-    /// by itself, and continues on a new connection.
-    /// </summary>
-    internal static bool CanDisconnect(ClientSession session) =>
-        session.CanDisconnectSafely || session.Identity.Replication.IsEnabled;
-
-    /// <summary>
     /// Disconnects clients of this address: those that hold no server, or all of them. Returns how many are left.
     /// </summary>
     internal async Task<int> DrainAsync(IPAddress address, bool force)
@@ -253,7 +240,8 @@ internal sealed class SessionHost
         {
             if (session.IsConsole || !DrainingAddresses.Matches(session.Connection.LocalEndPoint, address))
                 return false;
-            if (force || CanDisconnect(session))
+            // A replication client's stream never ends by itself, and continues on a new connection.
+            if (force || session.CanDisconnectSafely || session.Identity.Replication.IsEnabled)
                 session.Stop(StopRequest.AddressMoving);
             return true;
         });
@@ -365,11 +353,20 @@ internal sealed class SessionHost
         return results;
     }
 
-    /// <summary>Applies changed time limits to connected clients.</summary>
+    /// <summary>Applies a changed configuration to connected clients, as PgBouncer does.</summary>
     internal void ReconfigureSessions()
     {
         ConfigureObserving();
-        ForEachSession(SessionReconfiguration.Apply);
+        ForEachSession(session =>
+        {
+            if (session.Pool is not { } pool)
+                return;
+            session.Reconfigure(Registry.Config.GetSettings(pool.Database.Config, session.UserName));
+            StatementTimer.Configure(session);
+            ClientObserver.Configure(session);
+            if (session.State != ClientState.Login && !session.Waiter.IsInLogin)
+                session.EnsureReadRouter(isNewClient: false);
+        });
     }
 
     /// <summary>Ends the sessions that <paramref name="predicate"/> selects.</summary>
@@ -401,21 +398,4 @@ internal interface ITakeoverSender
     /// Passes on a cancel request that arrived here for a client that has already been handed over. Any thread.
     /// </summary>
     void ForwardCancel(int processId, byte[] secret);
-}
-
-/// <summary>
-/// Applies a changed configuration to connected clients, as PgBouncer does. On the session's reactor.
-/// </summary>
-internal static class SessionReconfiguration
-{
-    internal static void Apply(ClientSession session)
-    {
-        if (session.Pool is not { } pool)
-            return;
-        session.Reconfigure(session.Host.Registry.Config.GetSettings(pool.Database.Config, session.UserName));
-        StatementTimer.Configure(session);
-        ClientObserver.Configure(session);
-        if (session.State != ClientState.Login && !session.Waiter.IsInLogin)
-            session.EnsureReadRouter(isNewClient: false);
-    }
 }

@@ -54,17 +54,11 @@ internal sealed record StopRequest(CloseReason Reason, ErrorFields? Error)
 
     /// <summary>Ends a session with the error for a request that must not fail alone.</summary>
     internal static StopRequest FromError(ErrorFields error) =>
-        new(
-            CloseReason.FromError(error),
-            ErrorFields.Create("FATAL", error.SqlState, error.Message, error.Detail, error.Hint)
-        );
+        new(CloseReason.FromError(error), error.WithSeverity("FATAL"));
 
     /// <summary>Adds the cause as a detail for people.</summary>
     internal StopRequest WithDetail(string cause) =>
         Error is null ? this : this with { Error = ErrorFields.Create("FATAL", Error.SqlState, Error.Message, cause) };
-
-    /// <summary>Ends a session that would otherwise silently miss notifications.</summary>
-    internal static StopRequest NotificationsEnded(string sqlState, CloseReason reason) => Fatal(sqlState, reason);
 
     internal static StopRequest Fatal(string sqlState, string message) =>
         Fatal(sqlState, CloseReason.FromMessage(message));

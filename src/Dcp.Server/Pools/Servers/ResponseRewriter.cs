@@ -32,7 +32,7 @@ internal abstract class ResponseRewriter
         return true;
     }
 
-    protected static void WriteMessage(Connection client, BackendCode code, ReadOnlySpan<byte> body)
+    internal static void WriteMessage(Connection client, BackendCode code, ReadOnlySpan<byte> body)
     {
         Span<byte> header = stackalloc byte[MessageScanner.HeaderSize];
         header[0] = (byte)code;

@@ -40,13 +40,9 @@ internal static class CancelRequest
             return;
         }
 
-        var isForwarded = TryForwardToTakeover(session.Host, packet.ProcessId, secret);
-        var isFound =
-            isForwarded
-            || (
-                session.Host.CancelOnOtherNodes is { } cancelOnOtherNodes
-                && await cancelOnOtherNodes(packet.ProcessId, secret)
-            );
+        var isFound = TryForwardToTakeover(session.Host, packet.ProcessId, secret);
+        if (!isFound && session.Host.CancelOnOtherNodes is { } cancelOnOtherNodes)
+            isFound = await cancelOnOtherNodes(packet.ProcessId, secret);
         session.Finish(isFound ? CloseReason.CancelSucceeded : CloseReason.CancelFailed);
     }
 
@@ -81,30 +77,21 @@ internal static class CancelRequest
     internal static Task<bool> CancelAsync(SessionHost host, ClientSession targetClient)
     {
         TaskCompletionSource<bool> completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        targetClient.Reactor.Post(() =>
-            _ = host.Log.WatchAsync(
-                ForwardAsync(targetClient, host.Settings.CancelWaitTimeout, completion),
-                targetClient.LogName
-            )
-        );
+        targetClient.Reactor.Post(() => _ = host.Log.WatchAsync(CompleteAsync(), targetClient.LogName));
         return completion.Task;
-    }
 
-    private static async Task ForwardAsync(
-        ClientSession targetClient,
-        TimeSpan timeout,
-        TaskCompletionSource<bool> completion
-    )
-    {
-        var isConfirmed = false;
-        try
+        async Task CompleteAsync()
         {
-            isConfirmed = await ForwardAsync(targetClient, timeout);
-        }
-        finally
-        {
-            // The caller waits for this, even after an error.
-            completion.SetResult(isConfirmed);
+            var isConfirmed = false;
+            try
+            {
+                isConfirmed = await ForwardAsync(targetClient, host.Settings.CancelWaitTimeout);
+            }
+            finally
+            {
+                // The caller waits for this, even after an error.
+                completion.SetResult(isConfirmed);
+            }
         }
     }
 
@@ -260,11 +247,8 @@ internal static class CancelRoute
             return [serverHost];
         var isServerHostAvailable = server.TargetState is { IsAvailable: true };
         List<(Target, EndPoint)> hosts = isServerHostAvailable ? [serverHost] : [];
-        foreach (
-            var targetState in server
-                .Pool.PoolSet.GetTargets(server.Pool.Database)
-                .States.OrderBy(targetState => targetState.ConnectionCount)
-        )
+        var targets = server.Pool.PoolSet.GetTargets(server.Pool.Database);
+        foreach (var targetState in targets.States.OrderBy(targetState => targetState.ConnectionCount))
         {
             if (targetState is { IsAvailable: true, EndPoint: { } endPoint } && !endPoint.Equals(server.EndPoint))
                 hosts.Add((targetState.Entry.Target, endPoint));

@@ -11,17 +11,8 @@ namespace Dcp.Server.Session;
 /// A request that dcp refuses. The server receives a failing request in its place, so that the transaction fails too.
 /// The client gets dcp's reason as the error.
 /// </summary>
-internal sealed class RejectedRequest : ResponseRewriter
+internal sealed class RejectedRequest(ErrorFields reason, string expectedSqlState) : ResponseRewriter
 {
-    private readonly ErrorFields _rejection;
-    private readonly string _expectedSqlState;
-
-    internal RejectedRequest(ErrorFields rejection, string expectedSqlState)
-    {
-        _rejection = rejection;
-        _expectedSqlState = expectedSqlState;
-    }
-
     private static ReadOnlySpan<byte> FailingStatementName => "PGBOUNCER_refused"u8;
 
     /// <summary>A statement that fails on the server, and explains itself in its log.</summary>
@@ -60,9 +51,9 @@ internal sealed class RejectedRequest : ResponseRewriter
     internal override bool WriteError(Connection client, RequestKind failedRequest, ReadOnlySpan<byte> body)
     {
         // The error may have another cause, such as a cancel request or a shutdown.
-        if (ErrorFields.TryParse(body, out var serverError) && serverError!.SqlState != _expectedSqlState)
+        if (ErrorFields.TryParse(body, out var serverError) && serverError!.SqlState != expectedSqlState)
             return ForwardError(client, body);
-        BackendMessages.WriteErrorResponse(client, _rejection);
+        BackendMessages.WriteErrorResponse(client, reason);
         return true;
     }
 

@@ -7,17 +7,8 @@ namespace Dcp.Server.Session;
 /// <summary>
 /// A client's slot under max_db_client_connections and max_user_client_connections, held until it disconnects.
 /// </summary>
-internal sealed class ClientSlot
+internal sealed class ClientSlot(ConnectionLimit database, ConnectionLimit user)
 {
-    private readonly ConnectionLimit _databaseLimit;
-    private readonly ConnectionLimit _userLimit;
-
-    private ClientSlot(ConnectionLimit databaseLimit, ConnectionLimit userLimit)
-    {
-        _databaseLimit = databaseLimit;
-        _userLimit = userLimit;
-    }
-
     /// <summary>
     /// Reserves a slot for a client that has logged in. False if none was free: the session then ends.
     /// </summary>
@@ -44,8 +35,8 @@ internal sealed class ClientSlot
 
     internal void Release()
     {
-        _userLimit.Release();
-        _databaseLimit.Release();
+        user.Release();
+        database.Release();
     }
 
     private static bool Reject(ClientSession session, string settingName) =>

@@ -11,12 +11,8 @@ internal static class ModeChange
 {
     /// <summary>On the session's reactor.</summary>
     internal static bool HasOldMode(ClientSession session) =>
-        session
-            is {
-                Pool.Settings.PoolMode: var mode,
-                Settings.SessionStateMode: var stateMode,
-                Identity.Replication.IsEnabled: false
-            }
+        session is { Pool.Settings.PoolMode: var mode, Settings.SessionStateMode: var stateMode }
+        && !session.Identity.Replication.IsEnabled
         && (session.Mode != mode || (mode != PoolMode.Session && session.Assignment.StateMode != stateMode));
 
     /// <summary>

@@ -27,11 +27,8 @@ internal static class QueueTimeouts
         if (session.Settings is not { } settings)
             return;
         var waitTime = session.Reactor.Elapsed(session.ActivityStartedAt, session.Reactor.Now);
-        var (waiter, disconnectTimeout, rejectTimeout) = (
-            session.Waiter,
-            ClientTimeouts.GetQueueTimeout(settings).Timeout,
-            settings.QueueTimeout
-        );
+        var (waiter, rejectTimeout) = (session.Waiter, settings.QueueTimeout);
+        var disconnectTimeout = ClientTimeouts.GetQueueTimeout(settings).Timeout;
         waiter.MayHaveShortTimeout = EndsBeforeHeartbeat(disconnectTimeout) || EndsBeforeHeartbeat(rejectTimeout);
         if (rejectTimeout > TimeSpan.Zero && waitTime >= rejectTimeout && !waiter.IsInLogin)
         {
@@ -39,12 +36,9 @@ internal static class QueueTimeouts
             session.Signal.Set();
         }
 
-        var remaining =
-            (
-                rejectTimeout > waitTime && (rejectTimeout < disconnectTimeout || disconnectTimeout == TimeSpan.Zero)
-                    ? rejectTimeout
-                    : disconnectTimeout
-            ) - waitTime;
+        var rejectsFirst =
+            rejectTimeout > waitTime && (rejectTimeout < disconnectTimeout || disconnectTimeout == TimeSpan.Zero);
+        var remaining = (rejectsFirst ? rejectTimeout : disconnectTimeout) - waitTime;
         if (EndsBeforeHeartbeat(remaining) && waiter.TimeoutTimer is not { IsPending: true })
             ScheduleCheck(session, remaining);
     }
@@ -102,15 +96,7 @@ internal static class QueueTimeouts
                 ? stopRequest.WithDetail($"The pooler's last login to the database failed: {failure.Message}")
                 : stopRequest;
         session.Host.Log.Warn($"{session.LogName} no server connection became available: {detail}");
-        return stopRequest with
-        {
-            Error = ErrorFields.Create(
-                "FATAL",
-                stopRequest.Error!.SqlState,
-                stopRequest.Reason.Text,
-                detail,
-                AdvisoryLockHint
-            ),
-        };
+        var (sqlState, message) = (stopRequest.Error!.SqlState, stopRequest.Reason.Text);
+        return stopRequest with { Error = ErrorFields.Create("FATAL", sqlState, message, detail, AdvisoryLockHint) };
     }
 }

@@ -38,11 +38,8 @@ internal static class AuthQuery
         )
             return cachedSecret;
         var query = entry?.AuthQuery ?? registry.Settings.AuthQuery;
-        var result = await QueryPoolAsync(
-            session,
-            session.Host.Pools.Join(authDatabase, registry.GetAccount(authUser)),
-            query
-        );
+        var pool = session.Host.Pools.Join(authDatabase, registry.GetAccount(authUser));
+        var result = await QueryPoolAsync(session, pool, query);
         if (result is null || session.TryFinish())
             return null;
         if (result.UserName is null)
@@ -88,18 +85,10 @@ internal static class AuthQuery
                 // user is unknown.
                 if (server is null)
                     return isDatabaseMissing ? new AuthQueryResult() : null;
-                if (
-                    await QueryServerAsync(
-                        session,
-                        server,
-                        query,
-                        canRetry: ++lostServerCount < Lease.MaxLostServers
-                    ) is
-                    { } result
-                )
+                var canRetry = ++lostServerCount < Lease.MaxLostServers;
+                var result = await QueryServerAsync(session, server, query, canRetry);
+                if (result is not null || session.CloseReason is not null)
                     return result;
-                if (session.CloseReason is not null)
-                    return null;
             }
         }
         finally
@@ -113,19 +102,13 @@ internal static class AuthQuery
     {
         var registry = session.Host.Registry;
         var name = entry?.AuthDbName ?? registry.Settings.AuthDbName ?? session.DatabaseName;
-        if (name == DcpConfig.ConsoleDatabase)
+        var isReserved = name == DcpConfig.ConsoleDatabase;
+        if (isReserved || registry.FindOrCreate(name) is not { } database)
         {
-            session.Host.Log.ClientProblem(
-                session.LogName,
-                $"cannot use the reserved \"{name}\" database as an auth_dbname"
-            );
-            session.Fail(SqlState.ConfigurationFileError, ConfigErrorMessage);
-            return null;
-        }
-
-        if (registry.FindOrCreate(name) is not { } database)
-        {
-            session.Host.Log.ClientProblem(session.LogName, $"authentication database \"{name}\" is not configured.");
+            var problem = isReserved
+                ? $"cannot use the reserved \"{name}\" database as an auth_dbname"
+                : $"authentication database \"{name}\" is not configured.";
+            session.Host.Log.ClientProblem(session.LogName, problem);
             session.Fail(SqlState.ConfigurationFileError, ConfigErrorMessage);
             return null;
         }

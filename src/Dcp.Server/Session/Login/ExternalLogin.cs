@@ -15,17 +15,12 @@ internal static class ExternalLogin
             return false;
         var user = session.UserName;
         var address = LoginRule.GetClientAddress(session)?.ToString();
+        var timeout = session.Host.Settings.ClientLoginTimeout;
         var failureReason =
             rule.Method == HbaMethod.Pam
                 ? await Pam.CheckAsync(user, password, address)
                 : await await session.Reactor.OffloadAsync(() =>
-                    Ldap.CheckAsync(
-                        rule.LdapOptionsText,
-                        user,
-                        password,
-                        session.Host.Settings.ClientLoginTimeout,
-                        session.Reactor.Clock
-                    )
+                    Ldap.CheckAsync(rule.LdapOptionsText, user, password, timeout, session.Reactor.Clock)
                 );
         if (failureReason is not null)
             return await PasswordLogin.RejectPasswordAsync(session, failureReason);

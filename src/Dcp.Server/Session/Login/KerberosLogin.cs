@@ -27,9 +27,8 @@ internal static class KerberosLogin
             );
             if (rejection is not null)
                 return await RejectAsync(session, rejection);
-            if (response.Length == 0)
-                continue;
-            BackendMessages.WriteAuthentication(session.Connection, AuthenticationKind.GssContinue, response);
+            if (response.Length > 0)
+                BackendMessages.WriteAuthentication(session.Connection, AuthenticationKind.GssContinue, response);
         }
 
         if (rule.Realm!.GetRejectionReason(context.Principal, session.UserName, rule.Map) is { } reason)

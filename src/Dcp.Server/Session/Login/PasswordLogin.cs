@@ -91,8 +91,7 @@ internal static class PasswordLogin
             }
         }
 
-        session.Fail(failure.SqlState, failure.Message, detail ?? GetErrorDetail(failure.SqlState));
-        return false;
+        return session.Fail(failure.SqlState, failure.Message, detail ?? GetErrorDetail(failure.SqlState));
     }
 
     /// <summary>

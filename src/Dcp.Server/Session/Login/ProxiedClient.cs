@@ -96,7 +96,6 @@ internal static class ProxiedClient
     private static bool Reject(ClientSession session, CloseReason reason)
     {
         session.Host.Log.LoginFailed(session.LogName, reason.Text);
-        session.Finish(reason);
-        return false;
+        return session.Finish(reason);
     }
 }

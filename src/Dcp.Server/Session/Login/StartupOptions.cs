@@ -58,11 +58,8 @@ internal static class StartupOptions
     {
         const string parameter = "application_name";
         var applicationName = sessionParameters.Find(item => StartupParameters.IsSameName(item.Key, parameter)).Value;
-        SetParameter(
-            sessionParameters,
-            parameter,
-            $"{(string.IsNullOrEmpty(applicationName) ? "app" : applicationName)} - {address}"
-        );
+        var prefix = string.IsNullOrEmpty(applicationName) ? "app" : applicationName;
+        SetParameter(sessionParameters, parameter, $"{prefix} - {address}");
     }
 
     private static bool TryReadOptions(string options, List<KeyValuePair<string, string>> sessionParameters)
@@ -70,31 +67,18 @@ internal static class StartupOptions
         var words = SplitWords(options);
         for (var i = 0; i < words.Count; i++)
         {
-            string setting;
             if (words[i] == "--")
                 return i == words.Count - 1;
-            if (words[i] == "-c")
+            if (words[i] is not ['-', '-' or 'c', ..])
             {
-                if (++i == words.Count)
+                if (!StartupSwitches.TryRead(words, ref i, sessionParameters))
                     return false;
-                setting = words[i];
-            }
-            else if (
-                words[i].StartsWith("--", StringComparison.Ordinal)
-                || words[i].StartsWith("-c", StringComparison.Ordinal)
-            )
-            {
-                setting = words[i][2..];
-            }
-            else if (StartupSwitches.TryRead(words, ref i, sessionParameters))
-            {
                 continue;
             }
-            else
-            {
-                return false;
-            }
 
+            var setting = words[i][2..];
+            if (words[i] == "-c" && ++i < words.Count)
+                setting = words[i];
             var equalsIndex = setting.IndexOf('=', StringComparison.Ordinal);
             if (equalsIndex <= 0)
                 return false;

@@ -137,8 +137,7 @@ internal static class StartupStage
     {
         if (session.Host.Tls.Server is { } tls && session.Connection.PeerUserId is null)
             return await ClientTlsHandshake.RunAsync(session, tls, isDirect: true);
-        session.Finish(CloseReason.DirectTlsDisabled);
-        return false;
+        return session.Finish(CloseReason.DirectTlsDisabled);
     }
 
     private static bool HandleStartupPacket(

@@ -39,17 +39,12 @@ internal static class StartupSwitches
                 value = words[index];
             }
 
-            if (IgnoredValueSwitches.Contains(word[i], StringComparison.Ordinal))
-                return true;
             if (word[i] == 'd')
-            {
                 AddDebugSettings(value, settings);
-                return true;
-            }
-
-            if (ParseValueSwitch(word[i], value) is not { } setting)
-                return false;
-            settings.Add(setting);
+            else if (ParseValueSwitch(word[i], value) is { } setting)
+                settings.Add(setting);
+            else
+                return IgnoredValueSwitches.Contains(word[i], StringComparison.Ordinal);
             return true;
         }
 

@@ -67,13 +67,10 @@ internal sealed class WelcomeMessages
         }
 
         // These tell drivers that there is a pooler, and which of their features it supports.
+        var modeText = ValueKinds.PoolMode.Format(values.Mode);
         var maxStatementsText = values.MaxStatements.ToString(CultureInfo.InvariantCulture);
         BackendMessages.WriteParameterStatus(bytes, ParameterValues.PoolerVersionParameter, PgBouncerVersion.Number);
-        BackendMessages.WriteParameterStatus(
-            bytes,
-            ParameterValues.PoolerModeParameter,
-            ValueKinds.PoolMode.Format(values.Mode)
-        );
+        BackendMessages.WriteParameterStatus(bytes, ParameterValues.PoolerModeParameter, modeText);
         BackendMessages.WriteParameterStatus(bytes, ParameterValues.PoolerMaxStatementsParameter, maxStatementsText);
         return new EncodedMessages(values, bytes, superuserValue, isStandby);
     }

@@ -43,7 +43,7 @@ internal static class NotificationRelay
         {
             ClientProcessId = session.ToClient.ClientProcessId,
             NeedsChannelCapture = () => session.StateTracker is { NeedsCapture: true },
-            OnEnded = (sqlState, reason) => session.Stop(StopRequest.NotificationsEnded(sqlState, reason)),
+            OnEnded = (sqlState, reason) => session.Stop(StopRequest.Fatal(sqlState, reason)),
         };
 
     /// <summary>
@@ -73,12 +73,7 @@ internal static class NotificationRelay
     /// </summary>
     internal static async Task<bool> SendSelfNotificationsAsync(ClientSession session, Subscription subscription)
     {
-        while (
-            !subscription.TrySendSelfNotifications(
-                session.Connection,
-                HasSameEncoding(session.Parameters, subscription)
-            )
-        )
+        while (!subscription.TrySendSelfNotifications(session.Connection, HasSameEncoding(session, subscription)))
         {
             if (session.TryFinish())
                 return false;
@@ -105,11 +100,9 @@ internal static class NotificationRelay
             return;
         while (!client.IsCongested && subscription.NextNotification is { } notification)
         {
-            if (!notification.IsAscii && !HasSameEncoding(session.Parameters, subscription))
+            if (!notification.IsAscii && !HasSameEncoding(session, subscription))
             {
-                session.Stop(
-                    StopRequest.NotificationsEnded(SqlState.FeatureNotSupported, CloseReason.NotificationEncoding)
-                );
+                session.Stop(StopRequest.Fatal(SqlState.FeatureNotSupported, CloseReason.NotificationEncoding));
                 break;
             }
 
@@ -132,7 +125,11 @@ internal static class NotificationRelay
     {
         var removedChannels = session.Channels.Without(serverChannels);
         if (removedChannels.Count > 0)
-            Unsubscribe(session.Subscription!, removedChannels);
+        {
+            session.Subscription!.RemoveChannels(removedChannels);
+            session.Subscription.Hub!.Unsubscribe(session.Subscription, removedChannels);
+        }
+
         var addedChannels = serverChannels.Without(session.Channels);
         var isDone = addedChannels.Count == 0;
         ErrorFields? error = null;
@@ -152,12 +149,6 @@ internal static class NotificationRelay
         subscription.Hub!.Unsubscribe(subscription, subscription.Channels);
         subscription.Close();
         UpdateCounters(session);
-    }
-
-    private static void Unsubscribe(Subscription subscription, ChannelSet channels)
-    {
-        subscription.RemoveChannels(channels);
-        subscription.Hub!.Unsubscribe(subscription, channels);
     }
 
     private static void UpdateCounters(ClientSession session)
@@ -182,8 +173,8 @@ internal static class NotificationRelay
         entry.Targets.Count == 1 || entry.SessionAttrs is SessionAttrs.ReadWrite or SessionAttrs.Primary;
 
     /// <summary>The client's encoding is that of the notifications.</summary>
-    internal static bool HasSameEncoding(ParameterValues clientParameters, Subscription subscription) =>
-        GetEncoding(clientParameters) == subscription.Hub?.ClientEncoding;
+    private static bool HasSameEncoding(ClientSession session, Subscription subscription) =>
+        GetEncoding(session.Parameters) == subscription.Hub?.ClientEncoding;
 
     private const string Utf8EncodingName = "UTF8";
 

@@ -28,12 +28,7 @@ internal sealed class PeerCipher(SigningKey sharedKey, ReadOnlySpan<byte> greeti
     {
         var message = new byte[plaintext.Length + TagLength];
         using AesGcm aes = new(_key, TagLength);
-        aes.Encrypt(
-            CreateNonce(kind),
-            plaintext,
-            message.AsSpan(0, plaintext.Length),
-            message.AsSpan(plaintext.Length)
-        );
+        aes.Encrypt(CreateNonce(kind), plaintext, message.AsSpan(..^TagLength), message.AsSpan(plaintext.Length));
         return message;
     }
 

@@ -49,10 +49,8 @@ internal sealed class PeerGroup(SessionHost host, Resolver resolver, Func<IPAddr
     internal async Task RefreshAsync()
     {
         var settings = host.Settings;
-        IPEndPoint[] resolvedPeers =
-        [
-            .. (await resolver.ResolveAsync(new Target(settings.PeerDnsName, settings.PeerPort))).Cast<IPEndPoint>(),
-        ];
+        Target target = new(settings.PeerDnsName, settings.PeerPort);
+        IPEndPoint[] resolvedPeers = [.. (await resolver.ResolveAsync(target)).Cast<IPEndPoint>()];
 
         // A pod with both kinds of address counts once.
         var family = resolvedPeers.Any(peer => peer.AddressFamily == AddressFamily.InterNetwork)
@@ -68,12 +66,11 @@ internal sealed class PeerGroup(SessionHost host, Resolver resolver, Func<IPAddr
             _wasListedInDns |= otherPeers.Length < listedPeers.Length;
             foreach (var peer in otherPeers)
                 _lastSeenAtByPeer[peer] = _clock.GetTimestamp();
-            foreach (
-                var (peer, _) in _lastSeenAtByPeer
-                    .Where(candidate => _clock.GetElapsedTime(candidate.Value) > s_peerRetention)
-                    .ToArray()
-            )
-                _lastSeenAtByPeer.Remove(peer);
+            foreach (var (peer, seenAt) in _lastSeenAtByPeer)
+            {
+                if (_clock.GetElapsedTime(seenAt) > s_peerRetention)
+                    _lastSeenAtByPeer.Remove(peer);
+            }
         }
     }
 

@@ -177,10 +177,8 @@ internal readonly struct StatementPreparer(ClientSession session, StatementScope
 
         if (clientStatement.LastReparseRequestNumber == session.Lease.RequestNumber)
             return false;
-        (clientStatement.LastReparseRequestNumber, clientStatement.MinParseTick) = (
-            session.Lease.RequestNumber,
-            LogicalClock.Next()
-        );
+        clientStatement.LastReparseRequestNumber = session.Lease.RequestNumber;
+        clientStatement.MinParseTick = LogicalClock.Next();
         return true;
     }
 

@@ -42,9 +42,7 @@ internal sealed class StatementScope(ClientSession session)
         session.SettingLog.AreScopeValuesKnown && session.StateTracker is not { MayHaveChangedScope: true };
 
     /// <summary>The client may have temporary objects, which hide others of their name.</summary>
-    private bool MayHaveTempObjects =>
-        session.StateTracker is { } tracker
-        && ((tracker.PendingEffects | tracker.Pins) & StateEffects.TempObjects) != 0;
+    private bool MayHaveTempObjects => session.StateTracker is { MayHaveTempObjects: true };
 
     /// <summary>Creates the client's record of a statement that it prepares now.</summary>
     /// <param name="body">The part of Parse's body after the name.</param>
@@ -101,16 +99,13 @@ internal sealed class StatementScope(ClientSession session)
         // A statement from another process has only its text.
         if (clientStatement.SettingsAtLastAnalysis is null)
             clientStatement.Dependencies = ParseDependencyScan.Find(body, session.LexerRules);
-        clientStatement.RunSettings = CurrentSettings;
-        clientStatement.SettingsAtLastAnalysis = clientStatement.SettingsAtLastAnalysis?.AfterRunWith(
-            clientStatement.RunSettings
-        ) ?? clientStatement.RunSettings;
+        var current = CurrentSettings;
+        var settings = clientStatement.SettingsAtLastAnalysis?.AfterRunWith(current) ?? current;
+        clientStatement.RunSettings = current;
+        clientStatement.SettingsAtLastAnalysis = settings;
         var canReuse = clientStatement.Statement.IsPrivate && ReferenceEquals(body, clientStatement.Statement.Body);
-        clientStatement.Statement = InternShared(
-            body,
-            clientStatement.Dependencies,
-            clientStatement.SettingsAtLastAnalysis
-        ) ?? (canReuse ? clientStatement.Statement : Table.CreatePrivate(body));
+        clientStatement.Statement = InternShared(body, clientStatement.Dependencies, settings)
+            ?? (canReuse ? clientStatement.Statement : Table.CreatePrivate(body));
     }
 
     /// <summary>

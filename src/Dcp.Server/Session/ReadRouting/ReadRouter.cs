@@ -166,10 +166,8 @@ internal sealed class ReadRouter
         _isReadOnPrimary = route is RouteReason.ReadYourWrites or RouteReason.Lag;
         _poolRouting.Record(_session.Reactor.Index, route);
         Pool = standby is null ? _primaryPool : JoinStandby(standby);
-        (_selectedRequestNumber, _approvedRequestNumber) = (
-            MovedTransaction is null ? _session.Lease.RequestNumber : null,
-            null
-        );
+        _selectedRequestNumber = MovedTransaction is null ? _session.Lease.RequestNumber : null;
+        _approvedRequestNumber = null;
         return true;
     }
 
@@ -300,11 +298,8 @@ internal sealed class ReadRouter
         // The client may have set dcp.session in this lease.
         if (mayHaveWritten)
             _history.SetWriterSlot(Settings.SessionSlot, now);
-        _history.OnLeaseEnded(
-            Selector.UsesFollowerReads && !IsOnStandby ? Standbys : server.TargetState,
-            mayHaveWritten,
-            now
-        );
+        var usedHost = Selector.UsesFollowerReads && !IsOnStandby ? (object)Standbys : server.TargetState;
+        _history.OnLeaseEnded(usedHost, mayHaveWritten, now);
     }
 
     /// <summary>Ends the use of standbys, because the client disconnects.</summary>

@@ -104,7 +104,7 @@ internal static class StandbyGuard
         session.Waiter.IsCancelRequested = false;
         if (!RequestRejection.CanKeepConnection(session))
         {
-            session.Fail(StopRequest.FromError(RequestRejection.CanceledError).Error!);
+            session.Fail(RequestRejection.CanceledError.WithSeverity("FATAL"));
             return RelayResult.SessionEnded;
         }
 

@@ -124,11 +124,8 @@ internal sealed class StandbySelector(ClientSession session, ReadRouter router, 
         {
             _lastLongWaitAt = _mayWaitLong ? session.Reactor.Now : _lastLongWaitAt;
             var shortDeadline = _waitStartedAt + ToClockTicks(Config.CatchUpTimeout);
-            monitor!.RegisterWaiter(
-                session.Signal,
-                monitorVersion,
-                session.Reactor.Now < shortDeadline ? shortDeadline : _waitStartedAt + maxWait
-            );
+            var deadline = session.Reactor.Now < shortDeadline ? shortDeadline : _waitStartedAt + maxWait;
+            monitor!.RegisterWaiter(session.Signal, monitorVersion, deadline);
             return null;
         }
 

@@ -41,16 +41,12 @@ internal sealed class StandbyTransaction(ClientSession session)
     /// <summary>The request can run on the primary instead, after <see cref="TransactionToRestart"/>.</summary>
     internal bool CanFallBack =>
         !session.RetainsServer
-        && (
-            _status == TransactionStatus.Idle
-            || (
-                (
-                    _startsWithTransactionEnd
-                        ? !_beforeRequest.LeavesState
-                        : !_beforeRequest.IsTiedToHost && _status != TransactionStatus.Failed
-                ) && _initialParameters!.Matches(session.Parameters)
-            )
-        );
+        && (_status == TransactionStatus.Idle || (CanRestart && _initialParameters!.Matches(session.Parameters)));
+
+    private bool CanRestart =>
+        _startsWithTransactionEnd
+            ? !_beforeRequest.LeavesState
+            : !_beforeRequest.IsTiedToHost && _status != TransactionStatus.Failed;
 
     /// <summary>
     /// The transaction to begin again on another server; null if the request is outside of one.
@@ -87,12 +83,8 @@ internal sealed class StandbyTransaction(ClientSession session)
             _beforeRequest = _afterRequest;
         if (_beforeRequest is { IsTiedToHost: false, SetLocalSql: null })
             _initialParameters = session.Parameters;
-        (_afterRequest, _requestNumber, _status, _statementCount) = (
-            _beforeRequest,
-            session.Lease.RequestNumber,
-            status,
-            0
-        );
+        _afterRequest = _beforeRequest;
+        (_requestNumber, _status, _statementCount) = (session.Lease.RequestNumber, status, 0);
         TakesSnapshot = NeedsPrimary = _startsWithTransactionEnd = _hasEnded = false;
         if (!TryInspectRequest(request))
             OnUnknownSql();

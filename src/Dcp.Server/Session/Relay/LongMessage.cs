@@ -11,13 +11,19 @@ namespace Dcp.Server.Session;
 /// <param name="length">The length of the body.</param>
 internal sealed class LongMessage(FrontendCode type, int length)
 {
-    private readonly MessageBodyBuffer _buffer = new(length);
+    private const int InitialCapacity = 64 * 1024;
+
+    /// <summary>The body so far. The buffer grows as data arrives.</summary>
+    private byte[] _buffer = TextBuffers.Rent(Math.Min(length, InitialCapacity));
+    private int _filledLength;
 
     /// <summary>The budget to which the message is charged; null before and after that.</summary>
     private MemoryBudget? _memory;
 
     /// <summary>The message is in the buffer, and then also in the server's output.</summary>
     private int Charge => 2 * length;
+
+    private ReadOnlySpan<byte> Body => _buffer.AsSpan(0, _filledLength);
 
     internal FrontendCode Type => type;
 
@@ -46,11 +52,26 @@ internal sealed class LongMessage(FrontendCode type, int length)
         return false;
     }
 
-    internal void Add(ReadOnlySpan<byte> part) => _buffer.Add(part);
+    internal void Add(ReadOnlySpan<byte> part)
+    {
+        var newLength = _filledLength + part.Length;
+        if (_buffer.Length < newLength)
+        {
+            var largerBuffer = TextBuffers.Rent(Math.Min(length, Math.Max(2 * _filledLength, newLength)));
+            Body.CopyTo(largerBuffer);
+            TextBuffers.Return(_buffer, _filledLength);
+            _buffer = largerBuffer;
+        }
+
+        part.CopyTo(_buffer.AsSpan(_filledLength));
+        _filledLength = newLength;
+    }
 
     internal void Free()
     {
-        _buffer.Free();
+        if (_buffer.Length > 0)
+            TextBuffers.Return(_buffer, _filledLength);
+        _buffer = [];
         _memory?.Release(Charge);
         _memory = null;
     }
@@ -67,14 +88,14 @@ internal sealed class LongMessage(FrontendCode type, int length)
 
         var (server, statements) = (session.Lease.Server, session.TrackedStatements);
         var input = session.Connection.Input;
-        var partLength = Math.Min(_buffer.RemainingLength, input.Length);
-        _buffer.Add(input[..partLength]);
+        var partLength = Math.Min(length - _filledLength, input.Length);
+        Add(input[..partLength]);
         session.ConsumeInput(partLength);
-        if (!_buffer.IsComplete)
+        if (_filledLength != length)
             return RelayResult.NeedInput;
         if (server is null)
             return RelayResult.NeedServer;
-        var body = _buffer.Body;
+        var body = Body;
         StatementHeader.TryRead(type, body, out var header);
         var analysis =
             type == FrontendCode.Bind || server.Replies.IsIgnoringRequests

@@ -46,14 +46,8 @@ internal static class QueryRewriter
             // An error in those must not make the server skip the query.
             server.Own.Sync();
             server.Connection!.Write(request.Input[..length]);
-            StatementRecorder.OnQuerySent(
-                session,
-                server,
-                analysis,
-                sql,
-                rewriter,
-                aliases.RecordExecution(references)
-            );
+            var mayDeallocate = aliases.RecordExecution(references);
+            StatementRecorder.OnQuerySent(session, server, analysis, sql, rewriter, mayDeallocate);
         }
         else if (session.StartupDefaults?.GetRewrite(sql, analysis, session.LexerRules, server.Pool) is { } rewrite)
         {
@@ -94,11 +88,7 @@ internal sealed class AliasedQuery : ResponseRewriter
             return false;
         }
 
-        return ForwardError(
-            client,
-            _parseError is not null && error!.SqlState is SqlState.InvalidStatementName or SqlState.InFailedTransaction
-                ? _parseError
-                : body
-        );
+        var mayBeConsequence = error!.SqlState is SqlState.InvalidStatementName or SqlState.InFailedTransaction;
+        return ForwardError(client, _parseError is not null && mayBeConsequence ? _parseError : body);
     }
 }

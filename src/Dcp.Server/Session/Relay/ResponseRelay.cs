@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Dcp.Net;
 using Dcp.Server.Notifications;
 using Dcp.Server.Pools;
@@ -225,9 +224,7 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
                     cursor.Drop(consumed);
                 else
                     cursor.Forward(consumed);
-                if (!_isBuffering)
-                    return RelayResult.Accepted;
-                return BufferPart(server, client, part);
+                return _isBuffering ? BufferPart(server, client, part) : RelayResult.Accepted;
         }
     }
 
@@ -437,11 +434,7 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
         if (_failedRequest.Kind is RequestKind.Bind or RequestKind.Describe && StatementErrors.IsUnknownStatement(body))
             server.Statements.Invalidate();
         _failedRequest = default;
-        Span<byte> header = stackalloc byte[MessageScanner.HeaderSize];
-        header[0] = (byte)BackendCode.ErrorResponse;
-        BinaryPrimitives.WriteInt32BigEndian(header[1..], 4 + renamedBody.Length);
-        client.Write(header);
-        client.Write(renamedBody);
+        ResponseRewriter.WriteMessage(client, BackendCode.ErrorResponse, renamedBody);
     }
 
     private RelayResult HandleReadyForQuery(ServerConnection server)

@@ -159,13 +159,10 @@ internal static class InterceptedRequest
         while (ReferenceEquals(session.Lease.Server, server))
         {
             var request = session.PeekRequest();
-            var steps =
-                ~PlacementSteps
-                & (
-                    server.Replies.IsBusy
-                        ? RequestPlanner.PlanWithinRequest(session, server, request)
-                        : RequestPlanner.Plan(session, server, request).Steps
-                );
+            var steps = server.Replies.IsBusy
+                ? RequestPlanner.PlanWithinRequest(session, server, request)
+                : RequestPlanner.Plan(session, server, request).Steps;
+            steps &= ~PlacementSteps;
             var result = await PrepareAsync(session, server, steps);
             if (result is null)
                 return steps;

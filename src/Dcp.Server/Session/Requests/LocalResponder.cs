@@ -31,12 +31,8 @@ internal static class LocalResponder
 
         var unsentBefore = session.Connection.UnsentBytes;
         WriteLeadingReplies(session, request, returnsRows: analysis.Steps is [{ Kind: StepKind.UnlockAll }, ..]);
-        RunSteps(
-            session,
-            analysis,
-            hasDescribe: request.Shape == RequestShape.Query || request.HasDescribe,
-            resultFormat
-        );
+        var hasDescribe = request.Shape == RequestShape.Query || request.HasDescribe;
+        RunSteps(session, analysis, hasDescribe, resultFormat);
         ReportedParameters.SendChanges(session, ComputeReported(session, overrides));
         session.OnOverridesChanged(overrides);
         session.OnRequest();

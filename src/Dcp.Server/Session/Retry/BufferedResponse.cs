@@ -76,15 +76,11 @@ internal struct BufferedResponse
         )
         {
             var code = (BackendCode)scanner.Type;
+            var body = input.Slice(offset + MessageScanner.HeaderSize, scanner.BodyLength);
             // The server reports what a prepended sync has changed, whether or not the request has failed.
             canBuffer =
                 (code == BackendCode.ParameterStatus && server.AwaitsParameterStatus)
-                || response.TryAddMessage(
-                    code,
-                    input.Slice(offset + MessageScanner.HeaderSize, scanner.BodyLength),
-                    isQuery,
-                    hash
-                );
+                || response.TryAddMessage(code, body, isQuery, hash);
             sawReadyForQuery = code == BackendCode.ReadyForQuery;
             offset += length;
         }

@@ -40,7 +40,7 @@ internal static class LossErrors
         if (server.FinalMessage is not { Severity: not "WARNING" } error)
             return Create(server, outcome, "FATAL", server.ConnectionLostError.SqlState);
         if (!error.IsFatal)
-            error = ErrorFields.Create("FATAL", error.SqlState, error.Message, error.Detail, error.Hint);
+            error = error.WithSeverity("FATAL");
         if (
             outcome is LossOutcome.NoWork or LossOutcome.ReadInterrupted
             || error is not { SqlState: SqlState.AdminShutdown or ['0', '8', ..], Detail: null }
@@ -58,21 +58,12 @@ internal static class LossErrors
     {
         var message = server.ConnectionLostError.Message;
         var detail = server.FinalMessage is { } finalMessage ? $"The database reported: {finalMessage.Message}" : null;
-        return outcome switch
+        (sqlState, message) = outcome switch
         {
-            LossOutcome.NoWork or LossOutcome.ReadInterrupted => ErrorFields.Create(
-                severity,
-                sqlState,
-                message,
-                detail
-            ),
-            LossOutcome.RolledBack => ErrorFields.Create(severity, sqlState, $"{message} (rolled back)", detail),
-            _ => ErrorFields.Create(
-                severity,
-                SqlState.TransactionResolutionUnknown,
-                $"{message} (outcome unknown, may have committed)",
-                detail
-            ),
+            LossOutcome.NoWork or LossOutcome.ReadInterrupted => (sqlState, message),
+            LossOutcome.RolledBack => (sqlState, $"{message} (rolled back)"),
+            _ => (SqlState.TransactionResolutionUnknown, $"{message} (outcome unknown, may have committed)"),
         };
+        return ErrorFields.Create(severity, sqlState, message, detail);
     }
 }

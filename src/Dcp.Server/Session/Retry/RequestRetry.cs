@@ -122,12 +122,8 @@ internal sealed class RequestRetry(ClientSession session)
             : null;
         var isQuery = _firstMessageType == FrontendCode.Query;
         var canSwitchServer = IsReasonPossible(RetryReasons.StandbyRejected) && session.ReadRouter!.CanFallBack;
-        var response = BufferedResponse.Peek(
-            server,
-            isQuery,
-            hash,
-            includeResults: canSwitchServer || IsReasonPossible(ConflictReasons)
-        );
+        var includeResults = canSwitchServer || IsReasonPossible(ConflictReasons);
+        var response = BufferedResponse.Peek(server, isQuery, hash, includeResults);
         if (response.IsPartial && (canSwitchServer || IsUndecided(response)))
             return RelayResult.NeedInput;
         _resend = ResendRule.Decide(session, ClassifyFailure(response));
@@ -323,11 +319,8 @@ internal sealed class RequestRetry(ClientSession session)
     private void Reprepare(ServerConnection server)
     {
         _isReprepared = true;
-        StatementHeader.TryRead(
-            _firstMessageType,
-            session.Lease.Journal.GetUnanswered(server)[MessageScanner.HeaderSize..],
-            out var header
-        );
+        var request = session.Lease.Journal.GetUnanswered(server);
+        StatementHeader.TryRead(_firstMessageType, request[MessageScanner.HeaderSize..], out var header);
         if (
             session.TrackedStatements is not { } statements
             || statements.ClientStatements.Find(header.Name) is not { } clientStatement
@@ -411,10 +404,7 @@ internal sealed class RequestRetry(ClientSession session)
         // The results before the error are gone. Without them, it would blame another statement, such as a BEGIN.
         if (_response.HasCompletedStatement)
         {
-            session.Lease.Fail(
-                CloseReason.LostDuringRetry,
-                ErrorFields.Create("FATAL", error.SqlState, error.Message, error.Detail, error.Hint)
-            );
+            session.Lease.Fail(CloseReason.LostDuringRetry, error);
             return RelayResult.SessionEnded;
         }
 
@@ -436,12 +426,8 @@ internal sealed class RequestRetry(ClientSession session)
     /// <param name="server">The server that runs it again; null if that is another one.</param>
     private void Requeue(ServerConnection? server)
     {
-        ResendRule.Requeue(
-            session,
-            session.Lease.Journal.GetSent(session, session.Lease.ActiveServer),
-            _resend,
-            server
-        );
+        var sentBytes = session.Lease.Journal.GetSent(session, session.Lease.ActiveServer);
+        ResendRule.Requeue(session, sentBytes, _resend, server);
         OnRequeued();
     }
 }

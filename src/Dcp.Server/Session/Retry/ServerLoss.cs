@@ -104,13 +104,11 @@ internal sealed class ServerLoss
     /// <summary>Moves a request that the database has not begun, unless the server had more of the client.</summary>
     private RelayResult MoveUnstarted()
     {
+        var reason = _server.HasSentShutdown ? CloseReason.NodeDraining : CloseReason.ClosedWhileIdle;
         if (
             !_session.Pool!.Settings.RetriesUnstarted
             || (_session.RetainsServer && _session.Lease.Phase == LeasePhase.Answered)
-            || !TrySwitch(
-                _server.HasSentShutdown ? CloseReason.NodeDraining : CloseReason.ClosedWhileIdle,
-                hasRequest: true
-            )
+            || !TrySwitch(reason, hasRequest: true)
         )
             return EndSession(LossErrors.CreateFatal(_server, LossOutcome.NoWork));
         _session.Counters.RequestRetries++;
@@ -187,15 +185,8 @@ internal sealed class ServerLoss
         var mayHaveCausedLoss =
             WasRunningStatement && (cause == LossCause.Crash || (cause == LossCause.Network && lossCount > 1));
         var isInBlock = _status != TransactionStatus.Idle;
-        if (
-            mayHaveCausedLoss
-            || !MayRecover()
-            || !(
-                isInBlock
-                    ? _session.Retry!.TryCountReplay()
-                    : lossCount <= Math.Max(1, _session.Pool!.Settings.MaxTransactionRetries)
-            )
-        )
+        var isWithinLimit = lossCount <= Math.Max(1, _session.Pool!.Settings.MaxTransactionRetries);
+        if (mayHaveCausedLoss || !MayRecover() || !(isInBlock ? _session.Retry!.TryCountReplay() : isWithinLimit))
             return EndSession(LossErrors.CreateLost(_server, _outcome));
 
         // During a replay, the client's request has not been sent.

@@ -102,21 +102,10 @@ internal static class TransactionRecovery
 
         // The server may have statements for tables that the rollback removes.
         session.SettingLog.OnTransactionEnded();
-        session.Lease.SetLostTransaction(
-            lostTransaction with
-            {
-                CanReplay = false,
-                Error = TakeCancelError(session) ?? lostTransaction.Error,
-            }
-        );
+        var error = session.Waiter.IsCancelRequested ? RequestRejection.CanceledError : lostTransaction.Error;
+        session.Waiter.IsCancelRequested = false;
+        session.Lease.SetLostTransaction(lostTransaction with { CanReplay = false, Error = error });
         session.DiscardServer(CloseReason.ReplayDiffered);
         return RelayResult.NeedServer;
-    }
-
-    private static ErrorFields? TakeCancelError(ClientSession session)
-    {
-        var isCanceled = session.Waiter.IsCancelRequested;
-        session.Waiter.IsCancelRequested = false;
-        return isCanceled ? RequestRejection.CanceledError : null;
     }
 }

@@ -41,13 +41,8 @@ internal class EditedText : ResponseRewriter
             Math.Clamp(position - 1 - change.At, 0, Math.Max(change.Length, 0))
         );
 
-        List<ErrorField> fields = [];
-        foreach (var field in error.Fields)
-            fields.Add(
-                field.Code == ErrorFieldCode.Position
-                    ? new ErrorField(field.Code, (position - insertedLength).ToString(CultureInfo.InvariantCulture))
-                    : field
-            );
+        ErrorField corrected = new(ErrorFieldCode.Position, $"{position - insertedLength}");
+        var fields = error.Fields.ToArray().Select(field => field.Code == corrected.Code ? corrected : field);
         BackendMessages.WriteErrorResponse(client, new ErrorFields([.. fields]));
         return true;
     }

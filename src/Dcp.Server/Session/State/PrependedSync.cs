@@ -215,14 +215,8 @@ internal sealed class PrependedSync
             steps.Add(new(null, "seed", ServerReset.GenerateSeed()));
 
         var mustRecheckRole = _session.RoleChosenAt > server.RoleVerifiedAt;
-        SettingsRestore.AddSteps(
-            server.Pool.Database.Schema.Effects,
-            current,
-            _session.Overrides,
-            steps,
-            mustRecheckRole,
-            resetsAll
-        );
+        var schema = server.Pool.Database.Schema.Effects;
+        SettingsRestore.AddSteps(schema, current, _session.Overrides, steps, mustRecheckRole, resetsAll);
     }
 
     /// <summary>After an error, the database skips even a query until it gets a Sync.</summary>

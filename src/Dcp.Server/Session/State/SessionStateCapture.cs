@@ -278,13 +278,8 @@ internal static class SessionStateCapture
         if (hashedSettings is not null)
             names = [.. names.Union(server.Pool.SettingsProbeCache.ModuleSettings)];
 
-        return new ProbePlan(
-            categories,
-            namesToQuery,
-            session.Host.StateProbes.GetOrAdd(probeParts, names, server.Dialect, hashedSettings),
-            isProbePrepared,
-            defersLocks
-        );
+        var probe = session.Host.StateProbes.GetOrAdd(probeParts, names, server.Dialect, hashedSettings);
+        return new ProbePlan(categories, namesToQuery, probe, isProbePrepared, defersLocks);
     }
 
     /// <summary>
@@ -336,16 +331,9 @@ internal static class SessionStateCapture
         ServerConnection server
     )
     {
-        var probe = session.Host.StateProbes.GetOrAdd(
-            StateEffects.Settings,
-            UnlistedSettings.GetNames(session, server),
-            server.Dialect
-        );
-        return RunProbeAsync(
-            session,
-            server,
-            new ProbePlan(StateEffects.Settings, null, probe, IsProbePrepared: false)
-        );
+        var names = UnlistedSettings.GetNames(session, server);
+        var probe = session.Host.StateProbes.GetOrAdd(StateEffects.Settings, names, server.Dialect);
+        return RunProbeAsync(session, server, new(StateEffects.Settings, null, probe, IsProbePrepared: false));
     }
 
     private static async Task<(StateProbeResult Result, ErrorFields? Error)> RunProbeAsync(
@@ -448,13 +436,10 @@ internal static class SessionStateCapture
         var tracker = session.StateTracker!;
         var pinsAllState = tracker.Mode != SessionStateMode.Follow;
         var pins = pinsAllState && result.Channels.Count > 0 ? StateEffects.Listens : StateEffects.None;
+        var pinsSettings = pinsAllState && (categories & StateEffects.Settings) != 0;
         if (
             tracker.UnrestorableSettings.Length > 0
-            || (
-                pinsAllState
-                && (categories & StateEffects.Settings) != 0
-                && !session.Overrides.Matches(session.LoginValues.Overrides)
-            )
+            || (pinsSettings && !session.Overrides.Matches(session.LoginValues.Overrides))
         )
             pins |= StateEffects.Settings;
         if (

@@ -167,10 +167,7 @@ internal static class SessionSync
 
         session.DropSetting(name);
         if (!session.Waiter.IsInLogin)
-            BackendMessages.WriteNoticeResponse(
-                session.Connection,
-                ErrorFields.Create("WARNING", error.SqlState, error.Message, error.Detail, error.Hint)
-            );
+            BackendMessages.WriteNoticeResponse(session.Connection, error.WithSeverity("WARNING"));
     }
 
     /// <summary>

@@ -12,21 +12,14 @@ namespace Dcp.Server.Session;
 /// server. The value is sent as a parameter, because all clients of a role can read each other's queries, but not their
 /// parameters.
 /// </summary>
-internal sealed class SignedIdentity
+/// <param name="name">Null if the client has no authenticated name of the configured kind.</param>
+internal sealed class SignedIdentity(IdentityConfig config, string? name)
 {
-    private readonly byte[]? _nameBytes;
+    private readonly byte[]? _nameBytes = name is null ? null : Encoding.UTF8.GetBytes(name);
 
-    /// <param name="name">Null if the client has no authenticated name of the configured kind.</param>
-    internal SignedIdentity(IdentityConfig config, string? name)
-    {
-        Config = config;
-        Name = name;
-        _nameBytes = name is null ? null : Encoding.UTF8.GetBytes(name);
-    }
+    internal IdentityConfig Config { get; } = config;
 
-    internal IdentityConfig Config { get; }
-
-    internal string? Name { get; }
+    internal string? Name { get; } = name;
 
     /// <summary>
     /// After a login: refuses clients without a name of the kind that the entry asks for, and those that send a value

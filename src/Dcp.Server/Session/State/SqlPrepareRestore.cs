@@ -122,13 +122,7 @@ internal static class SqlPrepareRestore
             else if (!server.CanRunQuery)
                 return error;
             else
-                statement.PrepareError = ErrorFields.Create(
-                    "ERROR",
-                    error.SqlState,
-                    error.Message,
-                    error.Detail,
-                    error.Hint
-                );
+                statement.PrepareError = error.WithSeverity("ERROR");
         }
 
         session.Lease.MissingSqlPrepared = session.Lease.MissingSqlPrepared?.Except(statements).ToList() is [_, ..] rest
@@ -167,10 +161,8 @@ internal static class SqlPrepareRestore
         if (steps.Count == 0 && !isInBlock)
             return (await ServerQuery.QueryAsync(server, statement.Sql)).Error;
 
-        var error = await ServerQuery.RunAsync(
-            server,
-            isInBlock ? ServerQuery.SavepointSql : OwnTransaction.GetBeginSql(server)
-        )
+        var beginSql = isInBlock ? ServerQuery.SavepointSql : OwnTransaction.GetBeginSql(server);
+        var error = await ServerQuery.RunAsync(server, beginSql)
             ?? (await SettingsRestore.RunAsync(server, steps)).Error
             ?? await ServerQuery.RunAsync(server, statement.Sql);
         if (

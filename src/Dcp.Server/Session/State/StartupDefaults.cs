@@ -82,12 +82,9 @@ internal sealed class StartupDefaults(ParameterValues values, SettingLog log, bo
 
         // DISCARD ALL commits at once, so a later error must not undo these statements either.
         var sql = new StartupRestore(lost, _ => reset.IsLocal == true).Sql;
-        _batchReset = new(
-            server,
-            bind[..(bind.IndexOf((byte)0) + 1)].ToArray(),
-            lost,
-            reset.Kind == StepKind.DiscardAll ? ["BEGIN", .. sql, "COMMIT"] : [.. sql]
-        );
+        var portal = bind[..(bind.IndexOf((byte)0) + 1)].ToArray();
+        string[] restoreSql = reset.Kind == StepKind.DiscardAll ? ["BEGIN", .. sql, "COMMIT"] : [.. sql];
+        _batchReset = new(server, portal, lost, restoreSql);
     }
 
     /// <summary>Must be called before each message of the client while <see cref="HasBatchReset"/>.</summary>

@@ -34,12 +34,8 @@ internal sealed class StateProbeCache
         string[]? hashedSettings = null
     )
     {
-        var key = (
-            effects,
-            customSettings.Count == 1 ? customSettings[0] : string.Join('\0', customSettings),
-            dialect.Flavor,
-            hashedSettings
-        );
+        var names = customSettings.Count == 1 ? customSettings[0] : string.Join('\0', customSettings);
+        var key = (effects, names, dialect.Flavor, hashedSettings);
         if (_probes.TryGetValue(key, out var cached))
             return cached;
 
@@ -47,12 +43,8 @@ internal sealed class StateProbeCache
             _probes.Clear();
 
         var sql = StateProbeSql.Build(effects, customSettings, dialect, hashedSettings);
-        Statement statement = new(
-            $"state{Interlocked.Increment(ref _lastId)}",
-            null,
-            0,
-            [.. Encoding.UTF8.GetBytes(sql), 0, 0, 0]
-        );
+        byte[] body = [.. Encoding.UTF8.GetBytes(sql), 0, 0, 0];
+        Statement statement = new($"state{Interlocked.Increment(ref _lastId)}", null, 0, body);
         return _probes.GetOrAdd(key, new StateProbe(sql, statement));
     }
 }

@@ -165,11 +165,8 @@ internal sealed class StatementTimer
 
     private void LogSlow(QueryStatsEntry entry, in CallStats stats)
     {
-        var (total, waitTime, sendTime) = (
-            ToTimeSpan(stats.TotalTicks),
-            ToTimeSpan(stats.WaitTicks),
-            ToTimeSpan(stats.SendTicks)
-        );
+        var total = ToTimeSpan(stats.TotalTicks);
+        var (waitTime, sendTime) = (ToTimeSpan(stats.WaitTicks), ToTimeSpan(stats.SendTicks));
         _session.Host.Log.Note(
             $"{_session.LogName} slow statement: {ToMilliseconds(total)} ms ({ToMilliseconds(waitTime)} waiting for a server, "
                 + $"{ToMilliseconds(total - waitTime - sendTime)} in the database, {ToMilliseconds(sendTime)} sending): {entry.Fingerprint.Text}"

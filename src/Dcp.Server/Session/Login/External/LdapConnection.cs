@@ -11,7 +11,7 @@ namespace Dcp.Server.Session;
 /// A connection to a directory server, with the parts of LDAP version 3 (RFC 4511) that a login needs, one request at a
 /// time. Does not block. One thread at a time.
 /// </summary>
-internal sealed class LdapConnection : IAsyncDisposable
+internal sealed class LdapConnection(TcpClient client) : IAsyncDisposable
 {
     private const int MaxMessageLength = 1 << 20;
 
@@ -27,15 +27,8 @@ internal sealed class LdapConnection : IAsyncDisposable
     private static readonly Asn1Tag s_extendedRequestTag = new(TagClass.Application, 23);
     private static readonly Asn1Tag s_extendedResponseTag = new(TagClass.Application, 24);
 
-    private readonly TcpClient _socket;
-    private Stream _stream;
+    private Stream _stream = client.GetStream();
     private int _lastMessageId;
-
-    private LdapConnection(TcpClient socket)
-    {
-        _socket = socket;
-        _stream = socket.GetStream();
-    }
 
     /// <summary>Connects, with encryption if the options ask for it.</summary>
     /// <exception cref="IOException">The server is unreachable or TLS failed. For the same reasons,
@@ -71,18 +64,13 @@ internal sealed class LdapConnection : IAsyncDisposable
     /// <summary>Checks a name and a password.</summary>
     internal async Task<LdapResult> BindAsync(string distinguishedName, string password, CancellationToken cancellation)
     {
-        await SendAsync(
-            writer =>
-            {
-                using (writer.PushSequence(s_bindRequestTag))
-                {
-                    writer.WriteInteger(3);
-                    writer.WriteOctetString(Encoding.UTF8.GetBytes(distinguishedName));
-                    writer.WriteOctetString(Encoding.UTF8.GetBytes(password), new Asn1Tag(TagClass.ContextSpecific, 0));
-                }
-            },
-            cancellation
-        );
+        var request = EncodeMessage(s_bindRequestTag, writer =>
+        {
+            writer.WriteInteger(3);
+            writer.WriteOctetString(Encoding.UTF8.GetBytes(distinguishedName));
+            writer.WriteOctetString(Encoding.UTF8.GetBytes(password), new Asn1Tag(TagClass.ContextSpecific, 0));
+        });
+        await _stream.WriteAsync(request, cancellation);
         return ReadResult(await ReceiveAsync(cancellation), s_bindResponseTag);
     }
 
@@ -91,20 +79,17 @@ internal sealed class LdapConnection : IAsyncDisposable
     internal async Task<List<string>?> SearchAsync(LdapOptions options, string filter, CancellationToken cancellation)
     {
         var isFilterValid = false;
-        var request = EncodeMessage(writer =>
+        var request = EncodeMessage(s_searchRequestTag, writer =>
         {
-            using (writer.PushSequence(s_searchRequestTag))
-            {
-                writer.WriteOctetString(Encoding.UTF8.GetBytes(options.BaseDn!));
-                writer.WriteEncodedValue([0x0A, 1, (byte)options.Scope]);
-                writer.WriteEncodedValue([0x0A, 1, 0]);
-                writer.WriteInteger(MaxEntries);
-                writer.WriteInteger(0);
-                writer.WriteBoolean(false);
-                isFilterValid = LdapFilter.TryWrite(filter, writer);
-                using (writer.PushSequence())
-                    writer.WriteOctetString("1.1"u8);
-            }
+            writer.WriteOctetString(Encoding.UTF8.GetBytes(options.BaseDn!));
+            writer.WriteEncodedValue([0x0A, 1, (byte)options.Scope]);
+            writer.WriteEncodedValue([0x0A, 1, 0]);
+            writer.WriteInteger(MaxEntries);
+            writer.WriteInteger(0);
+            writer.WriteBoolean(false);
+            isFilterValid = LdapFilter.TryWrite(filter, writer);
+            using (writer.PushSequence())
+                writer.WriteOctetString("1.1"u8);
         });
         if (!isFilterValid)
             return null;
@@ -137,19 +122,15 @@ internal sealed class LdapConnection : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stream.DisposeAsync();
-        _socket.Dispose();
+        client.Dispose();
     }
 
     private async Task StartTlsAsync(CancellationToken cancellation)
     {
-        await SendAsync(
-            writer =>
-            {
-                using (writer.PushSequence(s_extendedRequestTag))
-                    writer.WriteOctetString("1.3.6.1.4.1.1466.20037"u8, new Asn1Tag(TagClass.ContextSpecific, 0));
-            },
-            cancellation
+        var request = EncodeMessage(s_extendedRequestTag, writer =>
+            writer.WriteOctetString("1.3.6.1.4.1.1466.20037"u8, new Asn1Tag(TagClass.ContextSpecific, 0))
         );
+        await _stream.WriteAsync(request, cancellation);
         var result = ReadResult(await ReceiveAsync(cancellation), s_extendedResponseTag);
         if (result != LdapResult.Success)
             throw new IOException($"the directory server refused TLS: result {(int)result}");
@@ -163,20 +144,18 @@ internal sealed class LdapConnection : IAsyncDisposable
         await sslStream.AuthenticateAsClientAsync(trust.CreateOptions(server), cancellation);
     }
 
-    private byte[] EncodeMessage(Action<AsnWriter> write)
+    private byte[] EncodeMessage(Asn1Tag operation, Action<AsnWriter> write)
     {
         AsnWriter writer = new(AsnEncodingRules.BER);
         using (writer.PushSequence())
         {
             writer.WriteInteger(++_lastMessageId);
-            write(writer);
+            using (writer.PushSequence(operation))
+                write(writer);
         }
 
         return writer.Encode();
     }
-
-    private async Task SendAsync(Action<AsnWriter> write, CancellationToken cancellation) =>
-        await _stream.WriteAsync(EncodeMessage(write), cancellation);
 
     /// <summary>Reads the response to the last request, and returns a reader positioned at its operation.</summary>
     private async Task<AsnReader> ReceiveAsync(CancellationToken cancellation)

@@ -1,4 +1,5 @@
 using System.Formats.Asn1;
+using System.Globalization;
 using System.Text;
 
 namespace Dcp.Server.Session;
@@ -35,7 +36,7 @@ internal ref struct LdapFilter
         foreach (var c in value)
         {
             if (c is '*' or '(' or ')' or '\\' or '\0')
-                escaped.Append('\\').Append(((int)c).ToString("x2", System.Globalization.CultureInfo.InvariantCulture));
+                escaped.Append('\\').Append(((int)c).ToString("x2", CultureInfo.InvariantCulture));
             else
                 escaped.Append(c);
         }
@@ -165,12 +166,7 @@ internal ref struct LdapFilter
                 break;
             if (
                 text.Length < backslashIndex + 3
-                || !byte.TryParse(
-                    text.Slice(backslashIndex + 1, 2),
-                    System.Globalization.NumberStyles.HexNumber,
-                    null,
-                    out var code
-                )
+                || !byte.TryParse(text.Slice(backslashIndex + 1, 2), NumberStyles.HexNumber, null, out var code)
             )
                 return null;
             bytes.Add(code);

@@ -85,43 +85,29 @@ internal sealed record LdapOptions
         var equalsIndex = word.IndexOf('=', StringComparison.Ordinal);
         var name = equalsIndex < 0 ? word : word[..equalsIndex];
         var value = equalsIndex < 0 ? "" : word[(equalsIndex + 1)..];
-        switch (name)
+        var options = name switch
         {
-            case "ldapserver":
-                return this with { Servers = value.Split(' ', StringSplitOptions.RemoveEmptyEntries) };
-            case "ldapport":
-                if (
-                    int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var port)
-                    && port is > 0 and < 65_536
-                )
-                    return this with { Port = port };
-                error = $"ldapport {value} is not a valid port";
-                return this;
-            case "ldapscheme":
-                return this with { UsesLdaps = value == "ldaps" };
-            case "ldaptls":
-                return this with { UsesStartTls = value == "1" };
-            case "ldapprefix":
-                return this with { Prefix = value };
-            case "ldapsuffix":
-                return this with { Suffix = value };
-            case "ldapbasedn":
-                return this with { BaseDn = value };
-            case "ldapbinddn":
-                return this with { BindDn = value };
-            case "ldapbindpasswd":
-                return this with { BindPassword = value };
-            case "ldapsearchattribute":
-                return this with { SearchAttribute = value };
-            case "ldapsearchfilter":
-                return this with { Filter = value };
-            case "ldapurl":
-                return WithUrl(value, ref error);
-            default:
-                error = $"{name} is not an LDAP option";
-                return this;
-        }
+            "ldapserver" => this with { Servers = value.Split(' ', StringSplitOptions.RemoveEmptyEntries) },
+            "ldapport" when ParsePort(value) is { } port => this with { Port = port },
+            "ldapscheme" => this with { UsesLdaps = value == "ldaps" },
+            "ldaptls" => this with { UsesStartTls = value == "1" },
+            "ldapprefix" => this with { Prefix = value },
+            "ldapsuffix" => this with { Suffix = value },
+            "ldapbasedn" => this with { BaseDn = value },
+            "ldapbinddn" => this with { BindDn = value },
+            "ldapbindpasswd" => this with { BindPassword = value },
+            "ldapsearchattribute" => this with { SearchAttribute = value },
+            "ldapsearchfilter" => this with { Filter = value },
+            "ldapurl" => WithUrl(value, ref error),
+            _ => null,
+        };
+        if (options is null)
+            error = name == "ldapport" ? $"ldapport {value} is not a valid port" : $"{name} is not an LDAP option";
+        return options ?? this;
     }
+
+    private static int? ParsePort(string text) =>
+        ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port > 0 ? port : null;
 
     /// <summary><c>ldap[s]://HOST[:PORT]/BASE[?[ATTRIBUTE][?[SCOPE][?FILTER]]]</c>.</summary>
     private LdapOptions WithUrl(string url, ref string error)
