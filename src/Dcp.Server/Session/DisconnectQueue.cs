@@ -3,23 +3,27 @@ using Dcp.Net;
 namespace Dcp.Server.Session;
 
 /// <summary>
-/// Ends the sessions of idle clients that have disconnected, one slice in each turn of the loop. When thousands leave
-/// at once, the requests of the others would otherwise wait for all of them. For one reactor.
+/// Ends the sessions of idle clients that have disconnected, in slices. When thousands leave at once, the requests of
+/// the others would otherwise wait for all of them. For one reactor.
 /// </summary>
 internal sealed class DisconnectQueue(Reactor reactor)
 {
+    // These are times instead of turns of the loop, because io_uring can report only a few of its events in each turn.
+    private static readonly TimeSpan s_window = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(2);
+
     private readonly Queue<ClientSession> _sessions = [];
-    private long _turn;
-    private int _countInTurn;
-    private bool _isPosted;
+    private long _windowEndsAt;
+    private int _countInWindow;
+    private bool _isScheduled;
 
     internal void End(ClientSession session)
     {
-        if (_turn != reactor.TurnCount)
-            (_turn, _countInTurn) = (reactor.TurnCount, 0);
+        if (reactor.Now >= _windowEndsAt)
+            (_windowEndsAt, _countInWindow) = (reactor.Now + reactor.ToClockTicks(s_window), 0);
         if (
             session is not { State: ClientState.Idle, HasDisconnected: true }
-            || (!_isPosted && ++_countInTurn <= SessionSet.SliceLength)
+            || (!_isScheduled && ++_countInWindow <= SessionSet.SliceLength)
         )
         {
             session.End();
@@ -27,9 +31,9 @@ internal sealed class DisconnectQueue(Reactor reactor)
         }
 
         _sessions.Enqueue(session);
-        if (!_isPosted)
-            reactor.Post(RunSlice);
-        _isPosted = true;
+        if (!_isScheduled)
+            reactor.Schedule(s_pause, RunSlice);
+        _isScheduled = true;
     }
 
     /// <summary>Ends the oldest session, for example because a new client may need its place under a limit.</summary>
@@ -43,8 +47,8 @@ internal sealed class DisconnectQueue(Reactor reactor)
     {
         for (var i = 0; i < SessionSet.SliceLength; i++)
             EndOldest();
-        _isPosted = _sessions.Count > 0;
-        if (_isPosted)
-            reactor.Post(RunSlice);
+        _isScheduled = _sessions.Count > 0;
+        if (_isScheduled)
+            reactor.Schedule(s_pause, RunSlice);
     }
 }

@@ -25,23 +25,25 @@ public sealed class ManyClientsTests
         world.AssertClean();
     }
 
-    [Fact]
-    public async Task A_wave_of_disconnects_ends_one_slice_at_once_and_the_rest_later()
+    [Theory]
+    [InlineData(20)]
+    [InlineData(ClientCount)]
+    public async Task A_wave_of_disconnects_ends_one_slice_at_once_and_the_rest_later(int countPerTurn)
     {
         await using var world = StartWithClients();
-        var (host, remainingCount) = (world.Pooler.Host, 0);
+        var host = world.Pooler.Host;
         List<ClientSession> sessions = [];
         host.ForEachSession(sessions.Add);
         world.Run();
-        host.Reactors[0]
-            .Post(() =>
-            {
-                sessions.ForEach(host.End);
-                remainingCount = host.ClientCount;
-            });
-        world.Run();
+        foreach (var turn in sessions.Chunk(countPerTurn))
+        {
+            host.Reactors[0].Post(() => Array.ForEach(turn, host.End));
+            world.Run();
+        }
 
-        Assert.Equal((ClientCount - SessionSet.SliceLength, 0), (remainingCount, host.ClientCount));
+        Assert.Equal(ClientCount - SessionSet.SliceLength, host.ClientCount);
+        world.AdvanceSeconds(0.1);
+        Assert.Equal(0, host.ClientCount);
         world.AssertClean();
     }
 

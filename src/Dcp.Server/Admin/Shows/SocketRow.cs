@@ -87,6 +87,8 @@ internal sealed class SocketRow(
             _ => ("active", "cl_active"),
         };
         var unixPort = session.Host.Settings.ListenPort;
+        // Trackers are created on first use. One for each idle client would lengthen the next garbage collections.
+        var tracker = session.Lease.Server is null ? null : session.StateTracker;
         return new SocketRow(connection, session.Reactor, session.ConnectedAt, session.RequestedAt, unixPort)
         {
             Id = session.Id,
@@ -108,9 +110,9 @@ internal sealed class SocketRow(
             TlsDescription = session.Identity.TlsDescription,
             ApplicationName = ServerHolder.GetApplication(session),
             StatementCount = session.ActiveStatements?.ClientStatements.Count ?? 0,
-            PinReason = session.StateTracker is { WaitsForLock: true, IsPinned: false }
+            PinReason = tracker is { WaitsForLock: true, IsPinned: false }
                 ? "waits for an advisory lock"
-                : StateKinds.Describe(session.StateTracker?.Pins ?? StateEffects.None),
+                : StateKinds.Describe(tracker?.Pins ?? StateEffects.None),
         };
     }
 
