@@ -36,6 +36,9 @@ internal static class NodeMetrics
         List<(string, string)> forecast = [];
         foreach (var ((name, labels), value) in after)
         {
+            // This gauge is a past peak, not a state that lasts. Other tests on the machine cause such peaks.
+            if (name == "dcp_reactor_delay_max_seconds")
+                continue;
             var isCounter = name == Uptime || name.Split('_') is [.., "total" or "bucket"];
             var step = isCounter ? (value - before.GetValueOrDefault((name, labels))) / elapsedSamples : 0;
 

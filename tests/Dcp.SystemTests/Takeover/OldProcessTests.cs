@@ -57,10 +57,15 @@ public sealed class OldProcessTests(PostgresFixture postgres) : IAsyncLifetime
         for (var i = 0; i < restartCount; i++)
             await _chain.RestartAsync();
         await _clients[2].ExecuteAsync("begin");
-        Assert.Contains(
-            "still waiting for the clients of the old process",
-            (await _chain.Current.ConsoleAsync($"PAUSE \"{name}\" 1")).Error,
-            StringComparison.Ordinal
+        // Until the new process has reset the servers that it has received, the error names those.
+        await Eventually.MatchAsync(
+            async () =>
+            {
+                var error = (await _chain.Current.ConsoleAsync($"PAUSE \"{name}\" 1")).Error;
+                Assert.Contains("and was undone", error, StringComparison.Ordinal);
+                return error;
+            },
+            error => error.Contains("still waiting for the clients of the old process", StringComparison.Ordinal)
         );
         await _clients[0].ExecuteAsync("select 1 from jobs");
         await _clients[2].ExecuteAsync("commit");
