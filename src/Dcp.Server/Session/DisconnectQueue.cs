@@ -39,6 +39,8 @@ internal sealed class DisconnectQueue(Reactor reactor)
     /// <summary>Ends the oldest session, for example because a new client may need its place under a limit.</summary>
     internal void EndOldest()
     {
+        // Clients that come and go at the same rate need no slices.
+        _countInWindow = Math.Max(0, _countInWindow - 1);
         if (_sessions.TryDequeue(out var session))
             session.End();
     }
