@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using Dcp.SystemTests.Support;
 using Npgsql;
 
@@ -101,8 +100,8 @@ public sealed class DeadHostTests(PostgresFixture postgres)
     /// <summary>A relay whose sockets can drop all packets, so that it is a dead host to both ends.</summary>
     private sealed class BlackholeRelay : IAsyncDisposable
     {
-        private const int SolSocket = 1,
-            SoAttachFilter = 26;
+        private const int SolIp = 0,
+            IpMinTtl = 21;
 
         private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
         private readonly CancellationTokenSource _stopSource = new();
@@ -120,17 +119,12 @@ public sealed class DeadHostTests(PostgresFixture postgres)
 
         internal void DropAllPackets()
         {
-            // A socket filter of one instruction, BPF_RET with the length 0, in a struct sock_fprog.
-            var filter = GC.AllocateArray<long>(1, pinned: true);
-            filter[0] = 6;
-            long[] program = [1, Marshal.UnsafeAddrOfPinnedArrayElement(filter, 0)];
+            // The kernel drops packets whose TTL is below this minimum. Unlike a socket filter, this needs no root.
             lock (_sockets)
             {
                 foreach (var socket in _sockets)
-                    socket.SetRawSocketOption(SolSocket, SoAttachFilter, MemoryMarshal.AsBytes(program.AsSpan()));
+                    socket.SetRawSocketOption(SolIp, IpMinTtl, BitConverter.GetBytes(255));
             }
-
-            GC.KeepAlive(filter);
         }
 
         public async ValueTask DisposeAsync()

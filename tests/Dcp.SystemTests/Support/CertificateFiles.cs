@@ -78,7 +78,9 @@ public sealed class CertificateFiles : IDisposable
         File.WriteAllText($"{path}.key", key.ExportPkcs8PrivateKeyPem());
         File.SetUnixFileMode(
             $"{path}.key",
-            UnixFileMode.UserRead | (ownerOnlyKey ? UnixFileMode.None : UnixFileMode.GroupRead | UnixFileMode.OtherRead)
+            UnixFileMode.UserRead
+                | UnixFileMode.UserWrite
+                | (ownerOnlyKey ? UnixFileMode.None : UnixFileMode.GroupRead | UnixFileMode.OtherRead)
         );
         return ($"{path}.crt", $"{path}.key");
     }
