@@ -13,13 +13,14 @@ namespace Dcp.Cli.Commands;
 /// </summary>
 internal static partial class UsageErrors
 {
-    private const string NoCommandMessage = "Required command was not provided.";
-
     /// <summary>
     /// Returns true if the command line only lacks a subcommand (<c>dcp</c>, <c>dcp workload</c>).
     /// </summary>
     internal static bool ShouldShowHelp(ParseResult parsed) =>
-        parsed.UnmatchedTokens.Count == 0 && parsed.Errors.All(error => error.Message == NoCommandMessage);
+        parsed.UnmatchedTokens.Count == 0
+        && parsed.Errors.All(error =>
+            error.SymbolResult is CommandResult { Command: { Action: null, Subcommands.Count: > 0 } }
+        );
 
     /// <summary>
     /// A word in the place of a file that looks like an option; null if there is none. A file with such a name has to

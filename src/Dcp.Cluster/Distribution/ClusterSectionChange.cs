@@ -68,12 +68,12 @@ internal sealed class ClusterSectionChange
     {
         if (!ChangesCorosync)
             return [];
-        var lines = await _member.JoinAsync(_bundle, force: true, CancellationToken.None).ConfigureAwait(false);
+        var result = await _member.JoinAsync(_bundle, force: true, CancellationToken.None).ConfigureAwait(false);
         return
         [
-            .. lines.Where(line =>
-                line.StartsWith(ConfigStore.SavedPrefix + ConfigDirectory.Default.Root, StringComparison.Ordinal)
-            ),
+            .. from saved in result.SavedFiles
+            where saved.Path.StartsWith(ConfigDirectory.Default.Root, StringComparison.Ordinal)
+            select saved.Note,
         ];
     }
 

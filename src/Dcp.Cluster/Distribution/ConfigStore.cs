@@ -36,8 +36,6 @@ internal sealed record InstalledFiles(
 /// </summary>
 internal sealed class ConfigStore(string root, Disk disk)
 {
-    internal const string SavedPrefix = "saved the previous ";
-
     private const int MaxVersions = 10;
     private const string SetExtension = ".set";
     private const string StagedExtension = ".staged";
@@ -128,7 +126,7 @@ internal sealed class ConfigStore(string root, Disk disk)
     {
         var copyPath = $"{SavedDirectory}/{Path.GetFileName(path)}.{ConfigSet.Hash(content)[..8]}";
         Write(copyPath, content);
-        return $"{SavedPrefix}{path} as {copyPath}";
+        return $"saved the previous {path} as {copyPath}";
     }
 
     /// <summary>Removes everything except the saved copies.</summary>

@@ -13,8 +13,11 @@ internal sealed class BundlePlan(ConfigStore store, DateTimeOffset bundleCreated
     private readonly Dictionary<string, string> _acceptedHashes = [];
     private readonly List<string> _pathsToSave = [];
     private readonly List<string> _notes = [];
+    private readonly List<(string Path, string Note)> _savedFiles = [];
 
     internal IReadOnlyList<string> Notes => _notes;
+
+    internal IReadOnlyList<(string Path, string Note)> SavedFiles => _savedFiles;
 
     internal void AddNote(string note) => _notes.Add(note);
 
@@ -53,8 +56,15 @@ internal sealed class BundlePlan(ConfigStore store, DateTimeOffset bundleCreated
     }
 
     /// <summary>Keeps a copy of each file that will be replaced, unless <c>join</c> or <c>push</c> wrote it.</summary>
-    internal void SaveCopies() =>
-        _notes.AddRange(_pathsToSave.Select(path => store.SaveCopy(path, File.ReadAllBytes(path))));
+    internal void SaveCopies()
+    {
+        foreach (var path in _pathsToSave)
+        {
+            var note = store.SaveCopy(path, File.ReadAllBytes(path));
+            _notes.Add(note);
+            _savedFiles.Add((path, note));
+        }
+    }
 
     /// <summary>Notes what was written, for the next join.</summary>
     internal void RecordInstalled()

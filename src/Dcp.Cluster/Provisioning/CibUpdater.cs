@@ -14,7 +14,6 @@ internal static class CibUpdater
 {
     /// <summary>The creation time of the last bundle that changed Pacemaker's configuration.</summary>
     private const string AppliedAtProperty = "dcp-applied";
-    private const string RemovedFencePrefix = "removed fence-";
 
     private static readonly TimeSpan s_responseTimeout = TimeSpan.FromSeconds(30);
 
@@ -49,6 +48,7 @@ internal static class CibUpdater
     {
         await Watchdog.CheckAsync(bundle, isClusterRunning: true).ConfigureAwait(false);
         var configuration = await ClusterControl.ReadConfigurationAsync().ConfigureAwait(false);
+        var previousNodes = ListNodesWithFenceDevice(configuration);
         var changes = Reconcile(configuration, XElement.Parse(bundle.Cib).Element("configuration")!);
         var appliedAt = ClusterProperty.Find(configuration, AppliedAtProperty);
         var createdAt = bundle.CreatedAt.UtcDateTime.ToString("O");
@@ -59,11 +59,7 @@ internal static class CibUpdater
                     + "Run 'dcp cluster init' for a current one, or use --force"
             );
         await MemberChange
-            .RequireOfflineAsync(
-                changes
-                    .Where(line => line.StartsWith(RemovedFencePrefix, StringComparison.Ordinal))
-                    .Select(line => line[RemovedFencePrefix.Length..])
-            )
+            .RequireOfflineAsync(previousNodes.Except(ListNodesWithFenceDevice(configuration)))
             .ConfigureAwait(false);
         var hasNewNodes = NewNodes.Update(configuration, bundle.Members.Select(member => member.Name));
         if (changes.Count == 0 && !hasNewNodes)
@@ -130,6 +126,17 @@ internal static class CibUpdater
         }
 
         return changes;
+    }
+
+    private static List<string> ListNodesWithFenceDevice(XElement configuration)
+    {
+        var prefix = ResourceNames.Fence("");
+        return
+        [
+            .. from id in configuration.Elements("resources").Elements("primitive").Select(GetId)
+            where id.StartsWith(prefix, StringComparison.Ordinal)
+            select id[prefix.Length..],
+        ];
     }
 
     private static string GetId(XElement element) => element.Attribute("id")?.Value ?? "";

@@ -28,15 +28,10 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
 
     /// <summary>
     /// Writes changed files, and starts the daemons if they are not running or if their configuration has changed.
-    /// Returns a description of the steps.
     /// </summary>
     /// <exception cref="ClusterInputException">The bundle does not fit this host.</exception>
     /// <exception cref="ClusterException">A step has failed. The files are as before.</exception>
-    internal async Task<IReadOnlyList<string>> JoinAsync(
-        ClusterBundle bundle,
-        bool force,
-        CancellationToken cancellation
-    )
+    internal async Task<JoinResult> JoinAsync(ClusterBundle bundle, bool force, CancellationToken cancellation)
     {
         var node = RequireLocalNode(bundle);
         BundlePlan plan = new(ConfigStore.Default, bundle.CreatedAt, force);
@@ -87,7 +82,7 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
         await ServiceUnit.DisableAsync().ConfigureAwait(false);
         if (removesHosts)
             await MemberChange.PurgeRemovedAsync(bundle, node, cancellation).ConfigureAwait(false);
-        return
+        string[] steps =
         [
             $"this host is node {node}",
             .. files.ChangedPaths.Select(path => $"wrote {path}"),
@@ -97,6 +92,7 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
             .. await poolerFiles.ReloadAsync(files).ConfigureAwait(false),
             .. await CompleteJoinAsync(bundle, isMember ? null : node, cancellation).ConfigureAwait(false),
         ];
+        return new JoinResult(steps, plan.SavedFiles);
     }
 
     private async Task UpdateDaemonsAsync(
@@ -380,3 +376,7 @@ internal sealed partial class ClusterMember(string corosyncDirectory, string cib
     [GeneratedRegex(@"^\s*cluster_name:\s*(\S+)", RegexOptions.Multiline)]
     private static partial Regex ClusterNamePattern();
 }
+
+/// <summary>The steps of a join, as lines for the operator.</summary>
+/// <param name="SavedFiles">The replaced files of which it kept a copy, each with its line.</param>
+internal sealed record JoinResult(IReadOnlyList<string> Steps, IReadOnlyList<(string Path, string Note)> SavedFiles);

@@ -322,8 +322,8 @@ internal static unsafe partial class OpenSsl
             return ControlContext(context, SetGroupsCommand, 0, (nint)list) == 1;
     }
 
-    /// <summary>The first error on this thread since <see cref="ClearErrors"/>, in OpenSSL's words.</summary>
-    internal static string? GetFirstError()
+    /// <summary>The first error on this thread since <see cref="ClearErrors"/>.</summary>
+    internal static OpenSslError? GetFirstError()
     {
         var error = NextError();
         if (error == 0)
@@ -331,7 +331,7 @@ internal static unsafe partial class OpenSsl
         const int size = 256;
         var text = stackalloc byte[size];
         FormatError(error, text, size);
-        return Encoding.UTF8.GetString(MemoryMarshal.CreateReadOnlySpanFromNullTerminated(text));
+        return new(error, Encoding.UTF8.GetString(MemoryMarshal.CreateReadOnlySpanFromNullTerminated(text)));
     }
 
     /// <summary>OpenSSL's configuration only allows validated algorithms. Version 1.1.1 does not report this.</summary>

@@ -16,6 +16,7 @@ internal sealed class OpenSslRecords(SslEngine engine) : TlsRecordLayer
         var readResult = engine.Read(record, target, output);
         count = Math.Max(readResult ?? 0, 0);
         Problem ??= engine.Problem;
+        ReceivedAlert ??= engine.Error?.Alert;
         return readResult switch
         {
             > 0 => RecordContent.Data,
@@ -36,6 +37,7 @@ internal sealed class OpenSslRecords(SslEngine engine) : TlsRecordLayer
         if (bytes.IsEmpty || engine.Write(bytes, output))
             return true;
         Problem ??= engine.Problem;
+        ReceivedAlert ??= engine.Error?.Alert;
         return false;
     }
 

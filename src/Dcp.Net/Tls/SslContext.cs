@@ -53,7 +53,7 @@ internal sealed unsafe class SslContext : SafeHandle
             return context;
         }
 
-        problems.Add($"OpenSSL rejected the TLS settings: {OpenSsl.GetFirstError() ?? "no reason given"}");
+        problems.Add($"OpenSSL rejected the TLS settings: {OpenSsl.GetFirstError()?.Message ?? "no reason given"}");
         context.Dispose();
         return null;
     }

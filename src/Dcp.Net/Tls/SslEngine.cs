@@ -64,6 +64,9 @@ internal sealed unsafe class SslEngine : IDisposable
     /// <summary>The error, in OpenSSL's words or those of the certificate's check.</summary>
     internal string? Problem { get; private set; }
 
+    /// <summary>The cause of <see cref="Problem"/>, if OpenSSL has reported it.</summary>
+    internal OpenSslError? Error { get; private set; }
+
     internal VerifyResult VerifyResult { get; private set; } = VerifyResult.Valid;
 
     /// <summary>The other end's certificate; null if there is none.</summary>
@@ -249,7 +252,8 @@ internal sealed unsafe class SslEngine : IDisposable
 
     private bool? RecordFailure()
     {
-        Problem = VerifyResult.Message ?? OpenSsl.GetFirstError() ?? "unknown TLS error";
+        Error = VerifyResult.Message is null ? OpenSsl.GetFirstError() : null;
+        Problem = VerifyResult.Message ?? Error?.Message ?? "unknown TLS error";
         return null;
     }
 

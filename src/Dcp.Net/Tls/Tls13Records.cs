@@ -193,6 +193,7 @@ internal sealed class Tls13Records : TlsRecordLayer
             return RecordContent.End;
         if (alert[1] == TlsAlert.UserCanceled)
             return RecordContent.Control;
+        ReceivedAlert ??= alert[1];
         Problem ??= $"tlsv13 alert {TlsAlert.GetName(alert[1])}";
         return RecordContent.Invalid;
     }

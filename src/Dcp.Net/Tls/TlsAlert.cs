@@ -48,20 +48,10 @@ public static class TlsAlert
     };
 
     /// <summary>
-    /// The reason why the other end has rejected dcp's certificate; null if the text has another meaning.
+    /// The reason why the other end has rejected dcp's certificate; null if the alert has another meaning.
     /// </summary>
-    /// <param name="problem">The problem of a connection or a handshake.</param>
-    public static string? FindCertificateAlert(string? problem)
-    {
-        const string alertPrefix = "alert ";
-        var index = problem?.IndexOf(alertPrefix, StringComparison.Ordinal) ?? -1;
-        if (index < 0)
-            return null;
-        var alertText = problem![(index + alertPrefix.Length)..];
-        return s_certificateAlerts.Values.FirstOrDefault(known =>
-            alertText.StartsWith(known, StringComparison.Ordinal)
-        );
-    }
+    public static string? FindCertificateAlert(byte? alert) =>
+        alert is { } code ? s_certificateAlerts.GetValueOrDefault(code) : null;
 
     internal static string GetName(byte alert) =>
         s_certificateAlerts.GetValueOrDefault(alert)

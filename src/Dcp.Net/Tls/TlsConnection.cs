@@ -51,6 +51,9 @@ public sealed class TlsConnection : WrappedConnection
     /// <summary>The error of the encryption, for the log; null if there is none.</summary>
     public string? Problem { get; private set; }
 
+    /// <summary>The alert with which the other end has aborted the connection; null if there is none.</summary>
+    public byte? ReceivedAlert => _records.ReceivedAlert;
+
     public SslProtocols Protocol { get; }
 
     public TlsCipherSuite CipherSuite { get; }

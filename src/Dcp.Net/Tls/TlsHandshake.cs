@@ -11,7 +11,8 @@ namespace Dcp.Net.Tls;
 /// </summary>
 internal sealed class TlsHandshake
 {
-    private const string NoCertificateMessage = "peer did not return a certificate";
+    /// <summary>SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE.</summary>
+    private const int NoCertificateReason = 199;
 
     /// <summary>
     /// In TLS 1.3, a record with fewer bytes contains neither a certificate nor a signature. Handling it takes less
@@ -122,11 +123,10 @@ internal sealed class TlsHandshake
         if (_engine.VerifyResult is { Failure: not TlsFailure.None, Message: { } text } verifyResult)
             return TlsResult.Failed(verifyResult.Failure, text);
         var problem = _engine.Problem!;
-        if (problem.Contains(NoCertificateMessage, StringComparison.Ordinal))
+        if (_engine.Error is { SslReason: NoCertificateReason })
             return TlsResult.Failed(TlsFailure.Certificate, "no certificate was presented");
-        return TlsResult.Failed(
-            problem.Contains("alert", StringComparison.OrdinalIgnoreCase) ? TlsFailure.Alert : TlsFailure.Protocol,
-            problem
-        );
+        if (_engine.Error?.Alert is { } alert)
+            return TlsResult.Failed(TlsFailure.Alert, problem) with { ReceivedAlert = alert };
+        return TlsResult.Failed(TlsFailure.Protocol, problem);
     }
 }

@@ -9,6 +9,9 @@ internal abstract class TlsRecordLayer : IDisposable
     /// <summary>The error, for the log.</summary>
     internal string? Problem { get; private protected set; }
 
+    /// <summary>The alert with which the other end has aborted the connection; null if there is none.</summary>
+    internal byte? ReceivedAlert { get; private protected set; }
+
     /// <summary>Exports the complete state for another process; null if that is not possible now.</summary>
     /// <param name="input">The received bytes that were not decrypted yet.</param>
     internal virtual TlsState? ExportState(ReadOnlySpan<byte> input) => null;

@@ -93,7 +93,10 @@ internal sealed class HostProber(PoolSet pools)
         probe.IsDone = true;
         foreach (var (database, target) in probe.Targets)
         {
-            target.SetUnreachable(failure is { IsTimeout: true } ? TargetState.NotRespondingReason : failure?.Info);
+            if (failure is { IsTimeout: true })
+                target.SetNotResponding();
+            else
+                target.SetUnreachable(failure?.Info);
             _probedDatabases.Add(database);
             if (target is { IsNotResponding: true, IsHealthy: false })
                 HostDrainer.Run(database);

@@ -10,9 +10,6 @@ namespace Dcp.Server.Targets;
 /// </summary>
 internal sealed class TargetState
 {
-    /// <summary>The <see cref="UnreachableReason"/> of a host that neither accepts nor refuses connections.</summary>
-    internal const string NotRespondingReason = "not responding";
-
     /// <summary>The fraction of its weight that a target has at the beginning of slow start.</summary>
     private const double SlowStartFloor = 0.01;
 
@@ -23,6 +20,7 @@ internal sealed class TargetState
     private long _bytesSent;
     private long _chosenAt = -1;
     private Lazy<Task>? _survey;
+    private Unreachability? _unreachability;
 
     /// <summary>Negative for none. Not nullable, because another thread could see half of a change as 0.</summary>
     private double _weightOverride = -1;
@@ -188,9 +186,9 @@ internal sealed class TargetState
     internal bool IsUp => EffectiveAdminState != AdminState.Maint && IsHealthy && Successor is null;
 
     /// <summary>The error of dcp's last login or probe; null if it reached the database's host.</summary>
-    internal string? UnreachableReason { get; private set; }
+    internal string? UnreachableReason => _unreachability?.Reason;
 
-    internal bool IsNotResponding => UnreachableReason == NotRespondingReason;
+    internal bool IsNotResponding => _unreachability is { IsTimeout: true };
 
     /// <summary>
     /// The target is up and was reachable, as shown in the console, the dashboard and metrics. Unlike <see
@@ -291,7 +289,14 @@ internal sealed class TargetState
     /// <summary>Records whether the host could be reached. Any thread.</summary>
     internal void SetUnreachable(string? reason)
     {
-        UnreachableReason = reason;
+        _unreachability = reason is null ? null : new(reason, IsTimeout: false);
+        UpdateUptime();
+    }
+
+    /// <summary>Records that the host neither accepts nor refuses connections. Any thread.</summary>
+    internal void SetNotResponding()
+    {
+        _unreachability = new("not responding", IsTimeout: true);
         UpdateUptime();
     }
 
@@ -311,4 +316,7 @@ internal sealed class TargetState
             hash = (hash ^ c) * 1099511628211;
         return hash;
     }
+
+    /// <summary>One object, so that threads change both values with a single write.</summary>
+    private sealed record Unreachability(string Reason, bool IsTimeout);
 }

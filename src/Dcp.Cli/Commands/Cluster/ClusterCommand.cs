@@ -42,9 +42,8 @@ internal static class ClusterCommand
             {
                 RequireRoot();
                 var loadedBundle = ReadBundle(parsed.GetRequiredValue(bundleArgument));
-                foreach (
-                    var line in await new ClusterMember().JoinAsync(loadedBundle, parsed.GetValue(force), cancellation)
-                )
+                var result = await new ClusterMember().JoinAsync(loadedBundle, parsed.GetValue(force), cancellation);
+                foreach (var line in result.Steps)
                     await Console.Out.WriteLineAsync(line);
                 return ExitCode.Success;
             }

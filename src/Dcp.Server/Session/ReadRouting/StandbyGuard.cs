@@ -13,6 +13,10 @@ internal static class StandbyGuard
 {
     private const string NeedsPrimaryMessage =
         "cannot use advisory locks or cursors WITH HOLD in a read-only transaction on a standby";
+    private const string RetryHint = "Retry the transaction. It will run on the primary.";
+
+    private static readonly ErrorFields s_lockError = CreateError("The lock would not block clients on the primary.");
+    private static readonly ErrorFields s_cursorError = CreateError("An open cursor would prevent writes.");
 
     /// <summary>
     /// NextRequest: the request may be sent now. NeedServer: it waits for the primary. InTransaction: it was canceled.
@@ -70,19 +74,14 @@ internal static class StandbyGuard
         // The request is about to move to the primary.
         if (router.RequiresGuard(server) && router.CanFallBack)
             return null;
-        return ErrorFields.Create(
-            "ERROR",
-            SqlState.FeatureNotSupported,
-            NeedsPrimaryMessage,
-            usesAdvisoryLocks
-                ? "The lock would not block clients on the primary."
-                : "An open cursor would prevent writes.",
-            "Retry the transaction. It will run on the primary."
-        );
+        return usesAdvisoryLocks ? s_lockError : s_cursorError;
     }
 
     /// <summary>The primary would have run the rejected statement.</summary>
-    internal static bool IsStandbyOnlyRejection(ErrorFields rejection) => rejection.Message == NeedsPrimaryMessage;
+    internal static bool IsStandbyOnlyRejection(ErrorFields error) => error == s_lockError || error == s_cursorError;
+
+    private static ErrorFields CreateError(string detail) =>
+        ErrorFields.Create("ERROR", SqlState.FeatureNotSupported, NeedsPrimaryMessage, detail, RetryHint);
 
     private static RelayResult FallBackToPrimary(ClientSession session, ReadRouter router, RouteReason reason)
     {

@@ -64,7 +64,7 @@ internal sealed partial class BuiltIns
                 continue;
 
             var key = NameKey.From(name);
-            var effect = InferEffect(name, volatility == "v", flags, SystemExtension);
+            var effect = InferEffect(name, volatility is [(char)Volatility.Volatile], flags, SystemExtension);
 
             // Where the arguments of set_config can be read, it is not looked up by its id.
             var oid = uint.Parse(id, CultureInfo.InvariantCulture);
@@ -143,7 +143,7 @@ internal sealed partial class BuiltIns
     internal bool ReadsSession(uint id) => _sessionReaderOids.Contains(id) || id == SettingsViewOid;
 
     /// <summary>The effect of a function whose code dcp cannot read.</summary>
-    /// <param name="flags">As in <see cref="CatalogQueries"/>.</param>
+    /// <param name="flags">Letters of <see cref="FunctionProperty"/>.</param>
     internal static NameEffect InferEffect(string name, bool isVolatile, string flags, string? extension)
     {
         var isHarmless = s_knownExtensions.Contains(extension) && HarmlessPattern().IsMatch(name);
@@ -153,7 +153,10 @@ internal sealed partial class BuiltIns
             | (HostDependentNames.Contains(Encoding.UTF8.GetBytes(name)) ? HostDependentNames.Traits : 0);
 
         // A C support function for a trigger, type or index has no other effect, and no client calls it.
-        if (flags.Contains('s') || !(SideEffectPattern().IsMatch(name) || (isVolatile && !isHarmless)))
+        if (
+            flags.Contains((char)FunctionProperty.Support)
+            || !(SideEffectPattern().IsMatch(name) || (isVolatile && !isHarmless))
+        )
             return traits == SqlTraits.None ? NameEffect.None : new NameEffect(StateEffects.None, traits);
 
         return NotRestorablePattern().IsMatch(name)

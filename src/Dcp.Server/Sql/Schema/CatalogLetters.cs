@@ -51,6 +51,17 @@ internal enum RelationClass
     SequenceOrUnlogged = 'S',
 }
 
+/// <summary>The letters that describe a function in the rows of <see cref="CatalogQueries"/>.</summary>
+internal enum FunctionProperty
+{
+    /// <summary>The function is in C and only serves a trigger, a type or an index.</summary>
+    Support = 's',
+
+    /// <summary>Its one argument may be a row, so it can be written as a column.</summary>
+    RowArgument = 'r',
+    SecurityDefiner = 'd',
+}
+
 /// <summary>pg_proc.provolatile.</summary>
 internal enum Volatility
 {

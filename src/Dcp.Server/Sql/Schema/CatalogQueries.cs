@@ -35,11 +35,7 @@ internal static class CatalogQueries
     /// <summary>Each insert, update and delete changes this sum, whatever the order of the rows.</summary>
     private const string RowChecksum = "sum(hashtext(xmin::text))";
 
-    /// <summary>
-    /// Letters that describe a function. <c>s</c>: it is in C and only serves a trigger, a type or an index.
-    /// <c>r</c>: its one argument may be a row, so it can be written as a column.
-    /// <c>d</c>: it runs with the privileges of its owner.
-    /// </summary>
+    /// <summary>The letters of <see cref="FunctionProperty"/> that apply to a function.</summary>
     private const string FunctionFlags =
         "concat(CASE WHEN proargtypes::oid[] && '{2275,2281}' OR prolang IN (12,13) AND EXISTS(SELECT FROM pg_type t "
         + "WHERE t.oid=prorettype AND typtype='p' AND typname !~ '^(void|record|any)') THEN 's' END,"

@@ -66,8 +66,10 @@ internal sealed partial class CockroachCatalogQueries
     {
         foreach (var row in rows)
         {
-            if (row is ["f" or "r", { } id, { } name, ..])
-                (row[0] == "f" ? _functionNames : _relationNames)[id] = name;
+            if (row is [[CatalogQueries.FunctionKind], { } functionId, { } functionName, ..])
+                _functionNames[functionId] = functionName;
+            else if (row is [[CatalogQueries.RelationKind], { } relationId, { } relationName, ..])
+                _relationNames[relationId] = relationName;
         }
 
         var relationIdsByName = _relationNames.ToLookup(relation => relation.Value, relation => relation.Key);
@@ -86,7 +88,7 @@ internal sealed partial class CockroachCatalogQueries
         switch (row)
         {
             case [
-                "f",
+                [CatalogQueries.FunctionKind],
                 { } id,
                 { } name,
                 var volatility,
@@ -113,33 +115,34 @@ internal sealed partial class CockroachCatalogQueries
                     null,
                 ]);
                 break;
-            case ["r", ..]:
+            case [[CatalogQueries.RelationKind], ..]:
                 _rows.Add(row);
                 break;
             case ["v", { } viewName, var query]:
                 // Relations with the same name share their effects, so one of them is enough.
                 AddLink(
                     relationIdsByName[viewName].FirstOrDefault(),
-                    "u",
+                    LinkRole.Policy,
                     AddFunction($"the query of {viewName}", query)
                 );
                 break;
             case ["t", { } tableId, var functionId, var condition]:
-                AddLink(tableId, "w", functionId);
+                AddLink(tableId, LinkRole.Write, functionId);
                 AddLink(
                     tableId,
-                    "w",
+                    LinkRole.Write,
                     AddExpression($"a condition of {_relationNames.GetValueOrDefault(tableId)}", condition)
                 );
                 break;
             case ["k", var parentId, var childId]:
-                AddLink(parentId, "w", $"r{childId}");
+                AddLink(parentId, LinkRole.Write, $"r{childId}");
                 break;
             case ["x", "0" or null, _, var expression]:
-                AddLink("0", "e", AddExpression("the check of a domain", expression));
+                AddLink("0", LinkRole.AnyStatement, AddExpression("the check of a domain", expression));
                 break;
-            case ["x", { } tableId, { } role, var expression]:
-                var kind = role == "u" ? "a policy" : "an expression";
+            case ["x", { } tableId, [var letter], var expression]:
+                var role = (LinkRole)letter;
+                var kind = role == LinkRole.Policy ? "a policy" : "an expression";
                 AddLink(
                     tableId,
                     role,
@@ -155,7 +158,7 @@ internal sealed partial class CockroachCatalogQueries
         var functionIds = string.Join(
             ' ',
             from row in rows
-            where row is ["f", _, _, _, TriggerTypeOid, ..]
+            where row is [[CatalogQueries.FunctionKind], _, _, _, TriggerTypeOid, ..]
             select row[1]
         );
         if (functionIds.Length == 0)
@@ -163,7 +166,7 @@ internal sealed partial class CockroachCatalogQueries
 
         var anyTriggerId = AddFunction("any trigger function", "", functionIds);
         foreach (var tableId in _relationNames.Keys)
-            AddLink(tableId, "w", anyTriggerId);
+            AddLink(tableId, LinkRole.Write, anyTriggerId);
     }
 
     /// <summary>Adds a function for an expression, and returns its id; null if the expression calls nothing.</summary>
@@ -173,14 +176,15 @@ internal sealed partial class CockroachCatalogQueries
     private string AddFunction(string name, string? source, string? dependencies = null)
     {
         var id = NextSyntheticId();
-        _rows.Add(["f", id, name, "s", "", dependencies, "sql", NormalizeSource(source), null, null, null]);
+        var volatility = $"{(char)Volatility.Stable}";
+        _rows.Add(["f", id, name, volatility, "", dependencies, "sql", NormalizeSource(source), null, null, null]);
         return id;
     }
 
-    private void AddLink(string? ownerId, string role, string? dependencies)
+    private void AddLink(string? ownerId, LinkRole role, string? dependencies)
     {
         if (ownerId is not null && dependencies is not null)
-            _rows.Add(["t", NextSyntheticId(), ownerId, role, dependencies]);
+            _rows.Add(["t", NextSyntheticId(), ownerId, $"{(char)role}", dependencies]);
     }
 
     private string NextSyntheticId() => (--_lastSyntheticId).ToString(CultureInfo.InvariantCulture);

@@ -156,14 +156,18 @@ internal sealed class SchemaRows
         var effect = ReferenceEquals(body.Effect, NameEffect.None)
             ? declaredEffect
             : body.Effect.Merge(declaredEffect, declaredEffect.Description);
-        return new Function(name, NameKey.From(name), effect, body.UsedNames, flags.Contains('r'), language == "c")
+        var takesRow = flags.Contains((char)FunctionProperty.RowArgument);
+        return new Function(name, NameKey.From(name), effect, body.UsedNames, takesRow, language == "c")
         {
             IsImmutable = volatility == Volatility.Immutable,
             IsInExtension = extension is not null,
             CompiledText = body.CompiledText,
             SequenceAdvances = body.SequenceAdvances,
             // A probe could not read the settings that only the function's owner may.
-            MentionedSettings = extension is null && !flags.Contains('d') ? body.MentionedSettings : [],
+            MentionedSettings =
+                extension is null && !flags.Contains((char)FunctionProperty.SecurityDefiner)
+                    ? body.MentionedSettings
+                    : [],
         };
     }
 

@@ -64,13 +64,11 @@ internal sealed record ConnectFailure(CloseReason Reason, CheckResult CheckResul
                 IsUnreachable = true,
                 CertificateError = (SqlState.ConnectionFailure, CloseReason.HostCertificateInvalid),
             },
-            TlsFailure.Alert when TlsAlert.FindCertificateAlert(handshake.Error) is { } alert => CertificateRejected(
-                user,
-                alert
-            ) with
-            {
-                MayDependOnEncryption = true,
-            },
+            TlsFailure.Alert when TlsAlert.FindCertificateAlert(handshake.ReceivedAlert) is { } alert =>
+                CertificateRejected(user, alert) with
+                {
+                    MayDependOnEncryption = true,
+                },
             _ => new(CloseReason.TlsFailed.WithDetail(handshake.Error), "L6RSP")
             {
                 MayDependOnEncryption = handshake.Failure != TlsFailure.Timeout,

@@ -272,7 +272,7 @@ internal sealed class DatabaseConnection : IDisposable
             return failure;
 
         // From TLS 1.3 on, the server checks dcp's certificate only after the handshake is complete on dcp's side.
-        if (TlsAlert.FindCertificateAlert(encrypted.Problem) is { } alert)
+        if (TlsAlert.FindCertificateAlert(encrypted.ReceivedAlert) is { } alert)
             return ConnectFailure.CertificateRejected(User, alert);
         return failure with
         {

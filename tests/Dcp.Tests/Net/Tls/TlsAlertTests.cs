@@ -5,13 +5,15 @@ namespace Dcp.Tests.Net.Tls;
 public sealed class TlsAlertTests
 {
     [Theory]
-    [InlineData("error:0A000418:SSL routines::tlsv1 alert unknown ca", "unknown ca")]
-    [InlineData("error:0A000415:SSL routines::sslv3 alert certificate expired", "certificate expired")]
-    [InlineData("error:0A000412:SSL routines::ssl/tls alert bad certificate", "bad certificate")]
-    [InlineData("error:0A00045C:SSL routines::tlsv13 alert certificate required", "certificate required")]
-    [InlineData("error:0A000410:SSL routines::sslv3 alert handshake failure", null)]
-    [InlineData("peer closed the connection without close_notify", null)]
-    [InlineData(null, null)]
-    public void Alerts_about_our_certificate_are_distinguished(string? problem, string? expected) =>
-        Assert.Equal(expected, TlsAlert.FindCertificateAlert(problem));
+    [InlineData(0x0A000418u, "unknown ca")]
+    [InlineData(0x14094418u, "unknown ca")] // OpenSSL 1.1.1
+    [InlineData(0x0A000415u, "certificate expired")]
+    [InlineData(0x0A000412u, "bad certificate")]
+    [InlineData(0x0A00045Cu, "certificate required")]
+    [InlineData(0x0A000410u, null)] // Handshake failure
+    [InlineData(0x0A000126u, null)] // Closed without close_notify
+    [InlineData(0x03000418u, null)] // Not from libssl
+    [InlineData(0u, null)]
+    public void Alerts_about_our_certificate_are_distinguished(uint errorCode, string? expected) =>
+        Assert.Equal(expected, TlsAlert.FindCertificateAlert(new OpenSslError(errorCode, "").Alert));
 }
