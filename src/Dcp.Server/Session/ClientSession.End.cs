@@ -117,7 +117,7 @@ internal sealed partial class ClientSession
         ReadRouter?.End();
         Pool?.Constraints.CountClients(Mode, -1);
         Pool?.OnClientLeft();
-        _slot?.Release();
+        ReleaseSlot();
         Host.CancelKeys.Remove(this);
         Host.Log.ClientClosed(
             Host.Settings.LogDisconnections || Host.Log.IsVerbose ? LogName : "",

@@ -261,9 +261,11 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
         Pool.Constraints.CountClients(Mode, 1);
     }
 
-    /// <summary>Keeps the client's slot under the connection limits until the session ends.</summary>
+    /// <summary>Keeps the client's slot under the connection limits until it disconnects.</summary>
     internal void HoldSlot(ClientSlot slot) =>
         _slot = _slot is null ? slot : throw new InvalidOperationException("A client has one slot.");
+
+    internal void ReleaseSlot() => Interlocked.Exchange(ref _slot, null)?.Release();
 
     internal void AssignCancelKey(CancelKey key) =>
         (CancelKey, ToClient.ClientProcessId) = (key, (int)(key.Value >> 32));

@@ -30,13 +30,14 @@ internal sealed class DisconnectQueue(Reactor reactor)
             return;
         }
 
+        session.ReleaseSlot();
         _sessions.Enqueue(session);
         if (!_isScheduled)
             reactor.Schedule(s_pause, RunSlice);
         _isScheduled = true;
     }
 
-    /// <summary>Ends the oldest session, for example because a new client may need its place under a limit.</summary>
+    /// <summary>Ends the oldest session, for example to free its place under max_client_conn.</summary>
     internal void EndOldest()
     {
         // Clients that come and go at the same rate need no slices.

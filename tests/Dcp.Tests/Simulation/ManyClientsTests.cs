@@ -47,6 +47,23 @@ public sealed class ManyClientsTests
         world.AssertClean();
     }
 
+    [Theory]
+    [InlineData("max_user_client_connections")]
+    [InlineData("max_db_client_connections")]
+    public async Task A_client_at_its_limit_can_reconnect_during_a_wave_of_disconnects(string limit)
+    {
+        await using var world = World.Start($"max_client_conn = 2000\n{limit} = {ClientCount}");
+        var others = Enumerable.Range(0, ClientCount).Select(_ => world.Login()).ToList();
+        var limited = Enumerable.Range(0, ClientCount).Select(_ => world.Login("bob", "other")).ToList();
+        others.ForEach(client => client.Close());
+        limited[0].Close();
+        world.Run();
+
+        Assert.Null(world.BeginLogin("bob", "other").FatalError);
+        world.AdvanceSeconds(0.1);
+        Assert.Equal("53300", world.BeginLogin("bob", "other").FatalError?.SqlState);
+    }
+
     [Fact]
     public async Task A_timeout_reaches_the_clients_of_all_slices()
     {
