@@ -75,7 +75,7 @@ internal sealed class PoolMonitor(Pool pool)
         if (Activity is { } activity && IsOlderThan(activity.Timestamp, s_maxActivityAge))
             Activity = null;
         Symptoms symptoms = new(previousLoad, _load, _time);
-        var isPaused = pool.Database.IsPaused || pool.PoolSet.IsAllPaused;
+        var isPaused = pool.Constraints.IsPaused;
         IsStalled = symptoms.IsStalled && _load.QueryTime == previousLoad.QueryTime && !isPaused;
         MayBeBlocked = symptoms.HasLongRequest && !isPaused;
         if (

@@ -35,7 +35,7 @@ internal sealed partial class ListenHub
     private bool ShouldMove(ServerConnection server)
     {
         var pools = server.Pool.PoolSet;
-        var isPaused = pools.IsAllPaused || server.Pool.Database.IsPaused;
+        var isPaused = server.Pool.Constraints.IsPaused;
         var now = Reactor.Clock.GetTimestamp();
         if (!isPaused && !(_moveFailedAt is { } failedAt && Reactor.Elapsed(failedAt, now) < s_retryDelay))
             return true;

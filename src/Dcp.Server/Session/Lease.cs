@@ -115,7 +115,8 @@ internal sealed class Lease(ClientSession session)
     internal bool IsInReadOnlyRepeat { get; set; }
 
     /// <summary>The server's last status, without dcp's own transaction.</summary>
-    internal TransactionStatus ClientStatus => IsInReadOnlyRepeat ? TransactionStatus.Idle : Server!.Replies.Status;
+    internal TransactionStatus ClientStatus =>
+        IsInReadOnlyRepeat ? TransactionStatus.Idle : ActiveServer.Replies.Status;
 
     /// <summary>
     /// The statements before the lease's first request, until they are answered; otherwise null.
@@ -135,7 +136,7 @@ internal sealed class Lease(ClientSession session)
         PrependedSync is { HasSentRequest: true }
         || Probes.HasAny
         || ParametersBeforeSync is not null
-        || Server!.Replies.IsResynchronizing;
+        || ActiveServer.Replies.IsResynchronizing;
 
     /// <summary>Times the client's statements; null unless that is wanted.</summary>
     internal StatementTimer? StatementTimer { get; set; }
@@ -189,7 +190,7 @@ internal sealed class Lease(ClientSession session)
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void OnRented()
     {
-        var server = Server!;
+        var server = ActiveServer;
         if (session.ToClient.IsReportedStandby && server.InRecovery == false)
             ReportedParameters.ReportPromotion(session);
         Phase = LeasePhase.Unused;
@@ -250,7 +251,7 @@ internal sealed class Lease(ClientSession session)
     /// <param name="isDisconnecting">The client disconnects.</param>
     internal void Return(bool isDisconnecting = false)
     {
-        var server = Server!;
+        var server = ActiveServer;
         if (isDisconnecting)
             OnQueryLost();
         // With part of a message missing, the server would take the next client's query for its rest, for example for
@@ -288,7 +289,7 @@ internal sealed class Lease(ClientSession session)
     /// <param name="clientReason">The reason for the session, if the error is one of dcp's own.</param>
     internal bool Fail(CloseReason reason, ErrorFields? error, CloseReason? clientReason = null)
     {
-        var lossError = Server!.ConnectionLostError;
+        var lossError = ActiveServer.ConnectionLostError;
         Discard(error is null ? reason : reason.WithDetail(error.Message));
         return session.Fail(error?.WithSeverity("FATAL") ?? lossError, clientReason);
     }
@@ -309,7 +310,7 @@ internal sealed class Lease(ClientSession session)
 
         if (_hasFailedSinceSync)
         {
-            Server!.ReplaceOverrides(previousOverrides);
+            ActiveServer.ReplaceOverrides(previousOverrides);
             session.StateTracker?.TakePendingEffects();
         }
 
@@ -322,7 +323,7 @@ internal sealed class Lease(ClientSession session)
     {
         MarkUsed();
         _isQueryRunning = true;
-        var (server, now) = (Server!, session.Reactor.Now);
+        var (server, now) = (ActiveServer, session.Reactor.Now);
         _queryStartedAt = _queryRequestedAt = now;
         server.OnRequestSent(now);
         if (server.Replies.Status == TransactionStatus.Idle)
@@ -343,7 +344,7 @@ internal sealed class Lease(ClientSession session)
         Journal.OnAnswered();
         var counters = session.Counters;
         var now = session.Reactor.Now;
-        var isBusy = _isQueryRunning = Server!.Replies.IsBusy;
+        var isBusy = _isQueryRunning = ActiveServer.Replies.IsBusy;
         var serverTime = now - _queryStartedAt;
         counters.Queries += queryCount;
         counters.QueryTime += serverTime;
@@ -354,7 +355,7 @@ internal sealed class Lease(ClientSession session)
         if (transactionCount == 0)
         {
             if (!isBusy && session.SettingLog.AwaitsScopeValues)
-                session.SettingLog.OnScopeValuesReported(Server);
+                session.SettingLog.OnScopeValuesReported(ActiveServer);
             counters.Latencies.Record(LatencyKind.Server, serverTime, queryCount);
             return;
         }
@@ -392,8 +393,8 @@ internal sealed class Lease(ClientSession session)
     private void OnTransactionEnded()
     {
         session.SettingLog.OnTransactionEnded();
-        PendingCommit.OnTransactionEnded(Server!.Replies.Status);
-        if (Observer is { } observer && Server.Replies.Status == TransactionStatus.Idle)
+        PendingCommit.OnTransactionEnded(ActiveServer.Replies.Status);
+        if (Observer is { } observer && ActiveServer.Replies.Status == TransactionStatus.Idle)
             observer.OnTransactionEnded();
     }
 
@@ -401,7 +402,7 @@ internal sealed class Lease(ClientSession session)
 
     private ServerConnection End()
     {
-        var server = Server!;
+        var server = ActiveServer;
         PrependedSync?.End();
 
         session.StateTracker?.OnTransactionEnded();

@@ -59,6 +59,9 @@ public struct MessageScanner
     /// <summary>The next byte begins a message: neither header bytes nor body bytes are missing.</summary>
     public readonly bool AtBoundary => _headerBytesRead == 0 && !_hasBadLength;
 
+    /// <summary>The header of a message without a body was read, so the message is complete.</summary>
+    public readonly bool IsInEmptyMessage => HeaderBytesRead == HeaderSize && BodyRemaining == 0;
+
     /// <summary>Moves to the next event of the stream.</summary>
     /// <param name="chunk">The unread rest of the received data.</param>
     /// <param name="consumed">The number of bytes used from the chunk's start: header bytes with

@@ -60,7 +60,7 @@ internal sealed class PinnedOverflow(SessionHost host)
         pool.Settings is { PinnedOverflow: true, PoolMode: not PoolMode.Session, PoolSize: > 0 };
 
     private static ServerConnection? GetPinnedServer(ClientSession session) =>
-        session is { StateTracker.IsPinned: true, Lease.Server: { Kind: ServerKind.Shared } server } ? server : null;
+        session is { Lease.Server: { Kind: ServerKind.Shared } server, StateTracker.IsPinned: true } ? server : null;
 
     private async Task AdjustAsync(List<Pool> pools)
     {

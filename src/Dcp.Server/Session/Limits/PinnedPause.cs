@@ -44,7 +44,7 @@ internal static class PinnedPause
             return false;
         if (session.Host.ShutdownRequest is { } shutdownRequest)
             return HoldForShutdown(session, server, shutdownRequest);
-        if (server.Pool.Database.IsPaused || server.Pool.PoolSet.IsAllPaused)
+        if (server.Pool.Constraints.IsPaused)
             return HoldForPause(session, server);
         return (server.IsParked || server.CloseReason == CloseReason.Paused) && !TryResume(session, server);
     }

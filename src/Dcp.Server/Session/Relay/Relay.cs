@@ -105,7 +105,7 @@ internal static class Relay
         {
             var inputLengthBefore = server.Connection!.Input.Length;
             var unsentBefore = isUnanswered ? client.UnsentBytes : 0;
-            result = relay.Run(server, client, session.Statements, isIntercepted);
+            result = relay.Run(server, client, isIntercepted);
             if (isUnanswered && client.UnsentBytes != unsentBefore)
             {
                 lease.Journal.OnAnswered();

@@ -112,7 +112,7 @@ internal partial struct RequestRelay(int maxLength, bool rejectsQueries = false)
             return result;
 
         RelayCursor cursor = new(session.Connection.Input, server?.Connection);
-        while (result == RelayResult.Accepted && (cursor.HasMore || IsInEmptyMessage))
+        while (result == RelayResult.Accepted && (cursor.HasMore || _scanner.IsInEmptyMessage))
         {
             var rest = cursor.Remaining;
             SqlAnalysis analysis = default;
@@ -183,10 +183,6 @@ internal partial struct RequestRelay(int maxLength, bool rejectsQueries = false)
             return result == RelayResult.ClientViolation ? OnViolation(StatementLimits.MemoryExceededReason) : result;
         return _isHeaderHeld ? HandleHeader(session) : RelayResult.Accepted;
     }
-
-    /// <summary>The header of a message without a body was read, so the message is complete.</summary>
-    private readonly bool IsInEmptyMessage =>
-        !_scanner.AtBoundary && _scanner.HeaderBytesRead == MessageScanner.HeaderSize && _scanner.BodyRemaining == 0;
 
     /// <summary>The message belongs to a request that has begun, which includes the data of its COPY.</summary>
     private static bool ContinuesRequest(ServerConnection server, byte type) =>

@@ -8,6 +8,20 @@ using Dcp.Wire;
 
 namespace Dcp.Server.Session;
 
+/// <summary>What happens to the present message of the server.</summary>
+internal enum MessageAction : byte
+{
+    /// <summary>It answers dcp itself, or has to be rewritten.</summary>
+    Withhold,
+    Forward,
+
+    /// <summary>It has to arrive whole before dcp can decide.</summary>
+    Buffer,
+
+    /// <summary>It is a ReadyForQuery that has to follow the parameters that the request has changed.</summary>
+    ForwardAfterParameters,
+}
+
 /// <summary>
 /// The path from a server to its client. Forwards in bulk, checks each reply against those that the server owes,
 /// tracks the parameters that it reports, and stops when the server is in sync. Does no IO of its own. One for each
@@ -23,17 +37,8 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
     /// <summary>Created for the first message that arrives in pieces and has to be read whole.</summary>
     private MessageAssembler? _assembler;
     private MessageScanner _scanner = new(int.MaxValue);
-    private bool _isBuffering;
-
-    /// <summary>
-    /// The last message goes to the client unchanged. False if it answers dcp itself, or has to be rewritten.
-    /// </summary>
-    private bool _shouldForward;
+    private MessageAction _action;
     private bool _isIntercepted;
-
-    /// <summary>The present ReadyForQuery has to follow the parameters that the client's request has changed.</summary>
-    private bool _mustSendParameters;
-    private StatementRelay? _statements;
 
     /// <summary>The request that the last error answers.</summary>
     private PendingRequest _failedRequest;
@@ -41,9 +46,7 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
     private List<KeyValuePair<string, string>>? _pendingReadOnlyParameters;
 
     /// <summary>The present transaction has changed the schema.</summary>
-    private bool _hasChangedSchema;
-
-    internal bool HasChangedSchema => _hasChangedSchema;
+    internal bool HasChangedSchema { get; private set; }
 
     /// <summary>The process id that the client was given at its login.</summary>
     internal int ClientProcessId { get; set; }
@@ -80,9 +83,6 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
         return parameters;
     }
 
-    /// <summary>Counts rows and errors; null unless that is wanted.</summary>
-    internal StatementTimer? StatementTimer { get; set; }
-
     /// <summary>The last message to the client was an error of the server.</summary>
     internal bool EndedWithError { get; private set; }
 
@@ -90,7 +90,7 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
     internal bool HasLastRequestFailed { get; private set; }
 
     /// <summary>No message of the server is partly processed.</summary>
-    internal bool IsBetweenMessages => _scanner.AtBoundary && !_isBuffering;
+    internal bool IsBetweenMessages => _scanner.AtBoundary && _action != MessageAction.Buffer;
 
     /// <summary>The client's stream is between two messages, so dcp can insert one of its own.</summary>
     internal bool CanInsertMessage { get; private set; } = true;
@@ -108,16 +108,15 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
     /// </summary>
     /// <param name="isIntercepted">The client is not told of changed parameters or the end of the request. The
     /// <see cref="InterceptedRequest"/> does that.</param>
-    internal RelayResult Run(ServerConnection server, Connection client, StatementRelay? statements, bool isIntercepted)
+    internal RelayResult Run(ServerConnection server, Connection client, bool isIntercepted)
     {
         QueryCount = TransactionCount = 0;
-        _statements = statements;
         _isIntercepted = isIntercepted;
         RelayCursor cursor = new(server.Connection!.Input, client);
         var result = RelayResult.Accepted;
         if (server.Replies.HasSyntheticReply)
             WriteSyntheticReplies(server, client, ref cursor);
-        while (result == RelayResult.Accepted && (cursor.HasMore || IsInEmptyMessage))
+        while (result == RelayResult.Accepted && (cursor.HasMore || _scanner.IsInEmptyMessage))
         {
             var rest = cursor.Remaining;
             if (_scanner.TryReadComplete(rest, out var messageLength))
@@ -126,7 +125,7 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
                 result = HandleMessage(server, (BackendCode)_scanner.Type, body);
                 if (result == RelayResult.ServerViolation)
                     break;
-                if (_shouldForward)
+                if (_action == MessageAction.Forward)
                 {
                     cursor.Forward(messageLength);
                 }
@@ -162,7 +161,7 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
     /// </summary>
     internal void TrackBoundaries(ReadOnlySpan<byte> bytes)
     {
-        while (!bytes.IsEmpty || IsInEmptyMessage)
+        while (!bytes.IsEmpty || _scanner.IsInEmptyMessage)
         {
             if (_scanner.Next(bytes, out var consumed) == ScanResult.BadLength)
                 break;
@@ -180,13 +179,10 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
     {
         _assembler?.Reset();
         _scanner = new(int.MaxValue);
-        _isBuffering = _hasChangedSchema = EndedWithError = false;
+        (_action, HasChangedSchema, EndedWithError) = (MessageAction.Withhold, false, false);
     }
 
     public void Dispose() => _assembler?.Dispose();
-
-    private bool IsInEmptyMessage =>
-        !_scanner.AtBoundary && _scanner.HeaderBytesRead == MessageScanner.HeaderSize && _scanner.BodyRemaining == 0;
 
     private RelayResult HandlePartialMessage(ServerConnection server, Connection client, ref RelayCursor cursor)
     {
@@ -202,16 +198,17 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
             case ScanResult.Header:
                 cursor.Drop(consumed);
                 var code = (BackendCode)_scanner.Type;
-                _isBuffering =
+                var isBuffering =
                     MustBuffer(server, code, _scanner.BodyLength)
                     && (_assembler ??= new MessageAssembler(MaxBufferedLength)).Begin(_scanner.BodyLength)
                         == AssembleResult.NeedMore;
-                if (_isBuffering)
+                _action = isBuffering ? MessageAction.Buffer : MessageAction.Withhold;
+                if (isBuffering)
                     return RelayResult.Accepted;
                 var messageResult = HandleMessage(server, code, default);
                 if (messageResult == RelayResult.ServerViolation)
                     return messageResult;
-                if (_shouldForward)
+                if (_action == MessageAction.Forward)
                     client.Write(_scanner.Header);
                 CanInsertMessage = false;
                 return messageResult;
@@ -220,11 +217,11 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
                     CanInsertMessage = true;
                 var part = cursor.Remaining[..consumed];
                 // If the beginning of a message was not for the client, its rest is not either.
-                if (_isBuffering || !_shouldForward)
+                if (_action != MessageAction.Forward)
                     cursor.Drop(consumed);
                 else
                     cursor.Forward(consumed);
-                return _isBuffering ? BufferPart(server, client, part) : RelayResult.Accepted;
+                return _action == MessageAction.Buffer ? BufferPart(server, client, part) : RelayResult.Accepted;
         }
     }
 
@@ -233,9 +230,9 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
         var header = _scanner.Header;
         if (_assembler!.Add(part, out var body) != AssembleResult.Message)
             return RelayResult.Accepted;
-        _isBuffering = false;
+        _action = MessageAction.Withhold;
         var result = HandleMessage(server, (BackendCode)_scanner.Type, body);
-        if (_shouldForward)
+        if (_action == MessageAction.Forward)
         {
             client.Write(header);
             client.Write(body);
@@ -291,8 +288,9 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
             return StopAtFinalMessage();
         }
 
-        var reply = ReplyReader.Receive(server, code, body, _statements?.ExistingClientStatements);
-        (_shouldForward, _events) = (reply.Kind == ReplyKind.Ordinary, _events | reply.Events);
+        var reply = ReplyReader.Receive(server, code, body, session.Statements?.ExistingClientStatements);
+        _action = reply.Kind == ReplyKind.Ordinary ? MessageAction.Forward : MessageAction.Withhold;
+        _events |= reply.Events;
         switch (reply.Kind, code)
         {
             case (ReplyKind.Unexpected, _):
@@ -304,12 +302,12 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
                 return RelayResult.ServerViolation;
             case (ReplyKind.Final, _):
                 if (code == BackendCode.NoticeResponse)
-                    StatementTimer?.OnError(body);
+                    session.Lease.StatementTimer?.OnError(body);
                 return StopAtFinalMessage();
             case (_, BackendCode.ReadyForQuery):
                 return HandleReadyForQuery(server);
             case (_, BackendCode.NotificationResponse) when !body.IsEmpty:
-                _shouldForward = false;
+                _action = MessageAction.Withhold;
                 return RelayResult.Accepted;
             case (_, BackendCode.CommandComplete) when body.Length is > 0 and <= CommandTag.MaxLength:
                 HandleCommandComplete(server, body, reply.Events);
@@ -332,12 +330,12 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
         if (_failedRequest.ResponseRewriter is null && session.Lease.Sequences.GetErrorRewriter(body) is { } rewriter)
             _failedRequest = _failedRequest with { ResponseRewriter = rewriter };
 
-        StatementTimer?.OnError(body);
+        session.Lease.StatementTimer?.OnError(body);
     }
 
     private RelayResult StopAtFinalMessage()
     {
-        (_shouldForward, _failedRequest) = (false, default);
+        (_action, _failedRequest) = (MessageAction.Withhold, default);
         return RelayResult.ServerLost;
     }
 
@@ -346,12 +344,13 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
         EndedWithError = code == BackendCode.ErrorResponse;
         if (EndedWithError && server.InRecovery == true && !IsReportedStandby)
             SawPrimaryDemoted |= Demotion.IsIndicatedBy(server, body);
-        _shouldForward &= !EndedWithError || !NeedsErrorRewrite(_failedRequest) || body.IsEmpty;
+        if (EndedWithError && NeedsErrorRewrite(_failedRequest) && !body.IsEmpty)
+            _action = MessageAction.Withhold;
         if (!server.Replies.HasRewrittenReply || server.Replies.OldestRewriter is not { } rewriter)
             return RelayResult.Accepted;
 
-        if (_shouldForward)
-            _shouldForward = !rewriter.ShouldHide(code, body);
+        if (_action == MessageAction.Forward)
+            _action = rewriter.ShouldHide(code, body) ? MessageAction.Withhold : MessageAction.Forward;
         else if (code == BackendCode.DataRow)
             rewriter.OnInternalRow(body);
         return RelayResult.Accepted;
@@ -361,7 +360,7 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
     {
         if (CommandTag.IsRowCount(tag))
         {
-            StatementTimer?.OnCommandComplete(tag);
+            session.Lease.StatementTimer?.OnCommandComplete(tag);
             return;
         }
 
@@ -369,12 +368,12 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
         if (session.StateTracker is null && events is ServerEvents.Reset or ServerEvents.DiscardedAll)
             server.InvalidateUnreportedOverrides();
         if (CommandTag.DeallocatesAll(tag))
-            _statements?.Aliases?.OnDeallocateAll(server);
-        _hasChangedSchema |= events == ServerEvents.SchemaChanged;
+            session.Statements?.Aliases?.OnDeallocateAll(server);
+        HasChangedSchema |= events == ServerEvents.SchemaChanged;
 
         // Statements prepared since then may refer to a table or type that was rolled back.
-        if (CommandTag.MayChangeResultTypes(tag) || (_hasChangedSchema && events == ServerEvents.RolledBack))
-            _statements?.OnSchemaChanged();
+        if (CommandTag.MayChangeResultTypes(tag) || (HasChangedSchema && events == ServerEvents.RolledBack))
+            session.Statements?.OnSchemaChanged();
     }
 
     /// <summary>
@@ -408,9 +407,8 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
             return;
         }
 
-        if (_mustSendParameters)
+        if (_action == MessageAction.ForwardAfterParameters)
         {
-            _mustSendParameters = false;
             ReportedParameters.SendChanges(session, server.Reported, server.ReportedSuperuser);
             BackendMessages.WriteReadyForQuery(client, server.Replies.Status);
         }
@@ -440,21 +438,21 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
     private RelayResult HandleReadyForQuery(ServerConnection server)
     {
         var isIdle = server.Replies.Status == TransactionStatus.Idle;
-        _hasChangedSchema &= !isIdle;
+        HasChangedSchema &= !isIdle;
         var isLastResponse = !server.Replies.IsBusy;
-        if (_shouldForward)
+        if (_action == MessageAction.Forward)
         {
             (HasLastRequestFailed, EndedWithError) = (EndedWithError, false);
             QueryCount++;
             if (isIdle)
                 TransactionCount++;
-            _shouldForward = !_isIntercepted || !isLastResponse;
 
             // An intercepted request that has joined a pipeline holds back the reports of earlier requests too.
             if (server.AwaitsParameterStatus || _isIntercepted)
             {
                 server.ReleaseReports();
-                (_mustSendParameters, _shouldForward) = (_shouldForward, false);
+                _action =
+                    _isIntercepted && isLastResponse ? MessageAction.Withhold : MessageAction.ForwardAfterParameters;
             }
         }
 
@@ -468,17 +466,17 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
     /// <summary>Records a parameter that the server reports.</summary>
     private void HandleParameterStatus(ServerConnection server, ReadOnlySpan<byte> body)
     {
-        _shouldForward = !_isIntercepted && !server.AwaitsParameterStatus;
+        _action = _isIntercepted || server.AwaitsParameterStatus ? MessageAction.Withhold : MessageAction.Forward;
         var sharesReported = ReferenceEquals(session.Reported, server.Reported);
         if (ReplyReader.ReceiveParameter(server, body) is not var (name, value))
             return;
-        if (_shouldForward && name == ParameterValues.SuperuserParameter)
+        if (_action == MessageAction.Forward && name == ParameterValues.SuperuserParameter)
             ReportedSuperuser = value;
-        if (_shouldForward && name == TargetRole.HotStandbyParameter)
+        if (_action == MessageAction.Forward && name == TargetRole.HotStandbyParameter)
             IsReportedStandby = value == "on";
-        if (!_shouldForward && ParameterValues.IsReadOnly(name))
+        if (_action != MessageAction.Forward && ParameterValues.IsReadOnly(name))
             (_pendingReadOnlyParameters ??= []).Add(new(name, value));
-        if (_shouldForward && !ParameterValues.IsReadOnly(name))
+        if (_action == MessageAction.Forward && !ParameterValues.IsReadOnly(name))
             session.OnReported(sharesReported ? server.Reported : session.Reported.With(name, value));
     }
 }

@@ -45,9 +45,8 @@ internal sealed class LossInvestigator
 
     /// <summary>On the server's reactor. Takes at most a probe's time.</summary>
     /// <param name="wasRunning">One of the client's statements was running.</param>
-    internal static Task<LossCause> FindCauseAsync(ClientSession session, bool wasRunning)
+    internal static Task<LossCause> FindCauseAsync(ServerConnection server, bool wasRunning)
     {
-        var server = session.Lease.ActiveServer;
         var investigator = server.TargetState is { } host ? s_investigatorsByHost.GetOrCreateValue(host) : new();
         return server.FinalMessage is { } message
             ? investigator.InvestigateMessageAsync(server, message)

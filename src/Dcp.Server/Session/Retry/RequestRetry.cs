@@ -236,7 +236,7 @@ internal sealed class RequestRetry(ClientSession session)
             return reason;
         if (canSwitchServer)
             return PrimaryFallback.IsRequired(response) ? RetryReasons.StandbyRejected : RetryReasons.None;
-        PrimaryFallback.RecordResponse(session, response);
+        PrimaryFallback.RecordResponse(session.ReadRouter!, response);
         return RetryReasons.None;
     }
 
@@ -258,7 +258,7 @@ internal sealed class RequestRetry(ClientSession session)
     private int GetMaxRetries(RetryReasons conflict) =>
         conflict switch
         {
-            not RetryReasons.None when RetryBackoff.AreRetriesSuspended(session) => 0,
+            not RetryReasons.None when RetryBackoff.AreRetriesSuspended(session.ServerPool) => 0,
             RetryReasons.StatementConflict => session.Pool!.Settings.MaxSerializationRetries,
             RetryReasons.TransactionConflict => session.Pool!.Settings.MaxTransactionRetries,
             _ => 0,
@@ -442,8 +442,8 @@ internal static class RetryBackoff
     /// Nothing runs again while the pool is overloaded. A retry keeps its server through the pause and the next run,
     /// while other clients give up waiting for one.
     /// </summary>
-    internal static bool AreRetriesSuspended(ClientSession session) =>
-        session.ServerPool.WithLock(static scheduler => scheduler.Overload.IsShedding);
+    internal static bool AreRetriesSuspended(Pool pool) =>
+        pool.WithLock(static scheduler => scheduler.Overload.IsShedding);
 
     /// <summary>
     /// The pause doubles with each attempt, and differs between clients, so that those that collided do not collide

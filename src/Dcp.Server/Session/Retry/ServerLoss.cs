@@ -83,7 +83,7 @@ internal sealed class ServerLoss
         if (!loss.CanKeepSession() || (loss._server.FinalMessage is null && !loss.MayRecover()))
             return loss.EndSession();
 
-        var cause = await LossInvestigator.FindCauseAsync(session, loss.WasRunningStatement);
+        var cause = await LossInvestigator.FindCauseAsync(loss._server, loss.WasRunningStatement);
         return session.TryFinish() || cause == LossCause.Terminated ? loss.EndSession() : loss.Recover(cause);
     }
 
@@ -123,7 +123,7 @@ internal sealed class ServerLoss
     /// <summary>A standby also ends sessions that delay its replay, so a terminated request moves too.</summary>
     private async Task<RelayResult> FallBackAsync()
     {
-        var cause = await LossInvestigator.FindCauseAsync(_session, WasRunningStatement);
+        var cause = await LossInvestigator.FindCauseAsync(_server, WasRunningStatement);
         if (_session.TryFinish() || (cause == LossCause.Crash && WasRunningStatement))
             return EndSession();
         PrimaryFallback.RouteToPrimary(_session, _server, SentBytes, _server.FinalMessage);
@@ -254,6 +254,6 @@ internal sealed class ServerLoss
             && !_server.Replies.AwaitsPrepended
             && FinalMessages.IsUnread(_server) == true
         )
-            _session.ToClient.Run(_server, _session.Connection, _session.Statements, isIntercepted: false);
+            _session.ToClient.Run(_server, _session.Connection, isIntercepted: false);
     }
 }

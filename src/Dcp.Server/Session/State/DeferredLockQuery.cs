@@ -49,8 +49,7 @@ internal sealed class DeferredLockQuery
     private static bool IsServerWanted(ClientSession session, ServerConnection server) =>
         server.Pool.HasWaiters
         || server.CloseReason is not null
-        || server.Pool.Database.IsPaused
-        || server.Pool.PoolSet.IsAllPaused
+        || server.Pool.Constraints.IsPaused
         || session.Host is not { ShutdownRequest: null, TakeoverSender: null };
 
     private void Poll()

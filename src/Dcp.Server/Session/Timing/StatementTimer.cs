@@ -48,7 +48,7 @@ internal sealed class StatementTimer
                 ? session.Lease.StatementTimer ?? new StatementTimer(session)
                 : null;
         timer?.Configure(settings, traceConfig);
-        session.Lease.StatementTimer = session.ToClient.StatementTimer = timer;
+        session.Lease.StatementTimer = timer;
     }
 
     private void Configure(PoolerSettings settings, MetricsConfig? traceConfig)

@@ -212,7 +212,7 @@ internal static class PoolMetrics
         (PoolSample, (string, string)[])[] pools =
         [
             .. from pool in control.Host.Pools.All
-            let isPaused = pool.Database.IsPaused || control.Host.Pools.IsAllPaused
+            let isPaused = pool.Constraints.IsPaused
             select (
                 new PoolSample(pool, PoolRow.From(pool, clock), Counters.Sum(pool.CountersByReactor), isPaused),
                 new[]
