@@ -15,7 +15,10 @@ public sealed class StressTests(ITestOutputHelper output)
     [Fact]
     [Trait("Category", "Slow")]
     public Task No_client_is_lost_between_event_loops_in_a_long_run() =>
-        RunAsync(Environment.TickCount, TimeSpan.FromSeconds(RandomTests.ReadIntVariable("DCP_STRESS_SECONDS", 60)));
+        RunAsync(
+            RandomTests.ReadIntVariable("DCP_SIM_FIRST", 3),
+            TimeSpan.FromSeconds(RandomTests.ReadIntVariable("DCP_STRESS_SECONDS", 60))
+        );
 
     private async Task RunAsync(int seed, TimeSpan duration)
     {
