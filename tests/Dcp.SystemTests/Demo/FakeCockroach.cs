@@ -97,6 +97,7 @@ internal sealed class FakeCockroach : IDisposable
     /// <param name="postgresPort">Port of the PostgreSQL behind the nodes; 0 for none.</param>
     public FakeCockroach(int postgresPort = 0)
     {
+        Prerequisites.RequireProgram("python3");
         (CertificatePath, KeyPath) = _certificates.Issue("node", ownerOnlyKey: true, CockroachPlan.Addresses);
         File.Copy(_certificates.AuthorityPath, Path.Combine(_directory, "ca.crt"));
         File.Copy(CertificatePath, Path.Combine(_directory, "node.crt"));

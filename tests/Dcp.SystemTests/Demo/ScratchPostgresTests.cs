@@ -4,7 +4,6 @@ using Npgsql;
 
 namespace Dcp.SystemTests.Demo;
 
-[Trait("Category", "Tools")]
 public sealed class ScratchPostgresTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -33,7 +32,7 @@ public sealed class ScratchPostgresTests
     }
 
     [Fact]
-    public async Task A_downloaded_PostgreSQL_runs_and_includes_pgbench()
+    public async Task A_downloaded_PostgreSQL_runs_and_includes_its_clients()
     {
         using SharedTempDirectory folder = new();
         var programDirectory = await PostgresDownloader.DownloadAsync(folder["postgresql"], Cancellation);
@@ -46,7 +45,8 @@ public sealed class ScratchPostgresTests
         await using NpgsqlConnection connection = new(GetConnectionString(postgres));
         await connection.OpenAsync(Cancellation);
         Assert.Equal(1, await ScalarAsync(connection, "select 1"));
-        Assert.True(File.Exists(Path.Combine(programDirectory, "pgbench")));
+        foreach (var client in (string[])["psql", "pgbench"])
+            (await Tool.RunAsync(Path.Combine(programDirectory, client), ["--version"])).EnsureSuccess();
     }
 
     [Fact]

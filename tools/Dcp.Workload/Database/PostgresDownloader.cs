@@ -15,7 +15,9 @@ public static class PostgresDownloader
             -o "APT::Sandbox::User=$(id -un)"
         apt-get "$@" update
         server=$(apt-cache "$@" depends postgresql | sed -n 's/^ *Depends: \(postgresql-[0-9]*\)$/\1/p')
-        needed=$(apt-get "$@" install --simulate --reinstall --no-install-recommends "$server" | sed -n 's/^Inst \([^ ]*\) .*/\1/p')
+        client=postgresql-client-${server##*-}
+        needed=$(apt-get "$@" install --simulate --reinstall --no-install-recommends "$server" "$client" |
+            sed -n 's/^Inst \([^ ]*\) .*/\1/p')
         cd packages
         apt-get "$@" download $needed
         rm -rf "$folder.part"
@@ -23,10 +25,11 @@ public static class PostgresDownloader
         for package in *.deb; do dpkg-deb -x "$package" "$folder.part/root"; done
         cd "$folder.part"
         chmod 755 .
+        libraries=$(printf ':$here/%s' root/usr/lib/*-linux-gnu* root/lib/*-linux-gnu*)
         for program in root/usr/lib/postgresql/*/bin/*; do
             name=${program##*/}
             printf '%s\n' '#!/bin/sh' "here=\${0%/*}/.." \
-                "export LD_LIBRARY_PATH=\"\$here/$(echo root/usr/lib/*-linux-gnu*)\"" \
+                "export LD_LIBRARY_PATH=\"${libraries#:}\"" \
                 "exec \"\$here/$program\" \"\$@\"" >"bin/$name"
             chmod 755 "bin/$name"
         done
