@@ -7,6 +7,7 @@ namespace Dcp.SystemTests.Admin;
 /// <summary>
 /// Tests the console with psql, over TCP and the Unix socket, with real servers.
 /// </summary>
+[Trait("Category", "Smoke")]
 public sealed class ConsoleTests(PostgresFixture postgres)
 {
     [Fact]

@@ -5,7 +5,6 @@ using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Bench;
 
-[Trait("Category", "Tools")]
 public sealed class BenchTests : IDisposable
 {
     /// <summary>A round includes its logins, which the database is slow to answer on a busy machine.</summary>

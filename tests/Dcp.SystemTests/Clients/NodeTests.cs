@@ -6,6 +6,7 @@ namespace Dcp.SystemTests.Clients;
 /// Node's <c>pg</c>, with its defaults. <c>./test</c> installs it if npm is available. The test is skipped if neither
 /// Debian's package nor NODE_PATH provides it.
 /// </summary>
+[Trait("Category", "Smoke")]
 public sealed class NodeTests(PostgresFixture postgres)
 {
     private const string NodeScript = """

@@ -7,6 +7,7 @@ namespace Dcp.SystemTests.Clients;
 /// The clients that come with PostgreSQL: psql, pgbench in all its protocols, pg_dump and pg_restore. pgbench gets one
 /// thread per client, because PREPARE blocks a thread's other clients, whose transactions may hold all servers.
 /// </summary>
+[Trait("Category", "Smoke")]
 public sealed class PostgresClientTests(PostgresFixture postgres)
 {
     [Theory]

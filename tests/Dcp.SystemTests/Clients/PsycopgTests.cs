@@ -3,6 +3,7 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.Clients;
 
 /// <summary>Python's psycopg 3, with its defaults: it prepares a statement after five executions.</summary>
+[Trait("Category", "Smoke")]
 public sealed class PsycopgTests(PostgresFixture postgres)
 {
     private const string PythonScript = """

@@ -43,7 +43,6 @@ public sealed class ExperimentTests(PostgresFixture postgres)
     }
 
     [Fact]
-    [Trait("Category", "Tools")]
     public async Task An_interrupted_experiment_reports_its_runs_and_leaves_the_user_s_database_as_it_was()
     {
         await using var lab = await LabScope.CreateAsync();

@@ -3,7 +3,6 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.Cluster;
 
 /// <summary><c>dcp cluster</c> on the hosts of a lab, which are real members of a real cluster.</summary>
-[Trait("Category", "Tools")]
 public sealed class JoinAndLeaveTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-test-members-").FullName;

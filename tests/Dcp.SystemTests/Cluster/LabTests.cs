@@ -7,7 +7,6 @@ namespace Dcp.SystemTests.Cluster;
 /// <summary>
 /// Runs each fault once on a real cluster on this machine. Skipped, with the reason, without root or namespaces.
 /// </summary>
-[Trait("Category", "Tools")]
 public sealed class LabTests
 {
     [Fact]

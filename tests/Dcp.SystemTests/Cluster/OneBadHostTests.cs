@@ -6,7 +6,6 @@ namespace Dcp.SystemTests.Cluster;
 /// A fault on one host must not affect the others. Tested with a real Pacemaker, which may stop a resource on all hosts
 /// because of the result that an agent returns on one of them.
 /// </summary>
-[Trait("Category", "Tools")]
 public sealed class OneBadHostTests
 {
     private static readonly TimeSpan RecoveryTimeout = TimeSpan.FromMinutes(4);

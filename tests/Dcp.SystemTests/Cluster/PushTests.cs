@@ -5,7 +5,6 @@ namespace Dcp.SystemTests.Cluster;
 /// <summary>
 /// <c>push</c>, <c>rollback</c> and <c>status</c> on real Corosync and Pacemaker, with a real fence device.
 /// </summary>
-[Trait("Category", "Tools")]
 public sealed class PushTests
 {
     private const string ShowLimit = "$DCP admin --config /etc/dcp/dcp.ini SHOW CONFIG | grep max_client_conn";

@@ -4,6 +4,7 @@ using Npgsql;
 namespace Dcp.SystemTests.Cluster;
 
 /// <summary>dcp under its supervisor: it is restarted after a crash, but not after a shutdown.</summary>
+[Trait("Category", "Smoke")]
 public sealed class SupervisorTests(PostgresFixture postgres)
 {
     [Fact]

@@ -7,7 +7,6 @@ namespace Dcp.SystemTests.Cockroach;
 /// <summary>
 /// <c>bench/cockroachdb-check</c>, which is meant for a real cluster, run against the fake.
 /// </summary>
-[Trait("Category", "Tools")]
 public sealed class CheckScriptTests(PostgresFixture postgres)
 {
     private static readonly string s_scriptPath = Path.Combine(DcpBinary.Root, "bench", "cockroachdb-check");

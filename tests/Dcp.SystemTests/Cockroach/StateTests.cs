@@ -5,6 +5,7 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.Cockroach;
 
 /// <summary>Session state on one shared server of the fake for CockroachDB (which is not CockroachDB).</summary>
+[Trait("Category", "Smoke")]
 public sealed class StateTests(PostgresFixture postgres)
 {
     private const string TenantSql = "select coalesce(current_setting('app.tenant', true), '')";

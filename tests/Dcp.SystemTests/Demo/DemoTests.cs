@@ -7,7 +7,6 @@ using Dcp.Workload.Sampling;
 namespace Dcp.SystemTests.Demo;
 
 /// <summary>The demo as users run it, small.</summary>
-[Trait("Category", "Tools")]
 public sealed class DemoTests
 {
     private static readonly string[] SmallRunArguments =

@@ -7,7 +7,6 @@ using PuppeteerSharp;
 namespace Dcp.SystemTests.Demo;
 
 /// <summary>The report in a real browser, the distribution's Chromium.</summary>
-[Trait("Category", "Tools")]
 public sealed class ReportPageTests(BrowserFixture browser) : IClassFixture<BrowserFixture>, IAsyncLifetime
 {
     // Returns each chart's width and its number of long SVG paths, which are the plotted data.

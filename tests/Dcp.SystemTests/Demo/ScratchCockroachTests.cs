@@ -11,7 +11,6 @@ namespace Dcp.SystemTests.Demo;
 /// these tests show is that the command lines are the documented ones, in order, and that processes and files go away;
 /// nothing about CockroachDB itself.
 /// </summary>
-[Trait("Category", "Tools")]
 public sealed class ScratchCockroachTests
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

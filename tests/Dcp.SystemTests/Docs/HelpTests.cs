@@ -2,6 +2,7 @@ using Dcp.SystemTests.Support;
 
 namespace Dcp.SystemTests.Docs;
 
+[Trait("Category", "Smoke")]
 public sealed class HelpTests
 {
     /// <summary>The pages are embedded resources, which a native AOT build loads differently.</summary>

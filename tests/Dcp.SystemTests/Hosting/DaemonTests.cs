@@ -5,6 +5,7 @@ using Dcp.Workload.Database;
 namespace Dcp.SystemTests.Hosting;
 
 /// <summary>Starts dcp as service files and init scripts do: <c>-d</c>, <c>-u</c>, a pidfile.</summary>
+[Trait("Category", "Smoke")]
 public sealed class DaemonTests(PostgresFixture postgres) : IDisposable
 {
     private readonly SharedTempDirectory _files = new();

@@ -5,6 +5,7 @@ using Dcp.Tests.Conventions;
 namespace Dcp.SystemTests.Hosting;
 
 /// <summary>Runs the README's first examples unchanged, except for the ports.</summary>
+[Trait("Category", "Smoke")]
 public sealed class ReadmeTests(PostgresFixture postgres)
 {
     [Fact]

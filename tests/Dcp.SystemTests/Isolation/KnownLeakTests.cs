@@ -7,6 +7,7 @@ namespace Dcp.SystemTests.Isolation;
 /// disconnects; the next one checks its session.
 /// </summary>
 [Collection(nameof(IsolationFixture))]
+[Trait("Category", "Smoke")]
 public sealed class KnownLeakTests(IsolationFixture fixture)
 {
     /// <summary>

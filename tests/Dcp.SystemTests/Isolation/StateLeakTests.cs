@@ -8,6 +8,7 @@ namespace Dcp.SystemTests.Isolation;
 /// vector and a number; <c>DCP_ISOLATION_CASE=trigger/17</c> runs only that one.
 /// </summary>
 [Collection(nameof(IsolationFixture))]
+[Trait("Category", "Smoke")]
 public sealed class StateLeakTests(IsolationFixture rootFixture)
 {
     private static readonly string[]? s_selectedCase = Environment

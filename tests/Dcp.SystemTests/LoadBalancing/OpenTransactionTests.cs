@@ -3,6 +3,7 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.LoadBalancing;
 
 /// <summary>Strong reads on real standbys, while a transaction stays open and keeps writing.</summary>
+[Trait("Category", "Smoke")]
 public sealed class OpenTransactionTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.LoadBalancing;
 
 /// <summary>Policies, weights, backups, limits, agents and what operators set, on real sockets.</summary>
+[Trait("Category", "Smoke")]
 public sealed class PolicyTests(PostgresFixture postgres)
 {
     [Fact]

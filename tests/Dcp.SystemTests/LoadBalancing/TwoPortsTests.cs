@@ -6,6 +6,7 @@ using Npgsql;
 namespace Dcp.SystemTests.LoadBalancing;
 
 /// <summary>One port for writes and one for reads, as with HAProxy, served by dcp alone.</summary>
+[Trait("Category", "Smoke")]
 public sealed class TwoPortsTests(PostgresFixture postgres) : IDisposable
 {
     private readonly SharedTempDirectory _files = new();

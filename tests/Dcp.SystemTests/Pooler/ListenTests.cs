@@ -8,6 +8,7 @@ using Npgsql;
 namespace Dcp.SystemTests.Pooler;
 
 /// <summary>LISTEN in transaction pooling: one connection listens for all clients of a database.</summary>
+[Trait("Category", "Smoke")]
 public sealed class ListenTests(PostgresFixture postgres)
 {
     private const int ListenerCount = 200;

@@ -4,6 +4,7 @@ using Npgsql;
 namespace Dcp.SystemTests.Pooler;
 
 /// <summary>Authentication methods, with real clients and a real PostgreSQL.</summary>
+[Trait("Category", "Smoke")]
 public sealed class LoginTests(PostgresFixture postgres) : IDisposable
 {
     private readonly CertificateFiles _certificateFiles = new();

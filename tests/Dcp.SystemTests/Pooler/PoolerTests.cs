@@ -4,6 +4,7 @@ using Npgsql;
 namespace Dcp.SystemTests.Pooler;
 
 /// <summary>End-to-end tests of the pooler, with real clients and a real PostgreSQL.</summary>
+[Trait("Category", "Smoke")]
 public sealed class PoolerTests(PostgresFixture postgres)
 {
     [Theory]

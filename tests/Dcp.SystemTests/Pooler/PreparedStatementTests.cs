@@ -6,6 +6,7 @@ using NpgsqlTypes;
 namespace Dcp.SystemTests.Pooler;
 
 /// <summary>Drivers that prepare statements, with four clients per server.</summary>
+[Trait("Category", "Smoke")]
 public sealed class PreparedStatementTests(PostgresFixture postgres)
 {
     private const int ClientCount = 12;

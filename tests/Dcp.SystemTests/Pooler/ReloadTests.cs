@@ -4,6 +4,7 @@ using Npgsql;
 namespace Dcp.SystemTests.Pooler;
 
 /// <summary>A reload changes what has changed in the file, and touches nothing else.</summary>
+[Trait("Category", "Smoke")]
 public sealed class ReloadTests(PostgresFixture postgres) : IDisposable
 {
     private readonly CertificateFiles _certificateFiles = new();

@@ -7,6 +7,7 @@ namespace Dcp.SystemTests.Pooler;
 /// <summary>
 /// Npgsql's view of a lost server connection, with the database's real shutdown and termination errors.
 /// </summary>
+[Trait("Category", "Smoke")]
 public sealed class ServerLossTests(PostgresFixture postgres)
 {
     private const string CountSleepersSql = "select count(*) from pg_stat_activity where wait_event = 'PgSleep'";

@@ -4,6 +4,7 @@ using Npgsql;
 namespace Dcp.SystemTests.Pooler;
 
 /// <summary>Session state of clients that share a server, in transaction pooling.</summary>
+[Trait("Category", "Smoke")]
 public sealed class SessionStateTests(PostgresFixture postgres)
 {
     [Fact]

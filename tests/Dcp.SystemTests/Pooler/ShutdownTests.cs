@@ -4,6 +4,7 @@ using Npgsql;
 namespace Dcp.SystemTests.Pooler;
 
 /// <summary>SHUTDOWN WAIT_FOR_SERVERS and WAIT_FOR_CLIENTS, with clients in every state.</summary>
+[Trait("Category", "Smoke")]
 public sealed class ShutdownTests(PostgresFixture postgres)
 {
     [Fact]

@@ -5,6 +5,7 @@ using Dcp.SystemTests.Wire;
 namespace Dcp.SystemTests.Takeover;
 
 /// <summary>A prepared statement means the same after <c>-R</c>, although a new server has to parse it again.</summary>
+[Trait("Category", "Smoke")]
 public sealed class PreparedTakeoverTests(PostgresFixture postgres) : IClassFixture<PostgresFixture>
 {
     [Theory]

@@ -37,6 +37,7 @@ public sealed class EncryptionFixture : IAsyncLifetime
 /// <summary>
 /// server_tls_sslmode is libpq's sslmode: what each mode does with each kind of host is compared with psql.
 /// </summary>
+[Trait("Category", "Smoke")]
 public sealed class EncryptionTests(EncryptionFixture fixture) : IClassFixture<EncryptionFixture>
 {
     private const string IsSslSql = "select ssl from pg_stat_ssl where pid = pg_backend_pid()";

@@ -6,6 +6,7 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.Web;
 
 /// <summary>The web page over TLS, and the renewal of its certificate without a restart.</summary>
+[Trait("Category", "Smoke")]
 public sealed class WebTlsTests(PostgresFixture postgres) : IDisposable
 {
     private const string HostName = "page.example";

@@ -5,6 +5,7 @@ namespace Dcp.SystemTests.Wire;
 /// <summary>
 /// Sends the same messages directly and through the pooler. The responses must match, message for message.
 /// </summary>
+[Trait("Category", "Smoke")]
 public sealed class WireReplayTests(ReplayPoolers poolers) : IClassFixture<ReplayPoolers>
 {
     public static TheoryData<string, string> Scripts

@@ -6,7 +6,6 @@ using Dcp.Workload.Results;
 namespace Dcp.SystemTests.Workload;
 
 /// <summary><c>dcp workload compare</c>, as a user calls it.</summary>
-[Trait("Category", "Tools")]
 public sealed class CompareCommandTests(FlightsFixture flights, PostgresFixture postgres)
     : IClassFixture<FlightsFixture>,
         IDisposable

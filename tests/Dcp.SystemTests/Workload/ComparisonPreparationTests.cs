@@ -3,7 +3,6 @@ using Dcp.SystemTests.Support;
 namespace Dcp.SystemTests.Workload;
 
 /// <summary>The changes that <c>dcp workload compare</c> makes to a database before each run.</summary>
-[Trait("Category", "Tools")]
 public sealed class ComparisonPreparationTests(PostgresFixture postgres)
 {
     [Fact]

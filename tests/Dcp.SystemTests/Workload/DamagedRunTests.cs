@@ -7,7 +7,6 @@ using Dcp.Workload.Workloads.Ledger;
 namespace Dcp.SystemTests.Workload;
 
 /// <summary>Runs that lose clients, rows or their database.</summary>
-[Trait("Category", "Tools")]
 public sealed class DamagedRunTests(PostgresFixture postgres)
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

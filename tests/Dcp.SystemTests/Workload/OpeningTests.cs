@@ -5,7 +5,6 @@ using Dcp.Workload.Running;
 namespace Dcp.SystemTests.Workload;
 
 /// <summary>A run opens all connections before its clock starts. Tested with a low connection limit.</summary>
-[Trait("Category", "Tools")]
 public sealed class OpeningTests(FlightsFixture flights) : IClassFixture<FlightsFixture>
 {
     private const int ConnectionLimit = 5;

@@ -4,7 +4,6 @@ using Dcp.Workload.Running;
 namespace Dcp.SystemTests.Workload;
 
 /// <summary>A database that restarts during a run.</summary>
-[Trait("Category", "Tools")]
 public sealed class RestartTests
 {
     [Fact]

@@ -8,7 +8,6 @@ using Npgsql;
 namespace Dcp.SystemTests.Workload;
 
 /// <summary>Samples the statistics of a real PostgreSQL while it runs statements.</summary>
-[Trait("Category", "Tools")]
 public sealed class RunSamplingTests : IAsyncLifetime
 {
     private ScratchPostgres? _postgres;

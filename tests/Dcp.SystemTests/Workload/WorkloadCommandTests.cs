@@ -5,7 +5,6 @@ using Dcp.Workload.Results;
 namespace Dcp.SystemTests.Workload;
 
 /// <summary>The <c>dcp workload</c> commands, run as a user would.</summary>
-[Trait("Category", "Tools")]
 public sealed class WorkloadCommandTests(FlightsFixture flights, PostgresFixture postgres)
     : IClassFixture<FlightsFixture>,
         IDisposable

@@ -4,7 +4,6 @@ using Dcp.Workload.Workloads;
 namespace Dcp.SystemTests.Workload;
 
 /// <summary>Runs every workload with the dcp executable.</summary>
-[Trait("Category", "Tools")]
 public sealed class WorkloadProgramTests(PostgresFixture postgres)
 {
     public static TheoryData<string> WorkloadNames => [.. WorkloadRegistry.All.Select(w => w.Name).Except(["ledger"])];

@@ -7,7 +7,6 @@ using Npgsql;
 
 namespace Dcp.SystemTests.Workload;
 
-[Trait("Category", "Tools")]
 public sealed class WorkloadRunTests(FlightsFixture flights, PostgresFixture postgres) : IClassFixture<FlightsFixture>
 {
     private static readonly Dictionary<string, string> FastArguments = new() { ["delay"] = "1", ["batch_size"] = "4" };

@@ -6,7 +6,6 @@ using Npgsql;
 
 namespace Dcp.SystemTests.Workload.Flights;
 
-[Trait("Category", "Tools")]
 public sealed class FlightsInteractionTests(PostgresFixture postgres)
 {
     [Theory]

@@ -6,7 +6,7 @@ using Dcp.Workload.Running;
 
 namespace Dcp.SystemTests.Workload.Script;
 
-[Trait("Category", "Tools")]
+[Trait("Category", "Smoke")]
 public sealed class ScriptRunTests(PostgresFixture postgres) : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-script").FullName;

@@ -8,7 +8,6 @@ using Dcp.Workload.Workloads.Train;
 
 namespace Dcp.SystemTests.Workload.Train;
 
-[Trait("Category", "Tools")]
 public sealed class TrainTests(PostgresFixture postgres)
 {
     private static readonly Dictionary<string, string> FastArguments = new()

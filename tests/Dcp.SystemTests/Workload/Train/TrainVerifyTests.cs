@@ -4,7 +4,6 @@ using Dcp.Workload;
 namespace Dcp.SystemTests.Workload.Train;
 
 /// <summary>Verification of data with deliberate errors.</summary>
-[Trait("Category", "Tools")]
 public sealed class TrainVerifyTests(PostgresFixture postgres)
 {
     [Theory]
