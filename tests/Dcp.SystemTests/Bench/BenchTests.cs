@@ -200,7 +200,7 @@ public sealed class BenchTests : IDisposable
             "--seconds",
             "60",
         ];
-        ProcessStartInfo info = new("env", ["--default-signal=INT", .. command])
+        ProcessStartInfo info = new(command[0], command[1..])
         {
             RedirectStandardError = true,
             RedirectStandardOutput = true,

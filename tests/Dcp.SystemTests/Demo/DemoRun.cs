@@ -34,17 +34,9 @@ internal sealed class DemoRun : IAsyncDisposable
         // An unprivileged PostgreSQL must be able to reach its data directory under this one.
         var root = Path.Combine(Path.GetTempPath(), $"dcp-demo-test-{Guid.NewGuid():N}");
         Directory.CreateDirectory(Path.Combine(root, "tmp"));
-        // Tests that run in the background of a shell have SIGINT ignored, and would pass that on.
         ProcessStartInfo info = new(
-            "env",
-            [
-                "--default-signal=INT",
-                await DcpBinary.GetPathAsync(),
-                "demo",
-                "--out",
-                Path.Combine(root, "out"),
-                .. arguments,
-            ]
+            await DcpBinary.GetPathAsync(),
+            ["demo", "--out", Path.Combine(root, "out"), .. arguments]
         )
         {
             RedirectStandardOutput = true,

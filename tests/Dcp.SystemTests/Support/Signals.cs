@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.InteropServices;
 
 namespace Dcp.SystemTests.Support;
@@ -17,6 +18,19 @@ public static partial class Signals
 
     /// <returns>False when there is no such process any more.</returns>
     public static bool Send(int pid, int signal) => SendSignal(pid, signal) == 0;
+
+    /// <summary>Restores the default action if this process ignores the signal. A handler stays.</summary>
+    public static void StopIgnoring(int signal)
+    {
+        var line = File.ReadLines("/proc/self/status")
+            .First(line => line.StartsWith("SigIgn:", StringComparison.Ordinal));
+        var ignored = ulong.Parse(line.Split('\t')[1], NumberStyles.HexNumber, CultureInfo.InvariantCulture);
+        if ((ignored & (1UL << (signal - 1))) != 0)
+            SetHandler(signal, 0);
+    }
+
+    [LibraryImport("libc", EntryPoint = "signal")]
+    private static partial nint SetHandler(int signal, nint handler);
 
     [LibraryImport("libc", EntryPoint = "kill")]
     private static partial int SendSignal(int pid, int signal);

@@ -12,6 +12,10 @@ internal static class TestEnvironment
 
     private static async Task PrepareOnceAsync()
     {
+        // A script's background jobs ignore these signals, and so would the programs that tests interrupt.
+        Signals.StopIgnoring(Signals.Int);
+        Signals.StopIgnoring(Signals.Quit);
+
         if (!PostgresPrograms.AreInstalled)
             await PostgresDownloader.DownloadAsync(TestContext.Current.CancellationToken);
 
