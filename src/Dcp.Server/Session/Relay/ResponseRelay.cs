@@ -8,17 +8,17 @@ using Dcp.Wire;
 
 namespace Dcp.Server.Session;
 
-/// <summary>What happens to the present message of the server.</summary>
+/// <summary>The handling of the server's present message.</summary>
 internal enum MessageAction : byte
 {
-    /// <summary>It answers dcp itself, or has to be rewritten.</summary>
+    /// <summary>The message answers dcp itself, or has to be rewritten.</summary>
     Withhold,
     Forward,
 
-    /// <summary>It has to arrive whole before dcp can decide.</summary>
+    /// <summary>The message has to arrive whole before dcp can decide.</summary>
     Buffer,
 
-    /// <summary>It is a ReadyForQuery that has to follow the parameters that the request has changed.</summary>
+    /// <summary>A ReadyForQuery has to follow the parameters that the request has changed.</summary>
     ForwardAfterParameters,
 }
 

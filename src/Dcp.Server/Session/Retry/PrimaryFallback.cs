@@ -40,10 +40,10 @@ internal static class PrimaryFallback
     /// Records the response to a request in a transaction that cannot move. If the standby has rejected it as
     /// unsupported, its next transactions go to the primary.
     /// </summary>
-    internal static void RecordResponse(ReadRouter router, in BufferedResponse response)
+    internal static void RecordResponse(ClientSession session, in BufferedResponse response)
     {
         if (response.Error is { } error && GetRouteReason(error) == RouteReason.Rejected && !IsReadOnlyViolation(error))
-            router.RequirePrimary();
+            session.ReadRouter!.RequirePrimary();
     }
 
     /// <summary>Sends the request to the primary. If a standby has refused it, similar ones go there at once.</summary>

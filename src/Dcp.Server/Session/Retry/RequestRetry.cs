@@ -236,7 +236,7 @@ internal sealed class RequestRetry(ClientSession session)
             return reason;
         if (canSwitchServer)
             return PrimaryFallback.IsRequired(response) ? RetryReasons.StandbyRejected : RetryReasons.None;
-        PrimaryFallback.RecordResponse(session.ReadRouter!, response);
+        PrimaryFallback.RecordResponse(session, response);
         return RetryReasons.None;
     }
 
