@@ -129,11 +129,12 @@ internal sealed class SettingLog
         for (var i = _changes.Count - 1; i >= 0; i--)
         {
             var change = _changes[i];
+            // A value that may be NULL, next to code that may hide it, is too little reason to doubt pg_settings.
+            var isComputed = change is { Source: ChangeSource.Code, Name: not null } && !SettingNames.IsUnlisted(name);
+            var mayCodeHide = _mayCodeSetLocal && change.Kind != StepKind.Set && !isComputed;
             if (change.IsLocal != false)
                 hasLocalChange |= change.Name is null || change.Targets(name);
-            else if (
-                change.MayReset(name, dialect) && (hasLocalChange || (_mayCodeSetLocal && change.Kind != StepKind.Set))
-            )
+            else if (change.MayReset(name, dialect) && (hasLocalChange || mayCodeHide))
                 return true;
             else if (change.Kind == StepKind.Set ? change.Is(name) : change.IsDirect && change.Targets(name))
                 return false;

@@ -82,9 +82,15 @@ internal static class RegressionSequences
         )
             yield return [Connect(Setting.DateStyle), Send(sql)];
 
-        // The client chooses the database's default, next to code that dcp cannot read.
-        foreach (var function in (string[])["set_timezone", "within_timezone"])
-            yield return [Connect(Setting.TimeZone), Send($"select public.{function}('utc'), public.run('select 1')")];
+        // The client chooses the database's default, next to code that may set a local value. Unlike the time zone,
+        // DateStyle has the same default in every installation.
+        foreach (var function in (string[])["set_datestyle", "within_datestyle"])
+        {
+            var call = $"select public.{function}('ISO, MDY')";
+            yield return [Connect(Setting.DateStyle), Send($"{call}, public.run('select 1')")];
+            yield return [Connect(Setting.DateStyle), Send($"begin; {call}, public.run('select 1')"), Send("commit")];
+            yield return [Connect(Setting.DateStyle), Send($"{call}; do $$ begin set local work_mem = 99; end $$")];
+        }
 
         // Later requests of a pipeline see the startup value.
         yield return
