@@ -41,6 +41,8 @@ internal static unsafe partial class OpenSsl
     internal const int GetTagCommand = 0x10;
     internal const int SetTagCommand = 0x11;
 
+    private const ulong NoCleanupAtExit = 0x80000;
+
     private const string SslLibrary = "libssl";
     private const string CryptoLibrary = "libcrypto";
 
@@ -344,12 +346,18 @@ internal static unsafe partial class OpenSsl
         )
         && ((delegate* unmanaged[Cdecl]<nint, int>)function)(0) == 1;
 
+    [LibraryImport(CryptoLibrary, EntryPoint = "OPENSSL_init_crypto")]
+    private static partial int Initialize(ulong options, nint settings);
+
     private static string? Load()
     {
         NativeLibrary.SetDllImportResolver(typeof(OpenSsl).Assembly, static (name, _, _) => ResolveLibrary(name));
-        return ResolveLibrary(SslLibrary) != 0 && ResolveLibrary(CryptoLibrary) != 0
-            ? null
-            : $"TLS requires the system's OpenSSL: could not load {SslLibrary}{s_librarySuffixes[0]}";
+        if (ResolveLibrary(SslLibrary) == 0 || ResolveLibrary(CryptoLibrary) == 0)
+            return $"TLS requires the system's OpenSSL: could not load {SslLibrary}{s_librarySuffixes[0]}";
+
+        // By default, OpenSSL frees the state of all threads at exit, while they may still use it or free it too.
+        // Only the first call into the library can turn that off.
+        return Initialize(NoCleanupAtExit, 0) == 1 ? null : "could not initialize the system's OpenSSL";
     }
 
     private static nint ResolveLibrary(string name)
