@@ -82,14 +82,13 @@ internal static class RegressionSequences
         )
             yield return [Connect(Setting.DateStyle), Send(sql)];
 
-        // The client chooses the database's default, next to code that may set a local value. Unlike the time zone,
-        // DateStyle has the same default in every installation.
-        foreach (var function in (string[])["set_datestyle", "within_datestyle"])
+        // The client chooses the database's default, next to code that may set a local value.
+        foreach (var (setting, call) in CallsThatSetDefaults())
         {
-            var call = $"select public.{function}('ISO, MDY')";
-            yield return [Connect(Setting.DateStyle), Send($"{call}, public.run('select 1')")];
-            yield return [Connect(Setting.DateStyle), Send($"begin; {call}, public.run('select 1')"), Send("commit")];
-            yield return [Connect(Setting.DateStyle), Send($"{call}; do $$ begin set local work_mem = 99; end $$")];
+            yield return [Connect(setting), Send($"{call}, public.run('select 1')")];
+            yield return [Connect(setting), Send($"begin; {call}, public.run('select 1')"), Send("commit")];
+            yield return [Connect(setting), Send($"{call}; do $$ begin set local work_mem = 99; end $$")];
+            yield return [Connect(setting), Send(new Run("", call), new Run("", "select public.run('select 1')"))];
         }
 
         // Later requests of a pipeline see the startup value.
@@ -99,6 +98,14 @@ internal static class RegressionSequences
             Send(new Run("", "select 1"), new Run("", "reset all"), new Sync(), new Query(StateSql)),
         ];
     }
+
+    private static IEnumerable<(Setting Setting, string Call)> CallsThatSetDefaults() =>
+        [
+            (Setting.DateStyle, "select public.set_datestyle('ISO, MDY')"),
+            (Setting.DateStyle, "select public.within_datestyle('ISO, MDY')"),
+            (Setting.TimeZone, "select public.set_timezone('utc')"),
+            (Setting.TimeZone, "select public.within_timezone('utc')"),
+        ];
 
     /// <summary>The client chooses the database's default, which no query can tell from a RESET.</summary>
     private static IEnumerable<Step[]> UndoneResetSequences() =>
@@ -317,6 +324,16 @@ internal static class RegressionSequences
                 commit,
             ];
         }
+
+        foreach (var (setting, call) in CallsThatSetDefaults())
+            yield return
+            [
+                Connect(setting),
+                Send("begin"),
+                Send($"{call}, public.run('select 1')"),
+                Send(conflict),
+                commit,
+            ];
 
         // The data of a COPY has been sent behind the request that fails.
         Statement copy = new("copy public.log from stdin") { CopyData = "1\n" };

@@ -295,6 +295,9 @@ public sealed class PostgresServer : IAsyncDisposable
             ["synchronous_commit"] = "off",
             ["full_page_writes"] = "off",
 
+            // Otherwise the results would depend on the time zone that initdb finds on this machine.
+            ["timezone"] = "UTC",
+
             // These help only with large, long-lived data. Here they would waste CPU.
             ["autovacuum"] = "off",
             ["jit"] = "off",
