@@ -133,7 +133,7 @@ internal static class CibUpdater
         var prefix = ResourceNames.Fence("");
         return
         [
-            .. from id in configuration.Elements("resources").Elements("primitive").Select(GetId)
+            .. from id in MemberChange.GetFenceDevices(configuration)
             where id.StartsWith(prefix, StringComparison.Ordinal)
             select id[prefix.Length..],
         ];

@@ -122,7 +122,7 @@ internal static class MemberChange
             await ExternalTool.GetOutputAsync(["cibadmin", "--query", "--scope", "resources"]).ConfigureAwait(false)
         );
 
-    private static HashSet<string> GetFenceDevices(XElement cib) =>
+    internal static HashSet<string> GetFenceDevices(XElement cib) =>
         [
             .. cib.Descendants("primitive")
                 .Where(primitive => primitive.Attribute("class")?.Value == "stonith")
