@@ -36,6 +36,9 @@ internal readonly record struct SettingChange(
     /// <summary>No command tag shows this reset, because it is a set_config with NULL.</summary>
     internal bool IsSilentReset { get; private init; }
 
+    /// <summary>This is a reset only if a value that the server computes is NULL.</summary>
+    internal bool IsComputed { get; init; }
+
     /// <summary>The client has sent a PREPARE before this change, which is not captured yet either.</summary>
     internal bool FollowsPrepare { get; init; }
 

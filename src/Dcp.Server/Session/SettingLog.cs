@@ -130,8 +130,8 @@ internal sealed class SettingLog
         {
             var change = _changes[i];
             // A value that may be NULL, next to code that may hide it, is too little reason to doubt pg_settings.
-            var isComputed = change is { Source: ChangeSource.Code, Name: not null } && !SettingNames.IsUnlisted(name);
-            var mayCodeHide = _mayCodeSetLocal && change.Kind != StepKind.Set && !isComputed;
+            var trustsSource = change.IsComputed && !SettingNames.IsUnlisted(name);
+            var mayCodeHide = _mayCodeSetLocal && change.Kind != StepKind.Set && !trustsSource;
             if (change.IsLocal != false)
                 hasLocalChange |= change.Name is null || change.Targets(name);
             else if (change.MayReset(name, dialect) && (hasLocalChange || mayCodeHide))
@@ -240,7 +240,8 @@ internal sealed class SettingLog
     }
 
     /// <summary>Records that the last statement may have reset a setting that it seems to set.</summary>
-    internal void OnPossibleReset(string name) => _changes.Add(new(StepKind.Reset, ChangeSource.Code, name));
+    internal void OnPossibleReset(string name) =>
+        _changes.Add(new(StepKind.Reset, ChangeSource.Code, name) { IsComputed = true });
 
     /// <summary>Records a change that the log cannot show.</summary>
     internal void MarkIncomplete() => IsIncomplete = true;

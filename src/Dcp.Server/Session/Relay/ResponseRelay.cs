@@ -230,7 +230,6 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
         var header = _scanner.Header;
         if (_assembler!.Add(part, out var body) != AssembleResult.Message)
             return RelayResult.Accepted;
-        _action = MessageAction.Withhold;
         var result = HandleMessage(server, (BackendCode)_scanner.Type, body);
         if (_action == MessageAction.Forward)
         {
