@@ -325,6 +325,10 @@ internal static class RegressionSequences
             ];
         }
 
+        var setDefault = Send("select public.set_search_path('\"$user\", public'), public.run('select 1')");
+        yield return [Connect(Setting.SearchPath), Send("begin"), setDefault, SendRetried(conflict), commit];
+
+        // The server reports these settings, so the client gets the conflict instead of a replay.
         foreach (var (setting, call) in CallsThatSetDefaults())
             yield return
             [
