@@ -3,12 +3,15 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using Dcp.Net;
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Notifications;
 
 /// <summary>The hubs by database and address. Any thread.</summary>
-internal sealed class ListenHubs(IReadOnlyList<Reactor> reactors)
+internal sealed class ListenHubs(IReadOnlyList<Reactor> reactors, MemoryBudget memory)
 {
+    internal MemoryBudget Memory => memory;
+
     /// <summary>Weak, so that the hubs of a removed database are collected with it.</summary>
     private readonly ConditionalWeakTable<
         Database,

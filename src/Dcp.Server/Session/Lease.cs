@@ -294,7 +294,7 @@ internal sealed class Lease(ClientSession session)
         return session.Fail(error?.WithSeverity("FATAL") ?? lossError, clientReason);
     }
 
-    /// <summary>Ends the lease because the client moves to another process and takes its server along.</summary>
+    /// <summary>Ends the lease without giving the server back, because it gets a new owner.</summary>
     internal ServerConnection? DetachForTransfer() => Server is null ? null : End();
 
     /// <summary>

@@ -44,11 +44,11 @@ internal sealed class SessionHost
         Log = log;
         Console = console;
         Reactors = reactors;
-        ListenHubs = new ListenHubs(reactors);
         LoginPenalty = new LoginPenalty(reactors[0].Clock);
         Verifications = new VerificationQueue(this);
         CancelKeys = new CancelKeys(() => registry.Settings.PeerId);
         Memory = new MemoryBudget(reactors);
+        ListenHubs = new ListenHubs(reactors, Memory);
         LoopDelays = [.. reactors.Select(reactor => new LoopDelay(reactor, log))];
         _sessionSets = [.. reactors.Select(reactor => new SessionSet(reactor, Memory))];
         _statementStores = [.. reactors.Select(_ => new StatementStore(Memory, reactors.Count))];

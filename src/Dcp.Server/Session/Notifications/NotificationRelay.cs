@@ -39,7 +39,7 @@ internal static class NotificationRelay
         };
 
     internal static Subscription CreateSubscription(ClientSession session) =>
-        new(session.Signal, session.Counters, session.Host.Memory)
+        new(session.Signal, session.Counters, session.Host.ListenHubs.Memory)
         {
             ClientProcessId = session.ToClient.ClientProcessId,
             NeedsChannelCapture = () => session.StateTracker is { NeedsCapture: true },
