@@ -122,12 +122,13 @@ internal sealed class StateCostMonitor(IPoolerControl control)
         if (count == 0 || (tracker.ReplacementCount += count) < MinReplacements)
             return;
 
-        var text = Printable.Sanitize(
-            $"{pool.GetName()}: dcp keeps replacing server connections: {replacements.LastReason}."
-                + (replacements.LastCause is { } cause ? DescribeTopCause(cause) : "")
-        );
-        if (log.Problems.Add(ProblemKind.State, GetReplacementSubject(pool), text, count, ReplacementAdvice))
-            log.Warn($"{text} {ReplacementAdvice}");
+        Problem problem = new(ProblemKind.State, Severity.Warning, GetReplacementSubject(pool))
+        {
+            Summary = $"{pool.GetName()}: dcp keeps replacing server connections: {replacements.LastReason}.",
+            Evidence = DescribeTopCause(replacements.LastCause),
+            Remedy = ReplacementAdvice,
+        };
+        log.AddProblem(problem, count);
     }
 
     private void ResolveReplacements(Pool pool, Tracker tracker)
@@ -140,14 +141,15 @@ internal sealed class StateCostMonitor(IPoolerControl control)
 
     private void Report(Pool pool, Tracker tracker, StateCause? topCause)
     {
-        var log = control.Host.Log;
-        var text = Printable.Sanitize(
-            $"{pool.GetName()}: session state is expensive: {tracker.Share * 100:F0} % of transactions cause a state query or a reset."
-                + (topCause is null ? "" : DescribeTopCause(topCause))
+        control.Host.Log.SetProblem(
+            new Problem(ProblemKind.State, Severity.Warning, pool.GetName())
+            {
+                Summary =
+                    $"{pool.GetName()}: session state is expensive: {tracker.Share * 100:F0} % of transactions cause a state query or a reset.",
+                Evidence = DescribeTopCause(topCause),
+                Remedy = GetAdvice(topCause),
+            }
         );
-        var advice = GetAdvice(topCause);
-        if (log.Problems.Add(ProblemKind.State, pool.GetName(), text, tracker.IsReported ? 0 : 1, advice))
-            log.Warn($"{text} {advice}");
         tracker.IsReported = true;
     }
 
@@ -159,8 +161,8 @@ internal sealed class StateCostMonitor(IPoolerControl control)
         tracker.Costs = null;
     }
 
-    private static string DescribeTopCause(StateCause topCause) =>
-        $" The top statement, {Finding.Quote(topCause.Statement.Text)}, {topCause.Reason}.";
+    private static string DescribeTopCause(StateCause? topCause) =>
+        topCause is null ? "" : $"The top statement, {Finding.Quote(topCause.Statement.Text)}, {topCause.Reason}.";
 
     /// <summary>A function that sets something is not harmless: the next client would get the setting.</summary>
     private static string GetAdvice(StateCause? topCause) =>

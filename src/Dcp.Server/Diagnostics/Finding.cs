@@ -4,11 +4,22 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Diagnostics;
 
 /// <summary>A cause of slowness in a pool, and the formats of its numbers.</summary>
-/// <param name="Text">The cause with its evidence, without the pool's name.</param>
-/// <param name="Advice">The remedy.</param>
-internal sealed record Finding(ProblemKind Kind, string Text, string Advice)
+/// <param name="Summary">The cause, without the pool's name.</param>
+internal sealed record Finding(ProblemKind Kind, string Summary, string Evidence, string Remedy)
 {
     private const int MaxStatementLength = 100;
+
+    /// <param name="isStalled">A client has waited long for a server.</param>
+    internal Problem ToProblem(string poolName, bool isStalled)
+    {
+        var isCritical = isStalled || Kind is ProblemKind.Database or ProblemKind.Lock or ProblemKind.Overload;
+        return new Problem(Kind, isCritical ? Severity.Critical : Severity.Warning, poolName)
+        {
+            Summary = $"{poolName}: {Summary}",
+            Evidence = Evidence,
+            Remedy = Remedy,
+        };
+    }
 
     internal static string Quote(string statement) =>
         statement.Length <= MaxStatementLength ? $"\"{statement}\"" : $"\"{statement[..MaxStatementLength]}...\"";

@@ -1,5 +1,4 @@
 using Dcp.Server.Pools;
-using Dcp.Server.Sql;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Diagnostics;
@@ -33,7 +32,7 @@ internal sealed class PoolMonitor(Pool pool)
     private ProblemKind? _overloadKind;
 
     /// <summary>The kinds that the log has mentioned since the trouble began, as bits.</summary>
-    private int _loggedKindMask;
+    private long _loggedKindMask;
 
     /// <summary>The last activity snapshot; null if there is no recent one. Any thread may read.</summary>
     internal ActivitySnapshot? Activity { get; private set; }
@@ -144,16 +143,13 @@ internal sealed class PoolMonitor(Pool pool)
         reportedKind = finding?.Kind;
         if (finding is not null)
         {
-            var (text, advice) = (
-                Printable.Sanitize($"{pool.GetName()}: {finding.Text}"),
-                Printable.Sanitize(finding.Advice)
-            );
-            log.Problems.Add(finding.Kind, pool.GetName(), text, previousKind == reportedKind ? 0 : 1, advice);
+            var problem = finding.ToProblem(pool.GetName(), new Symptoms(_load, _load, _time).IsStalled);
+            log.Problems.Set(problem);
 
             // A pool on the edge between two causes must not fill the log.
-            var bit = 1 << (int)finding.Kind;
+            var bit = 1L << (int)finding.Kind;
             if ((_loggedKindMask & bit) == 0)
-                log.Warn($"{text} {advice}");
+                log.Warn(problem.Text);
             _loggedKindMask |= bit;
         }
 

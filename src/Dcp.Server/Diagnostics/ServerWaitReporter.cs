@@ -1,6 +1,5 @@
 using Dcp.Server.Pools;
 using Dcp.Server.Session;
-using Dcp.Server.Sql;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Diagnostics;
@@ -67,13 +66,12 @@ internal sealed class ServerWaitReporter(SessionHost host)
 
     private async Task ReportAsync(string operation, List<ServerConnection> servers)
     {
-        const string advice = "KILL_CLIENT disconnects a client.";
-        var newOccurrences = _waitSampleCount == MinSamples ? 1 : 0;
-        var text = $"{operation} is waiting for {await DescribeAsync(host, servers)}.";
-        if (
-            _waitSampleCount >= MinSamples
-            && host.Log.Problems.Add(ProblemKind.Wait, ProblemSubject, text, newOccurrences, advice)
-        )
-            host.Log.Warn($"{text} {advice}");
+        Problem problem = new(ProblemKind.Wait, Severity.Warning, ProblemSubject)
+        {
+            Summary = $"{operation} is waiting for {await DescribeAsync(host, servers)}.",
+            Remedy = "KILL_CLIENT disconnects a client.",
+        };
+        if (_waitSampleCount >= MinSamples)
+            host.Log.SetProblem(problem);
     }
 }

@@ -73,7 +73,8 @@ internal sealed class SlowPoolAnalyzer(
         return new Finding(
             ProblemKind.Overload,
             $"clients are giving up: {FormatNumber(abandonedRate)} requests per second are abandoned after "
-                + $"{FormatDuration(symptoms.MeanAbandonedWait)}, and {FormatNumber(completedRate)} complete.{clientsText}",
+                + $"{FormatDuration(symptoms.MeanAbandonedWait)}, and {FormatNumber(completedRate)} complete.",
+            clientsText,
             "Retries add to the load, so retry less often and use exponential backoff."
                 + (pool.Settings.QueueTimeout > TimeSpan.Zero ? "" : " Set queue_timeout to fail fast.")
         );
@@ -94,7 +95,8 @@ internal sealed class SlowPoolAnalyzer(
             ? null
             : new Finding(
                 ProblemKind.Database,
-                $"the database at {silentHost.Entry.Target} is not responding.{QueueText}",
+                $"the database at {silentHost.Entry.Target} is not responding.",
+                QueueText,
                 "Check its host and the network. A larger pool will not help."
             );
     }
@@ -125,7 +127,8 @@ internal sealed class SlowPoolAnalyzer(
                 + $"{(middle.Statement is { } statement ? $" in {Quote(statement)}" : "")}, and {countText} behind that";
         return new Finding(
             ProblemKind.Lock,
-            $"{ownerText} holds a lock{state}. {queueText}{exampleText}.{QueueText}",
+            $"{ownerText} holds a lock{state}.",
+            $"{queueText}{exampleText}.{QueueText}",
             $"{remedy} With lock_timeout, waiting statements fail instead of filling the pool."
         );
     }
@@ -203,12 +206,12 @@ internal sealed class SlowPoolAnalyzer(
         var stuckText = FormatCount(stuckCount, "statement has", "statements have");
         return new Finding(
             ProblemKind.Transaction,
-            $"{oldest.Name} has been idle in transaction for {FormatDuration(oldest.Duration)}{lastStatementText}."
-                + (
-                    idleHolders.Length > 1
-                        ? $" Idle transactions hold {idleHolders.Length} of {_poolSnapshot.InUseCount} connections."
-                        : ""
-                )
+            $"{oldest.Name} has been idle in transaction for {FormatDuration(oldest.Duration)}{lastStatementText}.",
+            (
+                idleHolders.Length > 1
+                    ? $" Idle transactions hold {idleHolders.Length} of {_poolSnapshot.InUseCount} connections."
+                    : ""
+            )
                 + (stuckCount > 0 ? $" {stuckText} been stuck since then, possibly on its locks." : "")
                 + QueueText,
             $"KILL_CLIENT {oldest.ClientId} disconnects it. End transactions sooner, or set idle_transaction_timeout."
@@ -234,7 +237,8 @@ internal sealed class SlowPoolAnalyzer(
                 : $"{largestGroup.First().Name} holds one";
         return new Finding(
             ProblemKind.Pinned,
-            $"clients are pinned to {pinnedHolders.Length} of {ServersText}. {clientsText} ({largestGroup.Key.PinReason}).{QueueText}",
+            $"clients are pinned to {pinnedHolders.Length} of {ServersText}.",
+            $"{clientsText} ({largestGroup.Key.PinReason}).{QueueText}",
             pool.Settings.PoolMode == PoolMode.Session
                 ? "Set pool_mode = transaction, or raise pool_size to the number of clients."
                 : "Release that state sooner, or set pinned_idle_timeout. SHOW HOLDERS lists the clients."
@@ -252,7 +256,8 @@ internal sealed class SlowPoolAnalyzer(
             ? new Finding(
                 ProblemKind.Lock,
                 $"transactions are waiting for each other's locks: on average {FormatNumber(activity.MeanBlockedCount)} of {ServersText}, "
-                    + $"most often in {Quote(statement)}.{QueueText}",
+                    + $"most often in {Quote(statement)}.",
+                QueueText,
                 "A larger pool will not help. Update contended rows last in a transaction, or spread the updates."
             )
             : null;
@@ -262,7 +267,8 @@ internal sealed class SlowPoolAnalyzer(
         if (IsOpeningServers)
             return new Finding(
                 ProblemKind.Pool,
-                $"the database is slow to accept new connections.{QueueText}",
+                $"the database is slow to accept new connections.",
+                QueueText,
                 "Check the entry's host and port with 'dcp check --ask'. min_pool_size keeps connections open."
             );
         if (
@@ -271,14 +277,16 @@ internal sealed class SlowPoolAnalyzer(
         )
             return new Finding(
                 ProblemKind.Pool,
-                $"{limit.SettingName} = {limit.Max} has been reached, and this pool has {ServersText}.{QueueText}",
+                $"{limit.SettingName} = {limit.Max} has been reached, and this pool has {ServersText}.",
+                QueueText,
                 "Raise the limit if the database can handle more connections."
             );
         return activity is { FailureReason: null }
             ? DiagnoseDatabaseLoad(activity)
             : new Finding(
                 ProblemKind.Pool,
-                $"the pool is full with {ServersText}.{QueueText}{DescribeTopConsumers(null)}",
+                $"the pool is full with {ServersText}.",
+                QueueText + DescribeTopConsumers(null),
                 "Raise pool_size if the database has spare cores. "
                     + (
                         activity is null
@@ -292,20 +300,23 @@ internal sealed class SlowPoolAnalyzer(
     private Finding DiagnoseDatabaseLoad(ActivitySnapshot snapshot)
     {
         var cores = pool.Database.Config.AutoPoolCores;
-        var evidence =
+        var load =
             $"on average {FormatNumber(snapshot.MeanActiveCount)} statements are using CPU or disk"
-            + $"{(cores > 0 ? $", on {Plural.Format(cores, "core")}" : "")}.{QueueText}{DescribeTopConsumers(snapshot.TopStatement)}";
+            + $"{(cores > 0 ? $", on {Plural.Format(cores, "core")}" : "")}.";
+        var evidence = QueueText + DescribeTopConsumers(snapshot.TopStatement);
         if (cores > 0 ? snapshot.MeanActiveCount >= cores : snapshot.MeanActiveCount * 2 >= _poolSnapshot.Servers.Count)
             return new Finding(
                 ProblemKind.Busy,
-                $"the database is busy: {evidence}",
+                $"the database is busy: {load}",
+                evidence,
                 "Optimize the statements, or send fewer. A larger pool "
                     + (cores > 0 ? "will not help." : "helps only if the database has more cores than that.")
             );
         var idleShare = symptoms.IdleShare;
         return new Finding(
             ProblemKind.Pool,
-            $"the pool is too small with {ServersText}, and the database has spare capacity: {evidence}"
+            $"the pool is too small with {ServersText}, and the database has spare capacity: {load}",
+            evidence
                 + (idleShare >= 0.5 ? $" Transactions are idle for {FormatPercent(idleShare)} of their time." : ""),
             pool.AutoSizer is null
                 ? "Raise pool_size, or set it to auto."

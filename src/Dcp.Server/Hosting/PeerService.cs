@@ -94,8 +94,7 @@ internal sealed class PeerService(SessionHost host, Transport transport)
         {
             var text =
                 $"peer_port: cannot listen on {endPoint}: {ListenAddresses.DescribeFailure(endPoint, exception)}";
-            if (host.Log.Problems.Add(ProblemKind.Listen, name, text))
-                host.Log.Warn(text);
+            host.Log.AddProblem(ListenFailures.CreateProblem(name, text) with { Severity = Severity.Warning });
             return false;
         }
     }

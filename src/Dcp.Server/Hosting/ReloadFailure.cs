@@ -16,9 +16,12 @@ internal static class ReloadFailure
         ConfigProblem[] errors = [.. problems.Where(problem => problem.Severity == ProblemSeverity.Error)];
         var moreErrorsText = errors.Length > 1 ? $" (and {Plural.Format(errors.Length - 1, "more error")})" : "";
         _ = log.Problems.Add(
-            ProblemKind.Config,
-            file,
-            $"the configuration was not reloaded, and the previous one is still in use: {errors[0]}{moreErrorsText}"
+            new Problem(ProblemKind.Config, Severity.Warning, file)
+            {
+                Summary =
+                    $"the configuration was not reloaded, and the previous one is still in use: {errors[0]}{moreErrorsText}",
+                Remedy = "Correct the file, and run RELOAD. 'dcp check' lists all errors.",
+            }
         );
         log.Error(
             $"configuration not reloaded: {Plural.Format(errors.Length, "error")}; the previous one is still in use"

@@ -59,7 +59,8 @@ internal sealed class WebServerManager(IPoolerControl control, TimeProvider cloc
         }
         catch (IOException exception) when (!isRequired)
         {
-            if (Log.Problems.Add(ProblemKind.Listen, ProblemSubject, exception.Message))
+            var problem = ListenFailures.CreateProblem(ProblemSubject, exception.Message);
+            if (Log.Problems.Add(problem with { Severity = Severity.Warning }))
                 Log.Warn($"{exception.Message}; retrying every second");
         }
     }

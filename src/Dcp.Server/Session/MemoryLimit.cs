@@ -98,8 +98,9 @@ internal static class MemoryLimit
         var detail =
             $"dcp uses {memory.UsedBytes >> 20} MB of its heap limit of {memory.Limit >> 20} MB, "
             + $"and refuses {refused} that would take it above {memory.GetLimit(use) >> 20} MB.";
-        if (log.Problems.Add(ProblemKind.Memory, ProblemSubject, detail, advice: Advice))
-            log.Warn($"{detail} {Advice}");
+        log.AddProblem(
+            new Problem(ProblemKind.Memory, Severity.Critical, ProblemSubject) { Summary = detail, Remedy = Advice }
+        );
 
         // Free buffers count as used, and may be all that the next client lacks.
         session.Reactor.BlockPool.Trim();

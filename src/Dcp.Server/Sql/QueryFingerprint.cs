@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Sql;
 
@@ -50,15 +51,7 @@ internal ref struct QueryFingerprint
     }
 
     /// <summary>As text for people: nothing in it can end a line or change how the rest is shown.</summary>
-    internal static string ToText(ReadOnlySpan<byte> fingerprint) =>
-        fingerprint.ContainsAnyExceptInRange((byte)' ', (byte)'~')
-            ? string.Concat(Encoding.UTF8.GetString(fingerprint).Select(c => IsPrintable(c) ? c : '\uFFFD'))
-            : Encoding.ASCII.GetString(fingerprint);
-
-    private static bool IsPrintable(char c) =>
-        !char.IsControl(c)
-        && char.GetUnicodeCategory(c)
-            is not (UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator);
+    internal static string ToText(ReadOnlySpan<byte> fingerprint) => Printable.Decode(fingerprint);
 
     private bool Write(ReadOnlySpan<byte> sql)
     {

@@ -111,10 +111,12 @@ internal sealed class Resolver(
         }
     }
 
-    private void ReportFailure(string name, string reason)
-    {
-        var text = $"the host name {name} does not resolve: {reason}";
-        if (log?.Problems.Add(ProblemKind.Dns, name, text) == true)
-            log.Warn(text);
-    }
+    private void ReportFailure(string name, string reason) =>
+        log?.AddProblem(
+            new Problem(ProblemKind.Dns, Severity.Warning, name)
+            {
+                Summary = $"the host name {name} does not resolve: {reason}",
+                Remedy = "Correct the name or its DNS record, or check the name server.",
+            }
+        );
 }

@@ -11,9 +11,6 @@ internal sealed class LoopDelay(Reactor reactor, PoolerLog log)
     /// <summary>A single stall, such as the migration of a virtual machine, needs no action.</summary>
     private const int MinStallCount = 5;
 
-    private const string Advice =
-        "Check for a CPU limit, a busy host or swapping. If the loop uses a whole core, raise reactors.";
-
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_minStall = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan s_windowLength = TimeSpan.FromSeconds(60);
@@ -48,11 +45,16 @@ internal sealed class LoopDelay(Reactor reactor, PoolerLog log)
             _current.Max = delay;
         if (delay < s_minStall || ++_current.StallCount < MinStallCount)
             return;
-        var text =
-            $"Event loop {reactor.Index} has stalled {_current.StallCount} times within a minute, "
-            + $"and delayed its clients by up to {_current.Max.TotalMilliseconds:0} ms.";
-        if (log.Problems.Add(ProblemKind.Delay, Subject, text, advice: Advice))
-            log.Warn($"{text} {Advice}");
+        log.AddProblem(
+            new Problem(ProblemKind.Delay, Severity.Warning, Subject)
+            {
+                Summary =
+                    $"Event loop {reactor.Index} has stalled {_current.StallCount} times within a minute, "
+                    + $"and delayed its clients by up to {_current.Max.TotalMilliseconds:0} ms.",
+                Remedy =
+                    "Check for a CPU limit, a busy host or swapping. If the loop uses a whole core, raise reactors.",
+            }
+        );
     }
 
     private void OnTimer()

@@ -49,7 +49,12 @@ internal sealed partial class PoolerLog(ILogger logger, Func<LogSwitches> connec
     /// <summary>Logs that no host of the database can be reached.</summary>
     internal void DatabaseUnreachable(string name, string text)
     {
-        if (Problems.Add(ProblemKind.Database, name, text))
+        Problem problem = new(ProblemKind.Database, Severity.Critical, name)
+        {
+            Summary = text,
+            Remedy = "Start the database, or correct the entry's host and port.",
+        };
+        if (Problems.Add(problem))
             LogDatabaseUnreachable(text);
     }
 

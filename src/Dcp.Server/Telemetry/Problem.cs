@@ -1,109 +1,46 @@
 namespace Dcp.Server.Telemetry;
 
-/// <summary>A present or past problem on this host.</summary>
-/// <param name="EndedAt">The end of the problem; null while it continues.</param>
-/// <param name="Count">The number of occurrences since it began. For the log, the number of lost lines.</param>
-internal sealed record Problem(
-    ProblemKind Kind,
-    string Subject,
-    string Text,
-    DateTimeOffset StartedAt,
-    DateTimeOffset? EndedAt,
-    long Count
-)
+/// <summary>
+/// A current or past problem of this process. The code that detects it decides every field, and the console,
+/// <c>dcp top</c>, the dashboard and the metrics only display them.
+/// </summary>
+/// <param name="Subject">The file, address, database or pool. With the kind, it identifies the problem.</param>
+internal sealed record Problem(ProblemKind Kind, Severity Severity, string Subject)
 {
-    /// <summary>The end of <see cref="Text"/> that says what to do; null if the text has no such part.</summary>
-    internal string? Advice { get; init; }
-}
+    /// <summary>One sentence that names the subject and says what is wrong.</summary>
+    internal required string Summary
+    {
+        get;
+        init => field = ToSentences(value);
+    }
 
-internal enum ProblemKind
-{
-    /// <summary>Lines of the log cannot be written.</summary>
-    Log,
+    /// <summary>The figures, clients and statements behind the summary; empty if it needs none.</summary>
+    internal string Evidence
+    {
+        get;
+        init => field = ToSentences(value);
+    } = "";
 
-    /// <summary>An address cannot be listened on.</summary>
-    Listen,
+    /// <summary>The steps that end the problem. A step that disconnects clients must say so.</summary>
+    internal required string Remedy
+    {
+        get;
+        init => field = ToSentences(value);
+    }
 
-    /// <summary>The name of a host does not resolve.</summary>
-    Dns,
+    /// <summary>Set by <see cref="Problems"/>, as are the end and the count.</summary>
+    internal DateTimeOffset StartedAt { get; init; }
 
-    /// <summary>No host of a database can be reached.</summary>
-    Database,
+    /// <summary>Null while the problem continues.</summary>
+    internal DateTimeOffset? EndedAt { get; init; }
 
-    /// <summary>The limit of open files keeps new clients out.</summary>
-    Files,
+    /// <summary>The number of occurrences since it began. For the log, the number of lost lines.</summary>
+    internal long Count { get; init; }
 
-    /// <summary>Clients of a database wait, because none of its hosts has the required role.</summary>
-    Hosts,
+    /// <summary>The whole problem on one line.</summary>
+    internal string Text => Evidence.Length == 0 ? $"{Summary} {Remedy}" : $"{Summary} {Evidence} {Remedy}";
 
-    /// <summary>The configuration was changed and cannot be used: the previous one is still in use.</summary>
-    Config,
-
-    /// <summary>A password_command fails: there is no password for new server connections.</summary>
-    Password,
-
-    /// <summary>A large share of a busy pool's transactions cause a state probe or a reset.</summary>
-    State,
-
-    /// <summary>A server that was considered clean still had a client's session state.</summary>
-    Audit,
-
-    /// <summary>Logins fail: those of clients, those of dcp to the database, or auth_query.</summary>
-    Login,
-
-    /// <summary>Clients wait for a server, and the database is not known to be the reason.</summary>
-    Pool,
-
-    /// <summary>Clients wait for a server, and the servers in use are busy running statements.</summary>
-    Busy,
-
-    /// <summary>A client is idle in a transaction.</summary>
-    Transaction,
-
-    /// <summary>Statements wait for locks.</summary>
-    Lock,
-
-    /// <summary>Clients wait for a server, because others keep theirs between transactions.</summary>
-    Pinned,
-
-    /// <summary>Clients give up while they wait.</summary>
-    Overload,
-
-    /// <summary>PAUSE or a shutdown waits for clients to release their servers.</summary>
-    Wait,
-
-    /// <summary>Requests or clients are refused, because dcp is near its memory limit.</summary>
-    Memory,
-
-    /// <summary>An event loop is often late, which delays all its clients.</summary>
-    Delay,
-}
-
-internal static class ProblemKindLabels
-{
-    internal static string ToLabel(this ProblemKind kind) =>
-        kind switch
-        {
-            ProblemKind.Log => "log",
-            ProblemKind.Listen => "listen",
-            ProblemKind.Dns => "dns",
-            ProblemKind.Database => "database",
-            ProblemKind.Files => "files",
-            ProblemKind.Hosts => "hosts",
-            ProblemKind.Config => "config",
-            ProblemKind.Password => "password",
-            ProblemKind.State => "state",
-            ProblemKind.Audit => "audit",
-            ProblemKind.Login => "login",
-            ProblemKind.Pool => "pool",
-            ProblemKind.Busy => "busy",
-            ProblemKind.Transaction => "transaction",
-            ProblemKind.Lock => "lock",
-            ProblemKind.Pinned => "pinned",
-            ProblemKind.Overload => "overload",
-            ProblemKind.Wait => "wait",
-            ProblemKind.Memory => "memory",
-            ProblemKind.Delay => "delay",
-            _ => throw new ArgumentOutOfRangeException(nameof(kind)),
-        };
+    /// <summary>A text may contain a client's names, and end with another program's error message.</summary>
+    private static string ToSentences(string text) =>
+        Printable.Sanitize(text.Trim()) is var line && line is "" or [.., '.' or '?'] ? line : $"{line}.";
 }

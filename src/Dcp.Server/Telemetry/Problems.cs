@@ -1,8 +1,7 @@
 namespace Dcp.Server.Telemetry;
 
 /// <summary>
-/// The present and past problems on this host, for the console, the page and metrics. The log mentions each once, when
-/// it begins. Any thread.
+/// The one list of current and past problems, which every view displays. Any thread.
 /// </summary>
 internal sealed class Problems(TimeProvider clock)
 {
@@ -13,20 +12,27 @@ internal sealed class Problems(TimeProvider clock)
     private readonly Dictionary<(ProblemKind, string), Problem> _problems = [];
     private readonly long[] _totalsByKind = new long[Enum.GetValues<ProblemKind>().Length];
 
-    /// <summary>Present problems first, then the latest past ones.</summary>
+    /// <summary>The current problems, the worst first, and then the latest past ones.</summary>
     internal IReadOnlyList<Problem> All
     {
         get
         {
+            Problem[] problems;
             lock (_lock)
-                return
-                [
-                    .. _problems
-                        .Values.OrderBy(problem => problem.EndedAt is not null)
-                        .ThenByDescending(problem => problem.StartedAt),
-                ];
+                problems = [.. _problems.Values];
+            var isCurrent = problems
+                .OrderByDescending(problem => problem.StartedAt)
+                .ToLookup(problem => problem.EndedAt is null);
+            return
+            [
+                .. isCurrent[true].OrderByDescending(problem => problem.Severity).ThenBy(problem => problem.Kind),
+                .. isCurrent[false],
+            ];
         }
     }
+
+    /// <summary>The current problems, the worst first.</summary>
+    internal IReadOnlyList<Problem> Current => [.. All.TakeWhile(problem => problem.EndedAt is null)];
 
     /// <summary>
     /// The number of occurrences of this kind since the start. For the log, the number of lost lines.
@@ -51,37 +57,13 @@ internal sealed class Problems(TimeProvider clock)
             return _problems.Values.Count(problem => problem.Kind == kind && problem.EndedAt is null);
     }
 
-    /// <summary>Notes an occurrence of a problem.</summary>
-    /// <param name="subject">The address, name or file that has the problem.</param>
-    /// <param name="advice">Sentences that follow the text and say what to do.</param>
+    /// <summary>Records occurrences of an event, such as a failed login.</summary>
     /// <returns>True if the problem is new and should be logged.</returns>
-    internal bool Add(ProblemKind kind, string subject, string text, int count = 1, string? advice = null)
-    {
-        if (advice is not null)
-            text = $"{text} {advice}";
-        lock (_lock)
-        {
-            _totalsByKind[(int)kind] += count;
-            if (_problems.TryGetValue((kind, subject), out var existing) && existing.EndedAt is null)
-            {
-                _problems[(kind, subject)] = existing with
-                {
-                    Text = text,
-                    Advice = advice,
-                    Count = existing.Count + count,
-                };
-                return false;
-            }
+    internal bool Add(Problem problem, int count = 1) => Record(problem, firstCount: count, laterCount: count);
 
-            if (existing is null && _problems.Count >= MaxPastProblems)
-                EvictOldest();
-            _problems[(kind, subject)] = new Problem(kind, subject, text, clock.GetUtcNow(), null, count)
-            {
-                Advice = advice,
-            };
-            return true;
-        }
-    }
+    /// <summary>Records or updates a lasting state, such as a full pool. It counts as one occurrence.</summary>
+    /// <returns>True if the problem is new and should be logged.</returns>
+    internal bool Set(Problem problem) => Record(problem, firstCount: 1, laterCount: 0);
 
     /// <summary>Ends a problem.</summary>
     /// <returns>False if there was none.</returns>
@@ -92,6 +74,26 @@ internal sealed class Problems(TimeProvider clock)
             if (!_problems.TryGetValue((kind, subject), out var existing) || existing.EndedAt is not null)
                 return false;
             _problems[(kind, subject)] = existing with { EndedAt = clock.GetUtcNow() };
+            return true;
+        }
+    }
+
+    private bool Record(Problem problem, int firstCount, int laterCount)
+    {
+        var key = (problem.Kind, problem.Subject);
+        lock (_lock)
+        {
+            if (_problems.TryGetValue(key, out var existing) && existing.EndedAt is null)
+            {
+                _totalsByKind[(int)problem.Kind] += laterCount;
+                _problems[key] = problem with { StartedAt = existing.StartedAt, Count = existing.Count + laterCount };
+                return false;
+            }
+
+            if (existing is null && _problems.Count >= MaxPastProblems)
+                EvictOldest();
+            _totalsByKind[(int)problem.Kind] += firstCount;
+            _problems[key] = problem with { StartedAt = clock.GetUtcNow(), Count = firstCount };
             return true;
         }
     }

@@ -29,7 +29,7 @@ public sealed partial class LostLinesTests : IDisposable
             logger.Flush();
             var problem = Assert.Single(logger.Problems.All);
             Assert.Equal((ProblemKind.Log, 2, null), (problem.Kind, problem.Count, problem.EndedAt));
-            Assert.Equal($"cannot write to {LogPath}: No space left on device", problem.Text);
+            Assert.Equal($"cannot write to {LogPath}: No space left on device.", problem.Summary);
 
             System.IO.File.Delete(LogPath);
             log.Reopen();
@@ -99,7 +99,7 @@ public sealed partial class LostLinesTests : IDisposable
         var file = Path.Combine(_directory, "later", "dcp.log");
         using (LineLoggerProvider logger = new(TimeProvider.System, toStderr: false, file))
         {
-            Assert.Equal($"cannot open {file}: No such file or directory", Assert.Single(logger.Problems.All).Text);
+            Assert.Equal($"cannot open {file}: No such file or directory.", Assert.Single(logger.Problems.All).Summary);
             CreateLog(logger).Note("one");
             logger.Flush();
             Directory.CreateDirectory(Path.GetDirectoryName(file)!);

@@ -62,7 +62,7 @@ public sealed class MemoryLimitTests
         Assert.Null(Parse(client, "s", "echo small").Error);
         Assert.Contains(
             "refuses new clients",
-            world.Login("alice", "pgbouncer").Execute("SHOW PROBLEMS").Rows[^1],
+            world.Login("alice", "pgbouncer").Execute("SHOW PROBLEMS").Rows[5],
             StringComparison.Ordinal
         );
         world.Pooler.Host.Memory.OtherBytes = 0;

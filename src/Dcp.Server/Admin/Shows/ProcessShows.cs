@@ -38,20 +38,20 @@ internal sealed class ProblemsShow() : Show<Problem>("PROBLEMS", Table)
 {
     internal static readonly Table<Problem> Table =
     [
-        Text(
-                "kind",
-                "log, listen, dns, database, files, hosts, config, password, state or audit; or a [cause of "
-                    + "slowness](troubleshooting.md#why-is-my-application-slow): login, pool, busy, transaction, lock, "
-                    + "pinned, overload or wait",
-                p => p.Kind.ToLabel()
-            )
-            .Json(),
+        Text("kind", "one of the [kinds of problems](troubleshooting.md#problems)", p => p.Kind.ToLabel()).Json(),
         Text("subject", "the file, address, name, database or pool", p => p.Subject).Json(),
         Text("since", "start time", p => FormatTime(p.StartedAt)),
         Text("until", "end time; NULL if ongoing", p => FormatTime(p.EndedAt)),
         Int8("count", "occurrences; for kind log, lines lost", p => p.Count),
-        Text("text", "description and suggested fix", p => p.Text).Json(),
-        Text("advice", p => p.Advice).JsonOnly(),
+        Text("text", "summary, evidence and remedy on one line", p => p.Text).Json(),
+        Text("advice", p => p.Remedy).JsonOnly(),
+        Text("severity", "critical, warning, or info for a state that an operator has chosen", p =>
+                p.Severity.ToLabel()
+            )
+            .Json(),
+        Text("summary", "what is wrong", p => p.Summary).Json(),
+        Text("evidence", "supporting figures, clients and statements; may be empty", p => p.Evidence).Json(),
+        Text("remedy", "how to end the problem", p => p.Remedy).Json(),
     ];
 
     private protected override async ValueTask<IEnumerable<Problem>> GetRowsAsync(ConsoleContext context)

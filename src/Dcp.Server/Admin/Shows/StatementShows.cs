@@ -3,6 +3,7 @@ using Dcp.Server.Pools;
 using Dcp.Server.QueryStats;
 using Dcp.Server.Session;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin.Shows;
 

@@ -2,6 +2,7 @@ using Dcp.Server.Config;
 using Dcp.Server.Config.Ini;
 using Dcp.Server.Config.Schema;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Diagnostics;
 

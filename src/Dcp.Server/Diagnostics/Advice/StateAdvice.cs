@@ -1,6 +1,7 @@
 using Dcp.Server.Config;
 using Dcp.Server.Session;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Diagnostics;
 

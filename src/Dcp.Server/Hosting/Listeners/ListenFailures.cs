@@ -36,6 +36,14 @@ internal sealed class ListenFailures(bool isStrict, bool isTakeover, Action<stri
     /// <summary>A name could not be resolved, so there may be more addresses.</summary>
     internal bool HasUnresolvedNames { get; private set; }
 
+    /// <summary>The problem of an address that dcp keeps trying to listen on.</summary>
+    internal static Problem CreateProblem(string subject, string summary) =>
+        new(ProblemKind.Listen, Severity.Critical, subject)
+        {
+            Summary = summary,
+            Remedy = "Make the address available, or configure another one. dcp keeps trying.",
+        };
+
     /// <exception cref="SocketException">The address is required.</exception>
     internal void Add(EndPoint endPoint, SocketException exception, string ownerPrefix = "")
     {
@@ -111,7 +119,7 @@ internal sealed class ListenFailures(bool isStrict, bool isTakeover, Action<stri
     private void AddMissing(SocketError error, string subject, string text)
     {
         MissingAddresses.Add(subject);
-        _ = Problems?.Add(ProblemKind.Listen, subject, text);
+        _ = Problems?.Add(CreateProblem(subject, text));
         Add(error, text, Problems is null ? "" : "; retrying every second");
     }
 }

@@ -30,9 +30,12 @@ internal sealed class ListenerRepair(
             _ = log.Problems.Resolve(ProblemKind.Files, OpenFilesSubject);
         else
             _ = log.Problems.Add(
-                ProblemKind.Files,
-                OpenFilesSubject,
-                $"close to the limit of {FileLimit.GetCurrent()} open files: new clients wait until others disconnect"
+                new Problem(ProblemKind.Files, Severity.Critical, OpenFilesSubject)
+                {
+                    Summary =
+                        $"close to the limit of {FileLimit.GetCurrent()} open files: new clients wait until others disconnect",
+                    Remedy = "Close unused connections, or raise the limit: LimitNOFILE in systemd, or ulimit -n.",
+                }
             );
 
         // Not on the reactor, because the system may block on another process that listens at a socket's path.

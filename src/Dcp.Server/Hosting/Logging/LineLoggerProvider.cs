@@ -164,7 +164,7 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObs
 
     void ILogSinkObserver.OnLinesLost(LogSink sink, string text, int lineCount)
     {
-        if (sink == _previousFileSink || !Problems.Add(ProblemKind.Log, sink.Name, text, lineCount))
+        if (sink == _previousFileSink || !Problems.Add(CreateProblem(sink.Name, text), lineCount))
             return;
         var now = _clock.GetUtcNow();
         var line = FormatLine(now, text);
@@ -177,6 +177,13 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObs
 
     void ILogSinkObserver.OnRecovered(LogSink sink) => Problems.Resolve(ProblemKind.Log, sink.Name);
 
+    private static Problem CreateProblem(string output, string summary) =>
+        new(ProblemKind.Log, Severity.Warning, output)
+        {
+            Summary = summary,
+            Remedy = "Check the log's directory, permissions and disk space, or the program that reads it.",
+        };
+
     private void SendToSyslog(LogLevel level, DateTimeOffset now, string text)
     {
         if (Syslog is not { } syslog)
@@ -187,7 +194,7 @@ internal sealed class LineLoggerProvider : ILoggerProvider, ILogger, ILogSinkObs
         if (failure is not null)
         {
             _isSyslogFailing = true;
-            _ = Problems.Add(ProblemKind.Log, "syslog", $"cannot write the log to syslog: {failure}");
+            _ = Problems.Add(CreateProblem("syslog", $"cannot write the log to syslog: {failure}"));
         }
         else if (_isSyslogFailing)
         {

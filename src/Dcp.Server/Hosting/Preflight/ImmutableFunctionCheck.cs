@@ -1,5 +1,6 @@
 using Dcp.Server.Config;
 using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Hosting;
 

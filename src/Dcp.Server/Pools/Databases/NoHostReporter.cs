@@ -64,13 +64,18 @@ internal static class NoHostReporter
 
         if (targets.NoHostSince is null && (waitingCount == 0 || clock.GetElapsedTime(oldestWaitSince) < s_minWait))
             return;
-        var isNew = targets.NoHostSince is null;
+
         targets.NoHostSince ??= oldestWaitSince;
         var clientsText = waitingCount == 1 ? "client waiting" : "clients waiting";
         var text =
             $"{database.Name}: {reason}, {waitingCount} {clientsText}, {SecondsSince(clock, targets.NoHostSince.Value)} s";
-        if (pools.Log.Problems.Add(ProblemKind.Hosts, database.Name, text, isNew ? 1 : 0))
-            pools.Log.Warn(text);
+        pools.Log.SetProblem(
+            new Problem(ProblemKind.Hosts, Severity.Critical, database.Name)
+            {
+                Summary = text,
+                Remedy = "Start or promote a host. SHOW TARGETS has each host's state and role.",
+            }
+        );
     }
 
     private static void ReportRecovery(Database database, TargetSet targets, long since, PoolSet pools)

@@ -64,11 +64,14 @@ internal static class SessionAudit
         }
         else
         {
-            var message =
-                $"{poolName}: the audit found state that dcp had not tracked, and reset it: {string.Join(", ", findings)}. "
-                + "Check harmless_functions and any functions recently changed outside dcp.";
-            pool.PoolSet.Log.Problems.Add(ProblemKind.Audit, poolName, message);
-            pool.PoolSet.Log.Warn(message);
+            Problem problem = new(ProblemKind.Audit, Severity.Warning, poolName)
+            {
+                Summary =
+                    $"{poolName}: the audit found state that dcp had not tracked, and reset it: {string.Join(", ", findings)}.",
+                Remedy = "Check harmless_functions and any functions recently changed outside dcp.",
+            };
+            pool.PoolSet.Log.Problems.Add(problem);
+            pool.PoolSet.Log.Warn(problem.Text);
         }
 
         return server.IsUsable ? null : server.ConnectionLostError;

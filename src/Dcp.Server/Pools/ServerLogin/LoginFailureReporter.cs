@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Dcp.Server.Sql;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
@@ -105,8 +104,11 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
 
         AddProblem(
             ClientsSubject,
-            $"clients cannot log in: {error.Message}. The most recent was {clientLogName}.",
-            error.SqlState is ['2', '8', ..] ? "Check the client's user name and password." : "See 'dcp help messages'."
+            $"clients cannot log in: {error.Message}.",
+            error.SqlState is ['2', '8', ..]
+                ? "Check the client's user name and password."
+                : "See 'dcp help messages'.",
+            $"The most recent was {clientLogName}."
         );
     }
 
@@ -122,14 +124,21 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
         }
     }
 
-    private void AddProblem(string subject, string text, string advice)
+    private void AddProblem(string subject, string summary, string remedy, string evidence = "")
     {
         lock (_gate)
         {
             if (_lastFailedAtBySubject.Count >= MaxProblems && !_lastFailedAtBySubject.ContainsKey(subject))
                 return;
             _lastFailedAtBySubject[subject] = clock.GetTimestamp();
-            problems.Add(ProblemKind.Login, subject, Printable.Sanitize(text), advice: Printable.Sanitize(advice));
+            problems.Add(
+                new Problem(ProblemKind.Login, Severity.Critical, subject)
+                {
+                    Summary = summary,
+                    Evidence = evidence,
+                    Remedy = remedy,
+                }
+            );
         }
     }
 

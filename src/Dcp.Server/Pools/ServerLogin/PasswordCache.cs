@@ -78,9 +78,13 @@ internal sealed class PasswordCache(
 
         if (result.Password is null)
         {
-            var text = $"could not refresh the password for {subject}: {result.LogMessage}";
-            if (log.Problems.Add(ProblemKind.Password, subject, text))
-                log.Warn(text);
+            log.AddProblem(
+                new Problem(ProblemKind.Password, Severity.Critical, subject)
+                {
+                    Summary = $"could not refresh the password for {subject}: {result.LogMessage}",
+                    Remedy = "Run password_command as dcp's user, and fix its error.",
+                }
+            );
         }
         else if (log.Problems.Resolve(ProblemKind.Password, subject))
         {

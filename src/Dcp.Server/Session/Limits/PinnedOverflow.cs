@@ -1,7 +1,7 @@
 using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
-using Dcp.Server.Sql;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Session;
 

@@ -114,13 +114,11 @@ function ofHost(state) {
   return state.problems.filter((text) => !hasLine(text)).map((text) => {
     const diagnosis = state.diagnoses.find((one) => one.text === text);
     if (!diagnosis) return bad(text);
-    const { kind, subject, advice } = diagnosis;
+    const { kind, subject, severity, summary, evidence, remedy } = diagnosis;
     const pool = state.pools.find((other) => subject === `${other.database}/${other.user}`);
-    const grave = kind === 'login' || kind === 'lock' || kind === 'overload' || (kind !== 'state' && pool?.maxWaitMs > longWaitMs);
+    const grave = severity === 'critical';
     const at = pool && [kind === 'state' ? 'costs' : kind === 'login' ? 'pools' : 'clients', pool.rowKey];
-    // The first sentence or clause after the subject is the answer. The rest is its evidence.
-    const [, head, evidence] = text.slice(0, -advice.length - 1).match(/^(.*?: .*?(?:[.:](?= )|$))(.*)$/s) ?? [null, text, ''];
-    return { grave, text: head, evidence, advice, at };
+    return { grave, text: summary, evidence: evidence && ` ${evidence}`, advice: remedy, at };
   });
 }
 

@@ -60,7 +60,6 @@ internal sealed class ReportEndpoints(IPoolerControl control, TimeProvider clock
             var endPoints = control.Listeners.Select(listener => listener.EndPoint);
             json.WriteString("connect", ConnectHint.FormatCommand(registry.Config, [.. endPoints]));
             json.WriteNumber("readAt", (registry.ReloadedAt ?? control.StartedAt).ToUnixTimeMilliseconds());
-            var problems = control.Host.Log.Problems.All.Where(problem => problem.EndedAt is null);
-            json.WriteObjects("problems", problems, s_problem.WriteJson);
+            json.WriteObjects("problems", control.Host.Log.Problems.Current, s_problem.WriteJson);
         });
 }

@@ -38,13 +38,12 @@ internal sealed class StatusWriter(IPoolerControl control, TimeProvider clock)
         json.WriteObjects("pools", Show.SortPools(host.Pools.All), WritePool);
         json.WriteObjects("databases", DatabaseRow.ReadAll(host.Registry), DatabasesShow.Table.WriteJson);
         control.Diagnostics.MarkWatched();
-        Problem[] problems = [.. host.Log.Problems.All.Where(problem => problem.EndedAt is null)];
+        var problems = host.Log.Problems.Current;
         json.WriteStartArray("problems");
         foreach (var problem in problems)
             json.WriteStringValue(problem.Text);
         json.WriteEndArray();
-        var diagnoses = problems.Where(problem => problem.Advice is not null);
-        json.WriteObjects("diagnoses", diagnoses, ProblemsShow.Table.WriteJson);
+        json.WriteObjects("diagnoses", problems, ProblemsShow.Table.WriteJson);
         json.WriteObjects("targets", TargetRow.ReadAll(control, clock), WriteTarget);
         json.WriteObjects("frontends", control.Frontends.All.Select(FrontendRow.From), FrontendsShow.Table.WriteJson);
         json.WriteObject("cluster", control.Cluster, WriteCluster);

@@ -26,14 +26,28 @@ internal static class MetricsCollector
     /// <summary>The metrics of problems on this host.</summary>
     private static MetricFamily[] CollectProblems(Problems problems)
     {
-        MetricFamily activeProblems = new(
+        var current = problems.Current;
+        MetricFamily listed = new(
+            "dcp.problem.active",
+            "{problem}",
+            MetricType.Gauge,
+            "Current problems by kind and severity, as listed by SHOW PROBLEMS."
+        );
+        foreach (var (key, count) in current.CountBy(problem => (problem.Kind, problem.Severity)))
+            listed.Add(count, ("kind", key.Kind.ToLabel()), ("severity", key.Severity.ToLabel()));
+
+        // Installed alert rules fire for any kind in this metric, so it leaves out what an operator has planned.
+        MetricFamily unplanned = new(
             "dcp.problem.count",
             "{problem}",
             MetricType.UpDownCounter,
-            "Current problems, as listed by SHOW PROBLEMS."
+            "Current problems by kind, except those of severity info, such as a pause."
         );
         foreach (var kind in Enum.GetValues<ProblemKind>())
-            activeProblems.Add(problems.GetActiveCount(kind), ("kind", kind.ToLabel()));
+            unplanned.Add(
+                current.Count(problem => problem.Kind == kind && problem.Severity > Severity.Info),
+                ("kind", kind.ToLabel())
+            );
         MetricFamily lostLines = new(
             "dcp.log.lost",
             "{line}",
@@ -41,7 +55,7 @@ internal static class MetricsCollector
             "Log lines that could not be written."
         );
         lostLines.Add(problems.GetTotalCount(ProblemKind.Log));
-        return [activeProblems, lostLines];
+        return [unplanned, listed, lostLines];
     }
 
     /// <summary>The metrics of statements that are sent as spans.</summary>

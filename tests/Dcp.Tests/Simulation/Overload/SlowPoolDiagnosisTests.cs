@@ -56,7 +56,13 @@ public sealed class SlowPoolDiagnosisTests
         await using var world = OrderTests.Start();
         var jobs = new Jobs(world, 1) { Statements = [sql] }.StartWorkers(workers: 20, seconds: 6);
         world.AdvanceSeconds(1);
-        _ = world.Pooler.Log.Problems.Add(ProblemKind.State, "app/alice", "session state is expensive");
+        _ = world.Pooler.Log.Problems.Add(
+            new Problem(ProblemKind.State, Severity.Warning, "app/alice")
+            {
+                Summary = "session state is expensive",
+                Remedy = "Use SET LOCAL.",
+            }
+        );
         world.AdvanceSeconds(4.5);
 
         Assert.Equal(expectsPoolProblem, GetActiveProblems(world).Any(problem => problem.Kind == ProblemKind.Pool));
