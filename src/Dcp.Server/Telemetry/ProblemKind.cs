@@ -18,8 +18,35 @@ internal enum ProblemKind
     /// <summary>The limit of open files keeps new clients out.</summary>
     Files,
 
-    /// <summary>Clients of a database wait, because none of its hosts has the required role.</summary>
+    /// <summary>No available host of a database has the required role.</summary>
     Hosts,
+
+    /// <summary>A frontend has no server for its clients, or is nearly full.</summary>
+    Frontend,
+
+    /// <summary>A host of a database or frontend is down, drained or in maintenance.</summary>
+    Target,
+
+    /// <summary>Writes fail, because they reach a standby.</summary>
+    Standby,
+
+    /// <summary>PAUSE, KILL or SUSPEND is in effect.</summary>
+    Paused,
+
+    /// <summary>DISABLE is in effect.</summary>
+    Disabled,
+
+    /// <summary>dcp is shutting down, or draining one of its addresses.</summary>
+    Drain,
+
+    /// <summary>The number of clients is near max_client_conn.</summary>
+    Clients,
+
+    /// <summary>The user list or the HBA rules were not read completely.</summary>
+    Users,
+
+    /// <summary>A finding of <c>dcp cluster status</c>, or a lost contact to another node's dcp.</summary>
+    Cluster,
 
     /// <summary>The configuration was changed and cannot be used: the previous one is still in use.</summary>
     Config,
@@ -75,6 +102,15 @@ internal static class ProblemKindLabels
             ProblemKind.Database => "database",
             ProblemKind.Files => "files",
             ProblemKind.Hosts => "hosts",
+            ProblemKind.Frontend => "frontend",
+            ProblemKind.Target => "target",
+            ProblemKind.Standby => "standby",
+            ProblemKind.Paused => "paused",
+            ProblemKind.Disabled => "disabled",
+            ProblemKind.Drain => "drain",
+            ProblemKind.Clients => "clients",
+            ProblemKind.Users => "users",
+            ProblemKind.Cluster => "cluster",
             ProblemKind.Config => "config",
             ProblemKind.Password => "password",
             ProblemKind.State => "state",
