@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace Dcp.Server.Admin;
 
 /// <summary>The other nodes, as the console sees them. Any thread.</summary>
@@ -11,6 +13,12 @@ internal interface IClusterControl
     bool? HasQuorum { get; }
 
     IReadOnlyList<BudgetStatus> Budgets { get; }
+
+    /// <summary>The database's error if it rejects this node; otherwise null.</summary>
+    string? DatabaseRejection { get; }
+
+    /// <summary>The last known addresses of the database's hosts.</summary>
+    IEnumerable<IPEndPoint> DatabaseAddresses { get; }
 
     /// <summary>
     /// Sends a command to every node, including this one. Returns the answers of all nodes in their order, within a

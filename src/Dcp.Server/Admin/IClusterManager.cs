@@ -42,4 +42,8 @@ internal sealed record ManagedAddress(string Name, string Address, string? Node,
 internal sealed record ClusterHealth(
     IReadOnlyDictionary<string, int> Problems,
     IReadOnlyDictionary<string, string?> Vips
-);
+)
+{
+    /// <summary>For each node that runs dcp, all the reasons that could keep it from serving clients.</summary>
+    internal IReadOnlyList<(string Node, string Reason, bool IsPresent)> NodeFaults { get; init; } = [];
+}

@@ -1,3 +1,4 @@
+using System.Net;
 using Dcp.Server.Admin;
 using Dcp.Server.Cluster.Corosync;
 using Dcp.Server.Cluster.Protocol;
@@ -30,6 +31,7 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
     private readonly CancelRelay _cancelRelay;
     private readonly CommandRelay _commandRelay;
     private readonly FenceMonitor _fenceMonitor;
+    private readonly AdmissionMonitor _admissionMonitor;
     private readonly CorosyncLink _link;
     private readonly HashSet<(GroupMember, string)> _reportedProblems = [];
     private (IReadOnlyList<string> Names, long Since)? _pendingNodeList;
@@ -59,6 +61,7 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
         _cancelRelay = new CancelRelay(host, _link, Send);
         _commandRelay = new CommandRelay(control, _link, _nodes, Send);
         _fenceMonitor = new FenceMonitor(_ledger, _link, _nodes, findFencedNodes, clock, _log);
+        _admissionMonitor = new AdmissionMonitor(host.Pools, () => MayHoldVip(control.ClusterManager?.ReadHealth()));
         host.CancelOnOtherNodes = _cancelRelay.BroadcastAsync;
     }
 
@@ -68,6 +71,10 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
 
     public IReadOnlyList<BudgetStatus> Budgets => _budgetStatuses;
 
+    public string? DatabaseRejection => _admissionMonitor.Rejection;
+
+    public IEnumerable<IPEndPoint> DatabaseAddresses => _admissionMonitor.Addresses;
+
     public Task<IReadOnlyList<NodeResult>> RunAsync(string command) => _commandRelay.RunAsync(command);
 
     /// <summary>Starts the service. Only once.</summary>
@@ -75,6 +82,7 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
     {
         _isStarted = true;
         _link.Start();
+        _admissionMonitor.Start();
     }
 
     /// <summary>Applies the list of nodes from the file, if it has changed. Any thread.</summary>
@@ -165,6 +173,11 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
             _fenceMonitor.OnTick();
         PublishStatus();
     }
+
+    private bool MayHoldVip(ClusterHealth? health) =>
+        health is null
+        || Nodes.FirstOrDefault(node => node.State == "self") is not { } self
+        || health.Vips.Values.Contains(self.Name);
 
     private void ApplyNodes(IReadOnlyList<string> nodeNames)
     {

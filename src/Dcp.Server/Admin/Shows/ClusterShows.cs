@@ -53,16 +53,20 @@ internal sealed class FingerprintShow() : Show<(string Kind, string Name, string
 {
     private static readonly Table<(string Kind, string Name, string Digest)> s_table =
     [
-        Text("kind", "file, setting, users or listener; rows appear only for administrators, in a cluster", f =>
+        Text("kind", "file, setting, users, listener, address or rejection; only for administrators, in a cluster", f =>
             f.Kind
         ),
-        Text("name", "path of the file, name of the setting, or address on which dcp cannot listen", f => f.Name),
+        Text(
+            "name",
+            "file path, setting name, address of a failed listener or a database host, or the database's error",
+            f => f.Name
+        ),
         Text("digest", "of the loaded content; for users, none if no user can log in", f => f.Digest),
     ];
 
     private protected override IEnumerable<(string Kind, string Name, string Digest)> GetRows(ConsoleContext context)
     {
-        if (!context.IsAdmin || context.Control.Cluster is null)
+        if (!context.IsAdmin || context.Control.Cluster is not { } cluster)
             yield break;
         var config = context.Host.Registry.Config;
         foreach (var (path, digest) in context.Control.LoadedFiles.Digests)
@@ -76,6 +80,11 @@ internal sealed class FingerprintShow() : Show<(string Kind, string Name, string
             if (problem is { Kind: ProblemKind.Listen, EndedAt: null })
                 yield return (ConfigFingerprint.ListenerKind, problem.Subject, "");
         }
+
+        foreach (var address in cluster.DatabaseAddresses)
+            yield return (ConfigFingerprint.AddressKind, address.ToString(), "");
+        if (cluster.DatabaseRejection is { } rejection)
+            yield return (ConfigFingerprint.RejectionKind, rejection, "");
     }
 }
 

@@ -20,6 +20,12 @@ internal static class ConfigFingerprint
     /// <summary>The kind of an entry for an address on which dcp cannot listen.</summary>
     internal const string ListenerKind = "listener";
 
+    /// <summary>The kind of an entry for an address of a database host.</summary>
+    internal const string AddressKind = "address";
+
+    /// <summary>The kind of the entry with the error of a database that rejects this node.</summary>
+    internal const string RejectionKind = "rejection";
+
     private const int DigestLength = 8;
 
     /// <summary>Returns a digest of each file's current content, by path.</summary>

@@ -1,0 +1,61 @@
+using Dcp.Server.Config;
+
+namespace Dcp.Server.Cluster;
+
+/// <summary>A user and database with which <see cref="AdmissionMonitor"/> begins a login.</summary>
+internal sealed record AdmissionLogin(DatabaseConfig Entry, string User, string DbName)
+{
+    /// <summary>The database logs every rejected login, and a configuration may have thousands of users.</summary>
+    internal const int MaxPerHost = 4;
+
+    /// <summary>
+    /// The logins for each host, the most promising first. They depend only on the configuration, so all nodes try the
+    /// same ones. If they are a poor choice, all nodes look equally bad, and no VIP moves.
+    /// </summary>
+    internal static Dictionary<Target, AdmissionLogin[]> Choose(DcpConfig config)
+    {
+        // The database may not know the console's users.
+        var listedUsers = config
+            .Secrets.Names.OrderBy(user =>
+                config.Pooler.AdminUsers.Contains(user) || config.Pooler.StatsUsers.Contains(user)
+            )
+            .ThenBy(user => user, StringComparer.Ordinal)
+            .Take(MaxPerHost)
+            .ToList();
+        var loginsByHost =
+            from entry in config.Entries
+            from choice in List(config, entry, listedUsers).Index()
+            orderby entry.Check.User is null, choice.Index, entry.Name
+            from target in entry.Targets
+            group choice.Item by target;
+        return loginsByHost.ToDictionary(
+            logins => logins.Key,
+            logins => logins.DistinctBy(login => (login.User, login.DbName)).Take(MaxPerHost).ToArray()
+        );
+    }
+
+    private static IEnumerable<AdmissionLogin> List(DcpConfig config, DatabaseConfig entry, List<string> listedUsers)
+    {
+        // Clients choose a wildcard's databases, so they must not count.
+        var ownDbName = config.Databases.ContainsKey(entry.Name) ? entry.DbName : entry.DbNameAsWritten;
+        var authDbName = (entry.AuthDbName ?? config.Pooler.AuthDbName) is { Length: > 0 } name
+            ? config.FindDatabase(name)?.DbName
+            : null;
+        if ((ownDbName ?? entry.Check.DbName ?? authDbName) is not { } dbName)
+            yield break;
+        if (entry.User is { } forcedUser)
+        {
+            yield return new(entry, forcedUser, dbName);
+            yield break;
+        }
+
+        if (entry.Check.User is { } checkUser)
+            yield return new(entry, checkUser, entry.Check.DbName ?? dbName);
+        if ((entry.AuthUser ?? config.Pooler.AuthUser) is { Length: > 0 } authUser)
+            yield return new(entry, authUser, authDbName ?? dbName);
+        if (config.Secrets.Contains(dbName))
+            yield return new(entry, dbName, dbName);
+        foreach (var user in listedUsers)
+            yield return new(entry, user, dbName);
+    }
+}
