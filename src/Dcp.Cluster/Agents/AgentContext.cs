@@ -21,6 +21,9 @@ internal sealed class AgentContext(Func<string, string?> getVariable, TextWriter
     internal bool IsMemberPooler =>
         GetString("crm_feature_set") is not null && GetString("config") == Provisioning.ClusterBundle.PoolerConfigPath;
 
+    /// <summary>Pacemaker repeats this action at an interval.</summary>
+    internal bool IsRecurring => GetString("CRM_meta_interval") is not (null or "0");
+
     internal string? GetString(string name) =>
         getVariable($"OCF_RESKEY_{name}") is { Length: > 0 } value ? value : null;
 

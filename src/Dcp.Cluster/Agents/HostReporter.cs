@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Net;
+using Dcp.Cluster.Config;
 using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Processes;
 
@@ -20,7 +22,13 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
     // the moment in which it is replaced.
     private const string DampeningDelay = "2s";
 
-    /// <summary>After this time, all reports have taken effect.</summary>
+    /// <summary>Outlasts a link that renegotiates.</summary>
+    private const string LinkDelay = "5s";
+
+    /// <summary>Two of dcp's probe intervals, in which every node notices a rejection that concerns them all.</summary>
+    private const string AdmissionDelay = "10s";
+
+    /// <summary>After this time, the reports of a healthy host have taken effect.</summary>
     internal static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(3);
 
     /// <summary>The digest reported for a configuration with which dcp would not start.</summary>
@@ -34,11 +42,30 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
     /// Reports what has changed, and everything from time to time. If that fails, dcp still works: the next call then
     /// reports everything again.
     /// </summary>
-    internal async Task ReportAsync(PoolerFile file, bool force, NodeReport? nodeReport = null)
+    internal async Task ReportAsync(
+        PoolerFile file,
+        bool force,
+        NodeReport? nodeReport = null,
+        IReadOnlyList<IPEndPoint>? databaseAddresses = null
+    )
     {
         force |= record.LastReport is null || record.GetReportAge(clock) >= s_resendInterval;
         try
         {
+            if (file.Config is { } config)
+            {
+                var isReachable = await new DatabaseProbe(clock)
+                    .ReachesAnyAsync(config, databaseAddresses ?? [])
+                    .ConfigureAwait(false);
+                force |= record.DatabaseReachability != ToValue(isReachable);
+                if (force)
+                {
+                    record.DatabaseReachability = ToValue(isReachable);
+                    await SetAttributeAsync(ResourceNames.ReachabilityAttribute, ToValue(isReachable), DampeningDelay)
+                        .ConfigureAwait(false);
+                }
+            }
+
             await ReportChangesAsync(file, force, nodeReport).ConfigureAwait(false);
         }
         catch (Exception e) when (e is ClusterException or IOException or UnauthorizedAccessException)
@@ -49,20 +76,9 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
 
     private async Task ReportChangesAsync(PoolerFile file, bool force, NodeReport? nodeReport)
     {
-        if (file.Config is { } config)
-        {
-            var reachability = await PoolerEndPoint.ReachesDatabaseAsync(config, clock).ConfigureAwait(false)
-                ? "1"
-                : "0";
-            if (record.DatabaseReachability != reachability)
-            {
-                force = true;
-                record.DatabaseReachability = reachability;
-            }
-            if (force)
-                await SetAttributeAsync(ResourceNames.ReachabilityAttribute, reachability, DampeningDelay)
-                    .ConfigureAwait(false);
-        }
+        var links = ListLinks(file);
+        if (nodeReport is not null)
+            nodeReport = nodeReport with { DownLinks = [.. links.Where(link => !Networks.HasCarrier(link))] };
         var cannotServe =
             record.HasMissingFiles
             || nodeReport is { HasNoUsers: true } or { IsConfigBehind: true } or { LacksClientPort: true };
@@ -70,6 +86,8 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
         var digest = file.ComputeDigest() ?? InvalidConfigDigest;
         if (!force && record.LastReport == $"{port} {digest} {nodeReport}")
             return;
+        if (nodeReport is not null)
+            await ReportServiceAsync(nodeReport, links).ConfigureAwait(false);
         await SetAttributeAsync(ResourceNames.PortAttribute, port, DampeningDelay).ConfigureAwait(false);
         await SetAttributeAsync(ResourceNames.ConfigDigestAttribute, digest, "0").ConfigureAwait(false);
         if (nodeReport is not null)
@@ -78,12 +96,40 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
         record.LastReport = $"{port} {digest} {nodeReport}";
     }
 
-    /// <exception cref="ClusterException">Pacemaker has not accepted the value.</exception>
-    private static async Task SetAttributeAsync(string name, string value, string delay)
+    /// <summary>The links of the VIPs. While the file is invalid, the last known ones are still watched.</summary>
+    private IReadOnlyList<string> ListLinks(PoolerFile file) =>
+        file.Config is { } config && ClusterConfigReader.Read(config).Config is { } cluster
+            ? [.. cluster.Vips.Select(vip => vip.Link).Distinct()]
+            : record.Links;
+
+    /// <summary>Sets the attributes of <see cref="ServiceRules"/>.</summary>
+    private async Task ReportServiceAsync(NodeReport report, IReadOnlyList<string> links)
+    {
+        foreach (var unusedLink in record.Links.Except(links))
+            await UpdateAttributeAsync(ResourceNames.LinkAttribute(unusedLink), "-D").ConfigureAwait(false);
+        record.Links = links;
+        foreach (var link in links)
+            await SetAttributeAsync(
+                    ResourceNames.LinkAttribute(link),
+                    ToValue(!report.DownLinks.Contains(link)),
+                    LinkDelay
+                )
+                .ConfigureAwait(false);
+        await SetAttributeAsync(ResourceNames.AdmissionAttribute, ToValue(report.Rejection is null), AdmissionDelay)
+            .ConfigureAwait(false);
+    }
+
+    private static string ToValue(bool isHealthy) => isHealthy ? "1" : "0";
+
+    private static Task SetAttributeAsync(string name, string value, string delay) =>
+        UpdateAttributeAsync(name, "-B", value, "-d", delay);
+
+    /// <exception cref="ClusterException">Pacemaker has not accepted the change.</exception>
+    private static async Task UpdateAttributeAsync(string name, params string[] options)
     {
         if (
             !await ExternalTool
-                .SucceedsAsync(["attrd_updater", "-n", name, "-B", value, "-d", delay], s_responseTimeout)
+                .SucceedsAsync(["attrd_updater", "-n", name, .. options], s_responseTimeout)
                 .ConfigureAwait(false)
         )
             throw new ClusterException($"cannot set node attribute {name}");

@@ -18,6 +18,8 @@ internal static class MemberReport
             HasNoUsers = servedConfig?.HasNoUsers ?? file.HasNoUsers,
             IsConfigBehind = HelperProcess.IsConfigBehind,
             Version = ConfigStore.Default.Installed.Version,
+            Rejection = servedConfig?.Rejection,
+            KnowsServiceRules = true,
         };
         if (file.Config is not { } config)
             return report;

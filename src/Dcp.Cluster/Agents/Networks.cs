@@ -34,6 +34,18 @@ internal static class Networks
         NetworkInterface.GetAllNetworkInterfaces().FirstOrDefault(nic => nic.Name == name)
         ?? throw new ClusterException($"interface '{name}' does not exist");
 
+    /// <summary>False also if the interface is down or missing.</summary>
+    /// <param name="link">An interface's name, or an address in its network.</param>
+    internal static bool HasCarrier(string link)
+    {
+        var interfaces = NetworkInterface.GetAllNetworkInterfaces();
+        var name =
+            interfaces.All(nic => nic.Name != link) && IPAddress.TryParse(link, out var address)
+                ? FindInterfaceInNetwork(address)
+                : link;
+        return interfaces.Any(nic => nic.Name == name && nic.OperationalStatus == OperationalStatus.Up);
+    }
+
     /// <summary>The interface that has an address in the same network as this one; null if there is none.</summary>
     internal static string? FindInterfaceInNetwork(IPAddress address) =>
         FindInterface(unicast => IsInNetwork(address, unicast.Address, unicast.PrefixLength));

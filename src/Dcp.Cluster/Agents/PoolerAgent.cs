@@ -6,8 +6,8 @@ using Dcp.Server.Config;
 namespace Dcp.Cluster.Agents;
 
 /// <summary>
-/// The resource agent <c>ocf:dcp:pooler</c>: a supervised dcp, ready on every host. Its monitor also reports, as a node
-/// attribute, whether this host can reach a database, because addresses go to hosts that can.
+/// The resource agent <c>ocf:dcp:pooler</c>: a supervised dcp, ready on every host. Its monitor also reports, as node
+/// attributes, whether this host can serve clients, because addresses go to hosts that can.
 /// </summary>
 /// <param name="file">The configuration. If it is invalid, a running dcp is still monitored and stopped.</param>
 internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimeProvider clock)
@@ -155,7 +155,7 @@ internal sealed class PoolerAgent(AgentContext context, PoolerFile file, TimePro
     private async Task ReportAsync(int pid, ServedConfig? servedConfig, bool force)
     {
         var report = context.IsMemberPooler ? MemberReport.Create(file, servedConfig, pid) : null;
-        await _reporter.ReportAsync(file, force, report).ConfigureAwait(false);
+        await _reporter.ReportAsync(file, force, report, servedConfig?.DatabaseAddresses).ConfigureAwait(false);
     }
 
     private Task<(ServedConfig? Served, string? Problem)> ProbeAsync(TimeSpan timeout) =>

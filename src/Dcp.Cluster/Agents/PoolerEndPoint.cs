@@ -9,15 +9,6 @@ namespace Dcp.Cluster.Agents;
 /// <param name="socketPath">Path of the socket.</param>
 internal sealed class PoolerEndPoint(string socketPath)
 {
-    /// <summary>Timeout for the TCP connect, which the host's kernel accepts however busy the database is.</summary>
-    private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(1);
-
-    /// <summary>
-    /// Timeout for the database's response, which needs a new backend. If a slow database counted as lost, addresses
-    /// would move away from it, and its transactions would be cut.
-    /// </summary>
-    private static readonly TimeSpan s_databaseTimeout = TimeSpan.FromSeconds(3);
-
     internal static string GetSocketPath(DcpConfig config) =>
         Target.GetSocketPath(config.Pooler.UnixSocketDir, config.Pooler.ListenPort);
 
@@ -105,66 +96,6 @@ internal sealed class PoolerEndPoint(string socketPath)
         catch (OperationCanceledException)
         {
             return $"no response within {timeout.TotalSeconds} s";
-        }
-    }
-
-    /// <summary>
-    /// Returns true if any database target responds to an SSLRequest, which needs no login.
-    /// </summary>
-    internal static async Task<bool> ReachesDatabaseAsync(DcpConfig config, TimeProvider clock)
-    {
-        var targets = config.Entries.SelectMany(database => database.Targets).Distinct().ToList();
-        if (targets.Count == 0)
-            return true;
-        var probes = targets.Select(target => ProbeDatabaseAsync(target, clock)).ToList();
-        while (probes.Count > 0)
-        {
-            var completedProbe = await Task.WhenAny(probes).ConfigureAwait(false);
-            if (await completedProbe.ConfigureAwait(false))
-                return true;
-            probes.Remove(completedProbe);
-        }
-
-        return false;
-    }
-
-    private static async Task<bool> ProbeDatabaseAsync(Target target, TimeProvider clock)
-    {
-        // The length, and the code of an SSLRequest:
-        // https://www.postgresql.org/docs/current/protocol-message-formats.html
-        byte[] sslRequest = [0, 0, 0, 8, 0x04, 0xd2, 0x16, 0x2f];
-        try
-        {
-            using Socket connection = target.IsUnix
-                ? new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)
-                : new(SocketType.Stream, ProtocolType.Tcp);
-            var connectTask = target.IsUnix
-                ? connection.ConnectAsync(new UnixDomainSocketEndPoint(target.SocketPath))
-                : connection.ConnectAsync(target.Host, target.Port);
-            await WaitAsync(connectTask, s_connectTimeout, SelectMode.SelectWrite).ConfigureAwait(false);
-            await connection.SendAsync(sslRequest).ConfigureAwait(false);
-            // Peek leaves the response in the socket, where Poll can see it after a timeout.
-            var response = new byte[1];
-            var receiveTask = connection.ReceiveAsync(response, SocketFlags.Peek);
-            await WaitAsync(receiveTask, s_databaseTimeout, SelectMode.SelectRead).ConfigureAwait(false);
-            return await connection.ReceiveAsync(response).ConfigureAwait(false) == 1;
-
-            async Task WaitAsync(Task step, TimeSpan timeout, SelectMode readyMode)
-            {
-                try
-                {
-                    await step.WaitAsync(timeout, clock).ConfigureAwait(false);
-                }
-                catch (TimeoutException) when (connection.Poll(TimeSpan.Zero, readyMode))
-                {
-                    // The socket is ready, so this process is late, not the database.
-                    await step.WaitAsync(timeout, clock).ConfigureAwait(false);
-                }
-            }
-        }
-        catch (Exception e) when (e is SocketException or TimeoutException)
-        {
-            return false;
         }
     }
 }

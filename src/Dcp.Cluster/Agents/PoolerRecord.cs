@@ -15,6 +15,7 @@ internal sealed class PoolerRecord(string stateDirectory, string resourceName)
     private const string ReportExtension = "report";
     private const string PortExtension = "port";
     private const string IncompleteExtension = "incomplete";
+    private const string LinksExtension = "links";
 
     /// <param name="context">A clone has one instance per host, so its number is left out.</param>
     internal static PoolerRecord From(AgentContext context) =>
@@ -39,6 +40,13 @@ internal sealed class PoolerRecord(string stateDirectory, string resourceName)
     {
         get => ReadValue(ReachabilityExtension);
         set => WriteValue(ReachabilityExtension, value!);
+    }
+
+    /// <summary>The links that have a node attribute. Like those, the list outlasts a stop of dcp.</summary>
+    internal IReadOnlyList<string> Links
+    {
+        get => ReadValue(LinksExtension)?.Split(' ') ?? [];
+        set => WriteValue(LinksExtension, string.Join(' ', value));
     }
 
     /// <summary>The last reported port and configuration digest.</summary>

@@ -20,6 +20,12 @@ internal sealed record ServedConfig(
     /// <summary>The addresses on which dcp cannot listen.</summary>
     internal IReadOnlyList<string> FailedListeners { get; init; } = [];
 
+    /// <summary>The addresses that dcp has resolved for the database's hosts.</summary>
+    internal IReadOnlyList<IPEndPoint> DatabaseAddresses { get; init; } = [];
+
+    /// <summary>The database's error if it rejects this node; otherwise null.</summary>
+    internal string? Rejection { get; init; }
+
     /// <summary>Null without rows, as outside a cluster.</summary>
     internal static ServedConfig? From(IReadOnlyList<string?[]> rows)
     {
@@ -32,6 +38,8 @@ internal sealed record ServedConfig(
             )
             {
                 FailedListeners = [.. GetDigests(ConfigFingerprint.ListenerKind).Keys.Order(StringComparer.Ordinal)],
+                DatabaseAddresses = [.. GetDigests(ConfigFingerprint.AddressKind).Keys.Select(IPEndPoint.Parse)],
+                Rejection = GetDigests(ConfigFingerprint.RejectionKind).Keys.FirstOrDefault(),
             };
 
         Dictionary<string, string> GetDigests(string kind) =>

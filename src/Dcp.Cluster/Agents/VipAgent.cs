@@ -54,7 +54,7 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
                     "10s"
                 ),
             ],
-            [new("start", 30), new("stop", 30), new("monitor", 10, 10), new("meta-data", 5), new("validate-all", 5)]
+            [new("start", 30), new("stop", 30), new("monitor", 10, 2), new("meta-data", 5), new("validate-all", 5)]
         );
 
     /// <summary>The reason why the parameters are invalid; null if they are valid.</summary>
@@ -117,12 +117,13 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
 
         var startedAt = clock.GetTimestamp();
 
-        // If no database can be reached, no transaction can end, and waiting would only extend the outage. The same
-        // applies to a dcp that did not answer the last monitor. Otherwise the agent waits, because a slow dcp must not
-        // lose its transactions.
-        var drainTimeout = PoolerRecord.HasAnyLostDatabase(context.StateDirectory)
-            ? TimeSpan.Zero
-            : context.GetDuration("drain", s_defaultDrainTimeout)!.Value;
+        // Without a database or a link to the clients, no transaction can end, and waiting would only prolong the
+        // outage. The same applies to a dcp that did not answer the last monitor. Otherwise the agent waits, because
+        // a slow dcp must not lose its transactions.
+        var drainTimeout =
+            PoolerRecord.HasAnyLostDatabase(context.StateDirectory) || !Networks.HasCarrier(device)
+                ? TimeSpan.Zero
+                : context.GetDuration("drain", s_defaultDrainTimeout)!.Value;
         var isResponsive = !PoolerRecord.IsAnyUnresponsive(context.StateDirectory);
         if (isResponsive)
             await RunCommandAsync(
@@ -142,7 +143,24 @@ internal sealed class VipAgent(AgentContext context, DcpConfig? config, TimeProv
         return OcfCode.Success;
     }
 
-    internal int Monitor() => FindCurrentInterface() is null ? OcfCode.NotRunning : OcfCode.Success;
+    /// <summary>Also repeats the announcement. A router that missed it would use the old node for minutes.</summary>
+    internal int Monitor()
+    {
+        if (FindCurrentInterface() is not { } device)
+            return OcfCode.NotRunning;
+        try
+        {
+            // Pacemaker's one-time probe also runs on nodes that should not have the address.
+            if (context.IsRecurring)
+                AddressAnnouncer.Announce(device, Address);
+        }
+        catch (Exception e) when (e is ClusterException or SocketException)
+        {
+            // The link may only be flapping. The pooler's monitor reports it, with a delay.
+        }
+
+        return OcfCode.Success;
+    }
 
     /// <summary>
     /// Resets the connections that dcp has not closed: those that arrived after the drain, or all if it hangs. Without

@@ -45,7 +45,7 @@ internal sealed class ClusterSectionChange
         var conf = _member.ReadCorosyncConf() ?? "";
         var resources = await MemberChange.ReadResourcesAsync().ConfigureAwait(false);
         var differences = ClusterDrift.Find(_cluster, resources, conf);
-        if (!isEdited && differences.Count == 0)
+        if (!isEdited && differences.Count == 0 && !await AreServiceRulesDueAsync().ConfigureAwait(false))
             return null;
         await CheckAsync(conf, nodes).ConfigureAwait(false);
         return new ClusterPlan(
@@ -76,6 +76,12 @@ internal sealed class ClusterSectionChange
             select saved.Note,
         ];
     }
+
+    private static async Task<bool> AreServiceRulesDueAsync() =>
+        ServiceRules.AreDue(
+            await ClusterControl.ReadConfigurationAsync().ConfigureAwait(false),
+            await ClusterControl.GetViewAsync().ConfigureAwait(false)
+        );
 
     private async Task CheckAsync(string conf, IReadOnlyCollection<string> nodes)
     {

@@ -11,11 +11,14 @@ namespace Dcp.Cluster.Pacemaker;
 /// </summary>
 internal static class Cib
 {
-    // An address prefers, in this order: a host that serves its clients, one that reaches a database, its present host,
-    // and one without another address. These scores only add, because Pacemaker uses no host with a score below 0. With
-    // penalties, a fault common to all hosts would leave the address on none.
+    // An address prefers, in this order: a host with a link to its clients, one whose dcp is ready for them, one that
+    // reaches a database, one that the database admits, its present host, and one without another address. These scores
+    // only add, because Pacemaker uses no host with a score below 0. With penalties, a fault common to all hosts would
+    // leave the address on none.
+    private const string LinkScore = "40000";
     private const string ServingHostScore = "20000";
     private const string DatabaseScore = "10000";
+    private const string AdmissionScore = "5000";
     private const string StickinessScore = "100";
     private const string SpreadScore = "-50";
 
@@ -104,6 +107,10 @@ internal static class Cib
             ? int.Parse(pair.Attribute("value")!.Value.TrimEnd('s'), CultureInfo.InvariantCulture) / 2
             : null;
 
+    /// <summary>Reads the <see cref="Vip.Link"/> of a VIP; null if there is no such VIP.</summary>
+    internal static string? ReadLink(XElement cib, string vip) =>
+        ClusterProperty.Find(cib, $"{vip}-nic") ?? ClusterProperty.Find(cib, $"{vip}-ip");
+
     private static XElement CreateResources(ClusterModel model) =>
         Markup.Element(
             $"""
@@ -148,7 +155,7 @@ internal static class Cib
             ResourceNames.Vip(index),
             "vip",
             parameters,
-            [("monitor", "10s", "20s"), ("start", "0s", "30s"), ("stop", "0s", $"{model.DrainSeconds + 20}s")]
+            [("monitor", "2s", "20s"), ("start", "0s", "30s"), ("stop", "0s", $"{model.DrainSeconds + 20}s")]
         );
     }
 
@@ -206,15 +213,15 @@ internal static class Cib
     private static XElement CreateConstraints(ClusterModel model) =>
         new(
             "constraints",
-            model.Vips.SelectMany((_, index) => VipConstraints(index, model.Port)),
+            model.Vips.SelectMany((vip, index) => VipConstraints(vip, index, model.Port)),
             model.FenceDevices.Select(device => BanConstraint(ResourceNames.Fence(device.Node), device.Node))
         );
 
-    private static IEnumerable<XElement> VipConstraints(int index, int port)
+    private static IEnumerable<XElement> VipConstraints(Vip vip, int index, int port)
     {
         var name = ResourceNames.Vip(index);
         // The order is optional: it only matters if both start or stop at the same time. A mandatory one would restart
-        // the address with the clone. A dcp of an older version does not report its port, which may still be right.
+        // the address with the clone.
         var constraints = Markup.Element(
             $"""
             <constraints>
@@ -226,14 +233,9 @@ internal static class Cib
                             operation="gte" type="number" value="1"/>
                     </rule>
                 </rsc_location>
-                <rsc_location id="{name}-needs-port" rsc="{name}">
-                    <rule id="{name}-needs-port-rule" score="{ServingHostScore}" boolean-op="or">
-                        <expression id="{name}-needs-port-unset" attribute="{ResourceNames.PortAttribute}"
-                            operation="not_defined"/>
-                        <expression id="{name}-needs-port-same" attribute="{ResourceNames.PortAttribute}"
-                            operation="eq" type="number" value="{port}"/>
-                    </rule>
-                </rsc_location>
+                {Preference(name, "link", LinkScore, ResourceNames.LinkAttribute(vip.Link), 1)}
+                {Preference(name, "admission", AdmissionScore, ResourceNames.AdmissionAttribute, 1)}
+                {Preference(name, "port", ServingHostScore, ResourceNames.PortAttribute, port)}
             </constraints>
             """
         );
@@ -250,6 +252,22 @@ internal static class Cib
                     )
                 )
             );
+    }
+
+    /// <summary>A missing attribute counts as healthy, because the host may be starting or have an older dcp.</summary>
+    private static XElement Preference(string vip, string need, string score, string attribute, int value)
+    {
+        var id = $"{vip}-needs-{need}";
+        return Markup.Element(
+            $"""
+            <rsc_location id="{id}" rsc="{vip}">
+                <rule id="{id}-rule" score="{score}" boolean-op="or">
+                    <expression id="{id}-unset" attribute="{attribute}" operation="not_defined"/>
+                    <expression id="{id}-same" attribute="{attribute}" operation="eq" type="number" value="{value}"/>
+                </rule>
+            </rsc_location>
+            """
+        );
     }
 
     /// <summary>A host does not fence itself, because it may be the faulty one.</summary>

@@ -180,12 +180,8 @@ internal sealed class ClusterDiagnosis
                     $"dcp is not running on {node.Name}{DescribeFailure(ResourceNames.Pooler, node.Name)}",
                     $"on {node.Name}: {ConfigDiagnosis.CheckCommand}; then crm_resource --cleanup --resource {ResourceNames.Pooler} --node {node.Name}"
                 );
-            else if (isRunning && node.ReachesDatabase == false)
-                AddFinding(
-                    ClusterFinding.Node,
-                    $"{node.Name} cannot reach any database",
-                    $"on {node.Name}: dcp admin --config {Provisioning.ClusterBundle.PoolerConfigPath} SHOW TARGETS"
-                );
+            foreach (var fault in isRunning ? NodeFault.List(node) : [])
+                AddFinding(ClusterFinding.Node, fault.Text, fault.Remedy);
         }
     }
 

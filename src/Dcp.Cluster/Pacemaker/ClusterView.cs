@@ -50,8 +50,12 @@ internal sealed record ClusterView
             && resource.Node == node
         );
 
-    /// <summary>The node could take a VIP, and its clients could log in.</summary>
+    /// <summary>The node could take any VIP, and its clients would be served.</summary>
     internal bool CanServe(string node) =>
+        IsPoolerReady(node) && !NodeFault.List(Nodes.First(candidate => candidate.Name == node)).Any();
+
+    /// <summary>The node's dcp is running, and has its users and its port.</summary>
+    internal bool IsPoolerReady(string node) =>
         RunsPooler(node)
         && Nodes.Any(candidate => candidate.Name == node && candidate is { IsStandby: false, PortAttribute: not "0" });
 
@@ -140,6 +144,12 @@ internal sealed record ClusterView
             Report = GetNodeAttribute(ResourceNames.NodeReportAttribute) is { } report
                 ? NodeReport.Parse(report)
                 : null,
+            ZeroAttributes =
+            [
+                .. from entry in nodeAttributes
+                where (string?)entry.Attribute("value") == "0"
+                select (string?)entry.Attribute("name") ?? "",
+            ],
             IsStarting = GetFlag(node, "pending"),
             IsStandby = GetFlag(node, "standby"),
         };

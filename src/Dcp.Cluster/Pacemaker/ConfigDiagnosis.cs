@@ -30,6 +30,11 @@ internal static class ConfigDiagnosis
                 $"the running cluster differs from this node's [cluster] in {string.Join(", ", wanted.Unapplied)}",
                 PushCommand
             );
+        else if (wanted is { LacksServiceRules: true })
+            yield return CreateFinding(
+                "the upgrade is not finished: a VIP would stay on a node that has no link or that the database rejects",
+                PushCommand
+            );
 
         // A node keeps its last report after its dcp has stopped.
         var nodes = view

@@ -20,6 +20,9 @@ internal sealed record NodeReport
     private const string RestartPrefix = "restart:";
     private const string ListenPrefix = "listen:";
     private const string VersionPrefix = "version:";
+    private const string DownLinkPrefix = "no-link:";
+    private const string RejectionPrefix = "rejected:";
+    private const string ServiceRulesWord = "service-rules";
     private const string NoUsersWord = "no-users";
     private const string BehindWord = "behind";
     private const string RootWord = "root";
@@ -39,6 +42,15 @@ internal sealed record NodeReport
 
     /// <summary>Clients of a VIP would find a port closed. The dashboard's port does not count.</summary>
     internal bool LacksClientPort => FailedListeners.Any(address => IPEndPoint.TryParse(address, out _));
+
+    /// <summary>Each <see cref="Vip.Link"/> that has no carrier.</summary>
+    internal IReadOnlyList<string> DownLinks { get; init; } = [];
+
+    /// <summary>The database's error if it rejects this node; otherwise null.</summary>
+    internal string? Rejection { get; init; }
+
+    /// <summary>The installed dcp can manage <see cref="ServiceRules"/>.</summary>
+    internal bool KnowsServiceRules { get; init; }
 
     internal bool HasNoUsers { get; init; }
 
@@ -70,6 +82,9 @@ internal sealed record NodeReport
             )
                 ? number
                 : null,
+            DownLinks = GetNames(DownLinkPrefix),
+            Rejection = GetNames(RejectionPrefix).FirstOrDefault(),
+            KnowsServiceRules = words.Contains(ServiceRulesWord),
             HasNoUsers = words.Contains(NoUsersWord),
             IsConfigBehind = words.Contains(BehindWord),
             RunsAsRoot = words.Contains(RootWord),
@@ -98,12 +113,16 @@ internal sealed record NodeReport
         words.AddRange(NamesNeedingReload.Take(MaxNames).Select(name => ReloadPrefix + Escape(name)));
         words.AddRange(NamesNeedingRestart.Take(MaxNames).Select(name => RestartPrefix + Escape(name)));
         words.AddRange(FailedListeners.Take(MaxNames).Select(name => ListenPrefix + Escape(name)));
+        words.AddRange(DownLinks.Select(link => DownLinkPrefix + Escape(link)));
+        if (Rejection is not null)
+            words.Add(RejectionPrefix + Escape(Rejection));
         (bool IsSet, string Word)[] flags =
         [
             (Version is not null, $"{VersionPrefix}{Version}"),
             (HasNoUsers, NoUsersWord),
             (IsConfigBehind, BehindWord),
             (RunsAsRoot, RootWord),
+            (KnowsServiceRules, ServiceRulesWord),
         ];
         words.AddRange(flags.Where(flag => flag.IsSet).Select(flag => flag.Word));
         return words.Count == 0 ? "-" : string.Join(' ', words);

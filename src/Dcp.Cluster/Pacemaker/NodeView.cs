@@ -23,6 +23,29 @@ internal sealed record NodeView(string Name, bool IsOnline, bool IsUnclean, stri
     /// <summary>Null if its agent is too old to report this.</summary>
     internal NodeReport? Report { get; init; }
 
+    /// <summary>The names of its attributes that are 0.</summary>
+    internal string[] ZeroAttributes { get; init; } = [];
+
+    /// <summary>
+    /// The database rejects it. Its report shows a fault at once. The attribute follows with a delay, and decides
+    /// whether a VIP would stay. So both count.
+    /// </summary>
+    internal bool IsRejected =>
+        Report?.Rejection is not null || ZeroAttributes.Contains(ResourceNames.AdmissionAttribute);
+
+    /// <summary>Each <see cref="Vip.Link"/> without a carrier, according to its report or its attributes.</summary>
+    internal IEnumerable<string> DownLinks
+    {
+        get
+        {
+            var prefix = ResourceNames.LinkAttribute("");
+            return ZeroAttributes
+                .Where(name => name.StartsWith(prefix, StringComparison.Ordinal))
+                .Select(name => name[prefix.Length..])
+                .Union(Report?.DownLinks ?? []);
+        }
+    }
+
     /// <summary>The host is in the cluster, but not accepted by Pacemaker yet.</summary>
     internal bool IsStarting { get; init; }
 

@@ -30,7 +30,16 @@ internal sealed class PacemakerManager(IReadOnlyList<IPAddress> addresses) : ICl
             ),
             view.Resources.Where(found => found.IsVip)
                 .ToDictionary(found => found.Name, found => view.FindHost(found.Name))
-        );
+        )
+        {
+            NodeFaults =
+            [
+                .. from node in view.Nodes
+                where view.RunsPooler(node.Name)
+                from kind in NodeFault.Kinds
+                select (node.Name, kind, NodeFault.List(node).Any(fault => fault.Kind == kind)),
+            ],
+        };
     }
 
     internal ClusterManagerState From(ClusterView view) =>

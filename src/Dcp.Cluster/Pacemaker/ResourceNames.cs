@@ -24,6 +24,12 @@ internal static partial class ResourceNames
     /// <summary>Node attribute: the node's <see cref="NodeReport"/>.</summary>
     internal const string NodeReportAttribute = "dcp-served";
 
+    /// <summary>Node attribute: 0 while the database rejects the node.</summary>
+    internal const string AdmissionAttribute = "dcp-admitted";
+
+    /// <summary>Node attribute: 0 while a <see cref="Vip.Link"/> has no carrier.</summary>
+    internal static string LinkAttribute(string link) => $"dcp-link-{link}";
+
     internal static string Vip(int index) => $"vip{index + 1}";
 
     internal static string Fence(string node) => $"fence-{node}";
@@ -51,7 +57,7 @@ internal static partial class ResourceNames
     internal static string BanConstraint(string device) => $"{device}-elsewhere";
 
     [GeneratedRegex(
-        @"^(pooler-clone|vip\d+(-with-pooler|-after-pooler|-needs-database|-needs-port|-apart-from-vip\d+)?)$"
+        @"^(pooler-clone|vip\d+(-with-pooler|-after-pooler|-needs-(database|port|link|admission)|-apart-from-vip\d+)?)$"
     )]
     private static partial Regex ManagedIdPattern();
 }

@@ -21,7 +21,10 @@ internal sealed record WantedState
     /// <inheritdoc cref="FenceRace.IsUnsettled"/>
     internal bool LacksFencingDelay { get; init; }
 
-    internal static WantedState Read(XElement cib)
+    /// <inheritdoc cref="ServiceRules.AreDue"/>
+    internal bool LacksServiceRules { get; init; }
+
+    internal static WantedState Read(XElement cib, ClusterView view)
     {
         var corosyncConf = new ClusterMember().ReadCorosyncConf() ?? "";
 
@@ -34,6 +37,7 @@ internal sealed record WantedState
             Nodes = [.. Corosync.NodeIds.Parse(corosyncConf).Keys],
             Unapplied = cluster is null ? [] : ClusterDrift.Find(cluster, cib, corosyncConf),
             LacksFencingDelay = cluster is { QuorumDevice: null } && FenceRace.IsUnsettled(cluster.FenceDevices, cib),
+            LacksServiceRules = ServiceRules.AreDue(cib, view),
         };
     }
 }

@@ -47,9 +47,12 @@ internal static class CibUpdater
     internal static async Task<IReadOnlyList<string>> ApplyAsync(ClusterBundle bundle, bool force)
     {
         await Watchdog.CheckAsync(bundle, isClusterRunning: true).ConfigureAwait(false);
+        var view = await ClusterControl.GetViewAsync().ConfigureAwait(false);
         var configuration = await ClusterControl.ReadConfigurationAsync().ConfigureAwait(false);
         var previousNodes = ListNodesWithFenceDevice(configuration);
-        var changes = Reconcile(configuration, XElement.Parse(bundle.Cib).Element("configuration")!);
+        var desired = XElement.Parse(bundle.Cib).Element("configuration")!;
+        ServiceRules.PostponeDuringUpgrade(desired, configuration, view);
+        var changes = Reconcile(configuration, desired);
         var appliedAt = ClusterProperty.Find(configuration, AppliedAtProperty);
         var createdAt = bundle.CreatedAt.UtcDateTime.ToString("O");
         var isBundleOlder = string.CompareOrdinal(createdAt, appliedAt) < 0;

@@ -33,7 +33,7 @@ internal static class ClusterControl
             await QuorumView.ReadAsync().ConfigureAwait(false),
             view.IsFencingEnabled && await Watchdog.IsRunningAsync().ConfigureAwait(false),
             ConfigStore.Default is { ServedDigest: null, Installed.Files.Count: > 0 },
-            cib is null ? null : WantedState.Read(cib)
+            cib is null ? null : WantedState.Read(cib, view)
         );
     }
 
@@ -86,6 +86,7 @@ internal static class ClusterControl
                 .Select(resource => resource.Name.Split(':')[0] + (resource.HasFailed ? " (FAILED)" : ""));
             var reachability = node.ReachesDatabase switch
             {
+                true when node.IsRejected => "REJECTED BY THE DATABASE",
                 true => "database reachable",
                 false => "DATABASE UNREACHABLE",
                 null => "database unknown",
@@ -94,14 +95,16 @@ internal static class ClusterControl
                 node.IsUnclean ? "UNCLEAN"
                 : node.IsOnline ? "online"
                 : "offline";
-            text.Append($"{node.Name}: {state}, {reachability}, {string.Join(' ', nodeResources)}\n");
+            var links = string.Concat(node.DownLinks.Select(link => $"NO LINK ({link}), "));
+            text.Append($"{node.Name}: {state}, {reachability}, {links}{string.Join(' ', nodeResources)}\n");
         }
 
         return text.ToString();
     }
 
     /// <summary>Moves an address, and returns when it has arrived.</summary>
-    internal static async Task MoveAsync(string vip, string? targetNode)
+    /// <param name="force">Accept a target that cannot serve clients.</param>
+    internal static async Task MoveAsync(string vip, string? targetNode, bool force)
     {
         var view = await GetViewAsync().ConfigureAwait(false);
         if (view.Resources.All(resource => resource.Name != vip))
@@ -113,12 +116,15 @@ internal static class ClusterControl
         }
 
         var sourceNode = view.FindHost(vip);
-        targetNode ??= FindBestHost(sourceNode, view)
+        var link = Cib.ReadLink(await MemberChange.ReadResourcesAsync().ConfigureAwait(false), vip);
+        targetNode ??= FindBestHost(sourceNode, view, link)
             ?? throw new ClusterException("no other node can run this VIP; see 'dcp cluster status'");
         if (sourceNode == targetNode)
             return;
         if (GetMoveBlocker(targetNode, view) is { } reason)
             throw new ClusterInputException(reason);
+        if (!force && FindFault(view.Nodes.First(node => node.Name == targetNode), link) is { } fault)
+            throw new ClusterInputException($"{fault}; see 'dcp cluster status', or use --force");
         await ExternalTool
             .GetOutputAsync([
                 "crm_resource",
@@ -146,17 +152,23 @@ internal static class ClusterControl
     }
 
     /// <summary>
-    /// The other host that suits an address best; null if none can take it. Hosts with missing files or an unreachable
-    /// database come last, because Pacemaker would move the address away again (<see cref="Cib"/>).
+    /// The other host that suits an address best; null if none can take it. Hosts that cannot serve its clients
+    /// come last, because Pacemaker would move the address away again (<see cref="Cib"/>).
     /// </summary>
-    internal static string? FindBestHost(string? sourceNode, ClusterView view) =>
+    internal static string? FindBestHost(string? sourceNode, ClusterView view, string? link = null) =>
         view
             .Nodes.Where(node => node.Name != sourceNode && GetMoveBlocker(node.Name, view) is null)
-            .OrderBy(node => node.PortAttribute == "0")
+            .OrderBy(node => FindFault(node, link) is not null)
             .ThenBy(node => node.ReachesDatabase != true)
             .ThenBy(node => view.GetVipNames(node.Name).Count)
             .FirstOrDefault()
             ?.Name;
+
+    /// <summary>The reason why this host's running dcp cannot serve clients; null if it can.</summary>
+    /// <param name="link">The only <see cref="Vip.Link"/> that matters; null for all.</param>
+    internal static string? FindFault(NodeView node, string? link = null) =>
+        NodeFault.List(node, link).FirstOrDefault()?.Text
+        ?? (node.PortAttribute == "0" ? $"dcp on {node.Name} is not ready to serve clients" : null);
 
     /// <summary>The reason why no address can move to this host now; null if one can.</summary>
     internal static string? GetMoveBlocker(string host, ClusterView view) =>

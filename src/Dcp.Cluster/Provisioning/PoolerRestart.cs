@@ -15,7 +15,7 @@ internal static class PoolerRestart
     /// <returns>The host's name.</returns>
     /// <exception cref="ClusterInputException">There is no other host to serve the clients meanwhile.</exception>
     /// <exception cref="ClusterException">dcp does not stop or start in time.</exception>
-    internal static async Task<string> RunAsync(Action<string> print, CancellationToken cancellation)
+    internal static async Task<string> RunAsync(Action<string> print, bool force, CancellationToken cancellation)
     {
         var view = await ClusterControl.GetViewAsync().ConfigureAwait(false);
         var node = await ClusterControl.GetNodeNameAsync().ConfigureAwait(false);
@@ -23,13 +23,8 @@ internal static class PoolerRestart
             throw new ClusterInputException(
                 "the cluster is in maintenance mode; run 'dcp cluster maintenance off' first"
             );
-        var otherNodes = view.Nodes.Select(other => other.Name).Except([node]).ToList();
-        if (!otherNodes.Any(view.RunsPooler))
-            throw new ClusterInputException("dcp is not running on any other node, so a restart would cause an outage");
-        if (view.CanServe(node) && !otherNodes.Any(view.CanServe))
-            throw new ClusterInputException(
-                "no other node is ready to serve clients, so a restart would cause an outage; see 'dcp cluster status'"
-            );
+        if (!force && FindObjection(node, view) is { } objection)
+            throw new ClusterInputException($"{objection}; see 'dcp cluster status', or use --force");
         var file = PoolerFile.Read(ClusterBundle.PoolerConfigPath, isForStart: true);
         if (file.Config is not { } config)
             throw new ClusterInputException($"dcp would not start again: {file.LoadError}");
@@ -54,6 +49,22 @@ internal static class PoolerRestart
 
         await WaitForStateAsync(node, shouldRun: true, cancellation).ConfigureAwait(false);
         return node;
+    }
+
+    /// <summary>The reason why a restart would cause an outage; null if it would not.</summary>
+    internal static string? FindObjection(string node, ClusterView view)
+    {
+        var otherNodes = view.Nodes.Where(other => other.Name != node && view.RunsPooler(other.Name)).ToList();
+        if (otherNodes.Count == 0)
+            return "dcp is not running on any other node, so a restart would cause an outage";
+
+        // A rejected node still serves the clients of its VIPs with the connections that it has.
+        var isNeeded = view.CanServe(node) || (view.IsPoolerReady(node) && view.GetVipNames(node).Count > 0);
+        if (!isNeeded || otherNodes.Any(other => view.CanServe(other.Name)))
+            return null;
+        var faults = otherNodes.Select(other => ClusterControl.FindFault(other) ?? $"{other.Name} is in standby");
+        return "no other node is ready to serve clients, so a restart would cause an outage: "
+            + string.Join(", ", faults);
     }
 
     private static async Task WaitForStateAsync(string node, bool shouldRun, CancellationToken cancellation)

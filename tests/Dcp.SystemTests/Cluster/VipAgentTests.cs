@@ -41,6 +41,20 @@ public sealed class VipAgentTests : IDisposable
         ready
         """;
 
+    /// <summary>The client has another node's MAC address for the VIP, as if it had missed the announcement.</summary>
+    private const string MissedAnnouncementScript = """
+        set -e; mount -t sysfs sysfs /sys; mount -t tmpfs tmpfs /run
+        ip netns add client; ip link add node up address 02:00:00:00:00:02 type veth peer eth0 netns client
+        ip -n client address add 10.9.9.2/24 dev eth0; ip -n client link set eth0 up
+        ip address add 10.9.9.7/24 dev node
+        ip -n client neighbour add 10.9.9.7 dev eth0 lladdr 02:00:00:00:00:01 nud stale
+        "$DCP" ocf vip monitor
+        ip -n client -4 neighbour
+        export OCF_RESKEY_CRM_meta_interval=2000
+        until ip -n client -4 neighbour | grep :02; do "$DCP" ocf vip monitor; done
+        ip link set node down; "$DCP" ocf vip monitor
+        """;
+
     private readonly string _directory = Directory.CreateTempSubdirectory("dcp-test-vip-").FullName;
 
     [Theory]
@@ -61,6 +75,13 @@ public sealed class VipAgentTests : IDisposable
         Assert.Equal(
             "ready\nready\n",
             (await RunAsync(ReadyAfterStopScript, "10.9.9.7", "24", "")).EnsureSuccess().Output
+        );
+
+    [Fact]
+    public async Task The_recurring_monitor_repeats_the_announcement_and_tolerates_a_dead_link() =>
+        Assert.Matches(
+            ":01 .*\n.*:02 ",
+            (await RunAsync(MissedAnnouncementScript, "10.9.9.7", "24", "")).EnsureSuccess().Output
         );
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);

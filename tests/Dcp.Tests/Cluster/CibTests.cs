@@ -104,7 +104,7 @@ public sealed class CibTests
     {
         Assert.Single(s_cib.Descendants("rsc_colocation"), rule => (string?)rule.Attribute("with-rsc") == "vip1");
         Assert.Equal(
-            [ResourceNames.ReachabilityAttribute, ResourceNames.PortAttribute],
+            ["dcp-admitted", "dcp-database", "dcp-link-10.0.0.100", "dcp-link-10.0.0.101", "dcp-port"],
             s_cib
                 .Descendants("expression")
                 .Select(element => (string?)element.Attribute("attribute"))
@@ -115,6 +115,37 @@ public sealed class CibTests
         // Rules with negative scores could together exclude all hosts, and then no host would have the address.
         Assert.All(s_cib.Descendants("rule"), rule => Assert.True((int)rule.Attribute("score")! > 0));
     }
+
+    [Fact]
+    public void Each_preference_outweighs_all_later_ones()
+    {
+        string[] needs = ["link", "port", "database", "admission"];
+        var scores = Array.ConvertAll(needs, need => (int)GetRule(need).Attribute("score")!);
+
+        Assert.All(scores, (score, i) => Assert.True(score > scores[(i + 1)..].Sum() + 1000));
+    }
+
+    [Theory]
+    [InlineData("link")]
+    [InlineData("admission")]
+    public void A_missing_attribute_counts_as_healthy(string need) =>
+        Assert.Contains("not_defined", GetRule(need).Elements().Attributes("operation").Select(name => name.Value));
+
+    [Fact]
+    public void A_link_is_named_after_its_interface_or_else_its_address()
+    {
+        var cib = Cib.CreateDocument(
+            s_model with
+            {
+                Vips = [s_model.Vips[0] with { Interface = "eth1" }, s_model.Vips[1]],
+            }
+        );
+
+        Assert.Equal(("eth1", "10.0.0.101"), (Cib.ReadLink(cib, "vip1"), Cib.ReadLink(cib, "vip2")));
+    }
+
+    private static XElement GetRule(string need) =>
+        s_cib.Descendants("rule").Single(rule => (string?)rule.Attribute("id") == $"vip1-needs-{need}-rule");
 
     private static string[] GetPrimitiveIds(string type) =>
         [

@@ -332,6 +332,57 @@ public sealed class ClusterDiagnosisTests
         );
     }
 
+    [Theory]
+    [InlineData("dcp-served", "no-link:eth1", "ha2 has no link to the clients of eth1", "cable", "no_link")]
+    [InlineData("dcp-link-fd00::9", "0", "ha2 has no link to the clients of fd00::9", "cable", "no_link")]
+    [InlineData("dcp-served", "rejected:no%20entry", "the database rejects ha2 (no entry)", "pg_hba.conf", "rejected")]
+    [InlineData("dcp-admitted", "0", "the database rejected ha2 until a moment ago", "wait", "rejected")]
+    [InlineData("dcp-database", "0", "ha2 cannot reach any database", "SHOW TARGETS", "database_unreachable")]
+    public void Every_command_knows_a_node_that_cannot_serve(
+        string attribute,
+        string value,
+        string text,
+        string remedy,
+        string reason
+    )
+    {
+        var xml = ReplaceInXml(
+            "<node name='ha2'>",
+            $"<node name='ha2'><attribute name='{attribute}' value='{value}'/>"
+        );
+        var view = ClusterView.Parse(xml);
+
+        var finding = Assert.Single(Diagnose(xml));
+        Assert.Equal(text, finding.Text);
+        Assert.Contains(remedy, finding.Command, StringComparison.Ordinal);
+        Assert.Equal(text, ClusterControl.FindFault(view.Nodes[1]));
+        Assert.EndsWith(text, PoolerRestart.FindObjection("ha1", view), StringComparison.Ordinal);
+        Assert.Null(PoolerRestart.FindObjection("ha2", view));
+        Assert.NotNull(LeaveCheck.FindProblem("ha1", view, null, []));
+        var health = PacemakerManager.Summarize(new StatusSnapshot(xml, [finding]));
+        Assert.Equal(("ha2", reason, true), Assert.Single(health.NodeFaults, fault => fault.IsPresent));
+    }
+
+    [Fact]
+    public void A_move_ignores_the_links_of_other_VIPs()
+    {
+        NodeView node = new("ha2", true, false, "1") { Report = new() { DownLinks = ["eth2"] } };
+
+        Assert.Null(ClusterControl.FindFault(node, "eth1"));
+        Assert.NotNull(ClusterControl.FindFault(node, "eth2"));
+    }
+
+    [Fact]
+    public void If_all_nodes_are_rejected_only_one_without_a_VIP_may_restart()
+    {
+        var report = NodeReport.Parse(new NodeReport { Rejection = "user \"a=b root\"" }.ToString());
+        var view = ClusterView.Parse(HealthyXml);
+        view = view with { Nodes = [.. view.Nodes.Select(node => node with { Report = report })] };
+
+        Assert.EndsWith("(user \"a=b root\")", PoolerRestart.FindObjection("ha1", view), StringComparison.Ordinal);
+        Assert.Null(PoolerRestart.FindObjection("ha2", view));
+    }
+
     [Fact]
     public void Hosts_with_a_watchdog_need_no_fence_device()
     {

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
 using Dcp.Cluster.Agents;
+using Dcp.Server.Config;
 using Dcp.Tests.Config;
 
 namespace Dcp.Tests.Cluster;
@@ -9,6 +10,11 @@ namespace Dcp.Tests.Cluster;
 /// <summary>The check by which a host learns that it reaches a database.</summary>
 public sealed class DatabaseProbeTests : IDisposable
 {
+    private const string GssEncRequest = "0000000804D21630";
+    private const string SslRequest = "0000000804D2162F";
+
+    private static readonly Task<IPAddress[]> s_loopbackLookup = Task.FromResult<IPAddress[]>([IPAddress.Loopback]);
+
     private readonly string _folder = Directory.CreateTempSubdirectory("dcp-probe-").FullName;
     private readonly ManualTimerClock _clock = new();
 
@@ -56,6 +62,71 @@ public sealed class DatabaseProbeTests : IDisposable
         Assert.True(await probeTask);
     }
 
+    [Fact]
+    public async Task An_address_that_dcp_knows_counts_while_the_name_server_is_silent()
+    {
+        using var listener = Listen();
+        TaskCompletionSource<IPAddress[]> lookup = new();
+        var probeTask = ProbeByNameAsync(listener, lookup.Task, (IPEndPoint)listener.LocalEndpoint);
+
+        Assert.Equal(GssEncRequest, await RespondAsync(listener, "G"u8.ToArray()));
+        lookup.SetException(new SocketException((int)SocketError.TryAgain));
+
+        Assert.True(await probeTask);
+    }
+
+    [Fact]
+    public async Task A_known_address_of_a_name_is_probed_once()
+    {
+        using var listener = Listen();
+        var probeTask = ProbeByNameAsync(listener, s_loopbackLookup, (IPEndPoint)listener.LocalEndpoint);
+
+        await RespondAsync(listener, "N"u8.ToArray());
+
+        Assert.True(await probeTask.WaitAsync(TimeSpan.FromMinutes(1), Cancellation));
+        Assert.False(listener.Pending());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_proxy_that_closes_the_connection_gets_an_SSLRequest(bool responds)
+    {
+        using var listener = Listen();
+        var probeTask = ProbeByNameAsync(listener, s_loopbackLookup);
+
+        Assert.Equal(GssEncRequest, await RespondAsync(listener, []));
+        Assert.Equal(SslRequest, await RespondAsync(listener, responds ? [(byte)'S'] : []));
+
+        Assert.Equal(responds, await probeTask);
+    }
+
+    private static TcpListener Listen()
+    {
+        TcpListener listener = new(IPAddress.Loopback, 0);
+        listener.Start();
+        return listener;
+    }
+
+    /// <summary>Serves one connection, and returns its request in hexadecimal.</summary>
+    private static async Task<string> RespondAsync(TcpListener listener, byte[] response)
+    {
+        using var socket = await listener.AcceptSocketAsync(Cancellation);
+        var request = new byte[8];
+        await socket.ReceiveAsync(request, Cancellation);
+        await socket.SendAsync(response, Cancellation);
+        return Convert.ToHexString(request);
+    }
+
+    private Task<bool> ProbeByNameAsync(TcpListener listener, Task<IPAddress[]> lookup, params IPEndPoint[] known) =>
+        new DatabaseProbe(_clock, _ => lookup).ReachesAnyAsync(
+            LoadConfig("db.test", ((IPEndPoint)listener.LocalEndpoint).Port),
+            known
+        );
+
+    private static DcpConfig LoadConfig(string host, int port) =>
+        ConfigText.LoadValid($"[databases]\nd = host={host} port={port} user=u\n[pgbouncer]\nauth_type = any");
+
     /// <summary>Starts the check, and returns when the database has its request.</summary>
     private async Task<(Task<bool> ProbeTask, Socket ServerSocket)> StartProbeAsync(string host)
     {
@@ -67,11 +138,8 @@ public sealed class DatabaseProbeTests : IDisposable
         listener.Bind(address);
         listener.Listen();
         var port = (listener.LocalEndPoint as IPEndPoint)?.Port ?? 5432;
-        var config = ConfigText.LoadValid(
-            $"[databases]\nd = host={host} port={port} user=u\n[pgbouncer]\nauth_type = any"
-        );
 
-        var probeTask = PoolerEndPoint.ReachesDatabaseAsync(config, _clock);
+        var probeTask = new DatabaseProbe(_clock).ReachesAnyAsync(LoadConfig(host, port), []);
         var serverSocket = await listener.AcceptAsync(Cancellation);
         Assert.Equal(8, await serverSocket.ReceiveAsync(new byte[8], Cancellation));
         return (probeTask, serverSocket);

@@ -1,4 +1,6 @@
 using Dcp.Cluster.Agents;
+using Dcp.Cluster.Pacemaker;
+using Dcp.Tests.Config;
 using Dcp.Tests.Hosting;
 
 namespace Dcp.Tests.Cluster;
@@ -54,6 +56,34 @@ public sealed class HostReporterTests : IDisposable
         await new HostReporter(_record, new SetBackClock()).ReportAsync(s_unreadableFile, force: false);
 
         Assert.NotEmpty(DrainReports());
+    }
+
+    [Fact]
+    public async Task Links_are_reported_until_a_valid_file_no_longer_names_them()
+    {
+        InstallFakeAttrdUpdater("exit 0");
+
+        Assert.Equal(["dcp-link-missing0 0"], await ReportLinksAsync(CreateFile("missing0")));
+        Assert.Equal(["dcp-link-missing0 0"], await ReportLinksAsync(s_unreadableFile));
+        Assert.Equal(["dcp-link-missing0 ", "dcp-link-lo 1"], await ReportLinksAsync(CreateFile("lo")));
+
+        async Task<IEnumerable<string>> ReportLinksAsync(PoolerFile file)
+        {
+            await new HostReporter(_record, TimeProvider.System).ReportAsync(file, force: true, new NodeReport());
+            return DrainReports().Where(line => line.StartsWith("dcp-link", StringComparison.Ordinal));
+        }
+
+        static PoolerFile CreateFile(string device) =>
+            new()
+            {
+                Path = "t.ini",
+                Config = ConfigText
+                    .Load(
+                        "[pgbouncer]\nlisten_addr = *\nauth_type = any\n[cluster]\nname = t\nfence = none\n"
+                            + $"node a = 10.0.0.1\nnode b = 10.0.0.2\nvip = 10.0.0.9/24 {device}"
+                    )
+                    .Config,
+            };
     }
 
     private Task ReportAsync() =>

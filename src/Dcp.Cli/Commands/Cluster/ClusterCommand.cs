@@ -90,11 +90,21 @@ internal static class ClusterCommand
             Description = "Destination host [default: the other host with the fewest VIPs].",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        Command command = new("move", "Drain a virtual IP address and move it to another host.") { vip, destination };
+        var force = CreateForceOption("Accept a host that cannot serve clients. The VIP stays only if none is better.");
+        Command command = new("move", "Drain a virtual IP address and move it to another host.")
+        {
+            vip,
+            destination,
+            force,
+        };
         return command.WithAction(
             async (parsed, _) =>
             {
-                await ClusterControl.MoveAsync(parsed.GetRequiredValue(vip), parsed.GetValue(destination));
+                await ClusterControl.MoveAsync(
+                    parsed.GetRequiredValue(vip),
+                    parsed.GetValue(destination),
+                    parsed.GetValue(force)
+                );
                 return ExitCode.Success;
             }
         );
@@ -102,14 +112,18 @@ internal static class ClusterCommand
 
     private static Command CreateRestart()
     {
+        var force = CreateForceOption("Restart even if no other host can serve clients meanwhile.");
         Command command = new(
             "restart",
             "Restart dcp on this host, for an upgrade or a new port. Its VIPs are drained and moved first."
-        );
+        )
+        {
+            force,
+        };
         return command.WithAction(
             async (parsed, cancellation) =>
             {
-                var node = await PoolerRestart.RunAsync(Console.WriteLine, cancellation);
+                var node = await PoolerRestart.RunAsync(Console.WriteLine, parsed.GetValue(force), cancellation);
                 await Console.Out.WriteLineAsync($"dcp has restarted on {node}");
                 return ExitCode.Success;
             }
