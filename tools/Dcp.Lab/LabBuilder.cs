@@ -57,6 +57,8 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
             $"{lab.Root}/bmc.log",
             labSwitch.WrapCommand([.. SelfCommand.Arguments, "lab", "bmc", "--name", lab.Name])
         );
+        if (info.IsProduction)
+            await LabNameServer.StartAsync(lab, labSwitch);
         log("preparing the database");
         if (OutsideDatabase is null)
             await hosts.Database.CreateAsync(cancellation);
@@ -72,17 +74,17 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         log($"starting {hosts.Nodes.Count} hosts with Corosync, Pacemaker and dcp");
         var corosyncConf = CorosyncConf.Write(
             lab.Name,
-            LabPlan.CreateNodes(info.Nodes),
+            LabPlan.CreateNodes(info),
             CorosyncTiming.For(info.Nodes, info.TokenMs)
         );
         var cib = Cib.CreateDocument(LabPlan.CreateClusterModel(info)).ToString();
         var authKey = AuthKey.Create();
-        ClusterBundle
-            .Create(corosyncConf, authKey, cib, poolerConfig, LabPlan.CreateNodes(info.Nodes))
-            .Write(lab.BundleFile);
+        ClusterBundle.Create(corosyncConf, authKey, cib, poolerConfig, LabPlan.CreateNodes(info)).Write(lab.BundleFile);
         foreach (var host in hosts.Nodes)
         {
             host.Install(corosyncConf, authKey, cib, poolerConfig);
+            if (info.IsProduction)
+                ProductionSetup.WriteNodeFiles($"{lab.HostDirectory(host.Name)}/upper");
             await host.SetPacemakerPermissionsAsync();
         }
 
@@ -140,7 +142,7 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         )
             Directory.CreateDirectory(directory);
         lab.WriteInfo(info);
-        foreach (var script in new[] { "database.sh", "host.sh", "service.sh" })
+        foreach (var script in new[] { "database.sh", "host.sh", "network.sh", "service.sh" })
         {
             using var source = typeof(LabBuilder).Assembly.GetManifestResourceStream(script)!;
             using var target = File.Create($"{lab.ScriptsDirectory}/{script}");

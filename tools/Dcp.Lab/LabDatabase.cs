@@ -12,7 +12,7 @@ namespace Dcp.Lab;
 /// </summary>
 internal sealed class LabDatabase(LabDirectory lab, LabInfo info)
 {
-    private const string Superuser = "postgres";
+    private const string RejectionMark = "reject # injected";
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(120);
 
@@ -50,6 +50,13 @@ internal sealed class LabDatabase(LabDirectory lab, LabInfo info)
         );
         await QueryAsync($"create role {LabPlan.User} login superuser", cancellation);
         await QueryAsync($"create database {LabPlan.DatabaseName} owner {LabPlan.User}", cancellation);
+        if (info.IsProduction)
+        {
+            await QueryAsync(ProductionSetup.Sql, cancellation, LabPlan.DatabaseName);
+            await ProductionSetup.WriteDatabaseFilesAsync(GetDataDirectory(Primary), info);
+            await RestartAsync();
+        }
+
         await RestoreStandbyAsync(cancellation);
     }
 
@@ -102,7 +109,27 @@ internal sealed class LabDatabase(LabDirectory lab, LabInfo info)
             cancellation
         );
 
-    private bool IsStandby(LabHost host) => File.Exists($"{lab.HostDirectory(host.Name)}/data/standby.signal");
+    /// <summary>Makes pg_hba.conf reject exactly these nodes. Their open connections stay.</summary>
+    internal async Task SetRejectedAsync(IReadOnlyList<LabHost> nodes)
+    {
+        foreach (var host in Hosts)
+        {
+            var path = $"{GetDataDirectory(host)}/pg_hba.conf";
+            var otherRules = (await File.ReadAllLinesAsync(path)).Where(line =>
+                !line.EndsWith(RejectionMark, StringComparison.Ordinal)
+            );
+            var rejections = nodes.Select(node => $"host all all {LabPlan.GetAddress(node.Name)}/32 {RejectionMark}");
+            await File.WriteAllLinesAsync(path, rejections.Concat(otherRules));
+            await RunDatabaseScriptAsync(host, ["reload"], CancellationToken.None);
+        }
+    }
+
+    internal int CountLogLines() =>
+        Hosts.Select(host => $"{lab.HostDirectory(host.Name)}/postgres.log").Sum(path => File.ReadLines(path).Count());
+
+    private string GetDataDirectory(LabHost host) => $"{lab.HostDirectory(host.Name)}/data";
+
+    private bool IsStandby(LabHost host) => File.Exists($"{GetDataDirectory(host)}/standby.signal");
 
     private static async Task BootAsync(LabHost host, CancellationToken cancellation)
     {
@@ -129,10 +156,20 @@ internal sealed class LabDatabase(LabDirectory lab, LabInfo info)
     }
 
     /// <summary>Connects from the primary's own host, because this machine has no route into the lab.</summary>
-    private Task<string> QueryAsync(string sql, CancellationToken cancellation)
+    private Task<string> QueryAsync(string sql, CancellationToken cancellation, string database = "postgres")
     {
         var port = LabPlan.DatabasePort.ToString(CultureInfo.InvariantCulture);
-        string[] command = [.. SelfCommand.Arguments, "lab", "sql", Superuser, Superuser, "127.0.0.1", port, sql];
+        string[] command =
+        [
+            .. SelfCommand.Arguments,
+            "lab",
+            "sql",
+            LabPlan.Superuser,
+            database,
+            "127.0.0.1",
+            port,
+            sql,
+        ];
         return RunAsync(Primary, command, cancellation);
     }
 

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Dcp.Cluster;
@@ -50,6 +51,9 @@ internal sealed partial class LabDirectory
 
     /// <summary>While this file exists, a node that is powered on stays off the network.</summary>
     internal string DelayBootFile => $"{Root}/delay-boot";
+
+    /// <summary>While this file exists, the first name server does not respond to this address.</summary>
+    internal string GetSilentDnsFile(IPAddress client) => $"{Root}/silent-dns-{client}";
 
     /// <summary>The log of fencing actions, one per line: timestamp, host and outcome.</summary>
     internal string FenceLog => $"{Root}/fence.log";

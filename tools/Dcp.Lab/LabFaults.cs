@@ -31,7 +31,7 @@ internal sealed class LabFaults(LabHosts hosts)
         {
             for (
                 var startedAt = TimeProvider.System.GetTimestamp();
-                !(target.HasAddress(LabPlan.Vip) && !holder.HasAddress(LabPlan.Vip));
+                !(target.HasAddress(hosts.Vip) && !holder.HasAddress(hosts.Vip));
                 await Task.Delay(20, cancellation)
             )
             {
@@ -100,6 +100,19 @@ internal sealed class LabFaults(LabHosts hosts)
         await host.SetLinkAsync(up: true);
         await host.RunAsync(["ip", "route", "delete", "unreachable", LabPlan.DatabaseNetwork]);
     }
+
+    /// <summary>Removes the VIP behind Pacemaker's back, as a restart of systemd-networkd does.</summary>
+    internal async Task RemoveVipAsync(LabHost host) =>
+        ThrowIfFailed(
+            await host.RunAsync([
+                "ip",
+                "address",
+                "delete",
+                $"{hosts.Vip}/{LabPlan.PrefixLength}",
+                "dev",
+                hosts.VipInterface,
+            ])
+        );
 
     private static int RequirePoolerPid(LabHost host) =>
         host.FindPoolerPid() ?? throw new ClusterException($"dcp is not running on {host.Name}");

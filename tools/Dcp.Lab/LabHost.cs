@@ -73,7 +73,6 @@ internal sealed class LabHost(LabDirectory lab, string name)
         if (InitPid is not null)
             return;
         await _switch.UnplugAsync(name);
-        var address = $"{LabPlan.GetAddress(name)}/{LabPlan.PrefixLength}";
         var isClusterNode = name is not (LabPlan.ClientHost or LabPlan.DatabaseHost or LabPlan.StandbyHost);
         List<string> command =
         [
@@ -82,8 +81,8 @@ internal sealed class LabHost(LabDirectory lab, string name)
             $"{lab.ScriptsDirectory}/{(isClusterNode ? "host.sh" : "service.sh")}",
             lab.Root,
             name,
-            address,
             LabPlan.GetIPv6Cidr(name),
+            .. LabNetwork.List(lab.ReadInfo()).Select(network => network.GetCidr(LabPlan.HostNumber(name))),
         ];
         var initPid = await _namespace.StartAsync(command);
         await _switch.PlugInAsync(name, initPid);
@@ -124,7 +123,7 @@ internal sealed class LabHost(LabDirectory lab, string name)
         CancellationToken cancellation = default
     ) => ExternalTool.RunAsync(WrapCommand(command), timeout ?? ExternalTool.DefaultTimeout, cancellation);
 
-    internal Task SetLinkAsync(bool up) => _switch.SetLinkAsync(name, up);
+    internal Task SetLinkAsync(bool up, LabNetwork? network = null) => _switch.SetLinkAsync(name, up, network);
 
     /// <summary>Signals every process of the host.</summary>
     internal void SignalAll(int signal)

@@ -24,6 +24,11 @@ internal sealed class LabHosts
 
     internal IReadOnlyList<IPAddress> Vips => LabPlan.GetVips(Info);
 
+    /// <summary>The first VIP, which the drill uses.</summary>
+    internal IPAddress Vip => Vips[0];
+
+    internal string VipInterface => LabNetwork.List(Info)[^1].Interface;
+
     internal LabHost Client => new(Lab, LabPlan.ClientHost);
 
     internal LabDatabase Database => new(Lab, Info);
@@ -42,7 +47,7 @@ internal sealed class LabHosts
     /// <summary>
     /// The hosts that have the VIP on an interface. There can be more than one while a host is isolated.
     /// </summary>
-    internal IReadOnlyList<LabHost> GetVipHolders() => [.. Nodes.Where(host => host.HasAddress(LabPlan.Vip))];
+    internal IReadOnlyList<LabHost> GetVipHolders() => [.. Nodes.Where(host => host.HasAddress(Vip))];
 
     /// <summary>The cluster state according to the first host that responds; null if none does.</summary>
     internal async Task<ClusterView?> QueryClusterAsync(CancellationToken cancellation = default)
@@ -57,7 +62,7 @@ internal sealed class LabHosts
     }
 
     /// <summary>
-    /// Describes the first problem. Returns null if every host is a member, runs dcp and reaches the database, every
+    /// Describes the first problem. Returns null if every host is a member, runs dcp and can serve clients, every
     /// fence device is started, and exactly one host holds the VIP.
     /// </summary>
     internal async Task<string?> FindProblemAsync(CancellationToken cancellation = default)
@@ -84,6 +89,8 @@ internal sealed class LabHosts
                 return $"{host.Name} is not a cluster member";
             if (node.ReachabilityAttribute != "1")
                 return $"{host.Name} cannot reach any database";
+            if (NodeFault.List(node).FirstOrDefault() is { } fault)
+                return fault.Text;
             if (
                 !view.Resources.Any(resource =>
                     resource.IsPooler

@@ -28,33 +28,34 @@ internal static class LabPlan
     internal const string FenceAgent = "fence_dcp_lab";
     internal const string DatabaseName = "app";
     internal const string User = "app";
+    internal const string Superuser = "postgres";
 
     internal const int MaxVips = 4;
+    internal const int SwitchNumber = 254;
 
-    /// <summary>The first VIP, which the drill uses.</summary>
-    internal static readonly IPAddress Vip = CreateAddress(100);
-    internal static readonly IPAddress BmcAddress = CreateAddress(254);
+    internal static readonly IPAddress BmcAddress = LabNetwork.Main.GetAddress(SwitchNumber);
 
     /// <summary>The addresses of both database hosts.</summary>
     internal static readonly string DatabaseNetwork = $"{GetAddress(DatabaseHost)}/31";
 
     internal static IReadOnlyList<string> NodeNames(int count) => [.. Enumerable.Range(1, count).Select(HostName)];
 
-    internal static IReadOnlyList<ClusterNode> CreateNodes(int count) =>
-        [.. Enumerable.Range(1, count).Select(i => new ClusterNode(HostName(i), i, [CreateAddress(i)]))];
+    internal static IReadOnlyList<ClusterNode> CreateNodes(LabInfo info) =>
+        [
+            .. from i in Enumerable.Range(1, info.Nodes)
+            select new ClusterNode(HostName(i), i, [.. LabNetwork.List(info).Select(network => network.GetAddress(i))]),
+        ];
 
     internal static IReadOnlyList<string> DatabaseHosts(LabInfo info) =>
         info.HasStandby ? [DatabaseHost, StandbyHost] : [DatabaseHost];
 
-    internal static IPAddress GetAddress(string host) => CreateAddress(HostNumber(host));
-
-    internal static string GetMac(string host) => $"02:dc:00:00:00:{HostNumber(host):x2}";
+    internal static IPAddress GetAddress(string host) => LabNetwork.Main.GetAddress(HostNumber(host));
 
     internal static string GetIPv6Cidr(string host) => $"{CreateIPv6Address(HostNumber(host))}/{IPv6PrefixLength}";
 
     internal static IReadOnlyList<IPAddress> GetVips(LabInfo info) =>
         [
-            .. Enumerable.Range(0, info.Vips).Select(i => CreateAddress(100 + i)),
+            .. Enumerable.Range(0, info.Vips).Select(i => LabNetwork.List(info)[^1].GetAddress(100 + i)),
             .. info.IPv6 ? [CreateIPv6Address(100)] : Array.Empty<IPAddress>(),
         ];
 
@@ -68,7 +69,9 @@ internal static class LabPlan
                     .Select(address => new Vip(
                         address,
                         address.AddressFamily == AddressFamily.InterNetwork ? PrefixLength : IPv6PrefixLength,
-                        "eth0"
+                        info.IsProduction && address.AddressFamily == AddressFamily.InterNetwork
+                            ? null
+                            : LabNetwork.Main.Interface
                     )),
             ],
             FenceDevices = FenceRace.Settle(CreateFenceDevices(info), NodeNames(info.Nodes), HostKind.Virtual),
@@ -95,13 +98,13 @@ internal static class LabPlan
             listen_addr = *
             listen_port = {PoolerPort}
             unix_socket_dir = /run/dcp
-            {accessSettings ?? "auth_type = any"}
+            {accessSettings ?? (info.IsProduction ? ProductionSetup.AccessSettings : "auth_type = any")}
             admin_users = {User}
             pool_mode = transaction
             default_pool_size = {poolSize}
             max_client_conn = 10000
             logfile = /var/log/dcp.log
-            server_connect_timeout = 2
+            server_connect_timeout = {(info.IsProduction ? 15 : 2)}
             server_login_retry = 1
 
             [web]
@@ -112,7 +115,7 @@ internal static class LabPlan
             name = {labName}
             token = {info.TokenMs}ms
             drain = {CreateClusterModel(info).DrainSeconds}s
-            {string.Join('\n', CreateNodes(info.Nodes).Select(node => $"node {node.Name} = {node.Addresses[0]}"))}
+            {string.Join('\n', CreateNodes(info).Select(FormatNodeLine))}
             {string.Join(
                 '\n',
                 CreateClusterModel(info).Vips.Select(vip => $"vip = {vip.Address}/{vip.PrefixLength} {vip.Interface}")
@@ -135,19 +138,25 @@ internal static class LabPlan
                 )),
         ];
 
-    private static string FormatDatabaseEntry(LabInfo info) =>
-        $"host={string.Join(',', DatabaseHosts(info).Select(GetAddress))} port={DatabasePort} user={User} "
-        + (
-            info.HasStandby
-                ? $"target_session_attrs=read-write check=query check_user={User} inter=1s fall=2 rise=1"
-                : "check=tcp"
-        );
+    private static string FormatDatabaseEntry(LabInfo info)
+    {
+        var check = info.HasStandby
+            ? $"target_session_attrs=read-write check=query check_user={User} inter=1s fall=2 rise=1"
+                + (info.IsProduction ? $" check_password={ProductionSetup.Password}" : "")
+            : "check=tcp";
+        var hosts = DatabaseHosts(info);
+        return info.IsProduction
+            ? $"host={string.Join(',', hosts.Select(LabNameServer.GetName))} {ProductionSetup.Limits} {check}"
+            : $"host={string.Join(',', hosts.Select(GetAddress))} port={DatabasePort} user={User} {check}";
+    }
+
+    private static string FormatNodeLine(ClusterNode node) => $"node {node.Name} = {string.Join(' ', node.Addresses)}";
 
     private static string FormatFenceLine(FenceDevice device) =>
         $"fence {device.Node} = {device.Agent} "
         + $"{string.Join(' ', device.Parameters.Select(pair => $"{pair.Key}={pair.Value}"))}";
 
-    private static int HostNumber(string host) =>
+    internal static int HostNumber(string host) =>
         host switch
         {
             ClientHost => 250,
@@ -157,8 +166,6 @@ internal static class LabPlan
         };
 
     private static string HostName(int number) => $"ha{number}";
-
-    private static IPAddress CreateAddress(int hostNumber) => new([10, 77, 0, (byte)hostNumber]);
 
     private static IPAddress CreateIPv6Address(int hostNumber) => IPAddress.Parse($"fd77::{hostNumber}");
 }

@@ -61,8 +61,8 @@ internal sealed class LabPortForwarder(LabDirectory lab)
         );
         File.Move($"{PortsFile}.new", PortsFile);
         await Task.WhenAll(
-            pooler.ServeAsync(() => new IPEndPoint(LabPlan.Vip, LabPlan.PoolerPort), cancellation),
-            dashboard.ServeAsync(() => new IPEndPoint(LabPlan.Vip, LabPlan.DashboardPort), cancellation),
+            pooler.ServeAsync(() => new IPEndPoint(hosts.Vip, LabPlan.PoolerPort), cancellation),
+            dashboard.ServeAsync(() => new IPEndPoint(hosts.Vip, LabPlan.DashboardPort), cancellation),
             database.ServeAsync(() => new IPEndPoint(hosts.Database.PrimaryAddress, LabPlan.DatabasePort), cancellation)
         );
 

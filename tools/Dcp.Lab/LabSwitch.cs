@@ -1,20 +1,20 @@
 using System.Globalization;
+using System.Net;
 using Dcp.Cluster;
 using Dcp.Cluster.Processes;
 
 namespace Dcp.Lab;
 
 /// <summary>
-/// The bridge that connects all hosts. It has its own network namespace, which a sleeping process keeps alive.
+/// The bridges that connect all hosts. They have their own network namespace, which a sleeping process keeps alive.
 /// </summary>
 internal sealed class LabSwitch(LabDirectory lab)
 {
-    private const string Bridge = "br0";
-    private const string BridgeMac = "02:dc:00:00:00:fe";
-
     private readonly LabNamespace _namespace = new(lab, "switch");
 
     internal int? InitPid => _namespace.InitPid;
+
+    private IReadOnlyList<LabNetwork> Networks => LabNetwork.List(lab.ReadInfo());
 
     internal async Task StartAsync()
     {
@@ -27,54 +27,56 @@ internal sealed class LabSwitch(LabDirectory lab)
             "sleep",
             "infinity",
         ]);
-        string[][] steps =
-        [
-            ["link", "set", "lo", "up"],
-            ["link", "add", Bridge, "type", "bridge", "stp_state", "0", "forward_delay", "0"],
+        await RunIpAsync(initPid, ["link", "set", "lo", "up"]);
+        foreach (var network in Networks)
+        {
+            var bridge = network.Bridge;
+            await RunIpAsync(
+                initPid,
+                ["link", "add", bridge, "type", "bridge", "stp_state", "0", "forward_delay", "0"]
+            );
+
             // By default a bridge inherits a port's MAC address, which could change whenever a host boots.
-            ["link", "set", Bridge, "address", BridgeMac, "up"],
-            ["address", "add", $"{LabPlan.BmcAddress}/{LabPlan.PrefixLength}", "dev", Bridge],
-        ];
-        foreach (var step in steps)
-            await RunIpAsync(initPid, step);
+            await RunIpAsync(initPid, ["link", "set", bridge, "address", network.GetMac(LabPlan.SwitchNumber), "up"]);
+            await RunIpAsync(initPid, ["address", "add", network.GetCidr(LabPlan.SwitchNumber), "dev", bridge]);
+        }
     }
 
-    /// <summary>Connects a host to the bridge.</summary>
+    /// <summary>Connects a host to all networks.</summary>
     internal async Task PlugInAsync(string host, int initPid)
     {
-        await RunIpAsync(
-            RequireInitPid(),
-            [
-                "link",
-                "add",
-                host,
-                "type",
-                "veth",
-                "peer",
-                "name",
-                "eth0",
-                "address",
-                LabPlan.GetMac(host),
-                "netns",
-                initPid.ToString(CultureInfo.InvariantCulture),
-            ]
-        );
-        await RunIpAsync(RequireInitPid(), ["link", "set", host, "master", Bridge, "up"]);
+        foreach (var network in Networks)
+        {
+            var (port, mac) = (network.GetPort(host), network.GetMac(LabPlan.HostNumber(host)));
+            string[] peer = ["name", network.Interface, "address", mac, "netns", $"{initPid}"];
+            await RunIpAsync(RequireInitPid(), ["link", "add", port, "type", "veth", "peer", .. peer]);
+            await RunIpAsync(RequireInitPid(), ["link", "set", port, "master", network.Bridge, "up"]);
+        }
     }
 
-    /// <summary>Permanently removes a host's link; does nothing if it has none.</summary>
-    internal Task UnplugAsync(string host) =>
-        ExternalTool.RunAsync(IpCommand(RequireInitPid(), ["link", "delete", host]), ExternalTool.DefaultTimeout);
+    /// <summary>Permanently removes a host's links; does nothing if it has none.</summary>
+    internal async Task UnplugAsync(string host)
+    {
+        foreach (var network in Networks)
+            await ExternalTool.RunAsync(
+                IpCommand(RequireInitPid(), ["link", "delete", network.GetPort(host)]),
+                ExternalTool.DefaultTimeout
+            );
+    }
 
-    /// <summary>Sets a host's link up or down.</summary>
-    internal Task SetLinkAsync(string host, bool up) =>
-        RunIpAsync(RequireInitPid(), ["link", "set", host, up ? "up" : "down"]);
+    /// <summary>Sets a host's link to one network up or down, or else all its links.</summary>
+    internal Task SetLinkAsync(string host, bool up, LabNetwork? network = null) =>
+        SetPortsAsync(host, network is null ? Networks : [network], [up ? "up" : "down"]);
 
     /// <summary>Isolated hosts cannot reach each other, but still reach all other hosts and the BMC.</summary>
     internal Task SetIsolatedAsync(string host, bool isIsolated) =>
+        SetPortsAsync(host, Networks, ["type", "bridge_slave", "isolated", isIsolated ? "on" : "off"]);
+
+    /// <summary>Gives the switch another address in the main network.</summary>
+    internal Task AddAddressAsync(IPAddress address) =>
         RunIpAsync(
             RequireInitPid(),
-            ["link", "set", host, "type", "bridge_slave", "isolated", isIsolated ? "on" : "off"]
+            ["address", "replace", $"{address}/{LabPlan.PrefixLength}", "dev", LabNetwork.Main.Bridge]
         );
 
     /// <summary>
@@ -82,6 +84,12 @@ internal sealed class LabSwitch(LabDirectory lab)
     /// </summary>
     internal IReadOnlyList<string> WrapCommand(IEnumerable<string> command) =>
         ["nsenter", "-t", RequireInitPid().ToString(CultureInfo.InvariantCulture), "-n", .. command];
+
+    private async Task SetPortsAsync(string host, IEnumerable<LabNetwork> networks, string[] settings)
+    {
+        foreach (var network in networks)
+            await RunIpAsync(RequireInitPid(), ["link", "set", network.GetPort(host), .. settings]);
+    }
 
     private int RequireInitPid() =>
         InitPid ?? throw new ClusterException($"the switch of lab '{lab.Name}' is gone; clean up with 'dcp lab down'");

@@ -106,13 +106,34 @@ public sealed class DrillTests
     [Fact]
     public void A_database_failover_requires_a_standby()
     {
-        LabInfo lab = new(Nodes: 2, TokenMs: 1000);
+        LabInfo lab = new(Nodes: 2, TokenMs: 1000, IsProduction: true);
         var allFaults = Enum.GetValues<DrillFault>();
 
         Assert.Equal(allFaults, DrillPlan.SelectFaults([], lab with { HasStandby = true }));
         Assert.Equal([DrillFault.DatabaseFailover], allFaults.Except(DrillPlan.SelectFaults([], lab)));
         var error = Assert.Throws<ClusterInputException>(() => DrillPlan.SelectFaults(allFaults, lab));
         Assert.Contains("--standby", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_pulled_cable_requires_a_production_lab()
+    {
+        var error = Assert.Throws<ClusterInputException>(() =>
+            DrillPlan.SelectFaults([DrillFault.CablePulled], new(2, 1000))
+        );
+        Assert.Contains("--production", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_report_counts_moves_aborted_transactions_and_log_lines()
+    {
+        var round = CreateRound("cable-pulled", 10) with { Moves = 2, DatabaseLogLines = 7, StatusMs = 900 };
+        DrillRound[] rounds = [round, round with { StatusMs = 1200 }];
+
+        Assert.Matches(
+            @"status fails\ncable-pulled +4 +2 +14 +1200\n",
+            new DrillReport(2, 1000, 0, DrillSummary.From(rounds), rounds).ToText()
+        );
     }
 
     private static DrillRound CreateRound(string fault, double outageMs, params string[] violations) =>

@@ -11,9 +11,16 @@ public sealed class LabConfigTests
     [Theory]
     [InlineData(2, 1, false, false)]
     [InlineData(3, 4, true, true)]
-    public void The_lab_s_file_describes_its_whole_cluster(int nodes, int vips, bool ipv6, bool hasStandby)
+    [InlineData(2, 2, true, true, true)]
+    public void The_lab_s_file_describes_its_whole_cluster(
+        int nodes,
+        int vips,
+        bool ipv6,
+        bool hasStandby,
+        bool isProduction = false
+    )
     {
-        LabInfo info = new(nodes, TokenMs: 1000, vips, ipv6, hasStandby);
+        LabInfo info = new(nodes, TokenMs: 1000, vips, ipv6, hasStandby, IsProduction: isProduction);
         var (config, problems) = ConfigLoader.LoadText(LabPlan.CreatePoolerConfig("lab", info), "dcp.ini");
         Assert.True(config is not null, string.Join('\n', problems));
         var (cluster, clusterProblems) = ClusterConfigReader.Read(config);
@@ -23,7 +30,7 @@ public sealed class LabConfigTests
         Assert.Equal(LabPlan.NodeNames(nodes), cluster.FenceDevices.Select(device => device.Node));
         var corosyncConf = CorosyncConf.Write(
             "lab",
-            LabPlan.CreateNodes(nodes),
+            LabPlan.CreateNodes(info),
             CorosyncTiming.For(nodes, info.TokenMs)
         );
         Assert.Empty(ClusterDrift.Find(cluster, Cib.CreateDocument(LabPlan.CreateClusterModel(info)), corosyncConf));

@@ -4,12 +4,10 @@ using Dcp.Client;
 namespace Dcp.Lab.Drill;
 
 /// <summary>
-/// A client that connects every 20 ms, regardless of the result of its last attempt, and runs one query. Any thread.
+/// A client that connects at an interval, regardless of its last result, and runs one query. Any thread.
 /// </summary>
-internal sealed class ConnectProbe(SimpleQuerySettings poolerSettings, TimeProvider clock)
+internal sealed class ConnectProbe(SimpleQuerySettings poolerSettings, TimeSpan interval, TimeProvider clock)
 {
-    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(20);
-
     private readonly Lock _gate = new();
     private TimeSpan _timeout = DrillPlan.DefaultConnectTimeout;
 
@@ -28,7 +26,7 @@ internal sealed class ConnectProbe(SimpleQuerySettings poolerSettings, TimeProvi
 
     internal async Task RunAsync(CancellationToken cancellation)
     {
-        using PeriodicTimer timer = new(s_interval, clock);
+        using PeriodicTimer timer = new(interval, clock);
         while (await timer.WaitForNextTickAsync(cancellation))
             _ = TryConnectAsync();
     }

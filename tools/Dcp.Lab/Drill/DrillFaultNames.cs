@@ -20,6 +20,16 @@ internal static class DrillFaultNames
         [DrillFault.DatabaseRestarted] = "database-restarted",
         [DrillFault.DatabaseCrashed] = "database-crashed",
         [DrillFault.DatabaseFailover] = "database-failover",
+        [DrillFault.CablePulled] = "cable-pulled",
+        [DrillFault.NodeRejected] = "node-rejected",
+        [DrillFault.AddressRemoved] = "address-removed",
+        [DrillFault.DnsSilentMove] = "dns-silent-move",
+        [DrillFault.DnsSilent] = "dns-silent",
+        [DrillFault.LinkFlap] = "link-flap",
+        [DrillFault.StalePassword] = "stale-password",
+        [DrillFault.DatabaseFull] = "database-full",
+        [DrillFault.AllCablesPulled] = "all-cables-pulled",
+        [DrillFault.AllRejected] = "all-rejected",
     };
 
     internal static IReadOnlyList<string> All { get; } = [.. s_names.Values];

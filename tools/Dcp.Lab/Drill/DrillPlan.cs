@@ -42,31 +42,8 @@ internal sealed record DrillPlan
             {
                 DrillFault.DatabaseFailover when !lab.HasStandby => "--standby",
                 DrillFault.Partition when lab.Nodes != 2 => "--nodes 2",
+                _ when fault.LeavesNodesAlive() && !lab.IsProduction => "--production",
                 _ => null,
             };
     }
-}
-
-/// <summary>Faults that a drill can inject on the host that holds the VIP, or on the primary database.</summary>
-internal enum DrillFault
-{
-    Move,
-
-    /// <summary>A restart with <c>dcp cluster restart</c>, as in an upgrade.</summary>
-    DcpRestarted,
-    DcpKilled,
-    DcpFrozen,
-    HostKilled,
-    HostFrozen,
-    LinkCut,
-
-    /// <summary>Two nodes lose only each other, and both reach a fence device that takes seconds.</summary>
-    Partition,
-    DatabaseUnreachable,
-    FencingRefused,
-    DatabaseRestarted,
-    DatabaseCrashed,
-
-    /// <summary>The primary loses power, and the standby is promoted. Requires a lab with a standby.</summary>
-    DatabaseFailover,
 }

@@ -39,6 +39,13 @@ internal sealed record DrillReport(
             text.Append($" {connect, 10} {begin, 6} {statement, 10} {commit, 7}\n");
         }
 
+        text.Append("\nfault                   moves  aborted  database log lines  max ms until status fails\n");
+        foreach (var summary in Summary)
+        {
+            text.Append($"{summary.Fault, -22} {summary.Moves, 6} {summary.TransactionsFailed, 8}");
+            text.Append($" {summary.DatabaseLogLines, 19} {(summary.MaxStatusMs is { } ms ? $"{ms:0}" : "-"), 26}\n");
+        }
+
         foreach (var round in Rounds)
         {
             foreach (var violation in round.Violations)

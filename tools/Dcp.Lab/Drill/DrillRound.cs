@@ -34,6 +34,15 @@ internal sealed record DrillRound
 
     public required int Fencings { get; init; }
 
+    /// <summary>The VIP's moves, including any after the repair.</summary>
+    public int Moves { get; init; }
+
+    /// <summary>The lines that the database logged until clients were served again.</summary>
+    public int DatabaseLogLines { get; init; }
+
+    /// <summary>The time until <c>dcp cluster status</c> reported the fault; null if that was not measured.</summary>
+    public double? StatusMs { get; init; }
+
     /// <summary>Descriptions of the violated guarantees; empty if there are none.</summary>
     public required IReadOnlyList<string> Violations { get; init; }
 

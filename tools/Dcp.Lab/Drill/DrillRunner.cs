@@ -71,14 +71,12 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
     {
         await hosts.WaitUntilStableAsync(s_settleTimeout, cancellation);
         var vipHolder = hosts.GetVipHolders()[0];
-        var faultHost = IsDatabaseFault(fault) ? hosts.Database.Primary : vipHolder;
-        var transactionTimeout =
-            IsPlanned(fault) || IsDatabaseFault(fault) ? s_waitingClientTimeout : s_failoverClientTimeout;
-        await probe.BeginMeasurementAsync(_connectTimeout, transactionTimeout);
-        await WaitForSteadyConnectsAsync(probe, cancellation);
-        await WaitForCommitAsync(probe, cancellation);
+        var faultHost = fault.HitsDatabase() ? hosts.Database.Primary : vipHolder;
+        await BeginRoundAsync(probe, fault, cancellation);
         var fencingCountBefore = FenceEvent.Read(hosts.Lab).Count;
-        await probe.BeginMeasurementAsync(_connectTimeout, transactionTimeout);
+        var logLinesBefore = hosts.Database.CountLogLines();
+        await using MoveCounter moves = new(hosts, clock);
+        await using LiveNodeFaults liveFaults = new(hosts, probe, clock, cancellation);
         List<string> violations = [];
         List<string> failures = [];
         bool canConnect;
@@ -90,6 +88,8 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
         {
             if (fault == DrillFault.FencingRefused)
                 await IsolateUnfencedAsync(probe, vipHolder, violations, cancellation);
+            else if (fault.LeavesNodesAlive())
+                await TryStepAsync(() => liveFaults.InjectAsync(fault, vipHolder), failures);
             else
                 await TryStepAsync(() => InjectAsync(fault, vipHolder, cancellation), failures);
             canConnect = await TryStepAsync(() => WaitForSteadyConnectsAsync(probe, cancellation), failures);
@@ -97,22 +97,15 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
             outageReport = await probe.GetReportAsync();
         }
 
+        var logLines = hosts.Database.CountLogLines() - logLinesBefore;
+        await liveFaults.RepairAsync();
         if (!hasCommitted)
             await TryStepAsync(() => hosts.Database.TerminateBackendsAsync(vipHolder, cancellation), failures);
-        if (fault is DrillFault.DatabaseUnreachable)
-            await LabFaults.RepairAsync(vipHolder);
-        await hosts.Database.RestoreStandbyAsync(cancellation);
-        var isRecovered =
-            (
-                canConnect
-                && await TryStepAsync(() => hosts.WaitUntilStableAsync(s_settleTimeout, cancellation), failures)
-            ) || await TryStepAsync(() => RepairAsync(vipHolder, cancellation), failures);
+        var isRecovered = await RecoverAsync(fault, vipHolder, canConnect, failures, cancellation);
 
         var finalReport = await probe.GetFinalReportAsync(hosts.Database);
-        IReadOnlyList<FenceEvent> fencings =
-        [
-            .. FenceEvent.Read(hosts.Lab).Skip(fencingCountBefore).Where(fencing => fencing.WasExecuted),
-        ];
+        var fencings = FenceEvent.Read(hosts.Lab).Skip(fencingCountBefore).Where(entry => entry.WasExecuted).ToList();
+        CheckMoves(fault, moves.Count, violations);
         CheckGuarantees(fault, vipHolder, outageReport, finalReport, fencings, violations);
         return new DrillRound
         {
@@ -125,14 +118,48 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
             RowsLost = finalReport.RowsLost,
             DuplicateArpReplies = finalReport.DuplicateArpReplies,
             Fencings = fencings.Count,
+            Moves = moves.Count,
+            DatabaseLogLines = logLines,
+            StatusMs = liveFaults.TimeToStatus?.TotalMilliseconds,
             // List causes before their consequences.
             Violations = [.. violations, .. failures],
             IsMended = isRecovered,
         };
     }
 
+    /// <summary>Begins the measurement as soon as all clients are served.</summary>
+    private async Task BeginRoundAsync(ProbeController probe, DrillFault fault, CancellationToken cancellation)
+    {
+        var keepsConnections =
+            fault.IsSwitchover() || fault.HitsDatabase() || fault.IsHarmless() || fault == DrillFault.AddressRemoved;
+        var transactionTimeout = keepsConnections ? s_waitingClientTimeout : s_failoverClientTimeout;
+        await probe.BeginMeasurementAsync(_connectTimeout, transactionTimeout);
+        await WaitForSteadyConnectsAsync(probe, cancellation);
+        await WaitForCommitAsync(probe, cancellation);
+        await probe.BeginMeasurementAsync(_connectTimeout, transactionTimeout);
+    }
+
+    /// <summary>Returns true if the cluster is stable again.</summary>
+    private async Task<bool> RecoverAsync(
+        DrillFault fault,
+        LabHost host,
+        bool canConnect,
+        List<string> failures,
+        CancellationToken cancellation
+    )
+    {
+        if (fault is DrillFault.DatabaseUnreachable)
+            await LabFaults.RepairAsync(host);
+        await hosts.Database.RestoreStandbyAsync(cancellation);
+        var maySettle = canConnect || fault.LeavesNodesAlive();
+        return (
+                maySettle
+                && await TryStepAsync(() => hosts.WaitUntilStableAsync(s_settleTimeout, cancellation), failures)
+            ) || await TryStepAsync(() => RepairAsync(host, cancellation), failures);
+    }
+
     /// <summary>Creates an empty file that exists until the result is disposed.</summary>
-    private static FileStream CreateFlagFile(string path) => File.Create(path, 1, FileOptions.DeleteOnClose);
+    internal static FileStream CreateFlagFile(string path) => File.Create(path, 1, FileOptions.DeleteOnClose);
 
     /// <summary>Returns false if the step fails. The failure is recorded, and the drill continues.</summary>
     private static async Task<bool> TryStepAsync(Func<Task> step, List<string> failures)
@@ -257,17 +284,19 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
             violations.Add("another host brought up the VIP although fencing was refused");
     }
 
-    private static bool IsDatabaseFault(DrillFault fault) =>
-        fault is DrillFault.DatabaseRestarted or DrillFault.DatabaseCrashed or DrillFault.DatabaseFailover;
-
-    private static bool IsPlanned(DrillFault fault) => fault is DrillFault.Move or DrillFault.DcpRestarted;
+    private static void CheckMoves(DrillFault fault, int moves, List<string> violations)
+    {
+        var neededMoves = fault.IsHarmless() ? 0 : 1;
+        if (fault.LeavesNodesAlive() && moves > neededMoves)
+            violations.Add($"the VIP moved {moves} times instead of {neededMoves}");
+    }
 
     private static void CheckGuarantees(
         DrillFault fault,
         LabHost host,
         ProbeReport outageReport,
         ProbeReport finalReport,
-        IReadOnlyList<FenceEvent> fencings,
+        List<FenceEvent> fencings,
         List<string> violations
     )
     {
@@ -309,8 +338,10 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
         {
             if (fencings.Any(fencing => fencing.Host == host.Name))
                 violations.Add($"{host.Name} was fenced unnecessarily");
-            if (IsPlanned(fault) && finalReport.Errors.Aborted > 0)
+            if (fault.IsSwitchover() && finalReport.Errors.Aborted > 0)
                 violations.Add($"{finalReport.Errors.Aborted} transactions failed during a switchover");
+            if (fault.IsHarmless() && finalReport.Errors.Aborted > 0)
+                violations.Add($"{finalReport.Errors.Aborted} transactions failed needlessly");
         }
     }
 
@@ -320,12 +351,18 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
     /// </summary>
     private async Task WaitForCommitAsync(ProbeController probe, CancellationToken cancellation)
     {
-        for (var startedAt = clock.GetTimestamp(); (await probe.GetReportAsync()).LastCommit < startedAt; )
+        for (var startedAt = clock.GetTimestamp(); ; await Task.Delay(s_pollInterval, clock, cancellation))
         {
-            await Task.Delay(s_pollInterval, clock, cancellation);
+            var report = await probe.GetReportAsync();
+            var problem =
+                report.LastCommit < startedAt ? "committed nothing"
+                : report.BackgroundServedAt < startedAt ? "a listener, a worker or the leader was not served"
+                : null;
+            if (problem is null)
+                return;
             if (clock.GetElapsedTime(startedAt) > s_recoveryTimeout)
                 throw new ClusterException(
-                    $"clients could connect again, but committed nothing for {s_recoveryTimeout.TotalSeconds} s"
+                    $"clients could connect again, but {problem} for {s_recoveryTimeout.TotalSeconds} s"
                 );
         }
     }

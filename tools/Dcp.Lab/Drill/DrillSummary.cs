@@ -19,7 +19,10 @@ internal sealed record DrillSummary(
     double MinStallMs,
     double MedianStallMs,
     double MaxStallMs,
-    ClientErrors Errors
+    ClientErrors Errors,
+    int Moves = 0,
+    int DatabaseLogLines = 0,
+    double? MaxStatusMs = null
 )
 {
     internal static IReadOnlyList<DrillSummary> From(IEnumerable<DrillRound> rounds) =>
@@ -41,7 +44,10 @@ internal sealed record DrillSummary(
                 stall.Low,
                 stall.Median,
                 stall.High,
-                faultRounds.Aggregate(default(ClientErrors), (sum, round) => sum.Add(round.Errors))
+                faultRounds.Aggregate(default(ClientErrors), (sum, round) => sum.Add(round.Errors)),
+                faultRounds.Sum(round => round.Moves),
+                faultRounds.Sum(round => round.DatabaseLogLines),
+                faultRounds.Max(round => round.StatusMs)
             ),
         ];
 }

@@ -28,6 +28,8 @@ internal sealed class ProbeController : IAsyncDisposable
             "probe",
             $"{port}",
             $"{hosts.Database.PrimaryAddress}",
+            "--name",
+            hosts.Lab.Name,
         ]);
         ProcessStartInfo info = new(command[0], command.Skip(1))
         {
@@ -61,6 +63,11 @@ internal sealed class ProbeController : IAsyncDisposable
     /// <summary>Returns a report that includes the number of lost rows.</summary>
     internal Task<ProbeReport> GetFinalReportAsync(LabDatabase database) =>
         RequestAsync($"count {database.PrimaryAddress}");
+
+    /// <summary>Takes all free connections of the database, until <see cref="ReleaseDatabaseAsync"/>.</summary>
+    internal Task FillDatabaseAsync(LabDatabase database) => RequestAsync($"fill {database.PrimaryAddress}");
+
+    internal Task ReleaseDatabaseAsync() => RequestAsync("release");
 
     public async ValueTask DisposeAsync()
     {

@@ -27,6 +27,9 @@ internal sealed record ProbeReport
     /// <summary>The longest gap without a commit in milliseconds, including the current gap.</summary>
     public required double LongestStallMs { get; init; }
 
+    /// <summary>The time since which all <see cref="BackgroundClients"/> have been served; null without any.</summary>
+    public long? BackgroundServedAt { get; init; }
+
     public required ClientErrors Errors { get; init; }
 
     /// <summary>Committed rows that are missing from the database; null if the database could not be queried.</summary>

@@ -18,11 +18,10 @@ internal sealed class SoakRunner(LabHosts hosts, Action<string> log, TimeProvide
     internal async Task<SoakReport> RunAsync(TimeSpan duration, CancellationToken cancellation)
     {
         await hosts.WaitUntilStableAsync(s_settleTimeout, cancellation);
-        var holderName = hosts.GetVipHolders()[0].Name;
         var fencingCountBefore = FenceEvent.Read(hosts.Lab).Count;
         await using var probe = await ProbeController.StartAsync(hosts);
         await probe.BeginMeasurementAsync(s_clientTimeout, s_clientTimeout);
-        var vipMoves = 0;
+        await using MoveCounter moves = new(hosts, clock);
         int busyProcessCount;
         TimeSpan elapsed;
         await using (var busyLoad = await BusyLoad.StartInHostsAsync(hosts))
@@ -34,17 +33,11 @@ internal sealed class SoakRunner(LabHosts hosts, Action<string> log, TimeProvide
             {
                 await Task.Delay(s_pollInterval, clock, cancellation)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (hosts.GetVipHolders() is [var currentHolder] && currentHolder.Name != holderName)
-                {
-                    vipMoves++;
-                    holderName = currentHolder.Name;
-                }
-
                 if (clock.GetElapsedTime(loggedAt) < s_logInterval)
                     continue;
                 loggedAt = clock.GetTimestamp();
                 log(
-                    $"{elapsed.TotalMinutes:0} minutes, {ReadFencings(fencingCountBefore).Count} fencing actions, {vipMoves} moves"
+                    $"{elapsed.TotalMinutes:0} minutes, {ReadFencings(fencingCountBefore).Count} fencing actions, {moves.Count} moves"
                 );
             }
         }
@@ -59,7 +52,7 @@ internal sealed class SoakRunner(LabHosts hosts, Action<string> log, TimeProvide
             Burners = busyProcessCount,
             Cores = Environment.ProcessorCount,
             Fenced = [.. ReadFencings(fencingCountBefore).Select(fencing => fencing.Host)],
-            Moves = vipMoves,
+            Moves = moves.Count,
             LongestGapMs = finalReport.LongestGapMs,
             Committed = finalReport.Committed,
             TransactionsFailed = finalReport.Errors.Requests,

@@ -73,6 +73,7 @@ internal sealed class TransactionProbe(SimpleQuerySettings poolerSettings, TimeP
         using var client = await SimpleQueryClient.ConnectAsync(database, cancellation);
         await client.QueryAsync(
             $"""
+            set role {LabPlan.User};
             create table if not exists drill (id bigint primary key);
             create table if not exists drill_counter (id bigint primary key, n bigint);
             insert into drill_counter values ({_firstId}, 0)
@@ -176,6 +177,6 @@ internal sealed class TransactionProbe(SimpleQuerySettings poolerSettings, TimeP
         }
     }
 
-    private static bool IsFailure(Exception e) =>
+    internal static bool IsFailure(Exception e) =>
         e is SocketException or IOException or ServerErrorException or OperationCanceledException;
 }

@@ -1,3 +1,4 @@
+using System.Net;
 using Dcp.Cluster.Agents;
 
 namespace Dcp.Lab.Drill;
@@ -6,7 +7,7 @@ namespace Dcp.Lab.Drill;
 /// Repeatedly sends ARP requests for the VIP. Each request reaches every host, so two replies to one request mean that
 /// two hosts hold the address. Any thread.
 /// </summary>
-internal sealed class VipMonitor(TimeProvider clock)
+internal sealed class VipMonitor(IPAddress vip, string device, TimeProvider clock)
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(20);
 
@@ -28,11 +29,11 @@ internal sealed class VipMonitor(TimeProvider clock)
 
     internal async Task RunAsync(CancellationToken cancellation)
     {
-        using Arp arp = new("eth0");
+        using Arp arp = new(device);
         using PeriodicTimer timer = new(s_interval, clock);
         while (await timer.WaitForNextTickAsync(cancellation))
         {
-            var replyMacs = arp.ReadReplies(LabPlan.Vip).Distinct().ToList();
+            var replyMacs = arp.ReadReplies(vip).Distinct().ToList();
             if (replyMacs.Count > 1)
                 Interlocked.Increment(ref _duplicateReplies);
             foreach (var mac in replyMacs)
@@ -42,7 +43,7 @@ internal sealed class VipMonitor(TimeProvider clock)
                     Volatile.Write(ref _takenOverAt, clock.GetTimestamp());
             }
 
-            arp.SendRequest(LabPlan.Vip);
+            arp.SendRequest(vip);
         }
     }
 }

@@ -100,7 +100,7 @@ internal sealed class ExperimentSite(
             return run;
         var address = isDirect
             ? $"{Hosts.Database.PrimaryAddress}:{LabPlan.DatabasePort}"
-            : $"{LabPlan.Vip}:{LabPlan.PoolerPort}";
+            : $"{Hosts.Vip}:{LabPlan.PoolerPort}";
         return run with
         {
             Uri = InSchema(GetLabUri(address, LabPlan.DatabaseName)),

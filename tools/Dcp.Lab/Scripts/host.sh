@@ -1,7 +1,7 @@
 # Process 1 of a lab's host that is a member of the cluster. All directories with fixed paths in the daemons are the host's own.
-# $1: the lab's directory, $2: the host's name, $3: its address with the prefix, $4: its IPv6 address
+# $1: the lab's directory, $2: the host's name, then the arguments of network.sh
 set -eu
-lab=$1 name=$2 address=$3 address6=$4
+lab=$1 name=$2
 own=$lab/hosts/$name
 mount -n --make-rprivate /
 mount -n -t proc proc /proc
@@ -28,10 +28,7 @@ mount -n --bind "$own/corosync" /etc/corosync
 [ ! -e /proc/sysrq-trigger ] || mount -n --bind /dev/null /proc/sysrq-trigger
 
 while [ -e "$lab/delay-boot" ]; do sleep 0.1; done
-ip link set lo up
-until ip link set eth0 up 2>/dev/null; do sleep 0.01; done
-ip address add "$address" dev eth0
-ip address add "$address6" dev eth0 nodad 2>/dev/null || : # a kernel without IPv6
+bash "$1/scripts/network.sh" "${@:3}"
 ulimit -n 20000 2>/dev/null || :
 
 setsid corosync -f </dev/null >>/var/log/corosync.out 2>&1 &

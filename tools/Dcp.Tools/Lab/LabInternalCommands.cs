@@ -20,6 +20,13 @@ internal static class LabInternalCommands
                 return ExitCode.Success;
             }
         );
+        yield return new Command("dns", "Run the lab's name servers.") { Hidden = true }.WithLabAction(
+            async (_, lab, cancellation) =>
+            {
+                await new LabNameServer(lab).RunAsync(cancellation);
+                return ExitCode.Success;
+            }
+        );
         Argument<string> outerNamespace = new("outside");
         Command forwarderCommand = new("doors", "Forward loopback ports into the lab.") { outerNamespace };
         forwarderCommand.Hidden = true;
@@ -47,10 +54,16 @@ internal static class LabInternalCommands
         Argument<string> primaryAddress = new("primary");
         Command command = new("probe", "Run a drill's clients, controlled through stdin.") { port, primaryAddress };
         command.Hidden = true;
-        return command.WithAction(
-            async (parsed, _) =>
+        return command.WithLabAction(
+            async (parsed, lab, _) =>
             {
-                ProbeProgram probe = new(parsed.GetRequiredValue(port), Console.In, Console.Out, TimeProvider.System);
+                ProbeProgram probe = new(
+                    new LabHosts(lab),
+                    parsed.GetRequiredValue(port),
+                    Console.In,
+                    Console.Out,
+                    TimeProvider.System
+                );
                 await probe.RunAsync(parsed.GetRequiredValue(primaryAddress));
                 return ExitCode.Success;
             }
@@ -84,7 +97,7 @@ internal static class LabInternalCommands
                     endPoint,
                     parsed.GetRequiredValue(user),
                     parsed.GetRequiredValue(database),
-                    null,
+                    ProductionSetup.Password,
                     "dcp"
                 );
                 using var client = await SimpleQueryClient.ConnectAsync(settings, interruption.Token);

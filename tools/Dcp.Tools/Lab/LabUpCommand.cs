@@ -22,6 +22,12 @@ internal static class LabUpCommand
     {
         Description = "Add a synchronous standby database, so that the drill can fail over to it.",
     };
+    private static readonly Option<bool> s_production = new("--production")
+    {
+        Description =
+            "Add a client network, name servers, TLS, a connection limit and SCRAM, for more faults in the drill. "
+            + $"The password is '{ProductionSetup.Password}'.",
+    };
     private static readonly Option<int> s_tokenTimeout = new("--token")
     {
         Description = "Corosync's token timeout in milliseconds: how long a host may be unresponsive.",
@@ -53,6 +59,7 @@ internal static class LabUpCommand
             s_vips,
             s_ipv6,
             s_standby,
+            s_production,
             s_tokenTimeout,
             s_install,
         };
@@ -68,7 +75,8 @@ internal static class LabUpCommand
                         parsed.GetValue(s_tokenTimeout),
                         parsed.GetValue(s_vips),
                         parsed.GetValue(s_ipv6),
-                        parsed.GetValue(s_standby)
+                        parsed.GetValue(s_standby),
+                        IsProduction: parsed.GetValue(s_production)
                     ),
                     text => Console.Error.WriteLine($"lab {lab.Name}: {text}"),
                     TimeProvider.System

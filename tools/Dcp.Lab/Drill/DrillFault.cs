@@ -1,0 +1,73 @@
+namespace Dcp.Lab.Drill;
+
+/// <summary>Faults that a drill can inject on the host that holds the VIP, on all nodes, or on the database.</summary>
+internal enum DrillFault
+{
+    Move,
+
+    /// <summary>A restart with <c>dcp cluster restart</c>, as in an upgrade.</summary>
+    DcpRestarted,
+    DcpKilled,
+    DcpFrozen,
+    HostKilled,
+    HostFrozen,
+    LinkCut,
+
+    /// <summary>Two nodes lose only each other, and both reach a fence device that takes seconds.</summary>
+    Partition,
+    DatabaseUnreachable,
+    FencingRefused,
+    DatabaseRestarted,
+    DatabaseCrashed,
+
+    /// <summary>The primary loses power, and the standby is promoted. Requires a lab with a standby.</summary>
+    DatabaseFailover,
+
+    /// <summary>The node loses only its link to the clients.</summary>
+    CablePulled,
+
+    /// <summary>pg_hba.conf rejects the node, and its server connections end.</summary>
+    NodeRejected,
+    AddressRemoved,
+
+    /// <summary>A switchover while the first name server ignores all nodes.</summary>
+    DnsSilentMove,
+
+    /// <summary>The first name server ignores the node.</summary>
+    DnsSilent,
+    LinkFlap,
+    StalePassword,
+    DatabaseFull,
+    AllCablesPulled,
+
+    /// <summary>pg_hba.conf rejects all nodes, whose server connections stay.</summary>
+    AllRejected,
+}
+
+internal static class DrillFaultKinds
+{
+    internal static bool HitsDatabase(this DrillFault fault) =>
+        fault is DrillFault.DatabaseRestarted or DrillFault.DatabaseCrashed or DrillFault.DatabaseFailover;
+
+    internal static bool IsSwitchover(this DrillFault fault) =>
+        fault is DrillFault.Move or DrillFault.DcpRestarted or DrillFault.DnsSilentMove;
+
+    /// <summary>The event must neither move the VIP nor abort a transaction.</summary>
+    internal static bool IsHarmless(this DrillFault fault) =>
+        fault
+            is DrillFault.DnsSilent
+                or DrillFault.LinkFlap
+                or DrillFault.StalePassword
+                or DrillFault.DatabaseFull
+                or DrillFault.AllCablesPulled
+                or DrillFault.AllRejected;
+
+    /// <summary>The fault is one of <see cref="LiveNodeFaults"/>.</summary>
+    internal static bool LeavesNodesAlive(this DrillFault fault) =>
+        fault.IsHarmless()
+        || fault
+            is DrillFault.CablePulled
+                or DrillFault.NodeRejected
+                or DrillFault.AddressRemoved
+                or DrillFault.DnsSilentMove;
+}

@@ -1,0 +1,177 @@
+using Dcp.Cluster;
+using Dcp.Cluster.Processes;
+
+namespace Dcp.Lab.Drill;
+
+/// <summary>
+/// Injects one round's fault that leaves all nodes alive, and checks that <c>dcp cluster status</c> tells the truth
+/// about it. Methods throw <see cref="ClusterException"/> if it does not.
+/// </summary>
+internal sealed class LiveNodeFaults(
+    LabHosts hosts,
+    ProbeController probe,
+    TimeProvider clock,
+    CancellationToken cancellation
+) : IAsyncDisposable
+{
+    private static readonly TimeSpan s_flapTime = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_statusTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan s_repeatInterval = TimeSpan.FromSeconds(2);
+
+    // An event that wrongly counted as a lost link or as a rejection would move the VIP within these times.
+    private static readonly TimeSpan s_linkReactionTime = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan s_admissionReactionTime = TimeSpan.FromSeconds(18);
+
+    private readonly Stack<Func<Task>> _repairs = [];
+
+    /// <summary>The time until status reported the fault; null if it did not have to.</summary>
+    internal TimeSpan? TimeToStatus { get; private set; }
+
+    /// <summary>A fault that the cluster must survive stays until <see cref="RepairAsync"/>.</summary>
+    internal async Task InjectAsync(DrillFault fault, LabHost holder)
+    {
+        switch (fault)
+        {
+            case DrillFault.CablePulled:
+                await PullCablesAsync([holder]);
+                await ExpectProblemAsync($"{holder.Name} has no link");
+                break;
+            case DrillFault.NodeRejected:
+                await RejectAsync([holder]);
+                await hosts.Database.TerminateBackendsAsync(holder, cancellation);
+                await ExpectProblemAsync($"the database rejects {holder.Name}");
+                break;
+            case DrillFault.AddressRemoved:
+                await new LabFaults(hosts).RemoveVipAsync(holder);
+                break;
+            case DrillFault.DnsSilentMove:
+                SilenceDns(hosts.Nodes);
+                await WaitAsync(s_linkReactionTime);
+                await new LabFaults(hosts).MoveAsync(null, cancellation);
+                break;
+            case DrillFault.DnsSilent:
+                SilenceDns([holder]);
+                await WaitAsync(s_admissionReactionTime);
+                await ExpectNoProblemAsync();
+                break;
+            case DrillFault.LinkFlap:
+                await PullCablesAsync([holder]);
+                await WaitAsync(s_flapTime);
+                await RepairAsync();
+                await WaitAsync(s_linkReactionTime);
+                break;
+            case DrillFault.StalePassword:
+                await RepeatHarmlessAsync(FailToLogInAsync);
+                break;
+            case DrillFault.DatabaseFull:
+                _repairs.Push(probe.ReleaseDatabaseAsync);
+                await RepeatHarmlessAsync(() => probe.FillDatabaseAsync(hosts.Database));
+                break;
+            case DrillFault.AllCablesPulled:
+                await PullCablesAsync(hosts.Nodes);
+                await EndureAsync($"{holder.Name} has no link", s_linkReactionTime);
+                break;
+            case DrillFault.AllRejected:
+                await RejectAsync(hosts.Nodes);
+                await EndureAsync($"the database rejects {holder.Name}", s_admissionReactionTime);
+                break;
+            default:
+                throw new ArgumentOutOfRangeException(nameof(fault));
+        }
+    }
+
+    internal async Task RepairAsync()
+    {
+        while (_repairs.TryPop(out var repair))
+            await repair();
+    }
+
+    /// <summary>An interrupted drill leaves no fault behind.</summary>
+    public async ValueTask DisposeAsync() => await RepairAsync();
+
+    private Task PullCablesAsync(IReadOnlyList<LabHost> nodes)
+    {
+        _repairs.Push(() => SetLinksAsync(up: true));
+        return SetLinksAsync(up: false);
+
+        Task SetLinksAsync(bool up) => Task.WhenAll(nodes.Select(node => node.SetLinkAsync(up, LabNetwork.Clients)));
+    }
+
+    private Task RejectAsync(IReadOnlyList<LabHost> nodes)
+    {
+        _repairs.Push(() => hosts.Database.SetRejectedAsync([]));
+        return hosts.Database.SetRejectedAsync(nodes);
+    }
+
+    private void SilenceDns(IReadOnlyList<LabHost> nodes)
+    {
+        foreach (var node in nodes)
+        {
+            var flag = DrillRunner.CreateFlagFile(hosts.Lab.GetSilentDnsFile(LabPlan.GetAddress(node.Name)));
+            _repairs.Push(() => flag.DisposeAsync().AsTask());
+        }
+    }
+
+    private async Task FailToLogInAsync()
+    {
+        string[] login = [ProductionSetup.StaleUser, LabPlan.DatabaseName, $"{hosts.Vip}", $"{LabPlan.PoolerPort}"];
+        var result = await hosts.Client.RunAsync(
+            [.. SelfCommand.Arguments, "lab", "sql", .. login, "select now()"],
+            s_statusTimeout,
+            cancellation
+        );
+        if (!result.Error.Contains("password authentication failed", StringComparison.Ordinal))
+            throw new ClusterException($"the stale password was not rejected: {result.ErrorMessage}");
+    }
+
+    private async Task RepeatHarmlessAsync(Func<Task> step)
+    {
+        for (var startedAt = clock.GetTimestamp(); clock.GetElapsedTime(startedAt) < s_admissionReactionTime; )
+        {
+            await step();
+            await WaitAsync(s_repeatInterval);
+        }
+
+        await ExpectNoProblemAsync();
+    }
+
+    /// <summary>Keeps a fault of all nodes until Pacemaker knows of it, and then repairs it.</summary>
+    private async Task EndureAsync(string problem, TimeSpan duration)
+    {
+        try
+        {
+            await Task.WhenAll(ExpectProblemAsync(problem), WaitAsync(duration));
+        }
+        finally
+        {
+            await RepairAsync();
+        }
+    }
+
+    private async Task ExpectProblemAsync(string problem)
+    {
+        var startedAt = clock.GetTimestamp();
+        var exitCode = 0;
+        if (!await Polling.UntilAsync(IsReportedAsync, s_statusTimeout, clock, cancellation))
+            throw new ClusterException($"status exits with {exitCode}, and does not report that {problem}");
+        TimeToStatus = clock.GetElapsedTime(startedAt);
+
+        async Task<bool> IsReportedAsync()
+        {
+            var status = await RunStatusAsync();
+            exitCode = status.ExitCode;
+            return !status.Ok && status.Output.Contains(problem, StringComparison.Ordinal);
+        }
+    }
+
+    private async Task ExpectNoProblemAsync()
+    {
+        if (await RunStatusAsync() is { Ok: false } status)
+            throw new ClusterException($"status raises a false alarm: {(status.Output + status.Error).Split('\n')[0]}");
+    }
+
+    private Task<ToolResult> RunStatusAsync() =>
+        hosts.Nodes[0].RunAsync([.. SelfCommand.Arguments, "cluster", "status"], s_statusTimeout, cancellation);
+
+    private Task WaitAsync(TimeSpan duration) => Task.Delay(duration, clock, cancellation);
+}
