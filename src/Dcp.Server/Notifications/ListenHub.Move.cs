@@ -14,7 +14,6 @@ namespace Dcp.Server.Notifications;
 /// </content>
 internal sealed partial class ListenHub
 {
-    private string? _dbName;
     private long? _moveFailedAt;
 
     /// <summary>
@@ -26,7 +25,7 @@ internal sealed partial class ListenHub
         if (_subscribers.IsEmpty && _handovers.Count == 0)
             return false;
         var database = server.Pool.Database;
-        return database.Config.DbName == _dbName
+        return database.Config.DbName == server.DbName
             && server
                 .Pool.PoolSet.GetTargets(database)
                 .States.Any(targetState => _endPoint.Equals(targetState.EndPoint));
@@ -34,7 +33,6 @@ internal sealed partial class ListenHub
 
     private bool ShouldMove(ServerConnection server)
     {
-        var pools = server.Pool.PoolSet;
         var isPaused = server.Pool.Constraints.IsPaused;
         var now = Reactor.Clock.GetTimestamp();
         if (!isPaused && !(_moveFailedAt is { } failedAt && Reactor.Elapsed(failedAt, now) < s_retryDelay))
@@ -76,8 +74,7 @@ internal sealed partial class ListenHub
         var markerChannel = Quote.Identifier(MarkerChannel);
         var error = await ServerQuery.RunAsync(
             newServer,
-            $"{GetSetupSql(newServer)};LISTEN {markerChannel};"
-                + ChannelSet.Empty.GetDiffSql(ChannelSet.From(activeChannels))
+            $"{GetSetupSql(newServer)};" + ChannelSet.Empty.GetDiffSql(ChannelSet.From(activeChannels))
         ) ?? await ServerQuery.RunAsync(newServer, $"NOTIFY {markerChannel},'{markerToken}'");
         var hasMoved = error is null && newReachedMarker && await ListenUntilAsync(oldServer, () => oldReachedMarker);
         if (!hasMoved)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Cryptography;
 using Dcp.Net;
@@ -31,6 +32,10 @@ internal sealed partial class ListenHub
     private readonly ChannelSubscribers _subscribers = new();
     private readonly List<ChannelHandover> _handovers = [];
     private readonly NotificationDispatcher _dispatcher;
+    private readonly SlowListeners _slowListeners;
+
+    /// <summary>The listening connection; null if there is none.</summary>
+    private volatile ServerConnection? _server;
     private bool _isRunning;
     private long? _failedAt;
     private long? _unusedSince;
@@ -39,15 +44,21 @@ internal sealed partial class ListenHub
     /// <param name="encoding">The client_encoding of the clients.</param>
     /// <param name="reactor">The hub's reactor.</param>
     /// <param name="reactors">The reactors of the clients.</param>
-    internal ListenHub(EndPoint endPoint, string encoding, Reactor reactor, IReadOnlyList<Reactor> reactors)
+    internal ListenHub(
+        EndPoint endPoint,
+        string encoding,
+        Reactor reactor,
+        IReadOnlyList<Reactor> reactors,
+        NotificationBudget budget
+    )
     {
         _endPoint = endPoint;
         ClientEncoding = encoding;
         _signal = new Signal(reactor);
-        _dispatcher = new NotificationDispatcher(reactor, reactors);
-        SlowListeners = new SlowListeners(reactor, _dispatcher, () =>
-            _handovers.Select(handover => handover.Subscription).Concat(_subscribers.All)
-        );
+        Backlog = new HubBacklog(budget);
+        Ping = new HubPing(_signal);
+        _dispatcher = new NotificationDispatcher(reactor, reactors, Backlog, OnDispatcherProgress);
+        _slowListeners = new SlowListeners(this);
     }
 
     /// <summary>
@@ -59,9 +70,32 @@ internal sealed partial class ListenHub
     /// <summary>The client_encoding of the notifications. Any thread.</summary>
     internal string ClientEncoding { get; }
 
-    internal SlowListeners SlowListeners { get; }
+    internal Reactor Reactor => _signal.Reactor;
 
-    private Reactor Reactor => _signal.Reactor;
+    internal HubBacklog Backlog { get; }
+
+    internal HubPing Ping { get; }
+
+    /// <summary>The ids and pools of the clients that keep a server until the hub is available. Any thread.</summary>
+    internal ConcurrentDictionary<long, Pool> PinnedClients { get; } = [];
+
+    /// <summary>The hub has a connection, or is getting one. Any thread.</summary>
+    internal bool IsRunning => Volatile.Read(ref _isRunning);
+
+    /// <summary>A handover would not have to wait long. Any thread.</summary>
+    internal bool IsAvailable => _server is not null && !Ping.IsBehind;
+
+    /// <summary>The hub's clients, perhaps with duplicates.</summary>
+    internal IEnumerable<Subscription> Subscriptions =>
+        _handovers.Select(handover => handover.Subscription).Concat(_subscribers.All);
+
+    internal bool HasWaitingClients => Ping.HasWaiters || !PinnedClients.IsEmpty;
+
+    /// <summary>The database will soon take dcp for dead, because it cannot send (tcp_user_timeout).</summary>
+    internal bool IsPauseOverdue =>
+        _dispatcher.IsInputHeld
+        && _server is { KeepAlive.UserTimeout: { Ticks: > 0 } timeout, Connection: { IsAlive: true } connection }
+        && connection.GetTcpStatus()?.TimeSinceData >= timeout / 2;
 
     /// <summary>
     /// Returns a test of whether the hub has had a backlog since the last call. A response comes after the backlog,
@@ -88,11 +122,26 @@ internal sealed partial class ListenHub
         {
             _handovers.Add(handover);
             _signal.Set();
-            if (_isRunning)
-                return;
-            _isRunning = true;
-            _ = pool.PoolSet.Log.WatchAsync(RunAsync(pool), $"{pool.Database.Name}: listening");
+            if (TryStart())
+                Run(pool, OpenAndListenAsync(pool));
         });
+
+    /// <summary>Reserves the right to give the hub its connection. False if it is running. Any thread.</summary>
+    internal bool TryStart() => !Interlocked.Exchange(ref _isRunning, true);
+
+    /// <summary>Listens on a client's former server, after <see cref="TryStart"/>. On the client's reactor.</summary>
+    internal void Adopt(ServerConnection server, Subscription subscription)
+    {
+        var channels = subscription.Channels;
+        var resetSql = ServerActivator.ConvertToListening(server, ClientEncoding);
+        Reactor.Post(() => _subscribers.Add(subscription, channels));
+        if (Reactor.IsCurrent)
+            Reactor.Post(Start);
+        else
+            server.Connection!.MoveTo(Reactor, _ => Reactor.Post(Start));
+
+        void Start() => Run(server.Pool, ListenAsync(server, channels, resetSql));
+    }
 
     /// <summary>Records that a client does not listen to these channels any more. Any thread.</summary>
     internal void Unsubscribe(Subscription subscription, ChannelSet channels) =>
@@ -111,42 +160,45 @@ internal sealed partial class ListenHub
             _signal.Set();
         });
 
-    private async Task RunAsync(Pool pool)
+    private void Run(Pool pool, Task<CloseReason> listening) =>
+        _ = pool.PoolSet.Log.WatchAsync(EndAfterAsync(listening), $"{pool.Database.Name}: listening");
+
+    private async Task EndAfterAsync(Task<CloseReason> listening)
     {
         var reason = CloseReason.ListenerUnavailable;
         try
         {
-            if (_failedAt is { } failedAt && Reactor.Elapsed(failedAt, Reactor.Clock.GetTimestamp()) < s_retryDelay)
-                return;
-            var server = await ServerActivator.OpenListeningAsync(pool, _endPoint, ClientEncoding, Reactor);
-            _failedAt = server is null ? Reactor.Clock.GetTimestamp() : null;
-            if (server is null)
-                return;
-            _dbName = pool.Database.Config.DbName;
-            reason = await ListenAsync(server);
+            reason = await listening;
         }
         finally
         {
             EndSubscriptions(reason);
-            _isRunning = false;
+            Volatile.Write(ref _isRunning, false);
         }
+    }
+
+    private async Task<CloseReason> OpenAndListenAsync(Pool pool)
+    {
+        if (_failedAt is { } failedAt && Reactor.Elapsed(failedAt, Reactor.Clock.GetTimestamp()) < s_retryDelay)
+            return CloseReason.ListenerUnavailable;
+        var server = await ServerActivator.OpenListeningAsync(pool, _endPoint, ClientEncoding, Reactor);
+        _failedAt = server is null ? Reactor.Clock.GetTimestamp() : null;
+        return server is null ? CloseReason.ListenerUnavailable : await ListenAsync(server, ChannelSet.Empty, "");
     }
 
     /// <summary>
     /// Listens until the connection is lost or not needed. Returns the reason for the end; the connection is then
     /// closed.
     /// </summary>
-    private async Task<CloseReason> ListenAsync(ServerConnection server)
+    /// <param name="channels">The channels that the connection already listens to.</param>
+    /// <param name="resetSql">The statements that remove a client's settings from it.</param>
+    private async Task<CloseReason> ListenAsync(ServerConnection server, ChannelSet channels, string resetSql)
     {
-        HashSet<string> activeChannels = new(StringComparer.Ordinal);
+        HashSet<string> activeChannels = new(channels.Names, StringComparer.Ordinal);
         var reason = CloseReason.InternalError;
         try
         {
-            var endReason = await ListenAsync(
-                server,
-                activeChannels,
-                $"{GetSetupSql(server)};LISTEN {Quote.Identifier(MarkerChannel)}"
-            );
+            var endReason = await ListenOnAsync(server, activeChannels, resetSql + GetSetupSql(server));
             while (endReason is null)
             {
                 if (await MoveAsync(server, activeChannels) is { } newServer)
@@ -155,7 +207,7 @@ internal sealed partial class ListenHub
                     server = newServer;
                 }
 
-                endReason = await ListenAsync(server, activeChannels, "");
+                endReason = await ListenOnAsync(server, activeChannels, "");
             }
 
             reason = endReason;
@@ -172,14 +224,15 @@ internal sealed partial class ListenHub
     /// <param name="server">The connection.</param>
     /// <param name="activeChannels">The channels that the connection listens to.</param>
     /// <param name="sql">The first query for it.</param>
-    private async Task<CloseReason?> ListenAsync(ServerConnection server, HashSet<string> activeChannels, string sql)
+    private async Task<CloseReason?> ListenOnAsync(ServerConnection server, HashSet<string> activeChannels, string sql)
     {
         server.RouteNotifications(OnNotification);
         server.Connection!.Owner = _signal;
-        _dispatcher.Source = server.Connection;
+        (_server, _dispatcher.Source) = (server, server.Connection);
         while (true)
         {
-            if (sql.Length > 0 && await RunQueryAsync(server, sql) is { } failure)
+            var settings = server.Pool.Settings;
+            if (sql.Length > 0 && await RunQueryAsync(server, sql, settings.EffectiveConnectTimeout) is { } failure)
                 return failure;
             if (AsyncMessages.Drain(server) is { } reason)
                 return reason;
@@ -199,14 +252,35 @@ internal sealed partial class ListenHub
 
             if (IsUnused())
                 return CloseReason.NoListeners;
-            await _signal.WaitAsync();
+            Ping.EnsureScheduled(settings.ServerCheckDelay);
+            if (!Ping.IsDue || _dispatcher.IsPaused)
+                await _signal.WaitAsync();
+            else if (await PingAsync(server) is { } pingFailure)
+                return pingFailure;
         }
     }
 
-    /// <summary>Runs a query whose response may be behind a backlog. Returns the reason if it fails.</summary>
-    private async Task<CloseReason?> RunQueryAsync(ServerConnection server, string sql)
+    private async Task<CloseReason?> PingAsync(ServerConnection server)
     {
-        var (hasBacklog, timeout) = (WatchBacklog(), server.Pool.Settings.EffectiveConnectTimeout);
+        Ping.OnSent();
+        var failure = await RunQueryAsync(server, "", HubPing.GetTimeout(server));
+        Ping.OnAnswered();
+        return failure;
+    }
+
+    private void OnDispatcherProgress()
+    {
+        _slowListeners.Watch();
+        if (_dispatcher.IsPaused)
+            Ping.OnPaused();
+        else if (Ping.IsDue)
+            _signal.Set();
+    }
+
+    /// <summary>Runs a query whose response may be behind a backlog. Returns the reason if it fails.</summary>
+    private async Task<CloseReason?> RunQueryAsync(ServerConnection server, string sql, TimeSpan timeout)
+    {
+        var hasBacklog = WatchBacklog();
         CloseReason? reason = null;
         ReactorTimer? timer = null;
         timer = Reactor.Schedule(timeout, OnTimeout);
@@ -249,11 +323,12 @@ internal sealed partial class ListenHub
     {
         if (!NotificationMessage.TryParse(body, out var message))
             return;
+        Ping.OnNotification(body.Length);
         var channel = ChannelEncoding.GetString(message.Channel);
         if (channel == MarkerChannel)
             OnMarker(ChannelEncoding.GetString(message.Payload));
         else if (_subscribers.Find(channel) is { } recipients)
-            _dispatcher.Add(recipients, SharedNotification.Create(channel, body));
+            _dispatcher.Add(recipients, channel, body);
     }
 
     /// <summary>Handles a marker. From here on, the client gets its notifications from this connection.</summary>
@@ -285,8 +360,8 @@ internal sealed partial class ListenHub
     /// <summary>Ends all subscriptions, and tells every client.</summary>
     private void EndSubscriptions(CloseReason reason)
     {
-        _dispatcher.Source = null;
-        _unusedSince = null;
+        (_server, _dispatcher.Source, _unusedSince) = (null, null, null);
+        Ping.Reset();
         var closed = CloseReason.ListenerClosed.Format(reason);
         _dispatcher.Add([.. _subscribers.All], subscription => subscription.End(SqlState.AdminShutdown, closed));
         foreach (var handover in _handovers)
@@ -302,8 +377,10 @@ internal sealed partial class ListenHub
         _handovers.Clear();
     }
 
-    private static string GetSetupSql(ServerConnection server) =>
-        SchemaLoader.ParseMajorVersion(server.GetLoginParameter("server_version") ?? "") >= MinIdleTimeoutVersion
-            ? "SET statement_timeout=0;SET idle_session_timeout=0"
-            : "SET statement_timeout=0";
+    private string GetSetupSql(ServerConnection server)
+    {
+        var version = SchemaLoader.ParseMajorVersion(server.GetLoginParameter("server_version") ?? "");
+        var idleTimeoutSql = version >= MinIdleTimeoutVersion ? "SET idle_session_timeout=0;" : "";
+        return $"SET statement_timeout=0;{idleTimeoutSql}LISTEN {Quote.Identifier(MarkerChannel)}";
+    }
 }

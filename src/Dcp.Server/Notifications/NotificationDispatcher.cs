@@ -1,15 +1,23 @@
+using System.Buffers;
 using Dcp.Net;
 
 namespace Dcp.Server.Notifications;
 
 /// <summary>
-/// A hub's notifications on their way to the clients' reactors, in order and one slice at a time. While they pile up,
-/// the listening connection is not read, so the rest waits in the database. For the hub's reactor.
+/// A hub's notifications on their way to the clients' reactors, in order and one slice at a time. Deliveries pause
+/// while the clients' backlog is full. When notifications pile up here, the listening connection is not read, so the
+/// rest waits in the database. For the hub's reactor.
 /// </summary>
-internal sealed class NotificationDispatcher(Reactor reactor, IReadOnlyList<Reactor> reactors)
+/// <param name="onProgress">Called after each slice, and when a pause begins or ends.</param>
+internal sealed class NotificationDispatcher(
+    Reactor reactor,
+    IReadOnlyList<Reactor> reactors,
+    HubBacklog backlog,
+    Action onProgress
+)
 {
     private const int MaxQueuedBytes = 256 * 1024;
-    private const int MaxRunBytes = 16 * 1024;
+    private const int MaxBatchBytes = 16 * 1024;
 
     /// <summary>The work of one slice, in bytes to be copied. Waking a client and sending to it count too.</summary>
     private const int SliceCost = 256 * 1024,
@@ -17,8 +25,9 @@ internal sealed class NotificationDispatcher(Reactor reactor, IReadOnlyList<Reac
 
     private readonly Queue<Run> _runs = [];
 
-    /// <summary>The last run, until its delivery begins.</summary>
-    private Run? _openRun;
+    /// <summary>The last notifications, until their batch is full or its delivery is due.</summary>
+    private readonly ArrayBufferWriter<byte> _openMessages = new();
+    private (Subscription[] Recipients, string Channel)? _openBatch;
     private int _nextRecipient;
     private int _queuedBytes;
 
@@ -35,35 +44,45 @@ internal sealed class NotificationDispatcher(Reactor reactor, IReadOnlyList<Reac
     /// <summary>Any thread.</summary>
     internal bool IsPaused => Volatile.Read(ref _isPaused);
 
-    internal void Add(Subscription[] recipients, SharedNotification notification)
+    /// <summary>The listening connection is not being read.</summary>
+    internal bool IsInputHeld { get; private set; }
+
+    internal void Add(Subscription[] recipients, string channel, ReadOnlySpan<byte> body)
     {
-        if (_openRun is not { Size: < MaxRunBytes } || _openRun.Recipients != recipients)
-            Enqueue(_openRun = new Run(recipients, null));
-        _openRun.Notifications.Add(notification);
-        _openRun.Size += notification.Size;
-        if ((_queuedBytes += notification.Size) <= MaxQueuedBytes)
+        if (_openBatch?.Recipients != recipients || _openMessages.WrittenCount >= MaxBatchBytes)
+            CloseBatch();
+        _openBatch ??= (recipients, channel);
+        NotificationWriter.Write(_openMessages, body);
+        Schedule();
+        if (_queuedBytes <= MaxQueuedBytes)
             return;
         BacklogCount++;
-        Source?.HoldInput(true);
+        HoldInput(true);
     }
 
     /// <summary>Adds an action for the clients' reactors, in its place among the notifications.</summary>
     internal void Add(Subscription[] recipients, Action<Subscription> action)
     {
-        _openRun = null;
-        Enqueue(new Run(recipients, action));
-    }
-
-    internal void SetPaused(bool isPaused)
-    {
-        Volatile.Write(ref _isPaused, isPaused);
+        CloseBatch();
+        _runs.Enqueue(new Run(recipients, action, Size: 0));
         Schedule();
     }
 
-    private void Enqueue(Run run)
+    private void CloseBatch()
     {
-        _runs.Enqueue(run);
-        Schedule();
+        if (_openBatch is not var (recipients, channel))
+            return;
+        NotificationBatch batch = new(channel, _openMessages.WrittenSpan.ToArray(), backlog);
+        _runs.Enqueue(new Run(recipients, recipient => recipient.OnHubNotifications(batch), batch.Size));
+        _queuedBytes += batch.Size;
+        _openBatch = null;
+        _openMessages.ResetWrittenCount();
+    }
+
+    private void HoldInput(bool isHeld)
+    {
+        IsInputHeld = isHeld;
+        Source?.HoldInput(isHeld);
     }
 
     private void Schedule()
@@ -76,8 +95,21 @@ internal sealed class NotificationDispatcher(Reactor reactor, IReadOnlyList<Reac
 
     private void OnStepFinished()
     {
-        if (--_pendingCount > 0 || _isPaused || _runs.Count == 0)
+        if (--_pendingCount > 0)
             return;
+        CloseBatch();
+
+        // After a loss of the connection, the clients must learn of it at once.
+        Volatile.Write(ref _isPaused, _runs.Count > 0 && Source is not null && backlog.IsFull);
+        if (_isPaused)
+            backlog.WaitForRoom(() => reactor.Post(Schedule));
+        else if (_runs.Count > 0)
+            DeliverSlice();
+        onProgress();
+    }
+
+    private void DeliverSlice()
+    {
         foreach (var deliveries in TakeSlice().GroupBy(delivery => delivery.Recipient.Reactor.Index))
         {
             _pendingCount++;
@@ -91,7 +123,7 @@ internal sealed class NotificationDispatcher(Reactor reactor, IReadOnlyList<Reac
         }
 
         if (_queuedBytes <= MaxQueuedBytes / 2)
-            Source?.HoldInput(false);
+            HoldInput(false);
     }
 
     private List<(Subscription Recipient, Run Run)> TakeSlice()
@@ -99,8 +131,6 @@ internal sealed class NotificationDispatcher(Reactor reactor, IReadOnlyList<Reac
         List<(Subscription, Run)> slice = [];
         for (var cost = 0; cost < SliceCost && _runs.TryPeek(out var run); )
         {
-            if (run == _openRun)
-                _openRun = null;
             if (_nextRecipient < run.Recipients.Length)
             {
                 slice.Add((run.Recipients[_nextRecipient++], run));
@@ -116,20 +146,6 @@ internal sealed class NotificationDispatcher(Reactor reactor, IReadOnlyList<Reac
         return slice;
     }
 
-    /// <summary>An action, or consecutive notifications that each recipient gets in one packet.</summary>
-    private sealed class Run(Subscription[] recipients, Action<Subscription>? action)
-    {
-        internal Subscription[] Recipients => recipients;
-
-        internal List<SharedNotification> Notifications { get; } = [];
-
-        internal int Size { get; set; }
-
-        internal void Deliver(Subscription recipient)
-        {
-            action?.Invoke(recipient);
-            foreach (var notification in Notifications)
-                recipient.OnHubNotification(notification);
-        }
-    }
+    /// <summary>The delivery of a batch, or another action for each recipient.</summary>
+    private sealed record Run(Subscription[] Recipients, Action<Subscription> Deliver, int Size);
 }

@@ -3,55 +3,68 @@ using Dcp.Net;
 namespace Dcp.Server.Notifications;
 
 /// <summary>
-/// Pauses a hub's deliveries while a client's queue is full, and disconnects a client that delays faster ones for too
-/// long. For the hub's reactor.
+/// Makes room in a hub's full backlog by disconnecting the clients that are furthest behind, if they have stopped
+/// reading or have delayed faster ones for too long. For the hub's reactor.
 /// </summary>
-/// <param name="getAll">Returns the hub's clients, perhaps with duplicates.</param>
-internal sealed class SlowListeners(
-    Reactor reactor,
-    NotificationDispatcher dispatcher,
-    Func<IEnumerable<Subscription>> getAll
-)
+internal sealed class SlowListeners(ListenHub hub)
 {
+    /// <summary>The time after which a client that takes no notification has stopped reading.</summary>
+    internal static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(1);
+
     /// <summary>The total time for which a client may delay faster ones, until it has caught up.</summary>
     internal static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(30);
 
-    /// <summary>A client has caught up when its queue has not been full for this long.</summary>
-    private static readonly TimeSpan s_catchUpTime = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan s_checkInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_checkInterval = TimeSpan.FromMilliseconds(250);
 
-    private readonly HashSet<Subscription> _full = [];
-    private readonly Dictionary<Subscription, (long ChangedAt, TimeSpan Delay)> _slow = [];
+    private readonly Dictionary<Subscription, TimeSpan> _delays = [];
+    private ReactorTimer? _timer;
 
-    /// <summary>Reports that a client's queue is full, or has room again. Any thread.</summary>
-    internal void Report(Subscription subscription, bool isFull) =>
-        reactor.Post(() =>
-        {
-            if (_slow.Count == 0)
-                reactor.Schedule(s_checkInterval, Check);
-            _slow[subscription] = (reactor.Now, _slow.GetValueOrDefault(subscription).Delay);
-            _ = isFull ? _full.Add(subscription) : _full.Remove(subscription);
-            dispatcher.SetPaused(_full.Count > 0);
-        });
+    /// <summary>Checks the clients regularly, for as long as they lag.</summary>
+    internal void Watch()
+    {
+        if (hub.Backlog.IsLagging)
+            _timer ??= hub.Reactor.Schedule(s_checkInterval, Check);
+    }
 
     private void Check()
     {
-        foreach (var (subscription, (changedAt, _)) in _slow)
-        {
-            if (!_full.Contains(subscription) && reactor.Elapsed(changedAt, reactor.Now) >= s_catchUpTime)
-                _slow.Remove(subscription);
-        }
-
-        if (_slow.Count > 0)
-            reactor.Schedule(s_checkInterval, Check);
-        if (getAll().All(_slow.ContainsKey))
+        _timer = null;
+        Watch();
+        hub.Backlog.CheckRoom();
+        foreach (var subscription in _delays.Keys.Where(one => _timer is null || one.QueuedBytes == 0))
+            _delays.Remove(subscription);
+        if (!hub.Backlog.IsFull)
             return;
-        foreach (var subscription in _full)
+
+        List<Subscription> clients = [.. hub.Subscriptions.Distinct().OrderByDescending(one => one.QueuedBytes)];
+        RecordDelay(clients);
+
+        // If many clients hold a little each, making just enough room would lead to one pause after another.
+        DisconnectNext(new(clients), targetBytes: hub.Backlog.Bytes / 8 * 7, mustMakeRoom: hub.IsPauseOverdue);
+    }
+
+    /// <summary>Blames all clients that are far behind, so that their delays do not add up.</summary>
+    private void RecordDelay(List<Subscription> clients)
+    {
+        var slowClients = clients.FindAll(one => one.QueuedBytes > clients[0].QueuedBytes / 2);
+        if (slowClients.Count == clients.Count && !hub.HasWaitingClients)
+            return;
+        foreach (var subscription in slowClients)
+            _delays[subscription] = _delays.GetValueOrDefault(subscription) + s_checkInterval;
+    }
+
+    /// <summary>Stops at the first client that may stay. Only its own reactor knows whether it is reading.</summary>
+    private void DisconnectNext(Queue<Subscription> clients, long targetBytes, bool mustMakeRoom)
+    {
+        if ((!hub.Backlog.IsFull && hub.Backlog.Bytes <= targetBytes) || !clients.TryDequeue(out var subscription))
+            return;
+        var isOverdue = mustMakeRoom || _delays.GetValueOrDefault(subscription) >= MaxDelay;
+        subscription.Reactor.Post(() =>
         {
-            var delay = _slow[subscription].Delay + s_checkInterval;
-            _slow[subscription] = (reactor.Now, delay);
-            if (delay >= MaxDelay)
-                subscription.Reactor.Post(subscription.EndAsTooSlow);
-        }
+            if (subscription.QueuedBytes == 0 || (!isOverdue && subscription.TimeSinceProgress <= StallTimeout))
+                return;
+            subscription.EndAsTooSlow();
+            hub.Reactor.Post(() => DisconnectNext(clients, targetBytes, mustMakeRoom));
+        });
     }
 }

@@ -14,41 +14,23 @@ namespace Dcp.Server.Notifications;
 /// </summary>
 /// <param name="signal">Set when notifications are waiting.</param>
 /// <param name="counters">Counts the delivered notifications.</param>
-internal sealed class Subscription(Signal signal, Counters counters, MemoryBudget memory)
+internal sealed class Subscription(Signal signal, Counters counters)
 {
-    /// <summary>
-    /// The size at which a client's queue is full, in bytes. The hub then waits until the client has taken half of it.
-    /// </summary>
-    internal const int MaxQueuedBytes = 1024 * 1024;
+    /// <summary>A client may hold this many bytes from its server even if the hub's backlog is full.</summary>
+    private const int MinHeldBytes = 2 * 1024 * 1024;
 
-    /// <summary>The queue is charged in steps of this size, and is full after one if memory is short.</summary>
-    private const int ChargeStep = 32 * 1024;
+    private readonly NotificationQueue _queue = new();
 
-    /// <summary>A client with a full queue is disconnected if it has taken nothing from it for this long.</summary>
-    internal static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(10);
-
-    private static readonly TimeSpan s_selfNotifyTimeout = TimeSpan.FromSeconds(1);
-
-    private readonly LinkedList<SharedNotification> _queue = new();
-    private readonly List<SharedNotification> _heldFromServer = [];
+    /// <summary>The server's notifications until the marker of a handover, each in a batch of its own.</summary>
+    private readonly NotificationQueue _heldFromServer = new();
+    private readonly SelfNotifications _selfNotifications = new(signal);
     private ChannelSet _acceptedChannels = ChannelSet.Empty;
     private ChannelHandover? _handover;
-
-    /// <summary>
-    /// The notifications that the client has sent to itself in its last transaction. It must receive them up to the
-    /// last one.
-    /// </summary>
-    private readonly List<byte[]> _selfNotifications = [];
-    private byte[]? _lastSelfNotification;
-    private int _selfNotificationBytes;
-    private long _queuedBytes;
-    private long _chargedBytes;
     private long _progressAt;
+    private int _batchCountAtMarker;
 
-    /// <summary>The hub that waits, and the size at which it may continue; null unless the queue is full.</summary>
-    private (ListenHub Hub, long ResumeBytes)? _pause;
-    private ReactorTimer? _stallTimer;
-    private int _queuedCountAtMarker;
+    /// <summary>The position in the queue before which no notification is from the present request.</summary>
+    private long _requestPosition;
     private bool _hasEnded;
 
     internal Reactor Reactor => signal.Reactor;
@@ -77,95 +59,68 @@ internal sealed class Subscription(Signal signal, Counters counters, MemoryBudge
     /// <summary>The number of this subscription's channels that the counters include.</summary>
     internal int ReportedChannelCount { get; set; }
 
-    internal bool HasQueuedNotifications => _queue.Count > 0;
+    /// <summary>The last handover has failed only because the hub was unavailable.</summary>
+    internal bool AwaitsHub { get; set; }
 
-    private bool IsFull =>
-        _queuedBytes > MaxQueuedBytes || (_chargedBytes > 0 && !memory.HasRoom(MemoryUse.Notifications));
+    internal bool HasQueuedNotifications => !_queue.IsEmpty;
 
-    /// <summary>Handles a notification from the listening connection.</summary>
-    internal void OnHubNotification(SharedNotification notification)
+    /// <inheritdoc cref="NotificationQueue.Size"/>
+    internal long QueuedBytes => _queue.Size + _heldFromServer.Size;
+
+    internal TimeSpan TimeSinceProgress => Reactor.Elapsed(_progressAt, Reactor.Now);
+
+    /// <summary>The text of the next notification is the same in every encoding.</summary>
+    internal bool IsNextAscii => Ascii.IsValid(_queue.Peek()[(MessageScanner.HeaderSize + sizeof(int))..]);
+
+    /// <summary>Handles notifications from the listening connection.</summary>
+    internal void OnHubNotifications(NotificationBatch batch)
     {
-        if (_hasEnded || !_acceptedChannels.Contains(notification.Channel))
+        if (_hasEnded || !_acceptedChannels.Contains(batch.Channel))
             return;
-        if (_queue.Count == 0)
+        if (_queue.IsEmpty)
             _progressAt = Reactor.Now;
-        _queue.AddLast(notification);
-        AddQueuedBytes(notification.Size);
+        _queue.Enqueue(batch);
         signal.Set();
-        if (_pause is not null || !IsFull)
-            return;
-        _pause = (Hub!, _queuedBytes / 2);
-        Hub!.SlowListeners.Report(this, isFull: true);
-        CheckProgress();
     }
-
-    /// <summary>The next notification for the client, or null.</summary>
-    internal SharedNotification? NextNotification => _queue.First?.Value;
 
     /// <summary>Sends the next notification to the client.</summary>
     internal void WriteNext(Connection client)
     {
-        var notification = _queue.First!.Value;
-        _queue.RemoveFirst();
+        var mayBeOwn = _queue.HeadPosition >= _requestPosition;
+        var message = _queue.Dequeue();
+        var body = message[MessageScanner.HeaderSize..];
+        if (mayBeOwn && _selfNotifications.TryRemove(body))
+            NotificationWriter.Write(client, body, ClientProcessId, BinaryPrimitives.ReadInt32BigEndian(body));
+        else
+            client.Write(message);
         _progressAt = Reactor.Now;
-        AddQueuedBytes(-notification.Size);
-        if (
-            _lastSelfNotification is { } selfNotification
-            && notification.Message.AsSpan().SequenceEqual(selfNotification)
-        )
-            _lastSelfNotification = null;
-        client.Write(notification.Message);
-        counters.BytesSent += notification.Message.Length;
+        counters.BytesSent += message.Length;
         counters.Notifications++;
     }
 
     /// <summary>
-    /// Sends the client's own notifications, because PostgreSQL delivers these before it reports the end of the
-    /// transaction. False if they have not arrived from the listening connection yet. The signal is then set for the
-    /// next attempt, for up to one second.
+    /// Records that the queued notifications are not the client's own. The server's last client may have sent equal
+    /// ones.
+    /// </summary>
+    internal void BeginRequest()
+    {
+        if (!_selfNotifications.ArePending)
+            _requestPosition = _queue.TailPosition;
+    }
+
+    /// <summary>
+    /// Sends the notifications up to the client's own, because PostgreSQL delivers these before it reports the end of
+    /// the transaction. False if the hub or the client is not ready. The signal is then set for the next attempt.
     /// </summary>
     /// <param name="fitsEncoding">All waiting notifications can be sent in the client's encoding.</param>
     internal bool TrySendSelfNotifications(Connection client, bool fitsEncoding)
     {
-        if (_lastSelfNotification is not { } selfNotification)
-            return true;
-        var lastNode = _queue.Last;
-        while (lastNode is not null && !lastNode.Value.Message.AsSpan().SequenceEqual(selfNotification))
-            lastNode = lastNode.Previous;
-        if (lastNode is null && fitsEncoding && !_hasEnded)
-            return false;
-        _lastSelfNotification = null;
-        RewriteSenderIds(lastNode);
-        while (lastNode is not null && fitsEncoding && NextNotification is { } next)
-        {
+        if (!fitsEncoding || _hasEnded)
+            _selfNotifications.Clear();
+        while (_selfNotifications.ArePending && HasQueuedNotifications && !client.IsCongested)
             WriteNext(client);
-            if (ReferenceEquals(next, lastNode.Value))
-                break;
-        }
-
-        return true;
-    }
-
-    /// <summary>
-    /// Replaces the server's process id with the client's in the client's own notifications, up to this node.
-    /// </summary>
-    private void RewriteSenderIds(LinkedListNode<SharedNotification>? lastNode)
-    {
-        for (var i = _selfNotifications.Count - 1; lastNode is not null && i >= 0; lastNode = lastNode.Previous)
-        {
-            var message = lastNode.Value.Message;
-            if (!message.AsSpan().SequenceEqual(_selfNotifications[i]))
-                continue;
-            var body = message.AsSpan(MessageScanner.HeaderSize);
-            var serverProcessId = BinaryPrimitives.ReadInt32BigEndian(body);
-            lastNode.Value = lastNode.Value with
-            {
-                Message = SharedNotification.BuildClientMessage(body, ClientProcessId, serverProcessId),
-            };
-            i--;
-        }
-
-        _selfNotifications.Clear();
+        BeginRequest();
+        return !_selfNotifications.ArePending;
     }
 
     /// <summary>
@@ -176,41 +131,34 @@ internal sealed class Subscription(Signal signal, Counters counters, MemoryBudge
         if (_hasEnded)
             return;
         _hasEnded = true;
-        ResumeHub();
         OnEnded(sqlState, reason);
     }
 
-    internal void EndAsTooSlow() => End(SqlState.ProgramLimitExceeded, CloseReason.NotificationOverflow);
+    internal void EndAsTooSlow()
+    {
+        End(SqlState.ProgramLimitExceeded, CloseReason.NotificationOverflow);
+        DropNotifications();
+    }
 
     /// <summary>Frees everything at the end of the session.</summary>
     internal void Close()
     {
         _hasEnded = true;
-        _heldFromServer.Clear();
-        _queue.Clear();
         Channels = _acceptedChannels = ChannelSet.Empty;
-        AddQueuedBytes(-_queuedBytes);
+        DropNotifications();
     }
+
+    /// <summary>Records that the client's server has become the listening connection.</summary>
+    internal void OnServerDonated(ChannelSet channels) =>
+        (Channels, _acceptedChannels, AwaitsHub) = (channels, channels, false);
 
     /// <summary>Removes channels that the client no longer listens to.</summary>
     internal void RemoveChannels(ChannelSet channels)
     {
         Channels = Channels.Without(channels);
         _acceptedChannels = _acceptedChannels.Without(channels);
-        for (var node = _queue.First; node is not null; )
-        {
-            var nextNode = node.Next;
-            if (channels.Contains(node.Value.Channel))
-            {
-                AddQueuedBytes(-node.Value.Size);
-                _queue.Remove(node);
-            }
-
-            node = nextNode;
-        }
-
-        AddQueuedBytes(-_heldFromServer.Sum(held => channels.Contains(held.Channel) ? held.Size : 0));
-        _heldFromServer.RemoveAll(notification => channels.Contains(notification.Channel));
+        _queue.RemoveAll(batch => channels.Contains(batch.Channel));
+        _heldFromServer.RemoveAll(batch => channels.Contains(batch.Channel));
     }
 
     /// <summary>
@@ -225,6 +173,10 @@ internal sealed class Subscription(Signal signal, Counters counters, MemoryBudge
     {
         if (!NotificationMessage.TryParse(body, out var message))
             return true;
+
+        // The client cannot take any from its queue before the server's response ends.
+        if (message.ProcessId == serverProcessId)
+            _progressAt = Reactor.Now;
         var channel = Encoding.UTF8.GetString(message.Channel);
         if (_handover is { } handover && channel == Hub!.MarkerChannel)
         {
@@ -241,19 +193,18 @@ internal sealed class Subscription(Signal signal, Counters counters, MemoryBudge
         var isSubscribed = Channels.Contains(channel);
         if (Channels.Count == 0 || (!isSubscribed && !mayBeNewChannel))
             return true;
-        if (isSubscribed && _heldFromServer.Count == 0)
+        if (isSubscribed && _heldFromServer.IsEmpty)
         {
             if (message.ProcessId == serverProcessId && serverProcessId != 0)
-                ExpectSelfNotification(SharedNotification.BuildMessage(body));
+                _selfNotifications.Expect(body);
             return false;
         }
 
-        var notification = SharedNotification.Create(channel, body);
-        _heldFromServer.Add(notification);
-        AddQueuedBytes(notification.Size);
+        if (!_hasEnded)
+            _heldFromServer.Enqueue(NotificationBatch.FromBody(channel, body, Hub!.Backlog));
 
         // The server cannot wait as the hub does, because the end of its response comes after these.
-        if (_queuedBytes > 2 * MaxQueuedBytes)
+        if (_heldFromServer.Size > MinHeldBytes && Hub!.Backlog.IsFull)
             EndAsTooSlow();
         return false;
     }
@@ -271,7 +222,7 @@ internal sealed class Subscription(Signal signal, Counters counters, MemoryBudge
     internal void OnHubReachedMarker(ChannelHandover handover)
     {
         if (ReferenceEquals(handover, _handover))
-            _queuedCountAtMarker = _queue.Count;
+            _batchCountAtMarker = _queue.BatchCount;
         handover.HasHubReachedMarker = true;
         handover.Signal.Set();
     }
@@ -286,15 +237,12 @@ internal sealed class Subscription(Signal signal, Counters counters, MemoryBudge
         var oldChannels = Channels;
         Channels = _acceptedChannels;
         _handover = null;
-        if (_heldFromServer.Count == 0)
+        if (_heldFromServer.IsEmpty)
             return;
-        List<SharedNotification> beforeMarker = [.. _queue.Take(_queuedCountAtMarker)];
-        List<SharedNotification> afterMarker = [.. _queue.Skip(_queuedCountAtMarker)];
-        _queue.Clear();
-        foreach (var notification in Merge(beforeMarker, oldChannels).Concat(afterMarker))
-            _queue.AddLast(notification);
-        _heldFromServer.Clear();
-        AddQueuedBytes(_queue.Sum(notification => notification.Size) - _queuedBytes);
+        var laterCount = _queue.BatchCount - _batchCountAtMarker;
+        var fromHub = _queue.DequeueAll();
+        _queue.Enqueue(Merge(fromHub[..^laterCount], _heldFromServer.DequeueAll(), oldChannels));
+        _queue.Enqueue(fromHub[^laterCount..]);
         signal.Set();
     }
 
@@ -303,26 +251,39 @@ internal sealed class Subscription(Signal signal, Counters counters, MemoryBudge
     /// same notifications of older channels. If the server has more, the client has already received the first ones. If
     /// the lists differ, because the client has stopped and begun to listen in between, the new ones come last.
     /// </summary>
-    private IEnumerable<SharedNotification> Merge(List<SharedNotification> beforeMarker, ChannelSet oldChannels)
+    private static IEnumerable<NotificationBatch> Merge(
+        List<NotificationBatch> fromHub,
+        List<NotificationBatch> fromServer,
+        ChannelSet oldChannels
+    )
     {
-        var duplicates = _heldFromServer.FindAll(notification => oldChannels.Contains(notification.Channel));
-        var commonCount = Math.Min(duplicates.Count, beforeMarker.Count);
-        var areEqual = beforeMarker
+        var duplicates = fromServer.FindAll(one => oldChannels.Contains(one.Channel));
+        fromHub = SplitLast(fromHub, duplicates.Count);
+        var commonCount = Math.Min(duplicates.Count, fromHub.Count);
+        var areEqual = fromHub
             .TakeLast(commonCount)
             .Zip(duplicates.TakeLast(commonCount))
-            .All(pair => pair.First.Message.AsSpan().SequenceEqual(pair.Second.Message));
+            .All(pair => pair.First.Messages.SequenceEqual(pair.Second.Messages));
         if (!areEqual)
-            return beforeMarker.Concat(
-                _heldFromServer.Where(notification => !oldChannels.Contains(notification.Channel))
-            );
+            return fromHub.Concat(fromServer.Where(one => !oldChannels.Contains(one.Channel)));
         var deliveredCount = duplicates.Count - commonCount;
-        return beforeMarker
+        return fromHub
             .SkipLast(commonCount)
-            .Concat(
-                _heldFromServer.Where(notification =>
-                    !oldChannels.Contains(notification.Channel) || deliveredCount-- <= 0
-                )
-            );
+            .Concat(fromServer.Where(one => !oldChannels.Contains(one.Channel) || deliveredCount-- <= 0));
+    }
+
+    /// <summary>Gives each of the last notifications a batch of its own. The earlier batches stay shared.</summary>
+    private static List<NotificationBatch> SplitLast(List<NotificationBatch> batches, int count)
+    {
+        Stack<NotificationBatch> singles = [];
+        var sharedCount = batches.Count;
+        while (singles.Count < count && sharedCount > 0)
+        {
+            foreach (var single in Enumerable.Reverse(batches[--sharedCount].Split()))
+                singles.Push(single);
+        }
+
+        return [.. batches.Take(sharedCount), .. singles];
     }
 
     /// <summary>
@@ -333,64 +294,16 @@ internal sealed class Subscription(Signal signal, Counters counters, MemoryBudge
     {
         _handover = null;
         _acceptedChannels = Channels;
-        foreach (var notification in _heldFromServer)
-        {
-            if (Channels.Contains(notification.Channel))
-                AddQueuedBytes(-notification.Size);
-            else
-                _queue.AddLast(notification);
-        }
-
-        _heldFromServer.Clear();
+        if (!_heldFromServer.IsEmpty)
+            _queue.Enqueue(_heldFromServer.DequeueAll().Where(one => !Channels.Contains(one.Channel)));
         if (HasQueuedNotifications)
             signal.Set();
     }
 
-    private void ExpectSelfNotification(byte[] message)
+    private void DropNotifications()
     {
-        if (_lastSelfNotification is null)
-        {
-            _selfNotifications.Clear();
-            _selfNotificationBytes = 0;
-        }
-
-        // The client cannot read before its response ends. So it waits only for as many as its queue holds.
-        _progressAt = Reactor.Now;
-        if (_selfNotificationBytes > MaxQueuedBytes / 4)
-            return;
-        _selfNotificationBytes += message.Length;
-        _selfNotifications.Add(message);
-        _lastSelfNotification = message;
-        Reactor.Schedule(s_selfNotifyTimeout, () =>
-        {
-            if (!ReferenceEquals(_lastSelfNotification, message))
-                return;
-            _lastSelfNotification = null;
-            signal.Set();
-        });
-    }
-
-    private void AddQueuedBytes(long bytes)
-    {
-        _queuedBytes += bytes;
-        memory.Update(ref _chargedBytes, _queuedBytes - (_queuedBytes % ChargeStep));
-        if (_queuedBytes <= _pause?.ResumeBytes)
-            ResumeHub();
-    }
-
-    private void ResumeHub()
-    {
-        _stallTimer?.Cancel();
-        _pause?.Hub.SlowListeners.Report(this, isFull: false);
-        _pause = null;
-    }
-
-    private void CheckProgress()
-    {
-        var remaining = StallTimeout - Reactor.Elapsed(_progressAt, Reactor.Now);
-        if (remaining > TimeSpan.Zero)
-            _stallTimer = Reactor.Schedule(remaining, CheckProgress);
-        else
-            EndAsTooSlow();
+        _queue.DequeueAll();
+        _heldFromServer.DequeueAll();
+        _selfNotifications.Clear();
     }
 }

@@ -1,3 +1,4 @@
+using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
@@ -11,6 +12,15 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal static class RequestRejection
 {
+    /// <summary>
+    /// The SQLSTATE is that of statement_timeout, which drivers expect on a healthy connection. Npgsql closes its
+    /// connection after 53300.
+    /// </summary>
+    private static readonly ErrorFields s_queueTimeoutError = ErrorFields.Error(
+        SqlState.QueryCanceled,
+        "queue_timeout: no server connection became available, so the request was not run"
+    );
+
     internal static ErrorFields CanceledError { get; } =
         ErrorFields.Error(SqlState.QueryCanceled, "canceling statement due to user request");
 
@@ -78,5 +88,31 @@ internal static class RequestRejection
         // A query that has not arrived whole may contain anything.
         return statement.Remaining is not [var nextType, ..]
             || (statement.HasEnded ? !ClientRequest.CanBeginWith(nextType) : nextType != (byte)FrontendCode.Query);
+    }
+
+    /// <summary>Refuses a request after queue_timeout. A pipeline keeps waiting, as it cannot be refused.</summary>
+    internal static bool TryRejectOverdue(ClientSession session)
+    {
+        session.Waiter.HasQueueTimedOut = false;
+        if (session.PeekRequest().CountPipelined() != 1 || !TryLeaveQueue(session))
+            return false;
+        AbandonmentTracker.RecordRejected(session);
+
+        session.Host.Log.ClientError(session.LogName, s_queueTimeoutError.Message);
+        Reject(session, s_queueTimeoutError);
+        return true;
+    }
+
+    /// <summary>
+    /// Withdraws the client from the queue, so that its request can be refused. False if there is no request, or if a
+    /// server is on its way. This is checked again when that server arrives.
+    /// </summary>
+    internal static bool TryLeaveQueue(ClientSession session)
+    {
+        // A transaction that is moving to another host must not be rejected on the way.
+        if (session.ToServer.HasRequest(session.Connection) && session.ReadRouter is not { MovedTransaction: not null })
+            return session.ServerPool.TryCancelWait(session.Waiter);
+        session.Waiter.IsCancelRequested = false;
+        return false;
     }
 }

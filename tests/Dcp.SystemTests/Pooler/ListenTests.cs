@@ -217,6 +217,57 @@ public sealed class ListenTests(PostgresFixture postgres)
         Assert.Equal("done", result.Output.Trim());
     }
 
+    [Fact]
+    public async Task Listeners_that_hold_every_slot_share_one_and_a_leader_keeps_its_own()
+    {
+        var database = await postgres.CreateDatabaseAsync();
+        await using var direct = await postgres.ConnectAsync(database);
+        await direct.ExecuteAsync("create sequence ids; grant all on ids to public");
+        await using var pooler = await DcpProcess.StartAsync(
+            PoolerConfig.For(postgres.Server, ("max_db_connections", 3), ("reactors", 2), ("track_sequences", "always"))
+        );
+        await using var leader = await pooler.ConnectAsync(database);
+        await using var first = await pooler.ConnectAsync(database);
+        await using var second = await pooler.ConnectAsync(database);
+        await using var other = await pooler.ConnectAsync(database);
+        NpgsqlConnection[] clients = [leader, first, second];
+        var received = Array.ConvertAll(clients, RecordNotifications);
+        await leader.ExecuteAsync("select pg_advisory_lock(1)");
+        foreach (var client in clients)
+            await client.ExecuteAsync("begin; set application_name = worker; select nextval('ids'); listen jobs");
+        foreach (var client in clients)
+            await client.ExecuteAsync("commit");
+
+        List<string> sent = [];
+        var served = other.ScalarAsync("select 1");
+        await Eventually.TrueAsync(async () =>
+        {
+            var wasServed = served.IsCompleted;
+            sent.Add($"{sent.Count}");
+            await direct.ExecuteAsync($"notify jobs, '{sent[^1]}'");
+            return wasServed;
+        });
+
+        Assert.Equal("1", await served);
+        foreach (var (i, client) in clients.Index())
+        {
+            await WaitForNotificationsAsync(client, received[i], sent.Count);
+            Assert.Equal(
+                $"{i + 1} worker",
+                await client.ScalarAsync("select lastval() || ' ' || current_setting('application_name')")
+            );
+            Assert.Equal(sent, received[i]);
+        }
+
+        Assert.Equal(
+            "1",
+            await direct.ScalarAsync(
+                $"select count(*) from pg_stat_activity where datname = '{database}' and application_name = 'dcp listens'"
+            )
+        );
+        Assert.Equal("true", await leader.ScalarAsync("select pg_advisory_unlock(1)::text"));
+    }
+
     private const string ChannelsSql =
         "select coalesce(string_agg(c, ',' order by c collate \"C\"), '') from pg_listening_channels() c";
 

@@ -34,6 +34,19 @@ public sealed class KeepAliveTests
     }
 
     [Fact]
+    public async Task The_shared_LISTEN_connection_gets_the_same_settings()
+    {
+        await using var world = World.Start("server_keepalive_timeout = 10");
+        world.Login().Execute("listen a");
+
+        var settings = world
+            .Database.Backends.Select(backend => backend.Parameters)
+            .Single(one => one["application_name"] == "dcp listens");
+        Assert.Equal(("1", "10000"), (settings["tcp_keepalives_idle"], settings["tcp_user_timeout"]));
+        world.AssertClean();
+    }
+
+    [Fact]
     public void The_probes_span_four_fifths_of_the_timeout_and_fail_at_its_end()
     {
         for (var seconds = 10; seconds <= short.MaxValue; seconds++)

@@ -93,6 +93,9 @@ internal sealed class Waiter(Signal signal) : IntrusiveNode<Waiter>
     /// <summary>The timer for the last part of a time limit, which the heartbeat would miss.</summary>
     internal ReactorTimer? TimeoutTimer { get; set; }
 
+    /// <summary>The next request has waited for the shared LISTEN connection, and must not do so again.</summary>
+    internal bool HasWaitedForHub { get; set; }
+
     /// <summary>A cancel request came while the client waited.</summary>
     internal bool IsCancelRequested { get; set; }
 

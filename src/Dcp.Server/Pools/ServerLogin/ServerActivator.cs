@@ -1,5 +1,6 @@
 using System.Net;
 using Dcp.Net;
+using Dcp.Server.Sql;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
@@ -42,8 +43,7 @@ internal static class ServerActivator
         Waiter waiter = new(signal)
         {
             ListenEndPoint = endPoint,
-            // This name tells the database's operator the purpose of the connection.
-            DedicatedStartupParameters = [new("client_encoding", encoding), new("application_name", "dcp listens")],
+            DedicatedStartupParameters = GetListeningParameters(encoding),
         };
         var connectInterval = pool.Settings.ServerConnectRate is > 0 and var rate
             ? TimeSpan.FromSeconds(1) / rate
@@ -62,6 +62,29 @@ internal static class ServerActivator
 
         return waiter.Server;
     }
+
+    /// <summary>
+    /// Makes a shared server that the caller owns a connection for listening. It keeps its slot under the limits, but
+    /// leaves the pool's size. Returns the SQL that gives it the settings of such a connection. On its reactor.
+    /// </summary>
+    internal static string ConvertToListening(ServerConnection server, string encoding)
+    {
+        var (pool, parameters) = (server.Pool, GetListeningParameters(encoding));
+        server.Connection!.Owner = null;
+        pool.WithLock(scheduler =>
+        {
+            scheduler.TryMarkClosed(server);
+            server.RenewAsListening(parameters);
+            scheduler.Adopt(server);
+        });
+        pool.ClusterShare.Release();
+        pool.Grow();
+        return "RESET ALL;" + string.Concat(parameters.Select(one => $"SET {one.Key}={Quote.Literal(one.Value)};"));
+    }
+
+    /// <summary>The name tells the database's operator the purpose of the connection.</summary>
+    private static KeyValuePair<string, string>[] GetListeningParameters(string encoding) =>
+        [new("client_encoding", encoding), new("application_name", "dcp listens")];
 
     private static void RunOnReactor(ServerConnection server, Func<Task> work)
     {

@@ -12,8 +12,8 @@ namespace Dcp.Server.Pools;
 /// <remarks>
 /// The settings go in the startup packet. That needs no privilege, RESET returns to them, and the state probe does not
 /// list them. Keepalives do not fire while a response is unacknowledged, so tcp_user_timeout is needed too. That
-/// timeout also ends a connection whose peer does not read. <c>ServerLiveness</c> prevents this, but not through a
-/// proxy's buffers, so by default only a direct connection gets tcp_user_timeout.
+/// timeout also ends a connection whose peer does not read. <c>ServerLiveness</c> and <c>SlowListeners</c> prevent
+/// this, but not through a proxy's buffers, so by default only a direct connection gets tcp_user_timeout.
 /// </remarks>
 internal sealed class ServerKeepAlive(ServerConnection server)
 {
@@ -157,12 +157,9 @@ internal sealed class ServerKeepAlive(ServerConnection server)
             _ => TimeSpan.Zero,
         };
 
-    /// <summary>
-    /// Replication has wal_sender_timeout, and a listening server holds no locks. Startup parameters would override
-    /// the entry's own options.
-    /// </summary>
+    /// <summary>Replication has wal_sender_timeout. Startup parameters would override the entry's options.</summary>
     private bool ShouldSendSettings =>
-        server is { DedicatedStartupParameters: null, Dialect.NeedsKeepAliveSettings: true }
+        server is { Kind: ServerKind.Shared or ServerKind.Listening, Dialect.NeedsKeepAliveSettings: true }
         && server.Pool.Database.Config.Options?.Contains("tcp_", StringComparison.OrdinalIgnoreCase) != true;
 
     /// <summary>A wrong password must not be tried twice, because it may lock the account.</summary>

@@ -16,13 +16,13 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     /// <summary>
     /// The startup parameters of a server that serves a single client, and is closed after it; otherwise null.
     /// </summary>
-    internal IReadOnlyList<KeyValuePair<string, string>>? DedicatedStartupParameters { get; init; }
+    internal IReadOnlyList<KeyValuePair<string, string>>? DedicatedStartupParameters { get; set; }
 
     /// <summary>The server's kind. Always shared if <see cref="DedicatedStartupParameters"/> is null.</summary>
     internal ServerKind Kind
     {
         get => DedicatedStartupParameters is null ? ServerKind.Shared : field;
-        init;
+        set;
     } = ServerKind.Dedicated;
 
     internal bool IsReplication => DedicatedStartupParameters?.Any(parameter => parameter.Key == "replication") == true;
@@ -93,6 +93,14 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
         if (!IsValidTransition(State, to))
             ThrowInvalidTransition(to);
         State = to;
+    }
+
+    /// <summary>Lets a server that has left the pool's lists join them again, as a new one for listening.</summary>
+    internal void RenewAsListening(IReadOnlyList<KeyValuePair<string, string>> parameters)
+    {
+        if (State != ServerState.Closed)
+            ThrowInvalidTransition(ServerState.New);
+        (DedicatedStartupParameters, Kind, State) = (parameters, ServerKind.Listening, ServerState.New);
     }
 
     internal void OnLeased(long? now) => LeasedAt = now;

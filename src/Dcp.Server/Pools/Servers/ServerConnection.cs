@@ -22,6 +22,7 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal ServerConnection(Pool pool, Reactor reactor)
     {
         Pool = pool;
+        DbName = pool.Database.Config.DbName;
         _initialReactor = reactor;
         ReactorIndex = reactor.Index;
         StartedAt = ConnectedAt = reactor.Now;
@@ -31,6 +32,9 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     }
 
     internal Pool Pool { get; }
+
+    /// <summary>The database of its login. A reload may give the entry another one.</summary>
+    internal string? DbName { get; }
 
     /// <summary>The only address that it may connect to; null for any of its database's.</summary>
     internal EndPoint? RequiredEndPoint { get; init; }

@@ -32,14 +32,12 @@ internal static class NotificationRelay
             if (session.Subscription?.OnServerNotification(body, mayBeNewChannel) == false)
                 return;
             var serverProcessId = session.Lease.Server?.ProcessId ?? 0;
-            session.Connection.Write(
-                SharedNotification.BuildClientMessage(body, session.ToClient.ClientProcessId, serverProcessId)
-            );
+            NotificationWriter.Write(session.Connection, body, session.ToClient.ClientProcessId, serverProcessId);
             session.Connection.Flush();
         };
 
     internal static Subscription CreateSubscription(ClientSession session) =>
-        new(session.Signal, session.Counters, session.Host.ListenHubs.Memory)
+        new(session.Signal, session.Counters)
         {
             ClientProcessId = session.ToClient.ClientProcessId,
             NeedsChannelCapture = () => session.StateTracker is { NeedsCapture: true },
@@ -57,13 +55,12 @@ internal static class NotificationRelay
             return;
         }
 
+        subscription.BeginRequest();
         var processId = server.ProcessId;
         server.RouteNotifications(body =>
         {
             if (subscription.OnServerNotification(body, subscription.MayHaveNewChannels, processId))
-                session.Connection.Write(
-                    SharedNotification.BuildClientMessage(body, session.ToClient.ClientProcessId, processId)
-                );
+                NotificationWriter.Write(session.Connection, body, session.ToClient.ClientProcessId, processId);
         });
     }
 
@@ -77,6 +74,7 @@ internal static class NotificationRelay
         {
             if (session.TryFinish())
                 return false;
+            session.Connection.Flush();
             await session.Signal.WaitAsync();
         }
 
@@ -98,9 +96,10 @@ internal static class NotificationRelay
             && (!server.Replies.IsInSync || session.StateTracker is { NeedsCapture: true })
         )
             return;
-        while (!client.IsCongested && subscription.NextNotification is { } notification)
+        var hasSameEncoding = HasSameEncoding(session, subscription);
+        while (!client.IsCongested && subscription.HasQueuedNotifications)
         {
-            if (!notification.IsAscii && !HasSameEncoding(session, subscription))
+            if (!hasSameEncoding && !subscription.IsNextAscii)
             {
                 session.Stop(StopRequest.Fatal(SqlState.FeatureNotSupported, CloseReason.NotificationEncoding));
                 break;
@@ -135,6 +134,8 @@ internal static class NotificationRelay
         ErrorFields? error = null;
         if (!isDone && CanUseHub(session, server, addedChannels))
             (isDone, error) = await HandOverAsync(session, server, addedChannels);
+        else
+            session.Subscription?.AwaitsHub = false;
         session.Subscription?.AbortHandover();
         server.OnChannelsChanged(isDone ? session.Channels : serverChannels);
         UpdateCounters(session);
@@ -151,7 +152,7 @@ internal static class NotificationRelay
         UpdateCounters(session);
     }
 
-    private static void UpdateCounters(ClientSession session)
+    internal static void UpdateCounters(ClientSession session)
     {
         if (session.Subscription is not { } subscription)
             return;
@@ -178,7 +179,7 @@ internal static class NotificationRelay
 
     private const string Utf8EncodingName = "UTF8";
 
-    private static string GetEncoding(ParameterValues clientParameters) =>
+    internal static string GetEncoding(ParameterValues clientParameters) =>
         clientParameters["client_encoding"]?.ToUpperInvariant() ?? Utf8EncodingName;
 
     private static async Task<(bool IsDone, ErrorFields? Error)> HandOverAsync(
@@ -192,15 +193,23 @@ internal static class NotificationRelay
         // The client already listens through another hub, and two databases have no common order of notifications.
         if (subscription.Channels.Count > 0 && subscription.Hub != hub)
             return (false, null);
-        subscription.Hub = hub;
+        (subscription.Hub, subscription.AwaitsHub) = (hub, true);
+
+        // The client's server can deliver its notifications, unless they must keep their order with those of the hub.
+        if (hub.Ping.IsBehind && subscription.Channels.IsEmpty)
+            return (false, null);
         ChannelHandover handover = new(subscription, addedChannels);
         hub.Subscribe(handover, server.Pool);
         if (!await WaitUntilAsync(handover, server, () => handover.IsHubReceiving))
         {
             hub.Cancel(handover);
+
+            // A server with unread notifications could not become the hub's connection.
+            AsyncMessages.TryDrainNotifications(server, server.NotificationReader);
             return (false, null);
         }
 
+        subscription.AwaitsHub = false;
         subscription.BeginHandover(handover);
         var markerChannel = Quote.Identifier(hub.MarkerChannel);
         var error = await ServerQuery.RunAsync(

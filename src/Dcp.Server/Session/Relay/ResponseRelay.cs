@@ -172,7 +172,7 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
     }
 
     private void ForwardNotification(ServerConnection server, Connection client, ReadOnlySpan<byte> body) =>
-        client.Write(SharedNotification.BuildClientMessage(body, ClientProcessId, server.ProcessId));
+        NotificationWriter.Write(client, body, ClientProcessId, server.ProcessId);
 
     /// <summary>Forgets a lost server. The client must not have received part of a message.</summary>
     internal void OnServerLost()

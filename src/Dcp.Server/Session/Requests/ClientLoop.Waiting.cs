@@ -1,6 +1,3 @@
-using Dcp.Server.Pools;
-using Dcp.Wire;
-
 namespace Dcp.Server.Session;
 
 /// <content>
@@ -8,22 +5,13 @@ namespace Dcp.Server.Session;
 /// </content>
 internal static partial class ClientLoop
 {
-    /// <summary>
-    /// The SQLSTATE is that of statement_timeout, which drivers expect on a healthy connection. Npgsql closes its
-    /// connection after 53300.
-    /// </summary>
-    private static readonly ErrorFields s_queueTimeoutError = ErrorFields.Error(
-        SqlState.QueryCanceled,
-        "queue_timeout: no server connection became available, so the request was not run"
-    );
-
     private static NextAction StepWaiting(ClientSession session)
     {
         var waiter = session.Waiter;
 
         if (waiter.IsCancelRequested && RequestRejection.IgnoresCancel(session))
             waiter.IsCancelRequested = false;
-        if (waiter.IsCancelRequested && TryLeaveQueue(session))
+        if (waiter.IsCancelRequested && RequestRejection.TryLeaveQueue(session))
         {
             waiter.IsCancelRequested = false;
             RequestRejection.Reject(session);
@@ -60,7 +48,9 @@ internal static partial class ClientLoop
             return NextAction.Continue;
         }
 
-        return waiter.HasQueueTimedOut && TryRejectOverdue(session) ? NextAction.Continue : NextAction.Wait;
+        return waiter.HasQueueTimedOut && RequestRejection.TryRejectOverdue(session)
+            ? NextAction.Continue
+            : NextAction.Wait;
     }
 
     /// <summary>
@@ -70,7 +60,7 @@ internal static partial class ClientLoop
     {
         if (router.IsWaiting)
         {
-            if (session.Waiter.HasQueueTimedOut && TryRejectOverdue(session))
+            if (session.Waiter.HasQueueTimedOut && RequestRejection.TryRejectOverdue(session))
                 return NextAction.Continue;
 
             // The wait for a standby is part of the request's latency.
@@ -85,31 +75,5 @@ internal static partial class ClientLoop
             return null;
         session.BecomeIdle();
         return NextAction.Continue;
-    }
-
-    /// <summary>Refuses a request after queue_timeout. A pipeline keeps waiting, as it cannot be refused.</summary>
-    private static bool TryRejectOverdue(ClientSession session)
-    {
-        session.Waiter.HasQueueTimedOut = false;
-        if (session.PeekRequest().CountPipelined() != 1 || !TryLeaveQueue(session))
-            return false;
-        AbandonmentTracker.RecordRejected(session);
-
-        session.Host.Log.ClientError(session.LogName, s_queueTimeoutError.Message);
-        RequestRejection.Reject(session, s_queueTimeoutError);
-        return true;
-    }
-
-    /// <summary>
-    /// Withdraws the client from the queue, so that its request can be refused. False if there is no request, or if a
-    /// server is on its way. This is checked again when that server arrives.
-    /// </summary>
-    private static bool TryLeaveQueue(ClientSession session)
-    {
-        // A transaction that is moving to another host must not be rejected on the way.
-        if (session.ToServer.HasRequest(session.Connection) && session.ReadRouter is not { MovedTransaction: not null })
-            return session.ServerPool.TryCancelWait(session.Waiter);
-        session.Waiter.IsCancelRequested = false;
-        return false;
     }
 }

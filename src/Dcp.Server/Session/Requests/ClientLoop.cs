@@ -194,6 +194,8 @@ internal static partial class ClientLoop
             session.ReadRouter?.SendToPrimary(RouteReason.Transaction, movedTransaction: null);
         }
 
+        if (session.Host.ListenHubs.IsUsed && ListenGate.TryHold(session))
+            return NextAction.Wait;
         if (session.ReadRouter is { } router && !router.TrySelectPool())
             return NextAction.Wait;
         session.OnRequest();
@@ -470,17 +472,20 @@ internal static partial class ClientLoop
         if (session.Lease.Server is not { } server)
             return true;
 
-        if (NeedsSequenceFetch(session))
+        PinnedListener.Watch(session);
+        var donatesServer = PinnedListener.ShouldDonate(session);
+        if (donatesServer ? session.Lease.Sequences.IsReadDue(session) : NeedsSequenceFetch(session))
         {
             await SequenceTracker.ReadAsync(session, server);
-            if (!server.IsUsable)
+            if (!server.IsUsable && !session.RetainsServer)
             {
                 session.DiscardServer(CloseReason.ServerLost);
                 return true;
             }
         }
 
-        RetainOrReleaseServer(session);
+        if (!donatesServer || !PinnedListener.TryDonate(session))
+            RetainOrReleaseServer(session);
         return true;
     }
 
@@ -498,6 +503,9 @@ internal static partial class ClientLoop
         }
 
         session.StateTracker?.OnTransactionEnded();
-        session.BeginActivity(Activity.Idle);
+
+        // A capture that a timer has started must not restart the idle timeouts.
+        if (session.Activity != Activity.Idle)
+            session.BeginActivity(Activity.Idle);
     }
 }

@@ -6,7 +6,8 @@ namespace Dcp.Tests.Simulation.Notifications;
 /// Clients that listen, stop listening and notify at random, on a few servers. In the end each must have all
 /// notifications that the database sent while it listened. The same seed gives the same run.
 /// </summary>
-internal sealed class ListenRun(int seed)
+/// <param name="isCapped">The pool can take all slots, so that none is left for the shared connection.</param>
+internal sealed class ListenRun(int seed, bool isCapped)
 {
     private readonly System.Random _random = new(seed);
     private readonly List<ListenClient> _clients = [];
@@ -17,6 +18,7 @@ internal sealed class ListenRun(int seed)
     internal async Task RunAsync()
     {
         var mayUseTransactions = _random.Next(4) > 0;
+        var poolSize = isCapped ? _random.Next(2, 4) : _random.Next(1, 4);
         await using var world = World.Start(
             new WorldOptions
             {
@@ -24,7 +26,8 @@ internal sealed class ListenRun(int seed)
                 Seed = seed,
                 PipeCapacity = _random.Next(3) == 0 ? 200 : 16 * 1024,
                 Settings =
-                    $"default_pool_size = {_random.Next(1, 4)}\npool_mode = {(mayUseTransactions ? "transaction" : "statement")}",
+                    $"default_pool_size = {poolSize}\nmax_db_connections = {(isCapped ? poolSize : 0)}\n"
+                    + $"pool_mode = {(mayUseTransactions ? "transaction" : "statement")}",
             }
         );
         if (_random.Next(2) == 0)

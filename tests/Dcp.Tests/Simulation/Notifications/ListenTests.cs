@@ -130,17 +130,21 @@ public sealed class ListenTests
     }
 
     [Fact]
-    public async Task A_client_that_does_not_read_its_notifications_is_disconnected()
+    public async Task An_idle_listening_connection_runs_a_query_every_server_check_delay()
     {
-        await using var world = World.Start("default_pool_size = 2");
-        var (one, two) = (world.Login(), world.Login());
-        one.Execute("listen a");
-        one.Execute("begin");
-        for (var i = 0; i < 200; i++)
-            two.Execute($"notify a, '{new string('x', 7000)}'");
-        world.Advance(Dcp.Server.Notifications.Subscription.StallTimeout);
+        await using var world = World.Start("server_check_delay = 5");
+        var listener = world.Login();
+        listener.Execute("listen a");
 
-        Assert.Equal("54000", one.FatalError!.SqlState);
+        // Only a query can find out that the database no longer responds.
+        world.AdvanceSeconds(100);
+        world.Database.SetStalled(true);
+        world.AdvanceSeconds(59);
+        Assert.False(listener.IsClosed);
+        world.AdvanceSeconds(7);
+
+        Assert.Equal("57P01", listener.FatalError?.SqlState);
+        world.Database.SetStalled(false);
         world.AssertClean();
     }
 
@@ -200,13 +204,15 @@ public sealed class ListenTests
     /// <summary>
     /// DCP_SIM_SEEDS sets the number of seeds (default 50), and DCP_SIM_FIRST the first seed (default 1).
     /// </summary>
-    [Fact]
-    public async Task Each_notification_reaches_its_listeners_once_and_in_order()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Each_notification_reaches_its_listeners_once_and_in_order(bool isCapped)
     {
         var firstSeed = RandomTests.ReadIntVariable("DCP_SIM_FIRST", 1);
         for (var seed = firstSeed; seed < firstSeed + RandomTests.ReadIntVariable("DCP_SIM_SEEDS", 50); seed++)
         {
-            ListenRun run = new(seed);
+            ListenRun run = new(seed, isCapped);
             var failure = await Record.ExceptionAsync(run.RunAsync);
             Assert.True(failure is null, $"Seed {seed} failed: {failure}\n\n{run.Trace}");
         }

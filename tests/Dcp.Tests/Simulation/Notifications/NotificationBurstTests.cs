@@ -1,11 +1,11 @@
-using Dcp.Server.Notifications;
-
 namespace Dcp.Tests.Simulation.Notifications;
 
-/// <summary>A burst of notifications waits in the database for as long as the listeners make progress.</summary>
+/// <summary>A burst of notifications is queued up to a bound. The rest waits in the database.</summary>
 [WholeMessages("A burst has megabytes")]
 public sealed class NotificationBurstTests
 {
+    private const int Bound = 2 << 20;
+
     private static readonly string[] s_payloads =
     [
         .. Enumerable.Range(0, 1200).Select(i => $"{i}".PadRight(7000, 'x')),
@@ -14,15 +14,123 @@ public sealed class NotificationBurstTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task Equally_slow_listeners_get_everything_in_order_with_bounded_memory(int reactorCount)
+    public async Task Below_the_bound_absent_listeners_share_one_copy_and_delay_no_other_client(int reactorCount)
     {
         await using var world = World.Start(new WorldOptions { ReactorCount = reactorCount });
+        SimClient[] absent = [.. Enumerable.Range(0, 4).Select(_ => Listen(world, isPaused: true))];
+        var (fast, busy) = (Listen(world), Listen(world));
+        busy.Execute("begin");
+        SendBurst(world);
+
+        AssertComplete(fast);
+        Assert.Equal("LISTEN", world.Login().Execute("listen b").Tag);
+        world.AdvanceSeconds(60);
+        Assert.InRange(world.Pooler.Host.Memory.UsedBytes, 8 << 20, 10 << 20);
+        busy.Execute("commit");
+        Array.ForEach(absent, listener => listener.ResumeReading());
+        world.Run();
+        Assert.All([busy, .. absent], AssertComplete);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_lagging_listener_can_add_a_channel_and_keeps_the_order()
+    {
+        await using var world = World.Start();
+        var listener = Listen(world);
+        listener.Execute("begin");
+        SendBurst(world);
+        listener.Execute("listen b;notify a, '1';notify b, '2';notify a, '3';commit");
+
+        Assert.Equal([.. s_payloads, "1", "2", "3"], listener.Notifications.Select(one => one.Payload));
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task At_the_bound_only_the_stalled_listeners_furthest_behind_are_disconnected()
+    {
+        await using var world = StartBounded(new() { Settings = "default_pool_size = 7" });
+        var (fast, bystander) = (Listen(world), world.Login());
+        SimClient[] stalled = [.. Enumerable.Range(0, 5).Select(_ => Listen(world))];
+        Array.ForEach(stalled, listener => listener.Execute("begin"));
+        bystander.Execute("listen b");
+        bystander.Execute("begin");
+        fast.Execute("notify b, 'kept'");
+        SendBurst(world);
+        world.AdvanceSeconds(1.5);
+
+        AssertComplete(fast);
+        Assert.All(stalled, listener => Assert.Equal("54000", listener.FatalError?.SqlState));
+        bystander.Execute("commit");
+        Assert.Equal("kept", Assert.Single(bystander.Notifications).Payload);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_full_backlog_does_not_pause_another_shared_connection()
+    {
+        await using var world = StartBounded(new());
+        var (slow, other) = (Listen(world, isPaused: true), world.Login("alice", "app", ("client_encoding", "LATIN1")));
+        other.Execute("listen a");
+        SendBurst(world);
+
+        AssertComplete(other);
+        slow.Abort();
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_LISTEN_that_waits_for_a_backlog_can_be_canceled()
+    {
+        await using var world = StartBounded(new() { Settings = "default_pool_size = 1" });
+        var (slow, late, holder) = (Listen(world, isPaused: true), world.Login(), world.Login());
+        SendBurst(world);
+        late.SendQuery("listen b");
+        world.Run();
+        world.Cancel(late);
+        world.Run();
+        Assert.Equal("57014", late.ReadResponse().Error?.SqlState);
+
+        holder.Execute("begin");
+        late.SendQuery("echo queued");
+        slow.ResumeReading();
+        world.Run();
+        holder.Execute("commit");
+        Assert.Equal("queued", late.ReadResponse().Row);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_LISTEN_in_a_transaction_is_served_by_its_own_server_until_the_backlog_is_gone()
+    {
+        await using var world = StartBounded(new());
+        var (slow, late, sender) = (Listen(world, isPaused: true), world.Login(), world.Login());
+        SendBurst(world);
+        late.Execute("begin");
+        late.Execute("listen b;commit");
+        sender.Execute("notify b, 'pinned'");
+        Assert.Single(late.Notifications);
+
+        slow.ResumeReading();
+        world.AdvanceSeconds(0.5);
+        sender.Execute("notify b, 'shared'");
+        Assert.Equal(["pinned", "shared"], late.Notifications.Select(one => one.Payload));
+        Assert.Equal(0, world.PoolStats().ActiveCount);
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Equally_slow_listeners_get_everything_in_order_with_bounded_memory(int reactorCount)
+    {
+        await using var world = StartBounded(new() { ReactorCount = reactorCount });
         SimClient[] listeners = [Listen(world, isPaused: true), Listen(world, isPaused: true)];
         SendBurst(world);
 
         for (var second = 0; second < 200; second++)
         {
-            Assert.InRange(world.Pooler.Host.Memory.UsedBytes, 0, 4 * Subscription.MaxQueuedBytes);
+            Assert.InRange(world.Pooler.Host.Memory.UsedBytes, 0, 2 * Bound);
             ReadSlowly(world, listeners);
         }
 
@@ -32,18 +140,19 @@ public sealed class NotificationBurstTests
     }
 
     [Theory]
-    [InlineData(false, 10)]
+    [InlineData(false, 1)]
     [InlineData(true, 30)]
     public async Task A_listener_delays_a_faster_one_only_for_a_while(bool readsSlowly, int seconds)
     {
-        await using var world = World.Start();
+        await using var world = StartBounded(new());
         var (fast, slow) = (Listen(world), Listen(world, isPaused: true));
         SendBurst(world);
 
         for (var second = 1; second < seconds; second++)
             ReadSlowly(world, readsSlowly ? [slow] : []);
         Assert.InRange(fast.Notifications.Count, 1, s_payloads.Length - 1);
-        world.AdvanceSeconds(2);
+        for (var second = 0; second < 2; second++)
+            ReadSlowly(world, readsSlowly ? [slow] : []);
 
         AssertComplete(fast);
         slow.ResumeReading();
@@ -55,7 +164,7 @@ public sealed class NotificationBurstTests
     [Fact]
     public async Task A_listener_that_leaves_releases_the_others_at_once()
     {
-        await using var world = World.Start();
+        await using var world = StartBounded(new());
         var (fast, slow) = (Listen(world), Listen(world, isPaused: true));
         SendBurst(world);
         slow.Abort();
@@ -66,13 +175,15 @@ public sealed class NotificationBurstTests
     }
 
     [Fact]
-    public async Task A_new_channel_waits_for_a_backlog_beyond_the_connect_timeout()
+    public async Task A_new_channel_waits_for_a_backlog_without_a_server_and_beyond_the_connect_timeout()
     {
-        await using var world = World.Start("server_connect_timeout = 2");
+        await using var world = StartBounded(new() { Settings = "server_connect_timeout = 2" });
         var (slow, late) = (Listen(world, isPaused: true), world.Login());
         SendBurst(world);
         late.SendQuery("listen b");
-        world.AdvanceSeconds(7);
+        for (var second = 0; second < 7; second++)
+            ReadSlowly(world, [slow]);
+        Assert.Equal(0, world.PoolStats().ActiveCount);
         slow.ResumeReading();
         world.Run();
         world.Login().Execute("notify b, 'late'");
@@ -95,6 +206,13 @@ public sealed class NotificationBurstTests
 
         Assert.All(listeners, listener => Assert.Single(listener.Notifications));
         Assert.InRange(turns.CountBy(turn => turn).Max(pair => pair.Value), 1, 128);
+    }
+
+    private static World StartBounded(WorldOptions options)
+    {
+        var world = World.Start(options);
+        world.Pooler.Host.Memory.Limit = 4 * Bound;
+        return world;
     }
 
     private static SimClient Listen(World world, bool isPaused = false)
