@@ -8,8 +8,8 @@ namespace Dcp.Cli.Admin;
 
 /// <summary>
 /// The options that select a console: <c>CONNINFO</c> as for libpq (a URI, or key=value pairs), or <c>--config
-/// FILE</c>, the file of a dcp on this host, which is reached through its Unix socket. Without either, the console is
-/// that of a dcp that runs without a file.
+/// FILE</c>, the file of a dcp on this host, which is reached through its Unix socket. Without either,
+/// <see cref="LocalPooler.Find"/> chooses.
 /// </summary>
 internal sealed class ConsoleOptions(string applicationName)
 {
@@ -19,8 +19,8 @@ internal sealed class ConsoleOptions(string applicationName)
         new("CONNINFO")
         {
             Description =
-                "The admin console: postgresql://admin@host:6432 or 'host=... port=... user=...'. Omit with --config, "
-                + "or for a local dcp that was started with a URL.",
+                "The admin console: postgresql://admin@host:6432 or 'host=... port=... user=...'. Omit for a local "
+                + "dcp that was started with a URL, with /etc/dcp/dcp.ini, or with the file in --config.",
             Arity = ArgumentArity.ZeroOrMore,
         };
 
@@ -34,28 +34,37 @@ internal sealed class ConsoleOptions(string applicationName)
         new("--user", "-u")
         {
             Description =
-                "Console user. With --config, defaults to 'pgbouncer', which needs no password if you run as dcp's "
+                "Console user. For a local dcp, defaults to 'pgbouncer', which needs no password if you run as dcp's "
                 + "operating system user.",
         };
 
     /// <summary>Returns the console's connection settings and the remaining arguments.</summary>
     /// <exception cref="BadInputException">The console's address is invalid or missing.</exception>
-    /// <exception cref="InvalidDataException">The file has errors.</exception>
+    /// <exception cref="InvalidDataException">Errors in the file leave the address unknown.</exception>
     internal (SimpleQuerySettings Console, string[] Arguments) Read(ParseResult parsed)
     {
         var words = parsed.GetValue(Arguments) ?? [];
         var user = parsed.GetValue(UserOption);
         var warningWriter = parsed.InvocationConfiguration.Error;
         var variables = EnvironmentVariables.FromProcess();
-        if (parsed.GetValue(ConfigOption) is { } file)
-            return (WithPassword(FromConfig(ConfigSource.Find(file, variables)!, user), warningWriter), words);
+        var file = parsed.GetValue(ConfigOption);
         var hasConnInfo =
             words is [var first, ..] && (first.Contains('=') || first.Contains("://", StringComparison.Ordinal));
-        // A container runs one dcp, so look for the configuration where 'dcp serve' does.
-        if (!hasConnInfo && variables.IsInContainer)
-            return (WithPassword(FromConfig(ConfigSource.Find(null, variables)!, user), warningWriter), words);
-        if (!hasConnInfo)
-            return (FindWithoutFile(variables, user, warningWriter), words);
+        if (file is not null || !hasConnInfo)
+        {
+            var local = file is null
+                ? LocalPooler.Find(variables, warningWriter)
+                : LocalPooler.Load(ConfigSource.Find(file, variables)!, warningWriter);
+            var console = local.GetConsole(user);
+
+            // After 'dcp serve URL', the default user needs no password, and PGPASSWORD is meant for the database.
+            var needsNoPassword = user is null && local.Source.File is null && !variables.IsInContainer;
+            return (
+                needsNoPassword ? console.ToQuerySettings(applicationName) : WithPassword(console, warningWriter),
+                words
+            );
+        }
+
         var settings = ParseConnectionString(words[0]);
         if (settings.IgnoredParameters is [_, ..] ignoredParameters)
             warningWriter.WriteLine($"dcp: ignored connection parameters: {string.Join(", ", ignoredParameters)}");
@@ -64,36 +73,13 @@ internal sealed class ConsoleOptions(string applicationName)
         return (WithPassword(settings, warningWriter), words[1..]);
     }
 
-    /// <summary>
-    /// Returns the console's connection settings for this configuration, without a password. Uses TCP if the Unix
-    /// socket is missing, as in a read-only container.
-    /// </summary>
-    /// <exception cref="InvalidDataException">The configuration has errors.</exception>
-    internal static SimpleQuerySettings GetConnectionSettings(ConfigSource source, string applicationName)
+    /// <summary>As <see cref="Read"/>, for a command without arguments of its own.</summary>
+    internal SimpleQuerySettings ReadAlone(ParseResult parsed)
     {
-        var pooler = LoadPoolerSettings(source);
-        if (
-            pooler.ListenAddr.Names.Count > 0
-            && !Path.Exists(Target.GetSocketPath(pooler.UnixSocketDir, pooler.ListenPort))
-        )
-            pooler = pooler with { UnixSocketDir = "" };
-        return FromConfig(pooler, source.Name, null).ToQuerySettings(applicationName);
-    }
-
-    /// <summary>The console on the Unix socket that <c>dcp serve URL</c> opens with the same variables.</summary>
-    private SimpleQuerySettings FindWithoutFile(EnvironmentVariables variables, string? user, TextWriter warningWriter)
-    {
-        var pooler = LoadPoolerSettings(new ConfigSource(null, variables));
-        var path = Target.GetSocketPath(pooler.UnixSocketDir, pooler.ListenPort);
-        if (pooler.UnixSocketDir is not (['@', ..] or "") && !Path.Exists(path))
-            throw new BadInputException(
-                "specify the console first: postgresql://admin@127.0.0.1:6432, 'host=127.0.0.1 port=6432 user=admin', "
-                    + $"or --config FILE. No dcp is listening on {path}"
-            );
-
-        // The default user needs no password, and PGPASSWORD is probably meant for the database.
-        var settings = FromConfig(pooler, ConfigSource.EnvironmentName, user);
-        return user is null ? settings.ToQuerySettings(applicationName) : WithPassword(settings, warningWriter);
+        var (console, extraWords) = Read(parsed);
+        return extraWords is [var first, ..]
+            ? throw new BadInputException($"unexpected argument '{ConnectionStrings.HidePasswords(first)}'")
+            : console;
     }
 
     private static LibpqSettings ParseConnectionString(string text)
@@ -105,61 +91,6 @@ internal sealed class ConsoleOptions(string applicationName)
             ? LibpqSettings.ForConsole(pairs, Environment.GetEnvironmentVariable)
             : throw new BadInputException($"invalid connection string: {error}");
     }
-
-    private static PoolerSettings LoadPoolerSettings(ConfigSource source)
-    {
-        var (pooler, problems) = ConfigLoader.LoadSettings(source);
-        return pooler
-            ?? throw new InvalidDataException(
-                string.Join("\ndcp: ", problems.Where(problem => problem.Severity == ProblemSeverity.Error))
-            );
-    }
-
-    private static LibpqSettings FromConfig(ConfigSource source, string? user) =>
-        FromConfig(LoadPoolerSettings(source), source.Name, user);
-
-    private static LibpqSettings FromConfig(PoolerSettings pooler, string file, string? user)
-    {
-        var host =
-            pooler.UnixSocketDir.Length > 0
-                ? FindSocketDirectory(pooler, file)
-                : ChooseLocalAddress(pooler.ListenAddr.Names);
-
-        // libpq's variables are meant for the database, not for the local dcp.
-        return LibpqSettings.ForConsole(
-            [new("host", host), new("port", $"{pooler.ListenPort}"), new("user", user ?? DcpConfig.ConsoleDatabase)],
-            getVariable: _ => null
-        );
-    }
-
-    /// <summary>
-    /// Resolves a relative unix_socket_dir. It is relative to dcp's working directory, which is unknown here, so this
-    /// tries the current directory and then the configuration file's.
-    /// </summary>
-    private static string FindSocketDirectory(PoolerSettings pooler, string file)
-    {
-        var configuredDirectory = pooler.UnixSocketDir;
-        if (configuredDirectory[0] is '/' or '@')
-            return configuredDirectory;
-        var inWorkingDirectory = Path.GetFullPath(configuredDirectory);
-        var nextToConfig = Path.Combine(Path.GetDirectoryName(Path.GetFullPath(file))!, configuredDirectory);
-        return !Path.Exists(GetSocketPath(inWorkingDirectory)) && Path.Exists(GetSocketPath(nextToConfig))
-            ? nextToConfig
-            : inWorkingDirectory;
-
-        string GetSocketPath(string directory) => Target.GetSocketPath(directory, pooler.ListenPort);
-    }
-
-    private static string ChooseLocalAddress(IReadOnlyList<string> listenAddresses) =>
-        listenAddresses switch
-        {
-            [] => throw new BadInputException(
-                "cannot reach the console: the configuration sets neither unix_socket_dir nor listen_addr"
-            ),
-            ["*" or "0.0.0.0", ..] => "127.0.0.1",
-            ["::", ..] => "::1",
-            [var first, ..] => first,
-        };
 
     /// <summary>
     /// Finds the password in the same places as libpq, and in the same order: the command line, the environment, the

@@ -25,8 +25,8 @@ internal static class AdminCommand
             Arguments = new("CONNINFO COMMAND")
             {
                 Description =
-                    "The admin console (postgresql://admin@host:6432 or 'host=... port=... user=...'; omit with "
-                    + "--config), followed by a command such as SHOW POOLS or PAUSE app.",
+                    "The admin console (postgresql://admin@host:6432 or 'host=... port=... user=...'; omit for "
+                    + "the local dcp), followed by a command such as SHOW POOLS or PAUSE app.",
                 Arity = ArgumentArity.ZeroOrMore,
                 HelpName = "CONNINFO COMMAND",
             },

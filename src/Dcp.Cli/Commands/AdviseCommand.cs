@@ -28,9 +28,7 @@ internal static class AdviseCommand
             async (parsed, interruption) =>
             {
                 var streams = parsed.InvocationConfiguration;
-                var (settings, extraArgs) = consoleOptions.Read(parsed);
-                if (extraArgs.Length > 0)
-                    throw new BadInputException($"unexpected argument '{extraArgs[0]}'");
+                var settings = consoleOptions.ReadAlone(parsed);
                 using var client = await ConsoleLogin.ConnectAsync(settings, interruption.Token);
                 var applications = await client.QueryAsync("SHOW ADVICE", interruption.Token);
                 if (applications.Notices is [var notice, ..])

@@ -21,6 +21,7 @@ internal static class DcpCommand
             ReadyCommand.Create(variables),
             AdminCommand.Create(),
             TopCommand.Create(),
+            ProblemsCommand.Create(),
             AdviseCommand.Create(),
             SecretCommand.Create(),
             SuperviseCommand.Create(),

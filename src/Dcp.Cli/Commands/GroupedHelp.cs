@@ -15,7 +15,10 @@ internal sealed class GroupedHelp(CommandLineAction defaultHelp) : SynchronousCo
 
     private static readonly (string Title, string[] Commands)[] s_groups =
     [
-        ("Run a pooler", [ServeCommand.Name, "check", "ready", "admin", "top", "advise", "secret", "supervise"]),
+        (
+            "Run a pooler",
+            [ServeCommand.Name, "check", "ready", "admin", "top", "problems", "advise", "secret", "supervise"]
+        ),
         ("Migrate from HAProxy", ["import"]),
         ("Run a cluster", ["cluster", "lab"]),
         ("Test and benchmark", ["demo", "workload", "report", "bench"]),

@@ -23,13 +23,19 @@ internal static class ReadyCommand
             "Check whether the local dcp accepts logins. Use this as a container health check."
         );
         SourceArgument source = new("FILE", variables);
-        source.AddTo(command);
+        source.AddTo(command, isRequired: false);
         return command.WithAction(
             async (parsed, _) =>
             {
-                var settings = ConsoleOptions.GetConnectionSettings(source.Read(parsed), HealthProbe.ApplicationName);
-                var (result, reason) = await Ping.ProbeAsync(settings, s_timeout);
                 var streams = parsed.InvocationConfiguration;
+                var local = source.Find(parsed) is { } named
+                    ? LocalPooler.Load(named, streams.Error)
+                    : LocalPooler.Find(variables, streams.Error);
+                var settings = local
+                    .WithoutMissingSocket()
+                    .GetConsole(user: null)
+                    .ToQuerySettings(HealthProbe.ApplicationName);
+                var (result, reason) = await Ping.ProbeAsync(settings, s_timeout);
                 if (result != Ping.Status.Accepting)
                     return await Verb.ReportErrorAsync(
                         streams.Error,

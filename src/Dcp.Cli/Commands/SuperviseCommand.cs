@@ -17,18 +17,15 @@ internal static class SuperviseCommand
     /// <summary>Tells <c>dcp serve</c> that a supervisor has started it.</summary>
     internal const string SupervisedOption = "--supervised";
 
-    private static readonly Argument<FileInfo> s_fileArgument = new("file")
-    {
-        Description = "Configuration file in pgbouncer.ini format.",
-    };
-
     internal static Command Create()
     {
-        Command command = new(Name, "Run the pooler and restart it if it crashes. New clients wait during the restart.")
-        {
-            s_fileArgument,
-        };
-        command.SetAction((parsed, _) => RunAsync(parsed.GetRequiredValue(s_fileArgument)));
+        Command command = new(
+            Name,
+            "Run the pooler and restart it if it crashes. New clients wait during the restart."
+        );
+        FileArgument fileArgument = new("file", "Configuration file in pgbouncer.ini format.");
+        fileArgument.AddTo(command, file => string.IsNullOrEmpty(file) ? "specify a configuration file" : null);
+        command.SetAction((parsed, _) => RunAsync(new FileInfo(fileArgument.Read(parsed)!)));
         return command;
     }
 

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Dcp.Cli.Admin;
 using Dcp.Cli.Top;
-using Dcp.Server.Config;
 using Dcp.Terminal;
 
 namespace Dcp.Cli.Commands;
@@ -41,11 +40,7 @@ internal static class TopCommand
             async (parsed, interruption) =>
             {
                 var output = parsed.InvocationConfiguration.Output;
-                var (settings, extraArgs) = consoleOptions.Read(parsed);
-                if (extraArgs.Length > 0)
-                    throw new BadInputException(
-                        $"unexpected argument '{ConnectionStrings.HidePasswords(extraArgs[0])}'"
-                    );
+                var settings = consoleOptions.ReadAlone(parsed);
                 var isOnce = parsed.GetValue(onceOption);
                 if (!isOnce && Console.IsOutputRedirected)
                     throw new BadInputException("stdout is not a terminal; use --once to print a snapshot");

@@ -63,7 +63,7 @@ public static class ConfigLoader
     /// <summary>
     /// Reads the settings of a running pooler's file for a program that wants to connect to it, from any working
     /// directory and as any user. The files named in the settings are not read, and a relative %include may also be
-    /// next to the file. Null exactly when a problem is an error.
+    /// next to the file. Null if errors leave the address unknown, because the default may be another pooler's.
     /// </summary>
     internal static (PoolerSettings? Settings, IReadOnlyList<ConfigProblem> Problems) LoadSettings(ConfigSource source)
     {
@@ -75,9 +75,18 @@ public static class ConfigLoader
             ? []
             : VariableConfig.Read(source.File, source.Variables, problems).All;
         ConfigDraft draft = new(source.Name, problems);
-        foreach (var entry in reader.Entries.Concat(variableEntries).Where(entry => entry.Section == Sections.Pooler))
+        var entries = reader.Entries.Concat(variableEntries).Where(entry => entry.Section == Sections.Pooler).ToList();
+        foreach (var entry in entries)
             draft.Add(entry);
-        return (problems.HasErrors ? null : draft.Pooler, problems.ToList(reader.Files));
+        var allProblems = problems.ToList(reader.Files);
+        var addressLines = entries
+            .Where(entry => entry.Name is "listen_port" or "unix_socket_dir")
+            .Select(entry => entry.At);
+        var isAddressUnknown = allProblems.Any(problem =>
+            problem.Severity == ProblemSeverity.Error
+            && (entries.Count == 0 || addressLines.Contains(new Position(problem.File, problem.Line)))
+        );
+        return (isAddressUnknown ? null : draft.Pooler, allProblems);
     }
 
     /// <summary>
@@ -139,16 +148,27 @@ public static class ConfigLoader
 
         var newConfig = config with { Pooler = settings, SettingPositions = positions };
         if (settings.AuthFile != oldSettings.AuthFile && !string.IsNullOrEmpty(settings.AuthFile))
+        {
+            var (users, faults) = problems.Track(() =>
+                UserList.Read(settings.AuthFile, problems, position, ProblemSeverity.Error)
+            );
             newConfig = newConfig with
             {
-                Secrets = UserList
-                    .Read(settings.AuthFile, problems, position, ProblemSeverity.Error)
-                    ?.Union(config.EnvironmentUsers)
-                    ?? config.Secrets,
+                Secrets = users?.Union(config.EnvironmentUsers) ?? config.Secrets,
+                UserListFaults = faults,
             };
+        }
+
         if (settings.AuthHbaFile != oldSettings.AuthHbaFile || settings.AuthIdentFile != oldSettings.AuthIdentFile)
-            newConfig = newConfig with { Hba = HbaFiles.Read(settings, problems, _ => position) ?? config.Hba };
-        return newConfig with { HasNoUsers = GlobalChecks.HasNoUsers(newConfig) };
+        {
+            var (rules, faults) = problems.Track(() => HbaFiles.Read(settings, problems, _ => position));
+            newConfig = newConfig with { Hba = rules ?? config.Hba, HbaFaults = faults };
+        }
+
+        return newConfig with
+        {
+            HasNoUsers = GlobalChecks.HasNoUsers(newConfig),
+        };
     }
 
     private static (DcpConfig?, IReadOnlyList<ConfigProblem>) BuildAndValidate(
@@ -182,14 +202,17 @@ public static class ConfigLoader
         if (draft.Pooler.Strict)
             problems.MakeStrict();
         var variableUsers = variableEntries?.Users ?? UserList.Empty;
-        var fileUsers = LoadSecrets(draft, variableUsers);
+        var (fileUsers, userListFaults) = problems.Track(() => LoadSecrets(draft, variableUsers));
+        var (hba, hbaFaults) = problems.Track(() => HbaFiles.Read(draft.Pooler, problems, draft.GetPosition));
         var secrets = (fileUsers ?? previous?.Secrets ?? UserList.Empty).Union(variableUsers);
         var config = draft.Build(secrets, [.. reader.Files, .. variableEntries?.Files ?? []]) with
         {
             EnvironmentUsers = variableUsers,
             IsInContainer = variableEntries?.Variables.IsInContainer == true,
             ReplacesPgBouncerImage = variableEntries?.ReplacesPgBouncerImage == true,
-            Hba = HbaFiles.Read(draft.Pooler, problems, draft.GetPosition) ?? previous?.Hba ?? HbaRules.Empty,
+            Hba = hba ?? previous?.Hba ?? HbaRules.Empty,
+            UserListFaults = userListFaults,
+            HbaFaults = hbaFaults,
         };
         // In a container, a mounted file often belongs to another user.
         var isAuthFileUnreadable = config.IsInContainer && fileUsers is null && Path.Exists(draft.Pooler.AuthFile);

@@ -1,6 +1,10 @@
 using System.CommandLine;
+using System.Net.Sockets;
 using Dcp.Cli.Admin;
+using Dcp.Cli.Commands;
 using Dcp.Client;
+using Dcp.Server.Config;
+using Dcp.Terminal;
 using Dcp.Tests.Config;
 
 namespace Dcp.Tests.Admin;
@@ -54,7 +58,7 @@ public sealed class ConsoleOptionsTests : IDisposable
     [Theory]
     [InlineData("[pgbouncer]\nlisten_port = many\n", "dcp.ini:2: error: invalid value \"many\" for listen_port")]
     [InlineData("[pgbouncer]\n%include nowhere.ini\n", "nowhere.ini: no such file")]
-    public void Errors_in_the_configuration_file_are_reported(string text, string problem)
+    public void Errors_that_leave_the_address_unknown_are_fatal(string text, string problem)
     {
         var file = _folder.Write("dcp.ini", text);
 
@@ -64,6 +68,67 @@ public sealed class ConsoleOptionsTests : IDisposable
             StringComparison.Ordinal
         );
     }
+
+    [Theory]
+    [InlineData("max_client_con = 5")]
+    [InlineData("pool_mode = sometimes")]
+    [InlineData("no equals sign")]
+    [InlineData("%include nowhere.ini")]
+    public void Other_errors_are_warnings(string line)
+    {
+        var file = _folder.Write("dcp.ini", $"[pgbouncer]\n{line}\nlisten_port = 7003\n");
+        using StringWriter warnings = new();
+
+        Assert.Equal(7003, LocalPooler.Load(new ConfigSource(file), warnings).Settings.ListenPort);
+        Assert.StartsWith($"dcp: {file}:2: warning: ", warnings.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_packaged_file_is_used_unless_a_dcp_listens_on_the_default_socket()
+    {
+        var file = _folder.Write("dcp.ini", "[pgbouncer]\nlisten_port = 7004\n");
+        var defaults = LocalPooler.Load(new ConfigSource(null, SocketVariables), TextWriter.Null);
+        Assert.Equal(7004, FindPort());
+
+        using Socket socket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        socket.Bind(new UnixDomainSocketEndPoint(_folder[".s.PGSQL.6432"]));
+        Assert.Equal(7004, FindPort());
+
+        socket.Listen();
+        Assert.Equal(6432, FindPort());
+
+        int FindPort() => defaults.OrElse(new ConfigSource(file), TextWriter.Null).Settings.ListenPort;
+    }
+
+    [Fact]
+    public void An_address_from_variables_does_not_fall_back_to_the_packaged_file() =>
+        Assert.EndsWith(
+            $"No dcp is listening on {_folder[".s.PGSQL.6432"]}",
+            Assert.Throws<BadInputException>(() => LocalPooler.Find(SocketVariables, TextWriter.Null)).Message,
+            StringComparison.Ordinal
+        );
+
+    [Theory]
+    [InlineData("serve")]
+    [InlineData("check")]
+    [InlineData("ready")]
+    [InlineData("supervise")]
+    [InlineData("cluster init")]
+    public void A_verb_takes_its_file_as_an_argument_or_as_an_option(string verb)
+    {
+        var root = DcpCommand.Create([]);
+
+        Assert.Empty(root.Parse($"{verb} a.ini").Errors);
+        Assert.Empty(root.Parse($"{verb} --config a.ini").Errors);
+        Assert.NotEmpty(root.Parse($"{verb} --config").Errors);
+        Assert.Equal(
+            "specify only one configuration file",
+            root.Parse($"{verb} -c a.ini b.ini").Errors.Single().Message
+        );
+    }
+
+    private EnvironmentVariables SocketVariables =>
+        new([new("DCP_UNIX_SOCKET_DIR", Path.GetDirectoryName(_folder["socket"])!)]);
 
     private static SimpleQuerySettings ReadSettings(string file)
     {

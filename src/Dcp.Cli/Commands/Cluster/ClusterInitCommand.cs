@@ -13,11 +13,6 @@ namespace Dcp.Cli.Commands.Cluster;
 /// </summary>
 internal static class ClusterInitCommand
 {
-    private static readonly Argument<FileInfo> s_fileArgument = new("file")
-    {
-        Description = "Configuration file with a [cluster] section.",
-        DefaultValueFactory = _ => new FileInfo(ClusterBundle.PoolerConfigPath),
-    };
     private static readonly Option<string> s_outputOption = new("--output", "-o")
     {
         Description = "Output file.",
@@ -32,12 +27,19 @@ internal static class ClusterInitCommand
             "Create the bundle that hosts use to join. It contains the cluster's configuration and secret key."
         )
         {
-            s_fileArgument,
             s_outputOption,
         };
+        FileArgument fileArgument = new(
+            "file",
+            $"Configuration file with a [cluster] section [default: {ClusterBundle.PoolerConfigPath}]."
+        );
+        fileArgument.AddTo(command, file => file is "" ? "specify a configuration file" : null);
         return command.WithAction(
             (parsed, _) =>
-                RunAsync(parsed.GetRequiredValue(s_fileArgument).FullName, parsed.GetRequiredValue(s_outputOption))
+                RunAsync(
+                    Path.GetFullPath(fileArgument.Read(parsed) ?? ClusterBundle.PoolerConfigPath),
+                    parsed.GetRequiredValue(s_outputOption)
+                )
         );
     }
 

@@ -37,6 +37,14 @@ public sealed class ProblemList
             _droppedCount++;
     }
 
+    /// <summary>Reads a file, and also returns the faults and errors that this has added.</summary>
+    internal (T Result, IReadOnlyList<ConfigProblem> Faults) Track<T>(Func<T> read)
+    {
+        var start = _problems.Count;
+        var result = read();
+        return (result, [.. _problems.Skip(start).Where(problem => problem.Severity >= ProblemSeverity.ErrorIfStrict)]);
+    }
+
     /// <summary>Changes all faults to errors, including later ones.</summary>
     internal void MakeStrict()
     {

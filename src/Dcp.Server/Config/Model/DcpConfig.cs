@@ -63,6 +63,12 @@ public sealed record DcpConfig
     /// <summary>No client of a database can log in: there is no user, and no way to look one up.</summary>
     internal bool HasNoUsers { get; init; }
 
+    /// <summary>The reasons why auth_file, or lines of it, were skipped.</summary>
+    internal IReadOnlyList<ConfigProblem> UserListFaults { get; init; } = [];
+
+    /// <summary>The same for auth_hba_file and the files that it refers to.</summary>
+    internal IReadOnlyList<ConfigProblem> HbaFaults { get; init; } = [];
+
     /// <summary>dcp runs in its container image, whose health check sees only the clients' port.</summary>
     internal bool IsInContainer { get; init; }
 
