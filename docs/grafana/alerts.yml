@@ -37,8 +37,8 @@ groups:
           summary: dcp on {{ $labels.instance }} is paused {{ $labels.db_namespace }}
           description: Clients wait until an administrator runs RESUME.
       - alert: DcpHostProblem
-        # Waiting clients have their own alerts.
-        expr: dcp_problem_count{kind!~"pool|busy|pinned"} > 0
+        # Waiting clients, hosts and the client limit have their own alerts.
+        expr: dcp_problem_count{kind!~"pool|busy|pinned|target|clients"} > 0
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -2,55 +2,40 @@ using Dcp.Cli.Admin;
 
 namespace Dcp.Cli.Top;
 
-/// <summary>Shows the present problems at the top of the screen, the worst first.</summary>
-/// <param name="rows">Rows of SHOW PROBLEMS.</param>
-internal sealed class TopProblems(IReadOnlyList<TopRow> rows)
+internal sealed record TopProblem(string Text, TopStyle Style);
+
+/// <summary>Shows the current problems at the top of the screen, in the server's order.</summary>
+internal static class TopProblems
 {
     private const int MaxProblems = 3;
     private const int MaxWrappedProblems = 2;
     private const int MaxLinesPerProblem = 7;
 
-    /// <summary>
-    /// The kinds whose long text ends with advice. They are listed last, so that they cannot hide an outage.
-    /// </summary>
-    private static readonly string[] s_diagnosticKinds =
-    [
-        "login",
-        "lock",
-        "transaction",
-        "overload",
-        "pinned",
-        "busy",
-        "pool",
-        "state",
-    ];
-
-    internal IReadOnlyList<TopRow> ActiveRows { get; } =
-    [.. rows.Where(problem => problem.Text("until").Length == 0).OrderBy(GetDiagnosticRank)];
-
-    /// <summary>Only the first diagnoses are wrapped, to leave room for the tables.</summary>
-    internal IEnumerable<TopCell[]> GetLines(int width)
+    /// <summary>Only the first problems are wrapped, to leave room for the tables.</summary>
+    internal static IEnumerable<TopCell[]> GetLines(TopSample sample, int width)
     {
-        var wrappedCount = 0;
-        foreach (var problem in ActiveRows.Take(MaxProblems))
+        TopRow[] rows = [.. sample["PROBLEMS"].Where(row => row.Text("until").Length == 0)];
+        TopReachability reachability = new(sample["TARGETS"], rows);
+        foreach (var line in reachability.GetLines())
+            yield return line;
+
+        TopProblem[] problems =
+        [
+            .. sample.HasSeverities ? rows.Select(Read) : LegacyProblems.Complete(rows, reachability),
+        ];
+        foreach (var (index, problem) in problems.Take(MaxProblems).Index())
         {
-            var text = ResultFormatter.Sanitize(problem.Text("text"));
-            var style = problem.Text("kind") is "pinned" or "busy" or "pool" or "state"
-                ? TopStyle.Warning
-                : TopStyle.Bad;
-            foreach (
-                var line in GetDiagnosticRank(problem) >= 0 && ++wrappedCount <= MaxWrappedProblems
-                    ? Wrap(text, width)
-                    : [text]
-            )
-                yield return [new(line, style)];
+            var text = ResultFormatter.Sanitize(problem.Text);
+            foreach (var line in index < MaxWrappedProblems ? Wrap(text, width) : [text])
+                yield return [new(line, problem.Style)];
         }
 
-        if (ActiveRows.Count > MaxProblems)
-            yield return [new($"{ActiveRows.Count - MaxProblems} more: SHOW PROBLEMS", TopStyle.Bad)];
+        if (problems.Length > MaxProblems)
+            yield return [new($"{problems.Length - MaxProblems} more: SHOW PROBLEMS", problems[MaxProblems].Style)];
     }
 
-    private static int GetDiagnosticRank(TopRow problem) => Array.IndexOf(s_diagnosticKinds, problem.Text("kind"));
+    private static TopProblem Read(TopRow row) =>
+        new(row.Text("text"), row.Text("severity") == "critical" ? TopStyle.Bad : TopStyle.Warning);
 
     /// <summary>Breaks a text at spaces. The last line has all that remains.</summary>
     private static IEnumerable<string> Wrap(string text, int width)

@@ -1,5 +1,3 @@
-using Dcp.Cli.Admin;
-
 namespace Dcp.Cli.Top;
 
 /// <summary>Shows which databases and frontends can be reached, in the words of the web page.</summary>
@@ -14,24 +12,22 @@ internal sealed class TopReachability(IReadOnlyList<TopRow> targets, IReadOnlyLi
         .. problems.Where(problem => problem.Text("kind") == DatabaseKind).Select(problem => problem.Text("subject")),
     ];
 
-    /// <summary>
-    /// Returns lines for: how many databases and frontends are reachable, the unreachable ones that have no reported
-    /// problem, and the down hosts of the rest.
-    /// </summary>
+    internal IReadOnlyList<IGrouping<(string Kind, string Name), TopRow>> Owners { get; } =
+    [.. targets.GroupBy(row => (row.Text("kind"), row.Text("owner")))];
+
+    /// <summary>The line that counts the reachable databases and frontends, if there are any.</summary>
     internal IEnumerable<TopCell[]> GetLines()
     {
-        var targetsByOwner = targets.GroupBy(row => (Kind: row.Text("kind"), Name: row.Text("owner"))).ToList();
-        if (targetsByOwner.Count == 0)
+        if (Owners.Count == 0)
             yield break;
-        var unreachable = targetsByOwner.Where(owner => owner.All(IsDown) || HasProblem(owner.Key)).ToList();
         yield return
         [
-            .. targetsByOwner
+            .. Owners
                 .GroupBy(owner => owner.Key.Kind)
                 .OrderBy(ownersOfKind => ownersOfKind.Key, StringComparer.Ordinal)
                 .Select(ownersOfKind =>
                 {
-                    var reachableOrUntried = ownersOfKind.Except(unreachable).ToList();
+                    var reachableOrUntried = ownersOfKind.Where(owner => !IsUnreachable(owner)).ToList();
                     var untriedCount = reachableOrUntried.Count(owner => owner.All(IsUntried));
                     return new TopCell(
                         untriedCount == ownersOfKind.Count()
@@ -42,32 +38,12 @@ internal sealed class TopReachability(IReadOnlyList<TopRow> targets, IReadOnlyLi
                     );
                 }),
         ];
-        foreach (var owner in unreachable.Where(owner => !HasProblem(owner.Key)))
-        {
-            var reason = owner.Select(row => row.Text("last_check")).FirstOrDefault(text => text.Length > 0);
-            yield return
-            [
-                new(
-                    ResultFormatter.Sanitize($"{owner.Key.Name}: no host up{(reason is null ? "" : $" ({reason})")}"),
-                    TopStyle.Bad
-                ),
-            ];
-        }
-
-        var downHosts = targetsByOwner.Except(unreachable).SelectMany(owner => owner).Where(IsDown).ToList();
-        if (downHosts.Count > 0)
-            yield return
-            [
-                new(
-                    ResultFormatter.Sanitize(
-                        $"down: {string.Join(", ", downHosts.Select(row => $"{row.Text("owner")}/{row.Text("name")}"))}"
-                    ),
-                    TopStyle.Warning
-                ),
-            ];
     }
 
-    private bool HasProblem((string Kind, string Name) owner) =>
+    internal bool IsUnreachable(IGrouping<(string Kind, string Name), TopRow> owner) =>
+        owner.All(IsDown) || HasProblem(owner.Key);
+
+    internal bool HasProblem((string Kind, string Name) owner) =>
         owner.Kind == DatabaseKind && _databasesWithProblems.Contains(owner.Name);
 
     /// <summary>The host has no check, and no client has needed it.</summary>

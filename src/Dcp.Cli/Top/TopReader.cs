@@ -37,6 +37,7 @@ internal sealed class TopReader(SimpleQuerySettings consoleSettings, TimeProvide
 
     private readonly HashSet<string> _unsupportedCommands = [];
     private SimpleQueryClient? _client;
+    private bool _hasSeverities;
 
     /// <exception cref="ExternalFailureException">The console cannot be reached, or refuses the
     /// login.</exception>
@@ -66,7 +67,7 @@ internal sealed class TopReader(SimpleQuerySettings consoleSettings, TimeProvide
                 }
             }
 
-            return new TopSample(clock.GetTimestamp(), tables);
+            return new TopSample(clock.GetTimestamp(), tables) { HasSeverities = _hasSeverities };
         }
         catch (Exception e)
         {
@@ -97,6 +98,8 @@ internal sealed class TopReader(SimpleQuerySettings consoleSettings, TimeProvide
     {
         var result = await _client!.QueryAsync($"SHOW {command}", cancellation);
         var names = result.Columns.Select(column => column.Name);
+        if (command == "PROBLEMS")
+            _hasSeverities = names.Contains("severity");
         return [.. result.Rows.Select(row => new TopRow(names.Zip(row).ToDictionary()))];
     }
 }

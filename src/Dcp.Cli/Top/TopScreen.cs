@@ -63,12 +63,7 @@ internal sealed class TopScreen(TopSample? before, TopSample now, double elapsed
             yield return [ratesText];
         }
 
-        TopProblems problems = new(now["PROBLEMS"]);
-        foreach (
-            var line in new TopReachability(now["TARGETS"], problems.ActiveRows)
-                .GetLines()
-                .Concat(problems.GetLines(width))
-        )
+        foreach (var line in TopProblems.GetLines(now, width))
             yield return line;
     }
 

@@ -2,6 +2,7 @@ using System.Net;
 using Dcp.Cluster.Config;
 using Dcp.Server.Admin;
 using Dcp.Server.Config;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Cluster.Pacemaker;
 
@@ -19,6 +20,19 @@ internal sealed class PacemakerManager(IReadOnlyList<IPAddress> addresses) : ICl
         await ClusterView.FindAsync(cancellation).ConfigureAwait(false) is { } view ? From(view) : null;
 
     public ClusterHealth? ReadHealth() => StatusSnapshot.ReadRecent() is { } snapshot ? Summarize(snapshot) : null;
+
+    public IReadOnlyList<Problem> ReadProblems() => [.. StatusSnapshot.ReadRecent()?.Findings.Select(ToProblem) ?? []];
+
+    /// <summary>The severities are those of the cluster's alerts.</summary>
+    internal static Problem ToProblem(ClusterFinding finding)
+    {
+        var isCritical = finding.Kind is ClusterFinding.Quorum or ClusterFinding.Vip or ClusterFinding.Fencing;
+        return new Problem(ProblemKind.Cluster, isCritical ? Severity.Critical : Severity.Warning, finding.Text)
+        {
+            Summary = $"cluster: {finding.Text}",
+            Remedy = $"Next step: {finding.Command}",
+        };
+    }
 
     internal static ClusterHealth Summarize(StatusSnapshot snapshot)
     {

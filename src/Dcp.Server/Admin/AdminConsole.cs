@@ -18,16 +18,20 @@ internal sealed class AdminConsole(IPoolerControl control) : IConsole
 
     private readonly ConsoleStats _stats = new(control);
     private readonly StateCostMonitor _stateCostMonitor = new(control);
+    private readonly ClusterMonitor _clusterMonitor = new(control);
+    private readonly AvailabilityMonitor _availability = new(control);
     private int _clientCount;
 
     /// <summary>The number of console sessions. Any thread.</summary>
     internal int ClientCount => Volatile.Read(ref _clientCount);
 
-    /// <summary>Keeps the history and reports high costs. Called a few times a second, by one thread.</summary>
+    /// <summary>Keeps the history and reports problems. Called a few times a second, by one thread.</summary>
     internal void OnHeartbeat()
     {
         _stats.OnHeartbeat();
         _stateCostMonitor.OnHeartbeat();
+        _clusterMonitor.OnHeartbeat();
+        _availability.OnHeartbeat();
     }
 
     public async Task RunAsync(ClientSession session)
@@ -72,6 +76,7 @@ internal sealed class AdminConsole(IPoolerControl control) : IConsole
             session,
             control,
             _stats,
+            _availability,
             isAdmin,
             command ?? new ParsedCommand("", "", null),
             query

@@ -10,6 +10,7 @@ internal sealed class ConsoleContext(
     ClientSession session,
     IPoolerControl control,
     ConsoleStats stats,
+    AvailabilityMonitor availability,
     bool isAdmin,
     ParsedCommand parsed,
     string query
@@ -24,6 +25,8 @@ internal sealed class ConsoleContext(
     internal override Reactor Reactor => session.Reactor;
 
     internal ConsoleStats Stats => stats;
+
+    internal AvailabilityMonitor Availability => availability;
 
     /// <summary>The client may run every command. Otherwise it has read-only access.</summary>
     internal bool IsAdmin => isAdmin;

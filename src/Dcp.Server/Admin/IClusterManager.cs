@@ -1,3 +1,5 @@
+using Dcp.Server.Telemetry;
+
 namespace Dcp.Server.Admin;
 
 /// <summary>The service that decides which node has which address. Any thread.</summary>
@@ -8,6 +10,9 @@ internal interface IClusterManager
 
     /// <summary>The state a moment ago, without waiting; null if it is not known.</summary>
     ClusterHealth? ReadHealth();
+
+    /// <summary>The findings of <c>dcp cluster status</c> a moment ago; empty if they are not known.</summary>
+    IReadOnlyList<Problem> ReadProblems();
 }
 
 /// <summary>The state of the cluster according to its manager, Pacemaker, at one moment. Immutable.</summary>

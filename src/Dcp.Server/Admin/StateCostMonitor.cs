@@ -30,6 +30,14 @@ internal sealed class StateCostMonitor(IPoolerControl control)
     private const int MinReplacements = 10,
         MaxPeriodsWithoutReplacement = 12;
 
+    /// <summary>
+    /// dcp distrusts the names of a schema change until it has read the catalog, which takes this long.
+    /// </summary>
+    private const int PeriodsAfterSchemaChange = 2;
+
+    /// <summary>After 15 minutes, expensive schema changes are the workload and not a migration.</summary>
+    private const int MaxMigrationPeriods = 180;
+
     private const string ReplacementAdvice = "Give these clients their own entry with pool_mode = session.";
 
     private const string SetLocalAdvice = "Use SET LOCAL or set_config(..., true) for per-transaction settings.";
@@ -68,6 +76,7 @@ internal sealed class StateCostMonitor(IPoolerControl control)
             _trackers[pool] = tracker = new Tracker();
 
         CheckReplacements(pool, tracker);
+        tracker.OnPeriod(pool.Database.Replies.SchemaChangeCount);
         var transactions = totals.Transactions - tracker.PreviousTotals.Transactions;
 
         // One transaction often causes both a probe and a reset, so the sum would count it twice.
@@ -86,12 +95,20 @@ internal sealed class StateCostMonitor(IPoolerControl control)
         }
 
         (tracker.PreviousTotals, tracker.TransactionCount) = (totals, 0);
+        var hasSchemaChanged = tracker.TakeSchemaChange();
         tracker.Share = Math.Min(1, (double)costlyTransactions / transactions);
 
         // A problem ends at half the limit, so that a pool near it does not fill the log.
         if (tracker.Share < (isBusy ? BusyShareThreshold : QuietShareThreshold) / (tracker.IsReported ? 2 : 1))
         {
             ResolveProblem(pool, tracker);
+            return;
+        }
+
+        tracker.ExpensivePeriodCount ??= 0;
+        if (hasSchemaChanged && tracker is { IsReported: false, ExpensivePeriodCount: < MaxMigrationPeriods })
+        {
+            tracker.Costs = null;
             return;
         }
 
@@ -158,6 +175,7 @@ internal sealed class StateCostMonitor(IPoolerControl control)
         if (tracker.IsReported && control.Host.Log.Problems.Resolve(ProblemKind.State, pool.GetName()))
             control.Host.Log.Note(Printable.Sanitize($"{pool.GetName()}: session state is no longer expensive"));
         tracker.IsReported = false;
+        tracker.ExpensivePeriodCount = null;
         tracker.Costs = null;
     }
 
@@ -189,6 +207,13 @@ internal sealed class StateCostMonitor(IPoolerControl control)
 
     private sealed class Tracker
     {
+        private long _schemaChangeCount;
+        private int _distrustedPeriodCount;
+        private bool _hasSchemaChanged;
+
+        /// <summary>The periods since the pool became expensive; null if it is not.</summary>
+        internal int? ExpensivePeriodCount { get; set; }
+
         internal CostTotals PreviousTotals { get; set; }
 
         /// <summary>Each statement's total after the last period; null if that period was not expensive.</summary>
@@ -207,5 +232,23 @@ internal sealed class StateCostMonitor(IPoolerControl control)
         internal int PeriodsWithoutReplacement { get; set; }
 
         internal bool IsReported { get; set; }
+
+        internal void OnPeriod(long schemaChangeCount)
+        {
+            ExpensivePeriodCount++;
+            _distrustedPeriodCount =
+                schemaChangeCount == _schemaChangeCount
+                    ? Math.Max(0, _distrustedPeriodCount - 1)
+                    : 1 + PeriodsAfterSchemaChange;
+            _schemaChangeCount = schemaChangeCount;
+            _hasSchemaChanged |= _distrustedPeriodCount > 0;
+        }
+
+        /// <summary>A schema change may explain the costs since the last call.</summary>
+        internal bool TakeSchemaChange()
+        {
+            (var result, _hasSchemaChanged) = (_hasSchemaChanged, false);
+            return result;
+        }
     }
 }

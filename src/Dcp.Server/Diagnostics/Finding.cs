@@ -24,6 +24,13 @@ internal sealed record Finding(ProblemKind Kind, string Summary, string Evidence
     internal static string Quote(string statement) =>
         statement.Length <= MaxStatementLength ? $"\"{statement}\"" : $"\"{statement[..MaxStatementLength]}...\"";
 
+    /// <summary>A database's name as a word of a console command.</summary>
+    internal static string QuoteName(string name) =>
+        name.All(c => char.IsAsciiLetterOrDigit(c) || c == '_')
+        && !name.Equals("cluster", StringComparison.OrdinalIgnoreCase)
+            ? name
+            : $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+
     /// <summary>A time with two or three digits: 12 ms, 1.5 s, 40 s, 12 min.</summary>
     internal static string FormatDuration(TimeSpan time) =>
         time.TotalSeconds switch

@@ -93,6 +93,9 @@ internal sealed class HostProber(PoolSet pools)
         probe.IsDone = true;
         foreach (var (database, target) in probe.Targets)
         {
+            // Otherwise, the problem of a database without clients or checks would outlast its outage.
+            if (failure is null && target is { UnreachableReason: not null, IsHealthy: true })
+                pools.Log.DatabaseReachable(database.Name);
             if (failure is { IsTimeout: true })
                 target.SetNotResponding();
             else

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Dcp.Net;
 using Dcp.Server.Pools;
 using Dcp.Server.Session;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Diagnostics;
 
@@ -79,8 +80,10 @@ internal sealed class PoolDiagnostics(SessionHost host)
     {
         foreach (var (pool, monitor) in _monitors)
         {
-            if (pool.IsRemoved && _monitors.TryRemove(pool, out _))
-                monitor.ResolveProblems();
+            if (!pool.IsRemoved || !_monitors.TryRemove(pool, out _))
+                continue;
+            monitor.ResolveProblems();
+            host.Log.Problems.Resolve(ProblemKind.Audit, pool.GetName());
         }
 
         _suspectMonitors.Clear();

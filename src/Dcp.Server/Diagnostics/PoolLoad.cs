@@ -58,7 +58,9 @@ internal readonly record struct PoolLoad(
             )
                 continue;
             var age = now - Math.Max(server.QuietSince, server.RequestedAt);
-            if (server.Replies.IsBusy)
+            if (OpenBatches.GetIdleSince(server, now) is { } idleSince)
+                idleAge = Math.Max(idleAge, now - idleSince);
+            else if (server.Replies.IsBusy)
                 requestAge = Math.Max(requestAge, age);
             else if (server.Replies.Status != TransactionStatus.Idle)
                 idleAge = Math.Max(idleAge, age);

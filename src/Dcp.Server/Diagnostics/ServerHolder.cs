@@ -26,6 +26,14 @@ internal sealed record ServerHolder(Pool Pool, long ClientId, ServerUse Use, lon
     /// <summary>The reason why the client keeps its server between transactions; empty if it does not.</summary>
     internal required string PinReason { get; init; }
 
+    internal required StateEffects Pins { get; init; }
+
+    /// <summary>The client's last statement that may have left session state.</summary>
+    internal required StateCause? StateCause { get; init; }
+
+    /// <summary>The client is idle within a batch, where idle_transaction_timeout does not apply.</summary>
+    internal required bool OwesSync { get; init; }
+
     /// <summary>The client's name for messages, with the ID that KILL_CLIENT needs.</summary>
     internal string Name =>
         Application.Length > 0 ? $"{Application} (client {ClientId})" : $"client {ClientId} from {Address}";
@@ -65,13 +73,15 @@ internal sealed record ServerHolder(Pool Pool, long ClientId, ServerUse Use, lon
             is not (({ DedicatedStartupParameters: null } or { IsReplication: true }) and { } server)
         )
             return null;
+        var batchIdleSince = OpenBatches.GetIdleSince(server, session.Reactor.Now);
         var use =
             server.IsReplication ? ServerUse.Replicating
+            : batchIdleSince is not null ? ServerUse.IdleInTransaction
             : server.Replies.IsBusy ? ServerUse.Running
             : session.Lease.IsInTransaction ? ServerUse.IdleInTransaction
             : session.RetainsServer ? ServerUse.Pinned
             : ServerUse.Running;
-        var since = session.ActivityStartedAt;
+        var since = batchIdleSince ?? session.ActivityStartedAt;
         return new ServerHolder(
             server.Pool,
             session.Id,
@@ -88,6 +98,9 @@ internal sealed record ServerHolder(Pool Pool, long ClientId, ServerUse Use, lon
             ),
             Host = server.TargetState,
             ProcessId = server.ProcessId,
+            OwesSync = batchIdleSince is not null,
+            Pins = session.StateTracker?.Pins ?? StateEffects.None,
+            StateCause = session.StateTracker?.Cause,
             PinReason =
                 session.Mode == PoolMode.Session
                     ? "session pooling"

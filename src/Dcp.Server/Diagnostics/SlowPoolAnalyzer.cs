@@ -1,5 +1,6 @@
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
+using Dcp.Server.Sql;
 using Dcp.Server.Telemetry;
 using static Dcp.Server.Diagnostics.Finding;
 
@@ -18,6 +19,12 @@ internal sealed class SlowPoolAnalyzer(
     ActivitySnapshot? activity
 )
 {
+    private const string IdleTransactionAdvice =
+        "End transactions sooner, or set idle_transaction_timeout, which disconnects such clients.";
+
+    private const string OpenBatchAdvice =
+        "Close cursors, or set transaction_timeout, which disconnects any client with a longer transaction.";
+
     private const string DeadlockAdvice =
         " If the application opens a second connection during a transaction, this is a deadlock: "
         + "raise pool_size above its number of workers, or set reserve_pool_size and a short reserve_pool_timeout.";
@@ -75,8 +82,12 @@ internal sealed class SlowPoolAnalyzer(
             $"clients are giving up: {FormatNumber(abandonedRate)} requests per second are abandoned after "
                 + $"{FormatDuration(symptoms.MeanAbandonedWait)}, and {FormatNumber(completedRate)} complete.",
             clientsText,
-            "Retries add to the load, so retry less often and use exponential backoff."
-                + (pool.Settings.QueueTimeout > TimeSpan.Zero ? "" : " Set queue_timeout to fail fast.")
+            "Reduce the load. Retries add to it, so retry less often and use exponential backoff."
+                + (
+                    pool.Settings.QueueTimeout > TimeSpan.Zero
+                        ? ""
+                        : " Until then, queue_timeout makes requests fail fast."
+                )
         );
     }
 
@@ -180,7 +191,7 @@ internal sealed class SlowPoolAnalyzer(
             backend?.State is { } state
                 ? $" and has been {state} for {FormatDuration(backend.StateDuration)}{lastStatementText}"
                 : "",
-            $"pg_terminate_backend({processId}) terminates it."
+            $"pg_terminate_backend({processId}) disconnects it."
         );
     }
 
@@ -203,6 +214,7 @@ internal sealed class SlowPoolAnalyzer(
         )
             return null;
         var lastStatementText = activity?.FindBackend(oldest)?.Statement is { } text ? $", after {Quote(text)}" : "";
+        var fillsPool = symptoms.HasWaitingClients && idleHolders.Length + stuckCount >= _poolSnapshot.InUseCount;
         var stuckText = FormatCount(stuckCount, "statement has", "statements have");
         return new Finding(
             ProblemKind.Transaction,
@@ -212,14 +224,11 @@ internal sealed class SlowPoolAnalyzer(
                     ? $" Idle transactions hold {idleHolders.Length} of {_poolSnapshot.InUseCount} connections."
                     : ""
             )
+                + (oldest.OwesSync ? " It has all its results but has sent no Sync, as with an unclosed cursor." : "")
                 + (stuckCount > 0 ? $" {stuckText} been stuck since then, possibly on its locks." : "")
                 + QueueText,
-            $"KILL_CLIENT {oldest.ClientId} disconnects it. End transactions sooner, or set idle_transaction_timeout."
-                + (
-                    symptoms.HasWaitingClients && idleHolders.Length + stuckCount >= _poolSnapshot.InUseCount
-                        ? DeadlockAdvice
-                        : ""
-                )
+            $"KILL_CLIENT {oldest.ClientId} disconnects it. "
+                + (oldest.OwesSync ? OpenBatchAdvice : IdleTransactionAdvice + (fillsPool ? DeadlockAdvice : ""))
         );
     }
 
@@ -238,11 +247,44 @@ internal sealed class SlowPoolAnalyzer(
         return new Finding(
             ProblemKind.Pinned,
             $"clients are pinned to {pinnedHolders.Length} of {ServersText}.",
-            $"{clientsText} ({largestGroup.Key.PinReason}).{QueueText}",
-            pool.Settings.PoolMode == PoolMode.Session
-                ? "Set pool_mode = transaction, or raise pool_size to the number of clients."
-                : "Release that state sooner, or set pinned_idle_timeout. SHOW HOLDERS lists the clients."
+            $"{clientsText} ({largestGroup.Key.PinReason}).{DescribePinCause(largestGroup.First())}{QueueText}",
+            GetPinRemedy(largestGroup.First().Pins)
         );
+    }
+
+    /// <summary>
+    /// The statement and function behind a pin. A later statement may have replaced the client's own record.
+    /// </summary>
+    private string DescribePinCause(ServerHolder holder)
+    {
+        var poolCauses = pool
+            .Database.StateCosts.All.Where(cost => cost.User == pool.User.Name)
+            .Select(cost => cost.Cause);
+        var cause = MayHavePinned(holder.StateCause, holder.Pins | StateEffects.Unknown)
+            ? holder.StateCause
+            : poolCauses.FirstOrDefault(other => MayHavePinned(other, holder.Pins));
+        return cause is null ? "" : $" The statement {Quote(cause.Statement.Text)} {cause.Reason}.";
+
+        static bool MayHavePinned(StateCause? cause, StateEffects effects) =>
+            cause is not null && ((cause.Effects | cause.CodeEffects) & effects) != 0;
+    }
+
+    /// <summary>More connections come first, because only they are safe for every application.</summary>
+    private string GetPinRemedy(StateEffects pins)
+    {
+        var limits = SideConnection.FindReachedLimit(pool) is { } limit
+            ? $"pool_size and {limit.SettingName}"
+            : "pool_size";
+        if (pool.Settings.PoolMode == PoolMode.Session)
+            return $"Set pool_mode = transaction and run RECONNECT_CLIENTS {QuoteName(pool.Database.Name)}, "
+                + $"which disconnects the clients one by one. Or raise {limits} to their number.";
+        var ignoreText =
+            pins == StateEffects.UnknownSettingName
+                ? " If no client relies on session state between transactions, transaction_state = ignore avoids the pins "
+                    + "of new clients, but they then see each other's settings."
+                : "";
+        return $"Raise {limits} above the number of clients that use this state.{ignoreText} "
+            + "pinned_idle_timeout disconnects pinned clients, which not every application survives.";
     }
 
     /// <summary>

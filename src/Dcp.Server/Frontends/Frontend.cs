@@ -220,6 +220,9 @@ internal sealed class Frontend : IListenerOwner
         return hash;
     }
 
+    /// <summary>Clients that got no server.</summary>
+    internal long FailedCount => Volatile.Read(ref _counters.Outcomes.Rejected);
+
     internal int ActiveCount => Volatile.Read(ref _activeCount);
 
     internal int WaitingCount

@@ -15,16 +15,11 @@ internal sealed class RuntimeMonitor(SessionHost host)
     /// <summary>The time between two collections while memory is short.</summary>
     private static readonly TimeSpan s_collectionInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>The time without a refusal after which a shortage is over.</summary>
-    private static readonly TimeSpan s_quietTime = TimeSpan.FromSeconds(30);
-
     private readonly MemoryTrimmer _trimmer = new();
     private long _collectionIndex;
     private long _collectedAt;
     private long _unchargedHeapBytes;
     private long _lastChargedBytes;
-    private long _refusalCount;
-    private long _refusedAt;
 
     /// <summary>Any thread.</summary>
     internal void Start()
@@ -45,7 +40,7 @@ internal sealed class RuntimeMonitor(SessionHost host)
 
     private void OnTimer()
     {
-        var (reactor, problems) = (host.Reactors[0], host.Log.Problems);
+        var reactor = host.Reactors[0];
         Measure();
 
         // Only a full collection tells garbage from memory that is in use.
@@ -61,10 +56,6 @@ internal sealed class RuntimeMonitor(SessionHost host)
             Collect();
         }
 
-        if (problems.GetTotalCount(ProblemKind.Memory) is var count && count != _refusalCount)
-            (_refusalCount, _refusedAt) = (count, reactor.Now);
-        else if (reactor.Elapsed(_refusedAt, reactor.Now) >= s_quietTime)
-            problems.Resolve(ProblemKind.Memory, MemoryLimit.ProblemSubject);
         reactor.Schedule(s_interval, OnTimer);
     }
 

@@ -18,6 +18,8 @@ internal sealed class DrainingAddresses
     /// <summary>No address is being drained. In this usual case, connections need not be checked.</summary>
     internal bool IsEmpty => Volatile.Read(ref _holdsNewClientsByAddress) is null;
 
+    internal IEnumerable<IPAddress> All => Volatile.Read(ref _holdsNewClientsByAddress)?.Keys ?? [];
+
     internal bool Contains(EndPoint? localEndPoint) => FindHoldsNewClients(localEndPoint) is not null;
 
     /// <summary>New clients of this address have to wait.</summary>

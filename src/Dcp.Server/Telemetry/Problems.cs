@@ -58,11 +58,11 @@ internal sealed class Problems(TimeProvider clock)
     }
 
     /// <summary>Records occurrences of an event, such as a failed login.</summary>
-    /// <returns>True if the problem is new and should be logged.</returns>
+    /// <returns>True if the problem is new or no longer planned, and should be logged.</returns>
     internal bool Add(Problem problem, int count = 1) => Record(problem, firstCount: count, laterCount: count);
 
     /// <summary>Records or updates a lasting state, such as a full pool. It counts as one occurrence.</summary>
-    /// <returns>True if the problem is new and should be logged.</returns>
+    /// <returns>True if the problem is new or no longer planned, and should be logged.</returns>
     internal bool Set(Problem problem) => Record(problem, firstCount: 1, laterCount: 0);
 
     /// <summary>Ends a problem.</summary>
@@ -87,7 +87,7 @@ internal sealed class Problems(TimeProvider clock)
             {
                 _totalsByKind[(int)problem.Kind] += laterCount;
                 _problems[key] = problem with { StartedAt = existing.StartedAt, Count = existing.Count + laterCount };
-                return false;
+                return existing.Severity == Severity.Info && problem.Severity != Severity.Info;
             }
 
             if (existing is null && _problems.Count >= MaxPastProblems)

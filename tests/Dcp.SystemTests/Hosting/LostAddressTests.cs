@@ -32,6 +32,7 @@ public sealed class LostAddressTests(PostgresFixture postgres)
         Array.ForEach(blockers, blocker => blocker.Dispose());
         await pooler.WaitForLogAsync($"127.0.0.1:{webPort} (web)");
         await pooler.WaitForLogAsync($"listening on 127.0.0.1:{port}");
+        await pooler.WaitForEndOfProblemAsync("listen|");
 
         await using var client = await Connections.OpenAsync(port, "app", Users.Trust, Users.Password);
         Assert.Equal("1", await client.ScalarAsync("select 1"));

@@ -61,6 +61,29 @@ public sealed class CrossUserResetTests(PostgresFixture postgres)
     }
 
     [Fact]
+    public async Task The_audits_problem_ends_when_the_function_is_no_longer_declared_harmless()
+    {
+        var (pooler, database) = await StartAsync("", (PoolerConfig.AuditDelaySetting, 0));
+        await using var _ = pooler;
+        pooler.ExpectsAuditFindings = true;
+        using var client = await RawClient.LogInAsync(pooler.Port, database, Users.Admin);
+        const string sql = "select hide('set work_mem = 77')";
+        await client.QueryAsync(sql);
+        await pooler.WaitForProblemAsync("audit|");
+
+        var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 1), (PoolerConfig.AuditDelaySetting, 0));
+        config.Databases[database] = $"host=127.0.0.1 port={postgres.Port}";
+        await pooler.ReloadAsync(config);
+
+        await Eventually.EqualAsync("77kB", async () =>
+        {
+            await client.QueryAsync(sql);
+            return (await client.QueryAsync("show work_mem")).Single();
+        });
+        await pooler.WaitForEndOfProblemAsync("audit|", () => client.QueryAsync("select 1"));
+    }
+
+    [Fact]
     public async Task The_audit_does_not_report_a_database_default()
     {
         var (pooler, database) = await StartAsync("", (PoolerConfig.AuditDelaySetting, 0));

@@ -80,6 +80,9 @@ public sealed class ExpiringPasswordTests(PostgresFixture postgres) : IDisposabl
             (await pooler.ConsoleAsync("SHOW PROBLEMS")).EnsureSuccess().Output,
             StringComparison.Ordinal
         );
+
+        WriteScript($"echo '{Users.Password}'");
+        await pooler.WaitForEndOfProblemAsync("password|", () => Tool.PsqlAsync(pooler.Conninfo(database), "select 1"));
         Assert.DoesNotContain(Users.Password, await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
     }
 

@@ -56,6 +56,7 @@ public sealed class FileLimitTests(PostgresFixture postgres)
 
         await using var lateClient = await pooler.ConnectAsync(database);
         Assert.Equal("2", await lateClient.ScalarAsync("select 2"));
+        await pooler.WaitForEndOfProblemAsync("files|");
         Assert.False(pooler.HasExited);
         Assert.DoesNotContain("failed", await pooler.StopAndReadLogAsync());
     }

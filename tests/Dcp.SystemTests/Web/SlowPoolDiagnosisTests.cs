@@ -99,6 +99,7 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
                 (await pooler.ConsoleAsync("SHOW PROBLEMS")).Output,
                 StringComparison.Ordinal
             );
+            await FollowRemediesAsync(server, pooler);
         }
         finally
         {
@@ -110,6 +111,20 @@ public sealed class SlowPoolDiagnosisTests(BrowserFixture browser) : IClassFixtu
         }
 
         Assert.DoesNotContain(Secret, await pooler.StopAndReadLogAsync(), StringComparison.Ordinal);
+    }
+
+    /// <summary>Runs the commands as they are printed. The busy pool's statements have already been stopped.</summary>
+    private static async Task FollowRemediesAsync(PostgresServer server, PoolerProcess pooler)
+    {
+        await using var admin = await server.ConnectAsync("app", Users.Admin);
+        await admin.ExecuteAsync($"select {await FindCommandAsync("queued", @"pg_cancel_backend\(\d+\)")}");
+        await admin.ExecuteAsync($"select {await FindCommandAsync("migrated", @"pg_terminate_backend\(\d+\)")}");
+        (await pooler.ConsoleAsync(await FindCommandAsync("locked", @"KILL_CLIENT \d+"))).EnsureSuccess();
+        foreach (var problem in (string[])["lock|queued/", "lock|migrated/", "lock|locked/", "busy|busy/"])
+            await pooler.WaitForEndOfProblemAsync(problem);
+
+        async Task<string> FindCommandAsync(string pool, string pattern) =>
+            Regex.Match(await pooler.WaitForProblemAsync($"lock|{pool}/"), pattern).Value;
     }
 
     private static async Task<PoolerProcess> StartPoolerAsync(PostgresServer server, int webPort)

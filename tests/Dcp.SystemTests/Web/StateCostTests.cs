@@ -12,6 +12,7 @@ public sealed class StateCostTests(PostgresFixture postgres, BrowserFixture brow
     private const string Reason = "calls <img src=x>, which runs EXECUTE with SQL that dcp cannot predict";
 
     private readonly int _webPort = Ports.Reserve();
+    private readonly PoolerConfig _config = new();
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -66,6 +67,15 @@ public sealed class StateCostTests(PostgresFixture postgres, BrowserFixture brow
         );
         Assert.Equal(0, await page.EvaluateExpressionAsync<int>("document.images.length"));
         await page.BrowserContext.CloseAsync();
+
+        _config.Databases["app"] += " harmless_functions=tidy";
+        await client.ExecuteAsync($"alter function {FunctionName} rename to tidy");
+        await pooler.ReloadAsync(_config);
+        await pooler.WaitForEndOfProblemAsync("state|", async () =>
+        {
+            for (var i = 0; i < 20; i++)
+                await client.ExecuteAsync("select tidy('select 1')");
+        });
     }
 
     private async Task<PoolerProcess> StartAsync()
@@ -75,10 +85,10 @@ public sealed class StateCostTests(PostgresFixture postgres, BrowserFixture brow
             await direct.ExecuteAsync(
                 $"create function {FunctionName}(q text) returns void language plpgsql as 'begin execute q; end'"
             );
-        PoolerConfig config = new() { ExtraSections = $"[web]\nlisten = 127.0.0.1:{_webPort}" };
-        config.Databases["app"] = $"host=127.0.0.1 port={postgres.Port} dbname={database}";
-        config.Settings["pool_mode"] = "transaction";
-        var pooler = await DcpProcess.StartAsync(config.WithoutBackgroundWork());
+        _config.ExtraSections = $"[web]\nlisten = 127.0.0.1:{_webPort}";
+        _config.Databases["app"] = $"host=127.0.0.1 port={postgres.Port} dbname={database}";
+        _config.Settings["pool_mode"] = "transaction";
+        var pooler = await DcpProcess.StartAsync(_config.WithoutBackgroundWork());
         await pooler.WaitForLogAsync("(web)");
         return pooler;
     }

@@ -50,6 +50,18 @@ public sealed class WebClusterTests(PostgresFixture postgres)
             "absent",
             (await GetClusterStatusAsync(hosts, 1)).GetProperty("nodes")[1].GetProperty("state").GetString()
         );
+
+        await firstNode.WaitForConsoleAsync("SHOW PROBLEMS", HasAbsentNode);
+        await using var restartedNode = await ClusterPooler.StartAsync(
+            hosts,
+            2,
+            PoolerConfig.For(postgres.Server),
+            section
+        );
+        await firstNode.WaitForConsoleAsync("SHOW PROBLEMS", problems => !HasAbsentNode(problems));
+
+        static bool HasAbsentNode(string problems) =>
+            problems.Contains("||1|dcp on node ha2 is absent", StringComparison.Ordinal);
     }
 
     private static async Task<JsonElement> GetClusterStatusAsync(ClusterHosts hosts, int node)

@@ -205,8 +205,8 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
     {
         await OpenPageAsync(1280, "light", "ben");
         await WaitInPageAsync(
-            "[...document.querySelectorAll('#problems li.bad')].some(item => "
-                + "item.textContent.startsWith('Target in/gone has been DOWN for ') && item.textContent.includes('L4CON'))"
+            "[...document.querySelectorAll('#problems li.warn')].some(item => "
+                + "item.textContent.startsWith('host gone (127.0.0.1:1) is down') && item.textContent.includes('L4CON'))"
         );
         Assert.True(
             await Page.EvaluateExpressionAsync<bool>(
@@ -235,6 +235,27 @@ public sealed class WebPageTests(PostgresFixture postgres, BrowserFixture browse
             "![...document.querySelectorAll('#problems li')].some(item => item.textContent.includes('waiting for "
                 + "a server'))"
         );
+        Assert.Empty(_browserErrors);
+    }
+
+    [Fact]
+    public async Task The_page_top_and_the_problems_command_show_the_same_list()
+    {
+        await Pooler.WaitForProblemAsync("target|");
+        (await Pooler.ConsoleAsync($"PAUSE \"{HostileText}\"")).EnsureSuccess();
+        await OpenPageAsync(1280, "light", "ben");
+        await WaitInPageAsync("document.querySelector('#problems li.warn + li.planned')");
+        var texts = await Page.EvaluateExpressionAsync<string[]>(
+            "[...document.querySelectorAll('#problems li')].map(item => item.textContent)"
+        );
+
+        var console = Pooler.Conninfo("pgbouncer", Users.Admin);
+        Assert.Equal(
+            [$"warning [target] {texts[0]}", $"info [paused] {texts[1]}"],
+            (await DcpProcess.RunAsync(["problems", console])).Lines
+        );
+        var top = await DcpProcess.RunAsync(["top", console, "--once", "-i", "0.1"]);
+        Assert.Contains(string.Join(' ', texts), top.Output.Replace('\n', ' '), StringComparison.Ordinal);
         Assert.Empty(_browserErrors);
     }
 

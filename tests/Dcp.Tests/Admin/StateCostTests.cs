@@ -2,6 +2,7 @@ using Dcp.Server.Admin;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Server.Telemetry;
+using Dcp.Tests.Simulation;
 
 namespace Dcp.Tests.Admin;
 
@@ -118,6 +119,26 @@ public sealed class StateCostTests
         );
         harness.Transport.Advance(TimeSpan.FromMinutes(2));
         Assert.NotNull(Assert.Single(problems.All).EndedAt);
+    }
+
+    [Fact]
+    public async Task Expensive_schema_changes_are_a_migration_for_fifteen_minutes()
+    {
+        await using var world = World.Start();
+        var (client, problems) = (world.Login(), world.Pooler.Log.Problems);
+        var counters = world.Pools.All.Single().CountersByReactor[0];
+        for (var period = 0; period < 200; period++)
+        {
+            if (period < 170)
+                Assert.Empty(problems.All);
+            if (period % 3 == 0)
+                client.Execute($"create temp table t{period}");
+            counters.Transactions += 200;
+            counters.StateProbes += 200;
+            world.Advance(StateCostMonitor.Period);
+        }
+
+        Assert.Equal(ProblemKind.State, Assert.Single(problems.Current).Kind);
     }
 
     [Fact]

@@ -250,6 +250,21 @@ public sealed class TopScreenTests
     }
 
     [Fact]
+    public void The_list_of_a_current_server_is_shown_without_additions_in_its_order()
+    {
+        var sample = CreateSample(
+            ("TARGETS", "owner,kind,name,address,status", ["app,database,a,x,UP", "app,database,b,x,DOWN"]),
+            ("PROBLEMS", "kind,until,severity,text", ["pool,,critical,stuck", "log,,warning,disk full"])
+        );
+
+        Assert.Contains(
+            "1 of 1 reachable   \nstuck\ndisk full\n\n",
+            Render(new TopScreen(null, sample with { HasSeverities = true }, 0)),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public void An_unreachable_database_is_listed_once_with_the_reason()
     {
         const string problem = "database \"c\" is not reachable: x:5432: Connection refused";

@@ -122,7 +122,9 @@ public sealed class FailoverTests
             client.SendQuery("echo in");
         world.AdvanceSeconds(20);
         Assert.All(clients, client => Assert.Equal(0, client.ResponseCount));
-        var problem = Assert.Single(world.Pooler.Log.Problems.All);
+        var problems = world.Pooler.Log.Problems;
+        Assert.Equal([ProblemKind.Hosts, ProblemKind.Target], problems.All.Select(listed => listed.Kind));
+        var problem = problems.All[0];
         Assert.Equal((ProblemKind.Hosts, null), (problem.Kind, problem.EndedAt));
         Assert.StartsWith("app: no host is read-write, 4 clients waiting, ", problem.Text, StringComparison.Ordinal);
         Assert.Equal(1, world.Log.Count("no host is read-write"));
@@ -130,7 +132,7 @@ public sealed class FailoverTests
         Promote(secondHost, 2);
         world.AdvanceSeconds(3);
         Assert.All(clients, client => Assert.Equal("in", client.ReadResponse().Row));
-        Assert.NotNull(Assert.Single(world.Pooler.Log.Problems.All).EndedAt);
+        Assert.Equal(ProblemKind.Target, Assert.Single(problems.Current).Kind);
         Assert.Equal(1, world.Log.Count("a host is available again"));
         world.Database.SetStalled(false);
         SetRole(world.Database, isStandby: true);

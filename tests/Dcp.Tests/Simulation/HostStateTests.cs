@@ -43,8 +43,10 @@ public sealed class HostStateTests
 
         world.AdvanceSeconds(12);
 
-        var problem = Assert.Single(world.Pooler.Host.Log.Problems.All, problem => problem.EndedAt is null);
-        Assert.Equal(isFrozen ? ProblemKind.Database : ProblemKind.Pool, problem.Kind);
+        Assert.Equal(
+            isFrozen ? [ProblemKind.Database, ProblemKind.Target] : [ProblemKind.Pool],
+            world.Pooler.Log.Problems.Current.Select(problem => problem.Kind)
+        );
         Assert.Equal(isFrozen ? 0 : 1, world.Log.Count("Raise pool_size"));
         Assert.Equal(isFrozen ? ("DOWN (not responding)", 0) : ("no check", 1), GetTargetStatus(world));
 

@@ -14,7 +14,12 @@ internal sealed class NodePair : IAsyncDisposable
     internal const string ReadyResponse = "HTTP/1.1 200 OK\r\n\r\n";
     internal static readonly string DrainingResponse = NotReadyResponse("node is shutting down");
 
-    internal NodePair(string entryOptions, string settings = "", string hosts = "10.0.0.1,10.0.0.2")
+    internal NodePair(
+        string entryOptions,
+        string settings = "",
+        string hosts = "10.0.0.1,10.0.0.2",
+        string healthPath = "/health?ready=1"
+    )
     {
         World = World.Start(
             new WorldOptions
@@ -24,8 +29,8 @@ internal sealed class NodePair : IAsyncDisposable
             }
         );
         Second = new ScriptedDatabase(World.Network, new IPEndPoint(IPAddress.Parse("10.0.0.2"), 5432));
-        ServeHealthEndpoint(0, "10.0.0.1");
-        ServeHealthEndpoint(1, "10.0.0.2");
+        ServeHealthEndpoint(0, "10.0.0.1", healthPath);
+        ServeHealthEndpoint(1, "10.0.0.2", healthPath);
         World.AdvanceSeconds(3);
     }
 
@@ -65,7 +70,7 @@ internal sealed class NodePair : IAsyncDisposable
 
     public ValueTask DisposeAsync() => World.DisposeAsync();
 
-    private void ServeHealthEndpoint(int nodeIndex, string address) =>
+    private void ServeHealthEndpoint(int nodeIndex, string address, string path) =>
         MemoryPeer.Listen(World.Network, new IPEndPoint(IPAddress.Parse(address), 8080), peer =>
         {
             var request = "";
@@ -76,7 +81,7 @@ internal sealed class NodePair : IAsyncDisposable
                 request += Encoding.ASCII.GetString(server.ReadBuffered(server.Available));
                 if (!request.EndsWith("\r\n\r\n", StringComparison.Ordinal))
                     return;
-                Assert.StartsWith("GET /health?ready=1 ", request, StringComparison.Ordinal);
+                Assert.StartsWith($"GET {path} ", request, StringComparison.Ordinal);
                 server.Write(Encoding.ASCII.GetBytes(HealthResponses[nodeIndex]));
                 server.Shutdown();
             };

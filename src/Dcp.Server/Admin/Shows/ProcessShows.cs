@@ -57,6 +57,9 @@ internal sealed class ProblemsShow() : Show<Problem>("PROBLEMS", Table)
     private protected override async ValueTask<IEnumerable<Problem>> GetRowsAsync(ConsoleContext context)
     {
         await context.Control.Diagnostics.WatchAsync();
+
+        // A script may ask right after its PAUSE or RESUME.
+        context.Availability.Sample();
         return context.Host.Log.Problems.All;
     }
 }

@@ -93,6 +93,9 @@ internal sealed class Database(string name, DatabaseConfig config, ConnectionLim
     /// <summary>The statements that cause state probes and resets.</summary>
     internal StateCosts StateCosts { get; init; } = new();
 
+    /// <summary>Not shared with the read standbys, because dcp repeats their rejected writes on the primary.</summary>
+    internal NotableReplies Replies { get; } = new();
+
     /// <summary>The limit of max_db_connections.</summary>
     internal ConnectionLimit ServerLimit { get; } = limit;
 

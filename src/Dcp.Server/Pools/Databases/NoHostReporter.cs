@@ -6,14 +6,16 @@ using Dcp.Server.Telemetry;
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// Logs databases whose clients wait because no host has the required role: <c>app: no host is read-write, 30 clients
-/// wait, 12 s</c>. Such a shortage begins with a waiting client, and ends when a host can be used. Called a few times a
-/// second, by one thread.
+/// Reports databases without a usable host: <c>app: no host is read-write, 30 clients waiting, 12 s</c>. Called a few
+/// times a second, by one thread.
 /// </summary>
 internal static class NoHostReporter
 {
     /// <summary>Shorter waits are normal, because the login of a new server takes time.</summary>
     private static readonly TimeSpan s_minWait = TimeSpan.FromSeconds(1);
+
+    /// <summary>Without waiting clients, the first health checks and a switchover get this long.</summary>
+    private static readonly TimeSpan s_minIdleShortage = TimeSpan.FromSeconds(5);
 
     internal static void Run(PoolSet pools)
     {
@@ -62,15 +64,22 @@ internal static class NoHostReporter
             oldestWaitSince = Math.Min(oldestWaitSince, since ?? long.MaxValue);
         }
 
-        if (targets.NoHostSince is null && (waitingCount == 0 || clock.GetElapsedTime(oldestWaitSince) < s_minWait))
-            return;
+        var startedAt = targets.NoHostSince ??= Math.Min(oldestWaitSince, clock.GetTimestamp());
 
-        targets.NoHostSince ??= oldestWaitSince;
+        // Hosts that are down have their own problems, so only a missing role is news while no client waits.
+        var isDue =
+            waitingCount > 0
+                ? clock.GetElapsedTime(oldestWaitSince) >= s_minWait
+                : clock.GetElapsedTime(startedAt) >= s_minIdleShortage
+                    && targets.States.Any(target => target.IsAvailable)
+                    && !targets.States.Any(target => target.IsLagging);
+        if (!isDue && !pools.Log.Problems.IsActive(ProblemKind.Hosts, database.Name))
+            return;
+        var severity = database.IsPaused || pools.IsAllPaused ? Severity.Info : Severity.Critical;
         var clientsText = waitingCount == 1 ? "client waiting" : "clients waiting";
-        var text =
-            $"{database.Name}: {reason}, {waitingCount} {clientsText}, {SecondsSince(clock, targets.NoHostSince.Value)} s";
+        var text = $"{database.Name}: {reason}, {waitingCount} {clientsText}, {SecondsSince(clock, startedAt)} s";
         pools.Log.SetProblem(
-            new Problem(ProblemKind.Hosts, Severity.Critical, database.Name)
+            new Problem(ProblemKind.Hosts, severity, database.Name)
             {
                 Summary = text,
                 Remedy = "Start or promote a host. SHOW TARGETS has each host's state and role.",

@@ -73,6 +73,9 @@ internal sealed partial class ReplyQueue
     /// <summary>Replies are missing, or a batch is open.</summary>
     internal bool IsBusy => HasRequests || HasUnsyncedBatch || _isInCopyIn;
 
+    /// <summary>The server has answered every message of a batch, and waits for more or for its Sync.</summary>
+    internal bool AwaitsSync => HasUnsyncedBatch && _endPosition == _firstPosition && !_isInCopyIn;
+
     /// <summary>No reply is missing and no transaction is open, so the server may be released.</summary>
     internal bool IsInSync => !IsBusy && !NeedsResync && Status == TransactionStatus.Idle;
 

@@ -53,10 +53,14 @@ internal static class ReplyReader
                 if (replies.AwaitsPrepended)
                     server.MarkForClose(CloseReason.SettingsRestoreFailed);
                 server.OnError(isShutdown: ShutdownError.Matches(body));
+                if (!replies.OldestRequest.IsInternal)
+                    server.Pool.Database.Replies.OnError(server, body);
                 events = ServerEvents.Failed;
                 break;
             case BackendCode.CommandComplete when !CommandTag.IsRowCount(body):
                 events = ReceiveTag(replies, body, statements);
+                if (events == ServerEvents.SchemaChanged)
+                    server.Pool.Database.Replies.OnSchemaChanged();
                 break;
         }
 

@@ -16,7 +16,6 @@ const windowSeconds = 30;
 let me = null;
 let source = null;
 let states = [];
-let hostProblems = [];
 
 const isOperator = () => me?.role === 'operator';
 
@@ -42,7 +41,7 @@ function build() {
       { title: 'database', head: true, text: (p) => p.database, update: clientsButton, sort: (p) => p.database },
       { title: 'user', text: (p) => p.user },
       { title: 'mode', broad: true, text: (p) => p.mode },
-      { title: 'state', text: (p) => (p.why ? 'no host up' : p.state), className: (p) => (p.why ? 'bad' : p.state === 'active' ? '' : 'warn') },
+      { title: 'state', text: (p) => (p.hasNoHost ? 'no host up' : p.state), className: (p) => (p.hasNoHost ? 'bad' : p.state === 'active' ? '' : 'warn') },
       { title: 'clients active', number: true, text: (p) => number(p.active), sort: (p) => p.active },
       { title: 'waiting', number: true, text: (p) => number(p.waiting), sort: (p) => p.waiting, className: (p) => (p.waiting > 0 ? 'warn' : '') },
       { title: 'longest wait', number: true, text: (p) => wait(p.maxWaitMs), sort: (p) => p.maxWaitMs, className: (p) => (p.maxWaitMs > 1000 ? 'bad' : '') },
@@ -339,20 +338,19 @@ function show(state) {
   states.push(state);
   while (states.length > windowSeconds + 1) states.shift();
   const byName = new Map(state.databases.map((database) => [database.name, database]));
-  const reach = reachOf(state, hostProblems);
-  state.reach = reach;
+  const reach = reachOf(state);
   for (const pool of state.pools) {
     const database = byName.get(pool.database);
     pool.paused = Boolean(database?.paused);
     pool.disabled = Boolean(database?.disabled);
-    pool.why = reach.find((owner) => owner.kind === 'database' && owner.name === pool.database)?.why;
+    pool.hasNoHost = reach.some((owner) => owner.kind === 'database' && owner.name === pool.database && !owner.isUp);
     pool.state = pool.paused || state.state === 'paused' ? 'paused' : pool.disabled ? 'disabled' : 'active';
   }
   const sum = (key) => state.pools.reduce((all, pool) => all + (typeof key === 'function' ? key(pool) : pool[key]), 0);
   const waiting = sum('waiting');
   setText($('host'), state.host);
   nameRows(state);
-  const wrong = problemsOf(state, states.length > 1 ? states[0] : null);
+  const wrong = problemsOf(state);
   const known = knowledgeOf(state, states.length > 1 ? states[0] : null);
   problems.update(wrong, known);
   $('state').className = `badge ${state.state !== 'active' ? 'warn' : wrong.length === 0 && known.isGood ? 'good' : ''}`;
@@ -362,8 +360,8 @@ function show(state) {
   figure('waiting', number(waiting), waiting > 0 ? 'warn' : '');
   for (const [kind, title] of [['database', 'databases'], ['frontend', 'frontends']]) {
     const owners = reach.filter((owner) => owner.kind === kind);
-    const lost = owners.filter((owner) => owner.why).length;
-    const untried = owners.filter((owner) => !owner.why && !owner.isTried).length;
+    const lost = owners.filter((owner) => !owner.isUp).length;
+    const untried = owners.filter((owner) => owner.isUp && !owner.isTried).length;
     const reached = untried === owners.length ? 'not tried yet' : `${owners.length - lost - untried} of ${owners.length} reachable`;
     if (owners.length > 0 || summary.has(title)) figure(title, reached, lost > 0 ? 'bad' : '', true, untried > 0 && untried < owners.length ? `${untried} not tried yet` : '');
   }
@@ -401,14 +399,13 @@ function show(state) {
   setText($('footer'), `${state.version} · ${state.transport}, ${state.reactors} event loop${state.reactors === 1 ? '' : 's'} · metrics at /metrics`);
 }
 
-/** Updates the command to connect, the time of the last reload and the host's problems; rarely, because they change rarely. */
+/** Updates the command to connect and the time of the last reload; rarely, because they change rarely. */
 async function drawFacts() {
   if ($('live').hidden) return;
   try {
     const response = await fetch('api/facts');
     if (!response.ok) return;
     const facts = await response.json();
-    hostProblems = facts.problems;
     setText($('connect'), facts.connect);
     for (const id of ['connect-label', 'connect', 'copy']) $(id).hidden = !facts.connect;
     setText($('file'), `Configuration loaded ${new Date(facts.readAt).toLocaleString('en-GB')}`);

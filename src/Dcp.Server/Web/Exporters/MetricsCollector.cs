@@ -37,13 +37,14 @@ internal static class MetricsCollector
             listed.Add(count, ("kind", key.Kind.ToLabel()), ("severity", key.Severity.ToLabel()));
 
         // Installed alert rules fire for any kind in this metric, so it leaves out what an operator has planned.
+        // The cluster has its own metric and alerts.
         MetricFamily unplanned = new(
             "dcp.problem.count",
             "{problem}",
             MetricType.UpDownCounter,
-            "Current problems by kind, except those of severity info, such as a pause."
+            "Current problems by kind, except the cluster's and those of severity info, such as a pause."
         );
-        foreach (var kind in Enum.GetValues<ProblemKind>())
+        foreach (var kind in Enum.GetValues<ProblemKind>().Where(kind => kind != ProblemKind.Cluster))
             unplanned.Add(
                 current.Count(problem => problem.Kind == kind && problem.Severity > Severity.Info),
                 ("kind", kind.ToLabel())

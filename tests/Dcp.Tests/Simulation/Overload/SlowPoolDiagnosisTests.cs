@@ -10,6 +10,8 @@ namespace Dcp.Tests.Simulation.Overload;
 /// </summary>
 public sealed class SlowPoolDiagnosisTests
 {
+    private const string Admin = "admin_users = alice";
+
     [Theory]
     [InlineData(4)]
     [InlineData(6)]
@@ -30,7 +32,7 @@ public sealed class SlowPoolDiagnosisTests
     }
 
     [Fact]
-    public async Task A_short_burst_and_a_pause_are_not_a_problem()
+    public async Task A_short_burst_and_a_pause_are_not_blamed_on_the_pool()
     {
         await using var world = OrderTests.Start();
         var jobs = new Jobs(world, 1) { Timeouts = [100] }.StartWorkers(workers: 20, seconds: 1.2);
@@ -41,7 +43,7 @@ public sealed class SlowPoolDiagnosisTests
         world.Pools.ResumeAll();
         world.AdvanceSeconds(5);
 
-        Assert.Empty(world.Pooler.Log.Problems.All);
+        Assert.Equal(ProblemKind.Paused, Assert.Single(world.Pooler.Log.Problems.All).Kind);
         OrderTests.AssertDone(world, jobs);
     }
 
@@ -311,6 +313,133 @@ public sealed class SlowPoolDiagnosisTests
         Assert.DoesNotContain('\u001b', text);
         world.AssertClean();
     }
+
+    [Theory]
+    [InlineData("", "default_pool_size")]
+    [InlineData("default_pool_size = 20\nmax_db_connections = 2", "max_db_connections")]
+    public async Task Raising_the_named_limit_ends_the_queue_under_the_same_load(string settings, string limit)
+    {
+        await using var world = OrderTests.Start(settings: $"{Admin}\n{settings}");
+        var jobs = new Jobs(world, 1).StartWorkers(workers: 20, seconds: 14);
+        world.AdvanceSeconds(7);
+        Assert.Contains(
+            limit.Replace("default_", ""),
+            GetSingleProblemText(world, ProblemKind.Pool),
+            StringComparison.Ordinal
+        );
+
+        Assert.Null(world.Reload(new WorldOptions { Settings = $"{Admin}\n{settings}\n{limit} = 20" }));
+        world.AdvanceSeconds(6.5);
+        world.AssertNoProblems();
+        world.AdvanceSeconds(2);
+        OrderTests.AssertDone(world, jobs);
+    }
+
+    [Theory]
+    [InlineData(false, null)]
+    [InlineData(false, "idle_transaction_timeout")]
+    [InlineData(true, null)]
+    [InlineData(true, "transaction_timeout")]
+    public async Task Each_remedy_for_an_idle_transaction_ends_it_and_says_that_it_disconnects(
+        bool owesSync,
+        string? timeout
+    )
+    {
+        await using var world = World.Start($"{Admin}\ndefault_pool_size = 1");
+        var (holder, waiter) = (world.Login(), world.Login());
+        holder.Execute("begin");
+        if (owesSync)
+            FetchWithoutSync(holder);
+        waiter.SendQuery("echo served");
+        world.AdvanceSeconds(12);
+        var text = GetSingleProblemText(world, ProblemKind.Transaction);
+        Assert.Equal(owesSync, text.Contains("no Sync", StringComparison.Ordinal));
+        Assert.Equal(owesSync, !text.Contains("pool_size", StringComparison.Ordinal));
+        Assert.Matches(timeout is null ? @"KILL_CLIENT \d+ disconnects" : $"set {timeout}, which disconnects", text);
+
+        if (timeout is null)
+            world.Follow(GetActiveProblems(world).Single());
+        else
+            world.Administer($"SET {timeout} = 5");
+        world.AdvanceSeconds(8);
+
+        Assert.True(holder.IsClosed);
+        Assert.Equal("served", waiter.ReadResponse().Row);
+        world.AssertNoProblems();
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task An_export_is_idle_only_once_it_stops_fetching_and_the_idle_timeout_spares_it()
+    {
+        await using var world = World.Start("idle_transaction_timeout = 5");
+        var export = world.Login();
+        for (var i = 0; i < 60; i++)
+        {
+            FetchWithoutSync(export);
+            world.AdvanceSeconds(1);
+        }
+
+        Assert.Empty(world.Pooler.Log.Problems.All);
+        world.AdvanceSeconds(38);
+        Assert.Matches(@"idle in transaction for 3\d s", GetSingleProblemText(world, ProblemKind.Transaction));
+        Assert.False(export.IsClosed);
+        world.AssertClean();
+    }
+
+    [Theory]
+    [InlineData("session", "default_pool_size = 3", false)]
+    [InlineData("session", "pool_mode = transaction", true)]
+    [InlineData("transaction", "default_pool_size = 3", false)]
+    [InlineData("transaction", "pinned_idle_timeout = 2", true)]
+    public async Task Each_remedy_for_pinned_clients_ends_the_problem(string mode, string remedy, bool disconnects)
+    {
+        await using var world = World.Start($"{Admin}\npool_mode = {mode}\ntransaction_state = pin");
+        var (waiter, pinned) = (world.Login(), world.Login());
+        pinned.Execute("create temp table t");
+        world.Login().Execute("create temp table t");
+        waiter.SendQuery("echo served");
+        world.AdvanceSeconds(6);
+        GetSingleProblemText(world, ProblemKind.Pinned);
+
+        world.Administer($"SET {remedy}");
+        if (remedy.StartsWith("pool_mode", StringComparison.Ordinal))
+            world.Follow(GetActiveProblems(world).Single());
+        world.AdvanceSeconds(70);
+
+        Assert.Equal("served", waiter.ReadResponse().Row);
+        Assert.Equal(disconnects, pinned.IsClosed);
+        world.AssertNoProblems();
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task Requests_that_fail_fast_are_still_an_overload_until_the_load_is_reduced()
+    {
+        await using var world = OrderTests.Start(settings: $"{Admin}\nqueue_timeout = 0.3");
+        var regular = new Jobs(world, 1).StartArrivals(perSecond: 30, seconds: 20);
+        var excess = new Jobs(world, 2).StartArrivals(perSecond: 130, seconds: 10);
+        world.AdvanceSeconds(10);
+        Assert.StartsWith(
+            "Reduce the load.",
+            world.AssertProblems("critical overload app/alice", "warning pool app/alice").Remedy,
+            StringComparison.Ordinal
+        );
+
+        world.AdvanceSeconds(9);
+        world.AssertNoProblems();
+        world.AdvanceSeconds(5);
+        OrderTests.AssertDone(world, regular, excess);
+    }
+
+    private static void FetchWithoutSync(SimClient client) =>
+        client.Send(output =>
+        {
+            FrontendMessages.WriteParse(output, "", "echo row");
+            FrontendMessages.WriteBind(output, "", "", [], [], []);
+            FrontendMessages.WriteExecute(output, ""u8);
+            FrontendMessages.WriteFlush(output);
+        });
 
     private static SimClient Login(World world, string application) =>
         world.Login(parameters: ("application_name", application));

@@ -1,0 +1,109 @@
+using Dcp.Server.Config;
+using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Diagnostics;
+
+/// <summary>
+/// Collects the targets that get no connections, as one problem for each address. Hundreds of entries may share a host.
+/// One thread at a time.
+/// </summary>
+internal sealed class UnavailableTargets
+{
+    private const int MaxNamedOwners = 3;
+
+    private readonly List<Fault> _faults = [];
+
+    /// <param name="isPaused">The operator has paused the owner, which is the way to restart its hosts.</param>
+    /// <param name="connectError">The error of a recent connection, unless a later one has succeeded.</param>
+    internal void Check(TargetSet owner, TargetState target, bool isPaused = false, string? connectError = null)
+    {
+        // A server that the file disables is a spare.
+        if (target is { AdminState: AdminState.Maint, Entry.IsDisabled: true })
+            return;
+        if (target.EffectiveAdminState != AdminState.Ready && (target.IsServing || !target.IsDrainedByShutdown))
+        {
+            var state = target.EffectiveAdminState == AdminState.Maint ? "is in maintenance" : "is drained";
+            var remedy =
+                target.AdminState != AdminState.Ready ? $"Run SET TARGET {owner.Name}/{target.Name} STATE ready."
+                : target.IsDrainedByShutdown ? "It has announced its shutdown. Start it again."
+                : "Let its agent report ready.";
+            _faults.Add(new Fault(owner.Name, target, Severity.Info, state, remedy));
+            return;
+        }
+
+        if ((DescribeFailure(target) ?? connectError) is not { } reason)
+            return;
+        var hasOtherTarget = owner.States.Any(other =>
+            other != target && other is { IsAvailable: true, IsServing: true }
+        );
+        if (hasOtherTarget && DeclinesRole(target))
+            return;
+        _faults.Add(
+            new Fault(
+                owner.Name,
+                target,
+                isPaused ? Severity.Info
+                    : hasOtherTarget ? Severity.Warning
+                    : Severity.Critical,
+                $"is down: {reason}",
+                target.Successor is null
+                    ? "Start it, or remove it from the configuration. If it is running, check the network and the health check."
+                    : "Rebuild it as a standby, or remove it from the configuration."
+            )
+        );
+    }
+
+    /// <summary>Adds the problems of the targets that were checked since the last call.</summary>
+    internal void MoveTo(List<Problem> problems)
+    {
+        if (_faults.Count == 0)
+            return;
+        var worstFirst = _faults
+            .OrderByDescending(fault => fault.Severity)
+            .ThenBy(fault => fault.Owner, StringComparer.Ordinal);
+        problems.AddRange(
+            worstFirst
+                .GroupBy(fault => fault.Target.EndPoint?.ToString() ?? $"{fault.Target.Entry.Target}")
+                .Select(ToProblem)
+        );
+        _faults.Clear();
+    }
+
+    private static Problem ToProblem(IGrouping<string, Fault> faults)
+    {
+        var (address, worst) = (faults.Key, faults.First());
+        string[] owners = [.. faults.Select(fault => fault.Owner).Distinct()];
+        var moreText = owners.Length > MaxNamedOwners ? $" and {owners.Length - MaxNamedOwners} more" : "";
+        var name = worst.Target.Name;
+        var isNamedByAddress = address == name || address.StartsWith($"{name}:", StringComparison.Ordinal);
+        return new Problem(ProblemKind.Target, worst.Severity, address)
+        {
+            Summary = $"host {(isNamedByAddress ? address : $"{name} ({address})")} {worst.State}",
+            Evidence = $"This affects {string.Join(", ", owners.Take(MaxNamedOwners))}{moreText}.",
+            Remedy = worst.Remedy,
+        };
+    }
+
+    private static string? DescribeFailure(TargetState target) =>
+        target switch
+        {
+            { Successor: { } successor } => $"{successor.Name} has replaced it as the primary",
+            { AgentReport.IsUp: false } => "its agent says so",
+            { Health.Report: { IsUp: false, LastResult: { Passed: false } check } } => $"{check.Code} {check.Info}",
+            { IsHealthy: false } => "it has not passed enough health checks yet",
+            _ => target.UnreachableReason,
+        };
+
+    /// <summary>
+    /// A healthy standby answers 503 to a check for a role, such as Patroni's /primary. Only /health means the same for
+    /// all hosts.
+    /// </summary>
+    private static bool DeclinesRole(TargetState target) =>
+        target.Entry.Check.Method is { Kind: CheckKind.Http } method
+        && !method.Path.StartsWith("/health", StringComparison.Ordinal)
+        && target.Health?.Report.LastResult is { Code: "L7STS", Info: ['5', '0', '3', ..] };
+
+    /// <param name="State">The rest of a sentence about the host.</param>
+    private sealed record Fault(string Owner, TargetState Target, Severity Severity, string State, string Remedy);
+}
