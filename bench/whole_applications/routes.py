@@ -1,11 +1,15 @@
 """The three ways from an application to the database."""
 
+import time
 from collections.abc import Mapping
 from pathlib import Path
 
-from .sandbox import Sandbox, wait_until
+from .sandbox import TIMEOUT, Sandbox, wait_until
 
 POOLER_PORT, POOL_SIZE = 6432, 4
+# A slow pool is listed for a few seconds after its load has ended.
+SETTLE_SECONDS = 15
+EXIT_PROBLEMS = 4
 
 
 class Route:
@@ -21,7 +25,11 @@ class Route:
     def restart(self, sandbox: Sandbox) -> None:
         """Restarts the pooler online, if it can do that."""
 
-    def problems(self, sandbox: Sandbox) -> list[str]:
+    def remaining_problems(self, sandbox: Sandbox, severity: str) -> list[str]:
+        """Returns the problems of at least this severity that do not end by themselves."""
+        return []
+
+    def warnings(self, sandbox: Sandbox) -> list[str]:
         return []
 
     def write_config(self, sandbox: Sandbox, settings: Mapping[str, str]) -> Path:
@@ -57,9 +65,23 @@ class Dcp(Route):
         if successor.poll() is not None:
             raise sandbox.error("the online restart failed:")
 
-    def problems(self, sandbox: Sandbox) -> list[str]:
+    def remaining_problems(self, sandbox: Sandbox, severity: str) -> list[str]:
         console = f"postgresql://app:app@127.0.0.1:{POOLER_PORT}/pgbouncer"
-        return sandbox.run("psql", "-XAt", console, "-c", "SHOW PROBLEMS").splitlines()
+        deadline = time.monotonic() + SETTLE_SECONDS
+        while True:
+            process = sandbox.start(self.program, "problems", console, "--severity", severity, piped=True)
+            output, _ = process.communicate(timeout=TIMEOUT)
+            if process.returncode == 0:
+                return []
+            if process.returncode != EXIT_PROBLEMS:
+                raise sandbox.error(f"dcp problems exited with {process.returncode}:")
+            if time.monotonic() > deadline:
+                return output.splitlines()
+            time.sleep(2)
+
+    def warnings(self, sandbox: Sandbox) -> list[str]:
+        lines = sandbox.log.read_text(errors="replace").splitlines()
+        return [line.partition(" WARNING ")[2] for line in lines if " WARNING " in line]
 
 
 class PgBouncer(Route):

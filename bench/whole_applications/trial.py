@@ -26,12 +26,13 @@ class Result:
     # The error that ended the run early.
     fatal: str = ""
     problems: list[str] = field(default_factory=list)
+    warnings: list[str] = field(default_factory=list)
     statements: list[str] = field(default_factory=list)
     total: Activity = field(init=False)
 
     @property
     def works(self) -> bool:
-        return not (self.fatal or self.errors or self.wrong)
+        return not (self.fatal or self.errors or self.wrong or self.problems)
 
     def audit(self, rows: list[list[str]]) -> None:
         counts = Counter(row[0] for row in rows)
@@ -44,7 +45,8 @@ class Result:
         outcome = ("stopped", "-") if self.fatal else (len(self.errors), len(self.wrong))
         load = (self.total.logins, self.total.complaints.total(), len(self.statements), own.total() if direct else "-")
         notes = [self.fatal, *list(self.errors.values())[:1], *self.wrong[:1]]
-        notes += [f"SHOW PROBLEMS: {problem}" for problem in dict.fromkeys(self.problems)]
+        notes += [f"remaining problem: {problem}" for problem in dict.fromkeys(self.problems)]
+        notes += [f"dcp warned: {warning}" for warning in dict.fromkeys(self.warnings)]
         if verbose:
             notes += [f"{count} in the log: {text}" for text, count in self.total.complaints.most_common(4)]
             notes += [f"{count} own: {text}" for text, count in own.most_common(6)]
@@ -79,12 +81,21 @@ def run_trial(kind: type[Application], route: Route, database: Database) -> Resu
             installed, step = database.log_position(), "visits"
             for number, meanwhile in enumerate((lambda: None, lambda: route.restart(pooler), lambda: None)):
                 serve_round(application, number, result, meanwhile)
-                result.problems += route.problems(pooler)
             application.finish()
             result.statements = database.activity_since(installed).statements
             if result.succeeded:
                 result.audit(database.query(kind.check))
+            step = "problems"
+            # The old process is listed as info for as long as it has the application's listeners.
+            result.problems = route.remaining_problems(pooler, "warning")
         except FAILURES as error:
             result.fatal = f"{step}: {error}"
         result.total = database.activity_since(start)
+        result.warnings = route.warnings(pooler)
+        sandbox.close()
+        try:
+            if result.works:
+                result.problems = route.remaining_problems(pooler, "info")
+        except FAILURES as error:
+            result.fatal = f"{step}: {error}"
     return result
