@@ -132,6 +132,25 @@ public sealed class MemoryLimitTests
         world.AssertClean();
     }
 
+    [Theory]
+    [InlineData(10_000)]
+    [InlineData(40_000)]
+    public async Task A_waiting_request_takes_less_than_twice_its_size(int length)
+    {
+        await using var world = StartWithLimit(megabytes: 100);
+        var clients = Enumerable.Range(0, 50).Select(_ => world.Login()).ToList();
+        world.Login().Execute("begin");
+        var before = world.Pooler.Host.Memory.ChargedBytes;
+
+        foreach (var client in clients)
+        {
+            client.SendQuery(GetSql(1, length));
+            world.Run();
+        }
+
+        Assert.InRange((world.Pooler.Host.Memory.ChargedBytes - before) / clients.Count, 1, 2 * length);
+    }
+
     private static World StartWithLimit(int megabytes)
     {
         var world = World.Start("default_pool_size = 1\nadmin_users = alice");
