@@ -13,6 +13,7 @@ internal sealed class LoopDelay(Reactor reactor, PoolerLog log)
 
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_minStall = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan s_maxStall = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_windowLength = TimeSpan.FromSeconds(60);
 
     private (TimeSpan Max, int StallCount) _current;
@@ -22,6 +23,11 @@ internal sealed class LoopDelay(Reactor reactor, PoolerLog log)
 
     /// <summary>The longest delay in this minute and the previous one. Any thread.</summary>
     internal TimeSpan RecentMax => _current.Max > _previous.Max ? _current.Max : _previous.Max;
+
+    /// <summary>The timer is long overdue. Any thread.</summary>
+    internal bool IsStuck =>
+        Volatile.Read(ref _scheduledAt) is not 0 and var scheduledAt
+        && reactor.Clock.GetElapsedTime(scheduledAt) > s_maxStall;
 
     private string Subject => $"event loop {reactor.Index}";
 

@@ -5,8 +5,8 @@ namespace Dcp.Server.Web;
 
 /// <summary>
 /// Answers supervisors and load balancers, without a login. <c>/health</c>: the process and each of its reactors
-/// respond. <c>/ready</c>: dcp should get new clients. It fails during a shutdown, while an address is drained, or if
-/// no user can log in. Neither endpoint depends on the database.
+/// respond. <c>/ready</c>: dcp should get new clients. It fails during a shutdown, while an address is drained, if no
+/// user can log in, and while dcp is full or stuck. Neither endpoint depends on the database.
 /// </summary>
 internal sealed class HealthEndpoints(IPoolerControl control, TimeProvider clock)
 {
@@ -36,5 +36,6 @@ internal sealed class HealthEndpoints(IPoolerControl control, TimeProvider clock
             : HttpReply.WriteTextAsync(context, StatusCodes.Status200OK, "ready\n");
 
     /// <summary>The reason why dcp should get no clients; null if it should.</summary>
-    internal string? GetNotReadyReason() => control.IsShuttingDown ? "shutting down" : control.Host.NotReadyReason;
+    internal string? GetNotReadyReason() =>
+        control.IsShuttingDown ? "shutting down" : control.Host.NotReadyReason ?? control.Host.OverloadReason;
 }
