@@ -106,6 +106,20 @@ public sealed class TimeoutTests
         world.AssertClean();
     }
 
+    [Fact]
+    public async Task With_the_defaults_of_PgBouncer_client_idle_timeout_spares_a_client_that_holds_a_server()
+    {
+        await using var world = World.Start("client_idle_timeout = 3\npool_mode = session\ndefaults = pgbouncer");
+        var (holder, unused) = (world.Login(), world.Login());
+        holder.Execute("echo first");
+
+        world.AdvanceSeconds(10);
+
+        Assert.Equal("client_idle_timeout", unused.FatalError?.Message);
+        Assert.Equal("still", holder.Execute("echo still").Row);
+        world.AssertClean();
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(10)]

@@ -12,6 +12,8 @@ public sealed partial record PoolerSettings
     public string ServerCheckQuery { get; init; } = "";
 
     public bool ServerFastClose { get; init; }
+
+    public bool ClientIdleTimeoutAlways { get; init; }
     public TimeSpan ServerLifetime { get; init; }
     public TimeSpan ServerIdleTimeout { get; init; }
     public TimeSpan ServerConnectTimeout { get; init; }
@@ -159,6 +161,14 @@ internal static class TimeoutSettings
             (s, v) => s with { ClientIdleTimeout = v },
             "Disconnects clients that are idle for longer than this."
         ).PerUser(zeroIsUnset: true),
+        new SwitchSetting(
+            "client_idle_timeout_always = 1",
+            s => s.ClientIdleTimeoutAlways,
+            (s, v) => s with { ClientIdleTimeoutAlways = v },
+            "Applies client_idle_timeout also to clients that hold a server connection or listen for notifications."
+        )
+            .PerDatabase()
+            .PgBouncerDefault("0"),
         new TimeSetting(
             "client_lifetime = 0",
             s => s.ClientLifetime,

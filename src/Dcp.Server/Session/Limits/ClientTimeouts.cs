@@ -57,7 +57,10 @@ internal static class ClientTimeouts
                     ? StopRequest.IdleTransactionTimeout
                     : null;
             case Activity.Idle:
-                if (HasExpired(settings.ClientIdleTimeout, activityStartedAt))
+                if (
+                    HasExpired(settings.ClientIdleTimeout, activityStartedAt)
+                    && (settings.ClientIdleTimeoutAlways || session is { Lease.Server: null, Channels.IsEmpty: true })
+                )
                     return StopRequest.IdleTimeout;
                 var isPinned = session is { State: ClientState.Active, StateTracker.IsPinned: true };
                 return isPinned && HasExpired(globalSettings.PinnedIdleTimeout, activityStartedAt)
