@@ -56,6 +56,11 @@ internal static class CommandLine
 
         // No timeout after a signal: each command shuts down in its own way.
         var exitCode = await parsed.InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null });
+
+        // A shell abandons "dcp admin PAUSE || dcp admin KILL" after Ctrl-C only if the signal itself ends the command.
+        const int sigInt = 2;
+        if (exitCode == 128 + sigInt && parsed.CommandResult.Command.Name == "admin")
+            IgnoredSignals.RaiseWithDefaultHandling(sigInt);
         return parsed.Errors.Count > 0 ? ExitCode.BadUsage : exitCode;
     }
 }

@@ -32,6 +32,17 @@ internal static unsafe partial class IgnoredSignals
         }
     }
 
+    /// <summary>Ends the process by a signal that it has handled so far.</summary>
+    internal static void RaiseWithDefaultHandling(int signal)
+    {
+        _ = SetHandler(signal, DefaultHandler);
+        _ = Raise(signal);
+    }
+
+    [LibraryImport("libc", EntryPoint = "raise")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static partial int Raise(int signal);
+
     [LibraryImport("libc", EntryPoint = "sigaction")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int SigAction(int signal, nint* newAction, nint* oldAction);
