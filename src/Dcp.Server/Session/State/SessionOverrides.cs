@@ -81,8 +81,9 @@ internal static class SessionOverrides
             if (isUnlisted && NeedsDefault(session, server, name, value) && server.Defaults[name] != value)
                 await server.Defaults.LoadAsync(name);
 
+            var spelling = TimeoutSpelling.Choose(name, session.Overrides[name], value);
             if (!isUnlisted || IsSet(session, server, name, value))
-                values = values.With(name, server.IsReported(name) ? server.Reported[name]! : value);
+                values = values.With(name, server.IsReported(name) ? server.Reported[name]! : spelling);
         }
 
         // Without setting sources, reported values are compared with their defaults, which never change in a session.
