@@ -35,6 +35,10 @@ internal sealed partial class Pool
             server.Connection?.Post(() => server.Abort(reason));
     }
 
+    /// <summary>Closes the servers that match: idle ones now, the others when they come back. Any thread.</summary>
+    internal void Drain(Func<PooledServer, bool> matches, CloseReason reason) =>
+        Discard(WithLock(scheduler => scheduler.MarkMatchingForClose(matches, reason)), reason);
+
     /// <summary>Closes idle servers now and the others when they come back. Any thread.</summary>
     /// <param name="includeListeners">Also closes connections that listen for clients.</param>
     internal void CloseAll(CloseReason reason, bool includeListeners = true)

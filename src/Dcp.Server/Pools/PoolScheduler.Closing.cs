@@ -61,28 +61,21 @@ internal sealed partial class PoolScheduler
     }
 
     /// <summary>
-    /// Marks all servers, or those of one target, to be closed. Returns the idle ones, which are closed now. The others
+    /// Marks the servers that match to be closed. Returns the idle ones, which are closed now. The others
     /// are closed when they come back.
     /// </summary>
-    internal IReadOnlyList<PooledServer> MarkForClose(TargetState? target, CloseReason reason)
+    internal IReadOnlyList<PooledServer> MarkMatchingForClose(Func<PooledServer, bool> matches, CloseReason reason)
     {
         LastResponseAt = long.MinValue;
-        foreach (var server in Servers)
-        {
-            if (target is null || ReferenceEquals(server.TargetState, target))
-                server.MarkForClose(reason);
-        }
-
-        return RemoveIdle(target);
+        foreach (var server in Servers.Where(matches))
+            server.MarkForClose(reason);
+        return RemoveIdle(matches);
     }
 
-    /// <summary>Removes and returns the idle servers, of one target or of all.</summary>
-    internal IReadOnlyList<PooledServer> RemoveIdle(TargetState? target = null)
+    /// <summary>Removes and returns the idle servers, or those that match.</summary>
+    internal IReadOnlyList<PooledServer> RemoveIdle(Func<PooledServer, bool>? matches = null)
     {
-        PooledServer[] idleServers =
-        [
-            .. Shared.Idle.Where(server => target is null || ReferenceEquals(server.TargetState, target)),
-        ];
+        PooledServer[] idleServers = [.. Shared.Idle.Where(server => matches is null || matches(server))];
         foreach (var server in idleServers)
             SetState(server, ServerState.Active);
         return idleServers;

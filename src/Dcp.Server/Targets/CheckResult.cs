@@ -25,6 +25,9 @@ internal sealed record CheckResult(bool Passed, string Code, string Info)
     /// <summary>The target is up, but lacks the database (<see cref="DatabaseLogin.MayLackDatabase"/>).</summary>
     internal bool LacksDatabase { get; init; }
 
+    /// <summary>The target asks for a password that dcp does not have, so the check has learned nothing else.</summary>
+    internal bool LacksPassword { get; init; }
+
     /// <summary>The target has not answered, or is starting or stopping. No other login would get further.</summary>
     internal bool IsHostFailure => !Passed && (Code != "L7STS" || SqlState == Wire.SqlState.CannotConnectNow);
 

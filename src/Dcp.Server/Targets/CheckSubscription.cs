@@ -71,7 +71,7 @@ internal sealed class CheckSubscription(SharedCheck check, TargetSet set, Target
 
     private LoginOutcome GetOutcome(CheckResult result) =>
         new(
-            result.Passed ? null : result.Info,
+            result is { Passed: true, LacksPassword: false } ? null : result.Info,
             result.HostInfo?.Role.ReadOnly ?? false,
             IsTimelineDenied || result.IsTimelineDenied
         );

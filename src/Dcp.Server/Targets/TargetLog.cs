@@ -5,6 +5,30 @@ namespace Dcp.Server.Targets;
 /// <summary>Logs that a target went up or down, or that another one is the primary.</summary>
 internal static class TargetLog
 {
+    /// <summary>Lists a problem while a check of the set passes without having logged in.</summary>
+    internal static void ReportMissingPassword(PoolerLog log, TargetSet set)
+    {
+        var withoutLogin = set
+            .States.Where(target => target.CheckSubscription is not null)
+            .Select(target => target.Health?.Report.LastResult)
+            .FirstOrDefault(result => result is { LacksPassword: true });
+        if (withoutLogin is null)
+        {
+            log.Problems.Resolve(ProblemKind.Check, set.Name);
+            return;
+        }
+
+        log.SetProblem(
+            new(ProblemKind.Check, Severity.Warning, set.Name)
+            {
+                Summary = $"the health check of {set.Name} cannot log in, so dcp cannot notice a promotion",
+                Evidence =
+                    "The database asks for a password, and dcp has neither that nor valid SCRAM keys from a client",
+                Remedy = "Add check_password to the entry, and reload",
+            }
+        );
+    }
+
     /// <summary>Logs the role that a host has reported.</summary>
     /// <param name="previousRole">The host's last role; null if unknown.</param>
     internal static void LogRole(PoolerLog log, TargetSet set, TargetState target, TargetRole? previousRole)

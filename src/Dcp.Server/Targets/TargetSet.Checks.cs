@@ -45,6 +45,7 @@ internal sealed partial class TargetSet
         }
 
         _services.LagMonitors?.Unsubscribe(this, force: false);
+        TargetLog.ReportMissingPassword(_services.Log, this);
     }
 
     /// <summary>The checks were stopped for good.</summary>
@@ -81,6 +82,7 @@ internal sealed partial class TargetSet
         }
 
         LagSubscription.Stop();
+        TargetLog.ReportMissingPassword(_services.Log, this);
     }
 
     /// <summary>
@@ -254,6 +256,7 @@ internal sealed partial class TargetSet
             return;
         var wasFailing = health.Report.LastResult is { Passed: false };
         var change = health.Observe(result);
+        TargetLog.ReportMissingPassword(_services.Log, this);
         targetState.IsTimelineDenied |= result.IsTimelineDenied;
         var hasChanged = result.HostInfo is { } info
             ? UpdateHostInfo(targetState, info)

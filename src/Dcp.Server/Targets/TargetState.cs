@@ -19,6 +19,7 @@ internal sealed class TargetState
     private long _bytesReceived;
     private long _bytesSent;
     private long _chosenAt = -1;
+    private long _probedAt = -1;
     private Lazy<Task>? _survey;
     private Unreachability? _unreachability;
 
@@ -271,6 +272,14 @@ internal sealed class TargetState
     /// <summary>Starts the first query for the host's role. Later callers share its task. Any thread.</summary>
     internal Task SurveyOnce(Func<Task> survey) =>
         LazyInitializer.EnsureInitialized(ref _survey, () => new(survey)).Value;
+
+    /// <summary>False if the last probe began within this interval. Any thread.</summary>
+    internal bool TryBeginSwitchoverProbe(TimeSpan interval)
+    {
+        var last = Volatile.Read(ref _probedAt);
+        return (last < 0 || _clock.GetElapsedTime(last) >= interval)
+            && Interlocked.CompareExchange(ref _probedAt, _clock.GetTimestamp(), last) == last;
+    }
 
     internal void Acquire(long order)
     {

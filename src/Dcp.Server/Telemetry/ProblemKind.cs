@@ -89,6 +89,12 @@ internal enum ProblemKind
 
     /// <summary>An event loop is often late, which delays all its clients.</summary>
     Delay,
+
+    /// <summary>A health check has no password, so dcp cannot notice a promotion.</summary>
+    Check,
+
+    /// <summary>An old process still runs after an online restart.</summary>
+    OldProcess,
 }
 
 internal static class ProblemKindLabels
@@ -125,6 +131,8 @@ internal static class ProblemKindLabels
             ProblemKind.Wait => "wait",
             ProblemKind.Memory => "memory",
             ProblemKind.Delay => "delay",
+            ProblemKind.Check => "check",
+            ProblemKind.OldProcess => "old_process",
             _ => throw new ArgumentOutOfRangeException(nameof(kind)),
         };
 }

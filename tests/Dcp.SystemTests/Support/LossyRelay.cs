@@ -11,7 +11,14 @@ internal sealed class LossyRelay : IAsyncDisposable
     private byte[]? _marker;
     private TaskCompletionSource _closing = new();
 
-    internal LossyRelay(int databasePort) => _server = new((near, token) => RelayAsync(near, databasePort, token));
+    internal LossyRelay(int databasePort)
+    {
+        DatabasePort = databasePort;
+        _server = new((near, token) => RelayAsync(near, DatabasePort, token));
+    }
+
+    /// <summary>The port for new connections. Open ones stay where they are.</summary>
+    internal int DatabasePort { get; set; }
 
     internal int Port => _server.Port;
 

@@ -243,6 +243,20 @@ public sealed class ChecksTests
     }
 
     [Fact]
+    public void A_check_user_with_a_scram_secret_alone_is_warned_about()
+    {
+        using TempFolder folder = new();
+        var usersFile = folder.Write("users.txt", $"\"u\" \"{UserSecretTests.ScramSecretText}\"\n");
+
+        Assert.Matches(
+            "^t.ini:4: warning: .* cannot notice a promotion .* set check_password",
+            ConfigText.LoadSingleProblem(
+                $"[pgbouncer]\nauth_file={usersFile}\n[databases]\na = host=x check=query check_user=u\n"
+            )
+        );
+    }
+
+    [Fact]
     public void Certificates_that_can_be_read_are_enough_for_TLS_with_clients()
     {
         using TempFolder folder = new();

@@ -271,7 +271,13 @@ public sealed class ServerLoginTests
         );
         world.Database.AuthMethod = LoginMethod.ScramSha256;
         world.AdvanceSeconds(3);
-        Assert.Equal(1, world.Log.Count("L7STS user \"guest\" needs a plain-text password: set check_password"));
+        Assert.Equal(0, world.Log.Count("is DOWN"));
+        Assert.Equal(1, world.Log.Count("cannot notice a promotion"));
+        Assert.Contains(
+            "check_password",
+            Assert.Single(world.Pooler.Log.Problems.Current).Remedy,
+            StringComparison.Ordinal
+        );
         world.AssertClean();
     }
 

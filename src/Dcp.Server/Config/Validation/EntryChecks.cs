@@ -38,9 +38,26 @@ internal static class EntryChecks
         FrontendChecks.ValidateHealthCheck(database.Check, problems);
         if (database.Check.Method.Kind == CheckKind.Query && database.Check.User is null && database.User is null)
             problems.Error("check=query requires check_user or user to log in to the database");
+        CheckHealthCheckPassword(config, database, problems);
         ReadsChecks.Check(config, database, problems);
         IdentityChecks.Check(config, database, problems);
         CheckPasswordSource(config, database, problems);
+    }
+
+    /// <summary>Only a warning, because the database may need no password.</summary>
+    private static void CheckHealthCheckPassword(DcpConfig config, DatabaseConfig database, EntryProblems problems)
+    {
+        if (database.Check is not { Method.Kind: CheckKind.Query, Password: null, User: { } user })
+            return;
+        var mayUseCertificate = config.Pooler.ServerTlsCertFile.Length > 0;
+        var hasOnlySecret = config.Secrets.Find(user) is { } secret
+            ? secret.Kind == SecretKind.Scram
+            : GlobalChecks.UsesAuthQuery(config);
+        if (hasOnlySecret && !mayUseCertificate && LacksPassword(database, user))
+            problems.Warning(
+                $"dcp has no plain-text password for check_user \"{user}\", so it cannot notice a promotion until that "
+                    + "user has logged in; set check_password unless the database trusts dcp"
+            );
     }
 
     private static void CheckTargets(DatabaseConfig database, EntryProblems problems)

@@ -98,10 +98,14 @@ internal static class DatabaseTargets
     /// <summary>Records that a server has reported its host to be a standby or a primary.</summary>
     internal static void OnRoleReported(ServerConnection server)
     {
-        if (server is not { TargetState: { } targetState, InRecovery: { } inRecovery })
-            return;
+        if (server is { TargetState: { } targetState, InRecovery: { } inRecovery })
+            OnRoleReported(server.Pool, targetState, inRecovery);
+    }
+
+    internal static void OnRoleReported(Pool pool, TargetState targetState, bool inRecovery)
+    {
         TargetRole role = new(inRecovery, targetState.Role?.ReadOnly ?? false);
-        ApplyHostInfo(server.Pool.PoolSet, server.Pool.Database, targetState, new HostInfo(role));
+        ApplyHostInfo(pool.PoolSet, pool.Database, targetState, new HostInfo(role));
     }
 
     /// <summary>
@@ -161,10 +165,16 @@ internal static class DatabaseTargets
         var credentials = entry.Check.Password is { } password
             ? new ServerCredentials(user, password)
             : PoolCredentials.Resolve(pools.Registry.Config, database, user, null);
+        if (entry.Check.Password is null && credentials.Secret is { Verifier: not null } or { IsEmpty: true })
+            credentials = credentials with
+            {
+                Keys = database.Pools.All.FirstOrDefault(pool => pool.User.Name == user)?.ScramKeys,
+            };
         return DatabaseLogin.For(database.Config, pools.Registry.ServerTls, credentials).ForMonitoring() with
         {
             DbName = entry.Check.DbName ?? database.Config.DbName,
             MayLackDatabase = database.Config.IsAutoCreated,
+            MayLackPassword = entry.Check.Password is null,
         };
     }
 }

@@ -6,11 +6,15 @@ namespace Dcp.Server.Pools;
 /// </summary>
 internal static class Demotion
 {
+    /// <summary>True if the body of an ErrorResponse rejects a write (25006).</summary>
+    internal static bool IsRejectedWrite(ReadOnlySpan<byte> errorBody) => errorBody.IndexOf("\0C25006\0"u8) >= 0;
+
     /// <summary>
-    /// True if the body of an ErrorResponse rejects a write (25006), and no host of the database would accept it.
+    /// True if the server rejects a write, and no other host of the database would accept it. The server's own address
+    /// may already lead to the new primary.
     /// </summary>
     internal static bool IsIndicatedBy(ServerConnection server, ReadOnlySpan<byte> errorBody) =>
-        errorBody.IndexOf("\0C25006\0"u8) >= 0
+        IsRejectedWrite(errorBody)
         && server.Pool.Database.Targets is { } targets
-        && targets.States.All(target => target.Role is { InRecovery: true });
+        && targets.States.All(target => target == server.TargetState || target.Role is { InRecovery: true });
 }

@@ -35,6 +35,8 @@ internal static class WelcomeStage
             session.LoginValues.SuperuserValue,
             inRecovery: AdvertisedRole.IsStandby(session.Pool!.Database)
         );
+        if (session.ToClient.IsReportedStandby)
+            SwitchoverProbe.OnStandbyAdvertised(session.Pool);
         session.Counters.ClientLogins++;
         session.Counters.Latencies.Record(LatencyKind.Login, session.Reactor.Now - session.ConnectedAt);
         session.Connection.Flush();

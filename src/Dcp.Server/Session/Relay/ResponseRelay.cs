@@ -341,6 +341,8 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
     private RelayResult HandleResponse(ServerConnection server, BackendCode code, ReadOnlySpan<byte> body)
     {
         EndedWithError = code == BackendCode.ErrorResponse;
+        if (EndedWithError && server.InRecovery == true && Demotion.IsRejectedWrite(body))
+            SwitchoverProbe.OnWriteRejected(server);
         if (EndedWithError && server.InRecovery == true && !IsReportedStandby)
             SawPrimaryDemoted |= Demotion.IsIndicatedBy(server, body);
         if (EndedWithError && NeedsErrorRewrite(_failedRequest) && !body.IsEmpty)

@@ -26,6 +26,9 @@ internal sealed partial record DatabaseLogin(ServerCredentials Credentials, stri
     /// </summary>
     internal bool MayLackDatabase { get; init; }
 
+    /// <summary>The check has no password of its own. A target that asks for one that dcp lacks is up.</summary>
+    internal bool MayLackPassword { get; init; }
+
     /// <summary>The login continues without the user's certificate, to find out whether the host answers.</summary>
     internal bool MayLackCertificate { get; private init; }
 
@@ -52,12 +55,18 @@ internal sealed partial record DatabaseLogin(ServerCredentials Credentials, stri
     /// <summary>A check's result after a failed login.</summary>
     internal CheckResult ToCheckResult(LoginFailure failure)
     {
-        // dcp has no password, or only a hash that the target's method cannot use.
-        if (failure.Reason is not null)
+        // dcp has no password, or only a hash that the target's method cannot use, or the keys of an old password.
+        if (
+            failure.Reason is not null
+            || (MayLackPassword && Credentials.Keys is not null && failure.SqlState == SqlState.InvalidPassword)
+        )
             return CheckResult.Fail(
                 "L7STS",
                 $"user \"{Credentials.User}\" needs a plain-text password: set check_password"
-            );
+            ) with
+            {
+                LacksPassword = MayLackPassword,
+            };
         var (sqlState, message) = (failure.ServerError?.SqlState, failure.ServerError?.Message ?? failure.Message);
         return MayLackDatabase && sqlState == SqlState.InvalidCatalogName
             ? CheckResult.Pass("L7OK", message) with

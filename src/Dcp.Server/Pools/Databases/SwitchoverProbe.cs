@@ -1,0 +1,63 @@
+using Dcp.Server.Config;
+using Dcp.Server.Targets;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Pools;
+
+/// <summary>
+/// Finds out whether an address that led to a standby now leads to a primary, as a proxy's does after a switchover.
+/// Open servers stay on the standby, so only a new connection can tell. Any thread.
+/// </summary>
+internal static class SwitchoverProbe
+{
+    /// <summary>Limits the logins that the clients of a real standby cause.</summary>
+    private static readonly TimeSpan s_minInterval = TimeSpan.FromSeconds(3);
+
+    /// <summary>A client that needs a primary leaves as soon as it learns this, without trying a write.</summary>
+    internal static void OnStandbyAdvertised(Pool pool)
+    {
+        foreach (var target in pool.Database.Targets?.States ?? [])
+            Start(pool, target);
+    }
+
+    /// <summary>A server in recovery has rejected a write.</summary>
+    internal static void OnWriteRejected(ServerConnection server)
+    {
+        if (server.TargetState is { } target)
+            Start(server.Pool, target);
+    }
+
+    private static void Start(Pool pool, TargetState target)
+    {
+        // An entry that requires a role checks it at each login, and a standby's own pool is meant to be there.
+        if (
+            pool.Database is { Config.SessionAttrs: SessionAttrs.Any, Parent: null }
+            && !pool.Constraints.IsPaused
+            && target is { IsAvailable: true, EndPoint: not null }
+            && target.TryBeginSwitchoverProbe(s_minInterval)
+        )
+            pool.Reactors[0].Post(() => _ = pool.PoolSet.Log.WatchAsync(RunAsync(pool, target), target.Name));
+    }
+
+    private static async Task RunAsync(Pool pool, TargetState target)
+    {
+        var (session, _) = await SideConnection.OpenAsync(
+            pool,
+            pool.Reactors[0],
+            target.Entry.Target,
+            target.EndPoint!
+        );
+        using (session)
+        {
+            if (session is not { IsStandby: false })
+                return;
+        }
+
+        foreach (var other in pool.Database.Pools.All)
+            other.Drain(
+                server => server.TargetState == target && server is ServerConnection { InRecovery: true },
+                CloseReason.HostHasWrongRole
+            );
+        DatabaseTargets.OnRoleReported(pool, target, inRecovery: false);
+    }
+}
