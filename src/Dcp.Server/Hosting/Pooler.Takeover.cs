@@ -26,6 +26,9 @@ internal sealed partial class Pooler
     internal async Task TakeOverAsync(ITakeoverReceiver takeover, PidFile pidFile)
     {
         await takeover.State.ApplyAsync(Host.Pools, Frontends);
+        if (takeover.OldProcess is { } oldProcess)
+            await oldProcess.ShareLimitsAsync(Host.Pools);
+        _activator.OpenForcedUserPools();
         TaskCompletionSource accepting = new(TaskCreationOptions.RunContinuationsAsynchronously);
         (OldProcess, AcceptingTask) = (takeover.OldProcess, accepting.Task);
         takeover.Begin(Host, () => BeginAccepting(accepting), pidFile.Rewrite);

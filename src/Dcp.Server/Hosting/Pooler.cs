@@ -204,7 +204,8 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
         var firstReactor = _transport.Reactors[0];
         firstReactor.Post(OnHeartbeat);
         Host.Pools.ConfigureTargets();
-        _activator.OpenForcedUserPools();
+        if (!SharesSockets)
+            _activator.OpenForcedUserPools();
         _cluster?.Start();
     }
 
@@ -324,18 +325,6 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             await _cluster.DisposeAsync();
         _takeoverSender?.Dispose();
     }
-
-    internal static ListenSettings GetListenOptions(PoolerSettings settings) =>
-        new()
-        {
-            Backlog = settings.ListenBacklog,
-            ReusePort = settings.SoReusePort,
-            DeferAccept = settings.TcpDeferAccept,
-            UnixGroupId =
-                settings.UnixSocketGroup.Length > 0 ? SystemAccount.GetGroupId(settings.UnixSocketGroup) : null,
-            UnixMode = (UnixFileMode)settings.UnixSocketMode,
-            SocketSettings = SocketOptions.From(settings),
-        };
 
     private void OnConnectionFailed(Connection connection, Exception exception) =>
         Log.InternalError(

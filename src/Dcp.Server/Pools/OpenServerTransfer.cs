@@ -29,9 +29,21 @@ internal static class OpenServerTransfer
     /// </summary>
     internal static void Adopt(this Pool pool, ServerConnection server)
     {
+        pool.PoolSet.OldServerSlots?.OnAdopted(pool);
         pool.WithLock(scheduler => scheduler.Adopt(server));
         pool.Constraints.ForceAcquire();
         pool.PoolSet.Log.ServerConnected(server.LogName, server.LocalAddress);
+    }
+
+    /// <summary>
+    /// Leaves slots under the shared limits, and a part of the pool's size, to old processes. The pool keeps one server
+    /// that is not pinned. Any thread.
+    /// </summary>
+    internal static void HoldForOldServers(this Pool pool, int slotCount, int sizeCount)
+    {
+        var pinnedCount = Math.Max(0, pool.Snapshot().PinnedCount - pool.Constraints.OverflowCount);
+        pool.Constraints.SetOldCounts(slotCount, OldServerSlots.GetAllowance(pool.Size, sizeCount, 0, pinnedCount));
+        pool.ApplySize();
     }
 
     /// <summary>

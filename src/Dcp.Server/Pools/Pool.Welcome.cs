@@ -136,19 +136,6 @@ internal sealed partial class Pool
                 : request.Overrides.Without(ApplicationNameKey);
     }
 
-    /// <summary>Logs once which settings are useful for a database that turns out to be CockroachDB.</summary>
-    private void LogFlavor(ServerConnection server)
-    {
-        if (
-            Database.DetectedDialect == Dialect.CockroachDb
-            || Database.Config.Flavor != Flavor.Auto
-            || server.Dialect != Dialect.CockroachDb
-        )
-            return;
-        Database.DetectedDialect = Dialect.CockroachDb;
-        PoolSet.Log.CockroachDetected(Database.Name);
-    }
-
     private void ClearStartupCache()
     {
         _overridesByStartup.Clear();

@@ -280,7 +280,7 @@ internal sealed partial class Pool
     {
         WithLock(scheduler => scheduler.OnLoggedIn(server));
         PoolSet.Log.ServerConnected(server.LogName, server.LocalAddress);
-        LogFlavor(server);
+        ServerLogin.LogFlavor(server);
     }
 
     /// <summary>
@@ -382,10 +382,18 @@ internal sealed partial class Pool
             (_autoSizer ??= new PoolAutoSizer(bounds)).Update(this, bounds);
         else
             _autoSizer = null;
-        WithLock(scheduler =>
-            scheduler.SetAutoSize(_autoSizer?.Size ?? 0, _autoSizer?.MaxOpen ?? 0, Constraints.ExtraCount)
-        );
+        ApplySize();
     }
+
+    /// <summary>Passes the current size on to the scheduler. Any thread.</summary>
+    internal void ApplySize() =>
+        WithLock(scheduler =>
+            scheduler.SetAutoSize(
+                _autoSizer?.Size ?? 0,
+                _autoSizer?.MaxOpen ?? 0,
+                Constraints.ExtraCount - Constraints.OldSizeCount
+            )
+        );
 }
 
 /// <summary>

@@ -31,6 +31,9 @@ internal sealed partial class PoolScheduler
     /// <summary>Maximum number of open servers, without the reserve; 0 for none.</summary>
     private int _maxOpen;
 
+    /// <summary>Number of servers that are allowed beyond the size. Negative while old processes use a part.</summary>
+    private int _extraCount;
+
     private long _nextIdleSequence;
 
     /// <summary>The earliest time to open a server for min_pool_size. Waiting clients have their own backoff.</summary>
@@ -70,7 +73,7 @@ internal sealed partial class PoolScheduler
             var hasCheck = value.EffectiveCheckQuery is not null;
             _checkDelay = hasCheck ? _time.ToClockTicks(value.ServerCheckDelay) : long.MaxValue;
             if (_maxInUse == 0)
-                _maxOpen = value.PoolSize;
+                _maxOpen = Adjust(value.PoolSize);
         }
     }
 
@@ -78,8 +81,13 @@ internal sealed partial class PoolScheduler
     /// <param name="size">Maximum number of servers in use.</param>
     /// <param name="maxOpen">Maximum number of open servers. It covers all probed sizes, so that probing opens and
     /// closes no server.</param>
-    internal void SetAutoSize(int size, int maxOpen, int overflow = 0) =>
-        (_maxInUse, _maxOpen) = size > 0 ? (size + overflow, maxOpen + overflow) : (0, _settings.PoolSize + overflow);
+    internal void SetAutoSize(int size, int maxOpen, int extraCount = 0)
+    {
+        _extraCount = extraCount;
+        (_maxInUse, _maxOpen) = (Adjust(size), Adjust(size > 0 ? maxOpen : _settings.PoolSize));
+    }
+
+    private int Adjust(int limit) => limit == 0 ? 0 : Math.Max(1, limit + _extraCount);
 
     /// <summary>The number of waiting clients, including those that want a server of their own.</summary>
     internal int WaitingCount => _queue.SharedCount + _queue.DedicatedCount;

@@ -138,7 +138,7 @@ internal sealed partial class ClientSession
     {
         if (Pool is not null)
         {
-            if (HasDisconnected)
+            if (HasDisconnected && CloseReason != CloseReason.TakenOver)
                 AbandonmentTracker.RecordAbandoned(this);
             ServerPool.AbandonWait(Waiter);
         }

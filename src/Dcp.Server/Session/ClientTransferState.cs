@@ -45,6 +45,15 @@ internal sealed record ClientTransferState
     /// <summary>The parameters at the end of the login.</summary>
     internal required ParameterValues LoginParameters { get; init; }
 
+    /// <inheritdoc cref="LoginValues.SuperuserValue"/>
+    internal string? LoginSuperuser { get; init; }
+
+    /// <summary>The value of is_superuser that the client was last sent; null if unknown.</summary>
+    internal string? ReportedSuperuser { get; init; }
+
+    /// <summary>The client was last told that it is on a standby.</summary>
+    internal bool IsReportedStandby { get; init; }
+
     /// <summary>The statements that the client has prepared by SQL.</summary>
     internal required IReadOnlyList<SqlPreparedStatement> SqlPrepared { get; init; }
 
@@ -116,7 +125,7 @@ internal sealed record ClientTransferState
             }
         );
         session.OnSqlPrepared(SqlPreparedStatements.From(SqlPrepared));
-        PoolAssigner.Assign(session, database);
+        PoolAssigner.Assign(session, database, isInherited: true);
         var hasStatements = Statements.Count + SqlPrepared.Count > 0;
         var mode = ModeChange.GetInherited(session.Mode, hasServer: serverDescriptor is not null, hasStatements);
         if (!HasPartialParameters)
@@ -142,8 +151,14 @@ internal sealed record ClientTransferState
         session.OnOverridesChanged(overrides, choosesRole: true);
         session.OnReported(Parameters.Where(name => !SettingNames.IsUnlisted(name)));
         session.OnLoggedIn(
-            new LoginValues(session.Pool!.ConnectQueryParameters.WithAll(startupValues), LoginParameters, null)
+            new LoginValues(
+                session.Pool!.ConnectQueryParameters.WithAll(startupValues),
+                LoginParameters,
+                LoginSuperuser
+            )
         );
+        session.ToClient.ReportedSuperuser = ReportedSuperuser;
+        session.ToClient.IsReportedStandby = IsReportedStandby;
         SessionStateTracker.RegisterInitialSettings(session);
         foreach (var name in CustomSettings)
             session.RecordSettingUse(name);

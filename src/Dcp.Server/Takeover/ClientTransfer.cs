@@ -30,6 +30,9 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
             CustomSettings = session.DefinedCustomSettings,
             Sequences = [.. session.Lease.Sequences.Values?.ByOid ?? []],
             LoginParameters = session.LoginValues.Overrides.WithAll(session.LoginValues.Reported),
+            LoginSuperuser = session.LoginValues.SuperuserValue,
+            ReportedSuperuser = session.ToClient.ReportedSuperuser,
+            IsReportedStandby = session.ToClient.IsReportedStandby,
             SqlPrepared = session.SqlPrepared.All,
             CancelKey = session.CancelKey.Value,
             CancelKeyTail = session.CancelKey.Tail,
@@ -81,8 +84,9 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
     /// Writes the fields that later versions added. They go at the end of the message, where an older process ignores
     /// them.
     /// </summary>
-    internal static void WriteExtensions(TransferWriter writer, ClientTransferState client)
+    internal void WriteExtensions(TransferWriter writer)
     {
+        var client = Client;
         writer.WriteText(client.Address?.ToString());
         writer.WriteText(client.CertificateName);
         writer.WriteText(client.Principal);
@@ -105,11 +109,16 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
             writer.WriteNumber(oid);
             writer.WriteNumber(value);
         }
+
+        writer.WriteText(client.LoginSuperuser);
+        writer.WriteText(client.ReportedSuperuser);
+        writer.WriteNumber(client.IsReportedStandby ? 1 : 0);
+        writer.WritePairs(Server?.ConnectQueryParameters?.Items.ToArray() ?? []);
     }
 
-    internal static ClientTransferState ReadExtensions(ref TransferReader reader, ClientTransferState client)
+    internal ClientTransfer ReadExtensions(ref TransferReader reader)
     {
-        client = client with
+        var client = Client with
         {
             Address =
                 !reader.IsAtEnd && IPEndPoint.TryParse(reader.ReadOptionalText() ?? "", out var address)
@@ -135,12 +144,17 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
         foreach (var statement in client.Statements)
             statements.Add(reader.IsAtEnd ? statement : ReadMeaning(ref reader, statement));
 
-        return client with
+        client = client with
         {
             SqlPrepared = prepared,
             Statements = statements,
             Sequences = reader.IsAtEnd ? [] : ReadSequences(ref reader),
+            LoginSuperuser = reader.IsAtEnd ? null : reader.ReadOptionalText(),
+            ReportedSuperuser = reader.IsAtEnd ? null : reader.ReadOptionalText(),
+            IsReportedStandby = !reader.IsAtEnd && reader.ReadNumber() != 0,
         };
+        var loginSettings = reader.IsAtEnd ? null : ParameterValues.From(reader.ReadPairs());
+        return new(client, UnreadInput, Server is null ? null : Server with { ConnectQueryParameters = loginSettings });
     }
 
     internal static ClientTransfer Read(ref TransferReader reader)
@@ -176,7 +190,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
         return values;
     }
 
-    private static ScramKeys? ReadKeys(ReadOnlySpan<byte> clientKey, ReadOnlySpan<byte> serverKey) =>
+    internal static ScramKeys? ReadKeys(ReadOnlySpan<byte> clientKey, ReadOnlySpan<byte> serverKey) =>
         clientKey.Length == ScramKeys.KeyLength && serverKey.Length == ScramKeys.KeyLength
             ? new ScramKeys(clientKey, serverKey)
             : null;

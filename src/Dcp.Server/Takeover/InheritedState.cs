@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Frontends;
 using Dcp.Server.Pools;
@@ -8,8 +9,8 @@ using Row = System.Collections.Generic.Dictionary<string, string>;
 namespace Dcp.Server.Takeover;
 
 /// <summary>
-/// The old process's state that keeps writes away from a database or a host: pauses, disabled databases, the states of
-/// hosts, and the timelines of primaries. It is read from the console, because every release has one.
+/// The old process's state that keeps writes away from a database or a host: pauses, disabled databases, the states and
+/// addresses of hosts, and the timelines of primaries. It is read from the console, because every release has one.
 /// </summary>
 /// <param name="databases">The rows of SHOW DATABASES.</param>
 /// <param name="targets">The rows of SHOW TARGETS.</param>
@@ -39,6 +40,7 @@ internal sealed class InheritedState(IReadOnlyList<Row> databases, IReadOnlyList
             pools.Log.Note($"takeover: database {database.Name} stays {(isPaused ? "paused" : "disabled")}");
         }
 
+        await ResolveHostsAsync(pools);
         foreach (var rows in targets.GroupBy(row => (Kind: row["kind"], Name: row["owner"])))
         {
             if (rows.Key.Kind == "frontend")
@@ -49,9 +51,34 @@ internal sealed class InheritedState(IReadOnlyList<Row> databases, IReadOnlyList
             else if (pools.Registry.FindOrCreate(rows.Key.Name) is { } database)
             {
                 ApplyHostStates(pools.GetTargets(database), rows);
-                await ApplyTimelinesAsync(pools, database, rows);
+                ApplyPrimaries(pools, database, rows);
             }
         }
+    }
+
+    /// <summary>
+    /// Gives each host its addresses, so that an inherited server finds its target. The old process still serves all
+    /// clients, so a slow name server delays none of them.
+    /// </summary>
+    private async Task ResolveHostsAsync(PoolSet pools)
+    {
+        var knownAddresses = targets
+            .Where(row => row["kind"] != "frontend" && IPEndPoint.TryParse(row["address"], out _))
+            .ToLookup(row => row["name"], row => IPEndPoint.Parse(row["address"]).Address);
+        var sets = databases
+            .Where(row => row["name"] != DcpConfig.ConsoleDatabase)
+            .Select(row => pools.Registry.FindOrCreate(row["name"]))
+            .OfType<Database>()
+            .Select(pools.GetTargets)
+            .ToList();
+        var unresolved = sets.SelectMany(set => set.States).Where(state => state.EndPoint is null);
+        foreach (var host in unresolved.Select(state => state.Entry.Target).Distinct())
+        {
+            if (knownAddresses[host.Host].Union(knownAddresses[$"{host}"]).ToArray() is [_, ..] addresses)
+                pools.Resolver.Inherit(host.Host, addresses);
+        }
+
+        await Task.WhenAll(sets.Select(set => set.RefreshAddressesAsync()));
     }
 
     /// <remarks>
@@ -83,10 +110,10 @@ internal sealed class InheritedState(IReadOnlyList<Row> databases, IReadOnlyList
         }
     }
 
-    private static async Task ApplyTimelinesAsync(PoolSet pools, Database database, IEnumerable<Row> rows)
+    private static void ApplyPrimaries(PoolSet pools, Database database, IEnumerable<Row> rows)
     {
         var set = pools.GetTargets(database);
-        var primaries = rows.Where(row => set.RequiresRole && row["role"] is "primary" or "read-only").ToList();
+        var primaries = rows.Where(row => row["role"] is "primary" or "read-only").ToList();
 
         // Primaries that serve side by side are separate systems, whose identifiers dcp does not show up to 0.3.
         if (
@@ -97,12 +124,9 @@ internal sealed class InheritedState(IReadOnlyList<Row> databases, IReadOnlyList
             return;
         foreach (var row in primaries)
         {
-            await set.RefreshAddressesAsync();
-            if (
-                !uint.TryParse(row.GetValueOrDefault("timeline"), CultureInfo.InvariantCulture, out var timeline)
-                || Find(set, row) is not { HostInfo: null, AdminState: not AdminState.Maint } target
-            )
+            if (Find(set, row) is not { HostInfo: null, AdminState: not AdminState.Maint } target)
                 continue;
+            _ = uint.TryParse(row.GetValueOrDefault("timeline"), CultureInfo.InvariantCulture, out var timeline);
             TargetRole role = new(InRecovery: false, ReadOnly: row["role"] == "read-only");
             var systemId = row.GetValueOrDefault("system_id") is { Length: > 0 } id ? id : null;
             DatabaseTargets.ApplyHostInfo(pools, database, target, new HostInfo(role, timeline, systemId));

@@ -14,7 +14,8 @@ namespace Dcp.Server.Takeover;
 /// </summary>
 /// <param name="console">For commands that return at once.</param>
 /// <param name="pauseConsole">For PAUSE, which waits. RESUME or KILL on the other console ends that wait.</param>
-internal sealed class OldProcess(int processId, OldProcessConsole console, OldProcessConsole pauseConsole) : IDisposable
+internal sealed class OldProcess(OldProcessMonitor monitor, OldProcessConsole console, OldProcessConsole pauseConsole)
+    : IDisposable
 {
     /// <summary>The time that an eviction leaves for open transactions.</summary>
     internal static readonly TimeSpan EvictionGrace = TimeSpan.FromSeconds(10);
@@ -23,6 +24,9 @@ internal sealed class OldProcess(int processId, OldProcessConsole console, OldPr
     /// A pause keeps sessions from moving, so they get this long, unless the operator gives a command.
     /// </summary>
     private static readonly TimeSpan s_handoverTime = TimeSpan.FromSeconds(3);
+
+    /// <summary>Most servers arrive within this time, so no limit is exceeded before.</summary>
+    private static readonly TimeSpan s_transferTime = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_idleInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_busyInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeProvider s_clock = TimeProvider.System;
@@ -39,24 +43,36 @@ internal sealed class OldProcess(int processId, OldProcessConsole console, OldPr
     private Task? _runTask;
     private volatile Round _lastRound = new(0, [], s_clock.GetTimestamp());
     private long _lastTicket;
+    private long _countedAt;
 
-    internal int ProcessId => processId;
+    internal int ProcessId => monitor.ProcessId;
+
+    internal OldProcessMonitor Monitor => monitor;
 
     internal bool HasExited => _runTask is { IsCompleted: true };
 
     internal bool IsUnresponsive =>
         !HasExited && s_clock.GetElapsedTime(_lastRound.EndedAt) > TransferLink.ResponseTimeout;
 
+    /// <summary>Counts the old process's servers, before this process opens any.</summary>
+    internal Task ShareLimitsAsync(PoolSet pools)
+    {
+        pools.OldServerSlots = monitor.Slots;
+        return monitor.CountAsync(pools);
+    }
+
     /// <param name="movedDatabases">The databases that have moved with the takeover itself.</param>
     /// <param name="linkClosed">Completes when the takeover's channel has closed.</param>
-    internal void Start(PoolSet pools, IEnumerable<string> movedDatabases, Task linkClosed)
+    /// <param name="handoverBegun">Completes when the old process has given up its idle servers.</param>
+    internal void Start(PoolSet pools, IEnumerable<string> movedDatabases, Task linkClosed, Task handoverBegun)
     {
         foreach (var name in movedDatabases)
             Evict(name, EvictionGrace);
         console.SetTimeout(TimeSpan.Zero);
         pauseConsole.SetTimeout(TimeSpan.Zero);
         _lastRound = new Round(0, [], s_clock.GetTimestamp());
-        _runTask = Task.WhenAll(pools.Log.WatchAsync(RunAsync(pools), "takeover"), linkClosed);
+        _runTask = Task.WhenAll(pools.Log.WatchAsync(RunAsync(pools, handoverBegun), "takeover"), linkClosed);
+        _ = pools.Log.WatchAsync(WatchAsync(pools, _runTask), "takeover");
     }
 
     /// <summary>Queues a command that returns at once.</summary>
@@ -105,17 +121,56 @@ internal sealed class OldProcess(int processId, OldProcessConsole console, OldPr
         _wakeUp.Dispose();
     }
 
-    private async Task RunAsync(PoolSet pools)
+    /// <summary>Divides the limits and lists the problem until the exit, even if the old process freezes.</summary>
+    private async Task WatchAsync(PoolSet pools, Task exit)
+    {
+        var startedAt = s_clock.GetTimestamp();
+        OldProcessReporter reporter = new(pools.Log);
+        while (true)
+        {
+            await exit.WaitAsync(s_transferTime, s_clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (exit.IsCompleted)
+                break;
+            monitor.Slots.MayExceedLimits = true;
+            monitor.Slots.Apply();
+            if (s_clock.GetElapsedTime(startedAt) >= s_handoverTime)
+                reporter.Report(monitor.Pools, monitor.Slots);
+        }
+
+        await monitor.ReleaseAsync(s_clock);
+        pools.OldServerSlots = null;
+        reporter.Report([], monitor.Slots);
+    }
+
+    /// <summary>Counts the old servers until the next round is due, or the operator gives a command.</summary>
+    private async Task CountUntilNextRoundAsync(PoolSet pools, TimeSpan delay)
+    {
+        var startedAt = s_clock.GetTimestamp();
+        do
+        {
+            if (s_clock.GetElapsedTime(_countedAt) < monitor.Interval)
+                continue;
+            await monitor.CountAsync(pools);
+            _countedAt = s_clock.GetTimestamp();
+
+            // On this console, so that it cannot overtake the operator's own SET TARGET.
+            await monitor.RetryLoginsAsync();
+        } while (!await _wakeUp.WaitAsync(s_busyInterval) && s_clock.GetElapsedTime(startedAt) < delay);
+    }
+
+    private async Task RunAsync(PoolSet pools, Task handoverBegun)
     {
         var firstConfig = pools.Registry.Config;
         try
         {
-            await _wakeUp.WaitAsync(s_handoverTime);
+            await handoverBegun;
+            await monitor.CloseUnusedServersAsync();
+            await CountUntilNextRoundAsync(pools, s_handoverTime);
             await DisconnectOtherConsolesAsync();
             while (true)
             {
                 await RunRoundAsync(pools, firstConfig);
-                await _wakeUp.WaitAsync(_lastRound.Pending.Count > 0 ? s_busyInterval : s_idleInterval);
+                await CountUntilNextRoundAsync(pools, _lastRound.Pending.Count > 0 ? TimeSpan.Zero : s_idleInterval);
             }
         }
         catch (Exception exception) when (exception is IOException or ObjectDisposedException)

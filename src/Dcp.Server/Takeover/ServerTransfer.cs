@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
+using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Takeover;
@@ -26,6 +27,9 @@ internal sealed record ServerTransfer(
     byte[] UnreadInput
 )
 {
+    /// <summary>The settings of the server's login; null if the other process has not sent them.</summary>
+    internal ParameterValues? ConnectQueryParameters { get; init; }
+
     /// <summary>Captures a server's state. On its reactor, while its connection is being handed over.</summary>
     internal static ServerTransfer Capture(ServerConnection server, ReadOnlySpan<byte> input) =>
         new(
@@ -33,14 +37,17 @@ internal sealed record ServerTransfer(
             server.Pool.User.Name,
             server.Target!,
             server.EndPoint!,
-            server.LoginParameters,
+            [.. server.LoginParameters.Select(parameter => WithCurrentRole(parameter, server))],
             server.Parameters,
             server.ProcessId,
             server.CancelKey.ToArray(),
             server.Reactor.Elapsed(server.ConnectedAt, server.Reactor.Now),
             server.Statements.Count > 0 || server.SqlPrepared.Count > 0,
             input.ToArray()
-        );
+        )
+        {
+            ConnectQueryParameters = server.ConnectQueryParameters,
+        };
 
     internal void Write(TransferWriter writer)
     {
@@ -94,22 +101,49 @@ internal sealed record ServerTransfer(
         ServerConnection server = new(pool, connection.Reactor);
         server.OnConnected(connection, Target, EndPoint, TlsNames.Describe(connection));
         server.OnLoggedIn(LoginParameters, ProcessId, CancelKey);
-        if (!LoginSettings.MayExist(server))
-            server.OnAccepted();
+        server.OnLoginSettingsRead(ConnectQueryParameters ?? ParameterValues.Empty);
         server.OnTakenOver(Age, Parameters);
         if (isIdle)
             server.Residue.DisownSequences();
+
+        // From here on, a change of the pool or its hosts finds the server.
+        pool.Adopt(server);
         if (targetState is null)
             server.MarkForClose(CloseReason.HostRemoved);
         else
-            server.HoldTarget(targetState);
-        if (targetState is { IsAvailable: false })
-            server.MarkForClose(CloseReason.HostDrained);
+            JoinTarget(server, targetState);
+        if (ConnectQueryParameters is not null || !LoginSettings.MayExist(server))
+            server.OnAccepted();
         if (pool.Constraints.IsPaused)
             server.MarkForClose(CloseReason.Paused);
-        pool.Adopt(server);
         return server;
     }
+
+    private static void JoinTarget(ServerConnection server, TargetState target)
+    {
+        // The address has led to a primary since the server's last report, which says nothing about the host any more.
+        if (server.InRecovery == true && target.Role is { InRecovery: false })
+        {
+            server.HoldTarget(target);
+            server.MarkForClose(CloseReason.HostHasWrongRole);
+            return;
+        }
+
+        ServerLogin.JoinTarget(server, target);
+        var database = server.Pool.Database;
+        var hosts = server.Pool.PoolSet.GetTargets(database).States;
+        if (DrainDecision.Decide(target, hosts, database.Config.SessionAttrs).Reason is { } reason)
+            server.MarkForClose(reason);
+    }
+
+    /// <summary>The host may have been promoted since the login, and reports that only once.</summary>
+    private static KeyValuePair<string, string> WithCurrentRole(
+        KeyValuePair<string, string> parameter,
+        ServerConnection server
+    ) =>
+        parameter.Key == TargetRole.HotStandbyParameter && server.InRecovery == false
+            ? new(parameter.Key, "off")
+            : parameter;
 
     private static EndPoint ReadEndPoint(AddressFamily family, ReadOnlySpan<byte> bytes)
     {

@@ -25,6 +25,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
 
     private readonly TransferLink _link;
     private readonly TaskCompletionSource _linkClosed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _handoverBegun = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private HashSet<string> _movedDatabases = [];
     private SessionHost? _host;
     private Action? _startAccepting;
@@ -71,7 +72,8 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     private async Task OpenConsolesAsync(PoolerSettings settings)
     {
         var console = await OpenAsync();
-        OldProcess = new OldProcess(OldProcessId.GetValueOrDefault(), console, await OpenAsync());
+        var monitor = await OldProcessMonitor.CreateAsync(OldProcessId.GetValueOrDefault(), console);
+        OldProcess = new OldProcess(monitor, console, await OpenAsync());
         State = new InheritedState(await console.RunAsync("SHOW DATABASES"), await console.RunAsync("SHOW TARGETS"));
 
         async Task<OldProcessConsole> OpenAsync() =>
@@ -117,7 +119,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         host.CancelInOldProcess = ForwardCancel;
         _link.Send(TransferKind.Go, TlsConnection.CanImport ? s_supportsTlsBody : []);
         _movedDatabases = State.FindMoved(host.Registry.Config);
-        OldProcess?.Start(host.Pools, _movedDatabases, _linkClosed.Task);
+        OldProcess?.Start(host.Pools, _movedDatabases, _linkClosed.Task, _handoverBegun.Task);
 
         // The old process may keep clients for days. If it freezes now, new clients must not wait for it.
         _link.SetReceiveTimeout(TimeSpan.Zero);
@@ -191,6 +193,8 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
                     PasswordTransfer.Restore(_host!.Pools, message.Body);
                 else if (message.Kind == TransferKind.SequenceCalls)
                     AdoptSequenceCalls(new(message.Body));
+                else if (message.Kind == TransferKind.ScramKeys)
+                    AdoptScramKeys(new(message.Body));
                 else if (message.Kind == TransferKind.StoppedAccepting)
                     StartAccepting();
                 else if (message.Kind == TransferKind.Cancel)
@@ -217,7 +221,11 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         );
     }
 
-    private void StartAccepting() => Interlocked.Exchange(ref _startAccepting, null)?.Invoke();
+    private void StartAccepting()
+    {
+        if (_handoverBegun.TrySetResult())
+            _startAccepting!();
+    }
 
     private Reactor NextReactor() => _host!.Reactors[_reactorRotation.Next(_host.Reactors.Count)];
 
@@ -263,11 +271,24 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         }
 
         server.OnAccepted();
-        server.Pool.Return(server);
+        if (await ServerLogin.LoadSchemaAsync(server) is { } failure)
+            server.Pool.Discard(server, failure.Error.Reason);
+        else
+            server.Pool.Return(server);
     }
 
     private void AdoptSequenceCalls(TransferReader reader) =>
         FindPool(reader.ReadText(), reader.ReadText())?.Sequences.OnCalls((SequenceCalls)reader.ReadNumber());
+
+    private void AdoptScramKeys(TransferReader reader)
+    {
+        if (
+            FindPool(reader.ReadText(), reader.ReadText()) is { } pool
+            && ClientTransfer.ReadKeys(reader.ReadBytes(), reader.ReadBytes()) is { } keys
+            && PoolCredentials.ShouldInherit(pool, keys)
+        )
+            pool.ScramKeys = keys;
+    }
 
     private Pool? FindPool(string name, string user) =>
         !_movedDatabases.Contains(name) && _host!.Registry.FindOrCreate(name) is { } database
@@ -287,7 +308,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         var movedServer = transfer.Server is { UnreadInput: var input }
             ? new MovedConnection(_link.TakeDescriptor(), input, serverTls)
             : null;
-        transfer = transfer with { Client = ClientTransfer.ReadExtensions(ref reader, transfer.Client) };
+        transfer = transfer.ReadExtensions(ref reader);
         _clientCount++;
         var reactor = NextReactor();
         reactor.Post(() =>
@@ -308,6 +329,8 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     {
         ServerConnection? server = null;
         movedServer.Attach(reactor, connection => server = transfer.Restore(session.Pool, connection, isIdle: false));
+        if (session.ToClient.ReportedSuperuser is { } superuser)
+            server?.OnParameterStatus(ParameterValues.SuperuserParameter, superuser);
         if (_movedDatabases.Contains(transfer.Database))
             server?.MarkForClose(CloseReason.ConfigurationChanged);
         return server;

@@ -97,9 +97,10 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
         TransferPassword(new(session.DatabaseName, session.UserName));
         TransferSequenceCalls(session.Pool!);
         TransferWriter body = new();
-        new ClientTransfer(clientState, movedClient.UnreadInput, detachedServer?.Transfer).Write(body);
+        ClientTransfer transfer = new(clientState, movedClient.UnreadInput, detachedServer?.Transfer);
+        transfer.Write(body);
         MovedConnection.WriteTls(body, movedClient.Tls, detachedServer?.MovedConnection.Tls);
-        ClientTransfer.WriteExtensions(body, clientState);
+        transfer.WriteExtensions(body);
         Enqueue(
             new OutgoingMessage(
                 TransferKind.Client,
@@ -220,7 +221,11 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
         foreach (var name in _host.Pools.VerifiedPasswords.Names)
             TransferPassword(name);
         foreach (var pool in _host.Pools.All)
+        {
+            TransferScramKeys(pool);
             TransferSequenceCalls(pool);
+        }
+
         Enqueue(new OutgoingMessage(TransferKind.StoppedAccepting, new TransferWriter(), []));
         foreach (var pool in _host.Pools.All)
             TransferIdleServers(pool);
@@ -258,6 +263,19 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
     {
         if (PasswordTransfer.Capture(_host.Pools, name) is { } body)
             Enqueue(new OutgoingMessage(TransferKind.Password, body, []));
+    }
+
+    private void TransferScramKeys(Pool pool)
+    {
+        if (pool is not { ScramKeys: { } keys, Database.Parent: null })
+            return;
+
+        TransferWriter body = new();
+        body.WriteText(pool.Database.Name);
+        body.WriteText(pool.User.Name);
+        body.WriteBytes(keys.ClientKey);
+        body.WriteBytes(keys.ServerKey);
+        Enqueue(new OutgoingMessage(TransferKind.ScramKeys, body, []));
     }
 
     private void TransferSequenceCalls(Pool pool)

@@ -44,4 +44,7 @@ internal enum TransferKind : byte
 
     /// <summary>A pool whose clients call lastval or currval. An older process ignores it.</summary>
     SequenceCalls = (byte)'q',
+
+    /// <summary>The SCRAM keys of a pool, which health checks borrow. An older process ignores them.</summary>
+    ScramKeys = (byte)'k',
 }

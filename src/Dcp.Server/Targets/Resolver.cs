@@ -70,6 +70,13 @@ internal sealed class Resolver(
         return Array.ConvertAll(cached.Addresses ?? [], EndPoint (resolved) => new IPEndPoint(resolved, target.Port));
     }
 
+    /// <summary>Records the addresses that another process last knew. They are used only if a lookup fails.</summary>
+    internal void Inherit(string name, IPAddress[] addresses)
+    {
+        var expiredAt = clock.GetTimestamp() - (long)((MaxTtl.TotalSeconds + 1) * clock.TimestampFrequency);
+        _cache.TryAdd(name, (addresses, expiredAt));
+    }
+
     private async Task WaitForLookupAsync(string name)
     {
         var lookupTask = _pendingLookups.GetOrAdd(name, key => new Lazy<Task>(() => LookUpAsync(key))).Value;

@@ -90,20 +90,14 @@ internal sealed partial class TargetSet
         }
     }
 
-    /// <summary>Counts an existing connection. Null if the set has no such target.</summary>
+    /// <summary>Counts an existing connection. Null if the set has no such target at that address.</summary>
     internal TargetState? AcquireExisting(Config.Target target, System.Net.EndPoint endPoint)
     {
         lock (_gate)
         {
-            TargetState? found = null;
-            foreach (var targetState in _states)
-            {
-                if (targetState.Entry.Target != target)
-                    continue;
-                if (found is null || Equals(targetState.EndPoint, endPoint))
-                    found = targetState;
-            }
-
+            var found = Array.Find(_states, state =>
+                state.Entry.Target == target && (target.IsUnix || endPoint.Equals(state.EndPoint))
+            );
             if (found is not null)
                 RecordConnection(found);
             return found;

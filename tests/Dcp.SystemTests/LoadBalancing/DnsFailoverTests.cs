@@ -10,21 +10,15 @@ public sealed class DnsFailoverTests : IDisposable
 {
     private const string HostName = "db.test.example";
 
-    private readonly string _directory = Directory.CreateTempSubdirectory("dcp-test-move-").FullName;
+    private readonly PrivateHosts _hosts = new();
 
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
+    public void Dispose() => _hosts.Dispose();
 
     [Fact]
     public async Task Servers_at_a_stale_DNS_address_are_replaced_and_no_client_notices()
     {
-        string[] namespaceArgs = ["--map-root-user", "--mount"];
-        Assert.SkipUnless(
-            (await Tool.RunAsync("unshare", [.. namespaceArgs, "true"])).ExitCode == 0,
-            "no mount namespace can be made here"
-        );
-        File.SetUnixFileMode(_directory, (UnixFileMode)0b111_101_101);
-        var hostsFile = Path.Combine(_directory, "hosts");
-        await WriteHostsFileAsync(hostsFile, "127.0.0.2");
+        await PrivateHosts.SkipIfUnavailableAsync();
+        _hosts.Set($"127.0.0.2 {HostName}");
         await using var server = await PostgresServer.StartAsync(
             new PostgresOptions
             {
@@ -34,32 +28,16 @@ public sealed class DnsFailoverTests : IDisposable
         );
         var config = PoolerConfig.For(server, ("pool_mode", "transaction"), ("dns_max_ttl", 1));
         config.Databases["app"] = $"host={HostName} port={server.Port} dbname=app";
-        await using var pooler = await DcpProcess.StartWithCommandAsync(config, command =>
-            [
-                "unshare",
-                .. namespaceArgs,
-                "sh",
-                "-c",
-                $"mount --bind {hostsFile} /etc/hosts && exec \"$0\" \"$@\"",
-                .. command,
-            ]
-        );
+        await using var pooler = await DcpProcess.StartWithCommandAsync(config, command => _hosts.Wrap(command));
         await using var client = await pooler.ConnectAsync();
         const string addressSql = "select host(inet_server_addr())";
         Assert.Equal("127.0.0.2", await client.ScalarAsync(addressSql));
 
-        await WriteHostsFileAsync(hostsFile, "127.0.0.3");
+        _hosts.Set($"127.0.0.3 {HostName}");
         await pooler.WaitForConsoleAsync("SHOW SERVERS", servers =>
             !servers.Contains("127.0.0.2", StringComparison.Ordinal)
         );
 
         Assert.Equal("127.0.0.3", await client.ScalarAsync(addressSql));
     }
-
-    private static Task WriteHostsFileAsync(string file, string address) =>
-        File.WriteAllTextAsync(
-            file,
-            $"127.0.0.1 localhost\n{address} {HostName}\n",
-            TestContext.Current.CancellationToken
-        );
 }

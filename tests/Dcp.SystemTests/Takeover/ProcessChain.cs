@@ -12,6 +12,9 @@ internal sealed class ProcessChain : IAsyncDisposable
 
     internal PoolerConfig Config { get; } = new();
 
+    /// <summary>The names that the processes resolve; null for those of the machine.</summary>
+    internal PrivateHosts? Hosts { get; set; }
+
     internal PoolerProcess First => _processes[0];
 
     internal PoolerProcess Current => _processes[^1];
@@ -22,7 +25,7 @@ internal sealed class ProcessChain : IAsyncDisposable
         var released = Environment.GetEnvironmentVariable("DCP_TEST_RELEASED");
         _processes.Add(
             await DcpProcess.StartWithCommandAsync(Config, command =>
-                File.Exists(released) ? [CopyReleased(released), .. command[1..]] : command
+                Wrap(File.Exists(released) ? [CopyReleased(released), .. command[1..]] : command)
             )
         );
     }
@@ -30,7 +33,9 @@ internal sealed class ProcessChain : IAsyncDisposable
     /// <summary>Restarts online, and returns when new connections reach the new process.</summary>
     internal async Task RestartAsync()
     {
-        _processes.Add(await DcpProcess.TakeOverAsync(Config, Current));
+        _processes.Add(
+            await DcpProcess.StartWithCommandAsync(Config, command => Wrap([.. command, "-R"]), Current.Port)
+        );
         await Current.WaitForLogAsync("takeover: accepting clients");
     }
 
@@ -40,8 +45,11 @@ internal sealed class ProcessChain : IAsyncDisposable
     {
         foreach (var process in _processes)
             await process.DisposeAsync();
+        Hosts?.Dispose();
         _directory.Dispose();
     }
+
+    private string[] Wrap(string[] command) => Hosts?.Wrap(command) ?? command;
 
     /// <summary>The pooler's account may have no access to the checkout.</summary>
     private string CopyReleased(string binary)

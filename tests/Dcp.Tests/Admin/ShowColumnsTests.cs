@@ -12,6 +12,8 @@ public sealed class ShowColumnsTests
     private const string BufferColumnList =
         " recv_pos:i pkt_pos:i pkt_remain:i send_pos:i send_remain:i pkt_avail:i send_avail:i";
 
+    private const string DcpPoolColumnList =
+        PoolColumnList + " pool_size:i cl_pinned:i sv_overflow:i sv_abandoned:i shedding:i cl_session:i";
     private const string PoolColumnList =
         "database user cl_active:i cl_waiting:i cl_active_cancel_req:i cl_waiting_cancel_req:i sv_active:i sv_active_cancel:i "
         + "sv_being_canceled:i sv_idle:i sv_used:i sv_tested:i sv_login:i maxwait:i maxwait_us:i pool_mode load_balance_hosts";
@@ -27,7 +29,7 @@ public sealed class ShowColumnsTests
     [InlineData("SERVERS", SocketColumnList)]
     [InlineData("SOCKETS", SocketColumnList + BufferColumnList)]
     [InlineData("ACTIVE_SOCKETS", SocketColumnList + BufferColumnList)]
-    [InlineData("POOLS", PoolColumnList + " pool_size:i cl_pinned:i sv_overflow:i sv_abandoned:i shedding:i")]
+    [InlineData("POOLS", DcpPoolColumnList)]
     [InlineData(
         "POOL_SIZES",
         "database user pool_size:i best:i least:i most:i phase xact_rate elasticity pressure signals changes:q"
@@ -69,8 +71,9 @@ public sealed class ShowColumnsTests
         "database server_assignment_count:n xact_count:n query_count:n bytes_received:n bytes_sent:n xact_time:n query_time:n wait_time:n "
             + "avg_client_parse_count:n avg_server_parse_count:n avg_bind_count:n avg_client_login_count:n"
     )]
+    [InlineData("OLD_POOLS", "pid:i version database user clients:i servers:i sv_pooled:i sv_wanted:i")]
     [InlineData("DCP_CLIENTS", SocketColumnList + " pinned")]
-    [InlineData("DCP_POOLS", PoolColumnList + " pool_size:i cl_pinned:i sv_overflow:i sv_abandoned:i shedding:i")]
+    [InlineData("DCP_POOLS", DcpPoolColumnList)]
     [InlineData(
         "DCP_STATS",
         "database total_server_assignment_count:n total_xact_count:n total_query_count:n total_received:n total_sent:n total_xact_time:n "
@@ -107,7 +110,7 @@ public sealed class ShowColumnsTests
         "database server_assignment_count:n xact_count:n query_count:n bytes_received:n bytes_sent:n xact_time:n query_time:n wait_time:n "
             + "avg_client_parse_count:n avg_server_parse_count:n avg_bind_count:n avg_client_login_count:n"
     )]
-    [InlineData("DCP_POOLS", PoolColumnList + " pool_size:i cl_pinned:i sv_overflow:i sv_abandoned:i shedding:i")]
+    [InlineData("DCP_POOLS", DcpPoolColumnList)]
     public Task In_PgBouncer_mode_only_its_columns_are_shown(string subject, string columns) =>
         AssertColumnsAsync("console_columns = pgbouncer", subject, columns);
 

@@ -37,6 +37,7 @@ public sealed class ShowTests
                 "0",
                 "0",
                 "0",
+                "0",
             ],
             pools.Rows[0]
         );
@@ -60,6 +61,7 @@ public sealed class ShowTests
                 "statement",
                 null,
                 "2",
+                "0",
                 "0",
                 "0",
                 "0",

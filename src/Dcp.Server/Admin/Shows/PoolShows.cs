@@ -76,6 +76,9 @@ internal sealed class PoolsShow(string name, bool asPgBouncer = false)
             p.Snapshot?.DetachedServers.Count ?? 0
         ),
         Flag("shedding", "1 while the pool sheds load", p => p.Snapshot?.IsShedding ?? false),
+        Int4("cl_session", "clients that are still in session pooling after a change of pool_mode", p =>
+            p.Pool?.Constraints.LeftoverSessionCount ?? 0
+        ),
     ];
 
     private protected override async ValueTask<IEnumerable<PoolRow>> GetRowsAsync(ConsoleContext context)

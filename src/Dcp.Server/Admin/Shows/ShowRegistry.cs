@@ -11,6 +11,7 @@ internal static class ShowRegistry
         new AddressesShow(),
         new PoolsShow("POOLS"),
         new PoolSizesShow(),
+        new OldPoolsShow(),
         new ClientsShow("CLIENTS"),
         new ServersShow(),
         new UsersShow(),

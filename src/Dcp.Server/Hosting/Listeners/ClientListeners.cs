@@ -118,7 +118,7 @@ internal sealed class ClientListeners(
     {
         try
         {
-            var options = InheritedSockets.Apply(endPoint, Pooler.GetListenOptions(getSettings())) with
+            var options = InheritedSockets.Apply(endPoint, ClientListenSettings.From(getSettings())) with
             {
                 StartsPaused = startsPaused,
                 UsesDescriptorReserve = endPoint is UnixDomainSocketEndPoint,

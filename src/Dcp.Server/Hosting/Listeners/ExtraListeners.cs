@@ -271,7 +271,7 @@ internal sealed class EntryListener(EntryAddress entryAddress, SessionHost host)
 
     public IReadOnlyList<BindAddress> Binds => [Address];
 
-    public ListenSettings ListenOptions => Pooler.GetListenOptions(host.Settings);
+    public ListenSettings ListenOptions => ClientListenSettings.From(host.Settings);
 
     public List<Listener> Listeners { get; } = [];
 

@@ -40,7 +40,7 @@ internal static class ListenAddresses
                 ExtraListeners.ResolveAsync(entryAddress.Title, [bind], failures)
             );
 
-        ListenSettings GetDefaultSettings() => Pooler.GetListenOptions(config.Pooler);
+        ListenSettings GetDefaultSettings() => ClientListenSettings.From(config.Pooler);
     }
 
     /// <summary>The addresses for <c>*</c>. A host may have no IPv6.</summary>

@@ -40,6 +40,9 @@ internal sealed class PoolSet(
 
     internal SharedLimitQueue LimitQueue { get; } = new(new PoolTime(reactors[0].Clock.TimestampFrequency));
 
+    /// <summary>Null unless an old process is still running after an online restart.</summary>
+    internal OldServerSlots? OldServerSlots { get; set; }
+
     internal SharedChecks HealthChecks { get; } = new();
 
     internal LagMonitors LagMonitors { get; } = new();
@@ -337,7 +340,7 @@ internal sealed class PoolSet(
     }
 
     /// <summary>The pools that share a limit with this one, itself included, if there is such a limit.</summary>
-    private static IEnumerable<Pool> GetPoolsSharingLimits(Pool pool) =>
+    internal static IEnumerable<Pool> GetPoolsSharingLimits(Pool pool) =>
         [
             .. pool.Database.ServerLimit.Max > 0 ? pool.Database.ActivePools.GetActive() : [],
             .. pool.User.ServerLimit.Max > 0 ? pool.User.ActivePools.GetActive() : [],

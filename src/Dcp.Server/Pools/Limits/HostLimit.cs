@@ -67,6 +67,16 @@ internal sealed class HostLimit
         }
     }
 
+    /// <summary>The limit without the free slots that are guaranteed to a database.</summary>
+    internal int UnreservedMax
+    {
+        get
+        {
+            lock (s_lock)
+                return TotalLimit.Count + _slots.FreeCount;
+        }
+    }
+
     private Database[] Databases
     {
         get

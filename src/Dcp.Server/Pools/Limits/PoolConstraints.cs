@@ -9,7 +9,7 @@ internal interface IPoolConstraints
     /// <summary>The number of servers that stay open when idle.</summary>
     int MinServers { get; }
 
-    /// <summary>More servers are open than a limit shared by all nodes or databases allows.</summary>
+    /// <summary>More servers are open than a limit shared by all nodes, processes or databases allows.</summary>
     bool IsLimitExceeded { get; }
 
     /// <summary>Acquires a slot for one more server. Returns null on success.</summary>
@@ -80,6 +80,31 @@ internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
     /// <summary>The number of all servers that are allowed beyond the pool's size.</summary>
     internal int ExtraCount => OverflowCount + LeftoverSessionCount;
 
+    /// <summary>The number of slots under the shared limits that the pool holds for old processes' servers.</summary>
+    internal int OldSlotCount { get; private set; }
+
+    /// <summary>The part of the pool's size that old processes use.</summary>
+    internal int OldSizeCount { get; private set; }
+
+    /// <summary>The limits that the pool shares with others, as far as they are set.</summary>
+    internal IEnumerable<ConnectionLimit> SharedLimits =>
+        new[] { pool.Database.ServerLimit, pool.User.ServerLimit, pool.Database.SharedHostLimit?.TotalLimit }
+            .OfType<ConnectionLimit>()
+            .Where(limit => limit.Max > 0);
+
+    /// <summary>For <see cref="OldServerSlots"/>, under its lock.</summary>
+    internal void SetOldCounts(int slotCount, int sizeCount)
+    {
+        OldSizeCount = sizeCount;
+        for (; OldSlotCount < slotCount; OldSlotCount++)
+            ForceAcquire();
+        for (; OldSlotCount > slotCount; OldSlotCount--)
+        {
+            ReleaseLocal(ServerKind.Shared);
+            HostLimit.Release(pool);
+        }
+    }
+
     internal void CountClients(Config.PoolMode mode, int change)
     {
         if (mode == Config.PoolMode.Session)
@@ -90,12 +115,16 @@ internal sealed class PoolConstraints(Pool pool) : IPoolConstraints
 
     public int MinServers =>
         pool.PoolSet.IsHandingOver ? 0
-        : pool.HasForcedUser || pool.ClientCount > 0 ? pool.Settings.MinServers
+        : pool.HasForcedUser || pool.ClientCount > 0 ? Math.Max(0, pool.Settings.MinServers - OldSizeCount)
         : 0;
 
     public bool IsLimitExceeded =>
         (pool.HasClusterLimits && (pool.ClusterShare.IsExceeded || pool.Database.ServerLimit.IsExceeded))
-        || pool.Database.SharedHostLimit is { TotalLimit.IsExceeded: true };
+        || pool.Database.SharedHostLimit is { TotalLimit.IsExceeded: true }
+        || (
+            pool.PoolSet.OldServerSlots is not null
+            && (pool.Database.ServerLimit.IsExceeded || pool.User.ServerLimit.IsExceeded)
+        );
 
     public SlotRejection? TryAcquire(ServerKind kind, SlotPriority priority)
     {

@@ -57,6 +57,14 @@ internal static class PoolCredentials
             : failure;
     }
 
+    /// <summary>Inherited keys may be those of an earlier password, and must not replace valid ones.</summary>
+    internal static bool ShouldInherit(Pool pool, ScramKeys keys) =>
+        pool.Credentials.Secret switch
+        {
+            { Verifier: { } verifier } => verifier.StoredKey.SequenceEqual(keys.StoredKey),
+            var secret => secret.IsEmpty && pool.ScramKeys is null,
+        };
+
     /// <summary>The password of a forced user, or else the user's secret in auth_file.</summary>
     internal static UserSecret? FindConfigured(DcpConfig config, DatabaseConfig entry, string user) =>
         (entry.User == user ? entry.Password : null) ?? config.Secrets.Find(user);

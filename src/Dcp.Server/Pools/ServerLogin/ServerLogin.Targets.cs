@@ -68,7 +68,9 @@ internal static partial class ServerLogin
 
             if (failure is null)
             {
-                OnConnected(server, targets, target);
+                targets.OnConnected(target);
+                JoinTarget(server, target);
+                server.OnAccepted();
                 return null;
             }
 
@@ -127,14 +129,13 @@ internal static partial class ServerLogin
         }
     }
 
-    private static void OnConnected(ServerConnection server, TargetSet targets, TargetState target)
+    /// <summary>Makes a new or inherited server one of its host's, so that changes of the host reach it.</summary>
+    internal static void JoinTarget(ServerConnection server, TargetState target)
     {
         server.HoldTarget(target);
-        targets.OnConnected(target);
         // The host may have been taken out of use during the login.
         if (!target.IsAvailable)
             server.MarkForClose(CloseReason.HostDrained);
-        server.OnAccepted();
         DatabaseTargets.OnRoleReported(server);
     }
 

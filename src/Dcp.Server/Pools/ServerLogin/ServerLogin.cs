@@ -25,6 +25,20 @@ internal static partial class ServerLogin
             (long)server.Reactor.Elapsed(server.StartedAt, server.Reactor.Now).TotalSeconds
         );
 
+    /// <summary>Logs once which settings are useful for a database that turns out to be CockroachDB.</summary>
+    internal static void LogFlavor(ServerConnection server)
+    {
+        var database = server.Pool.Database;
+        if (
+            database.DetectedDialect == Dialect.CockroachDb
+            || database.Config.Flavor != Flavor.Auto
+            || server.Dialect != Dialect.CockroachDb
+        )
+            return;
+        database.DetectedDialect = Dialect.CockroachDb;
+        server.Pool.PoolSet.Log.CockroachDetected(database.Name);
+    }
+
     /// <summary>Tries one host, with one kind of encryption, and then with the other if the mode has two.</summary>
     private static async Task<ServerLoginFailure?> ConnectAsync(
         ServerConnection server,
@@ -183,7 +197,7 @@ internal static partial class ServerLogin
     /// Loads the schema on a database's first server, if the catalog is small. A larger one is loaded when a client
     /// releases a server.
     /// </summary>
-    private static async Task<ServerLoginFailure?> LoadSchemaAsync(ServerConnection server)
+    internal static async Task<ServerLoginFailure?> LoadSchemaAsync(ServerConnection server)
     {
         var schema = server.Pool.Database.Schema;
         if (

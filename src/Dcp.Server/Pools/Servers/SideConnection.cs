@@ -38,10 +38,7 @@ internal static class SideConnection
 
     /// <summary>A limit that the pool shares with others and that allows no further server, or null.</summary>
     internal static ConnectionLimit? FindReachedLimit(Pool pool) =>
-        Array.Find(
-            [pool.Database.ServerLimit, pool.User.ServerLimit, pool.Database.SharedHostLimit?.TotalLimit],
-            limit => limit is { Max: > 0 } && limit.Count >= limit.Max
-        );
+        pool.Constraints.SharedLimits.FirstOrDefault(limit => limit.Count >= limit.Max);
 
     internal static string DescribeFailure(CheckResult failure) =>
         failure.Info.Length > 0 ? failure.Info : failure.Code;

@@ -148,13 +148,17 @@ internal static class PoolAssigner
     /// <summary>
     /// Also replaces the client's names with the strings that all clients of its database and user share.
     /// </summary>
-    internal static void Assign(ClientSession session, Database database)
+    internal static void Assign(ClientSession session, Database database, bool isInherited = false)
     {
         var registry = session.Host.Registry;
         var entry = database.Config;
         var account = registry.GetAccount(entry.User ?? session.UserName);
         var pool = session.Host.Pools.Join(database, account);
-        if (entry.User is null && session.Identity.ScramKeys is { } keys)
+        if (
+            entry.User is null
+            && session.Identity.ScramKeys is { } keys
+            && (!isInherited || PoolCredentials.ShouldInherit(pool, keys))
+        )
             pool.ScramKeys = keys;
         var user = account.Name == session.UserName ? account.Name : session.UserName;
         session.SetIdentity(session.Identity with { Database = database.Name, User = user });

@@ -250,7 +250,7 @@ internal sealed partial class PgBouncerTakeover : ITakeoverReceiver
             server.OnLoggedIn([], processId, cancelSecret);
             server.OnTakenOver(TimeSpan.Zero, ParameterValues.Empty);
             if (targets.AcquireExisting(target, endPoint) is { } targetState)
-                server.HoldTarget(targetState);
+                ServerLogin.JoinTarget(server, targetState);
             pool.Adopt(server);
         });
         return server;

@@ -1,0 +1,226 @@
+namespace Dcp.Server.Pools;
+
+/// <summary>The servers that old processes have for one pool.</summary>
+/// <param name="Open">All connections to the database.</param>
+/// <param name="Pooled">Those that the pool's size counts.</param>
+/// <param name="Wanted">The further servers that their clients wait for.</param>
+internal readonly record struct OldServers(int Open, int Pooled, int Wanted)
+{
+    internal OldServers Plus(OldServers other) => new(Open + other.Open, Pooled + other.Pooled, Wanted + other.Wanted);
+
+    internal OldServers Without(int count) => new(Math.Max(0, Open - count), Math.Max(0, Pooled - count), Wanted);
+
+    internal OldServers AtLeast(OldServers other) =>
+        new(Math.Max(Open, other.Open), Math.Max(Pooled, other.Pooled), Open < other.Open ? 0 : Wanted);
+}
+
+/// <summary>The servers of the old processes and of this one under a limit.</summary>
+internal sealed record LimitUsage(string Name, int Max, int OldCount, int OwnCount);
+
+/// <summary>
+/// Counts the servers that stay with old processes after an online restart, under this process's limits. The old
+/// processes know nothing of this one, so this one yields: it holds a slot for each of their servers, and closes its
+/// own above the limits. Any thread.
+/// </summary>
+internal sealed class OldServerSlots
+{
+    private readonly Lock _lock = new();
+    private readonly Dictionary<Pool, Share> _shares = [];
+
+    /// <summary>
+    /// The handover has had its time. If the old processes still have all of a limit, this process takes a server above
+    /// it.
+    /// </summary>
+    internal bool MayExceedLimits { get; set; }
+
+    /// <summary>
+    /// The number of slots under a limit that the old processes get. This process keeps one for its transactions, even
+    /// if that exceeds the limit by one.
+    /// </summary>
+    /// <param name="lastingCount">This process's servers that other clients cannot use.</param>
+    internal static int GetAllowance(int limit, int open, int wanted, int lastingCount)
+    {
+        // At a very small limit, the processes take turns.
+        var least = wanted > 0 && open < limit ? open + 1 : Math.Min(open, limit) - 1;
+        return Math.Clamp(Math.Max(limit - lastingCount - 1, least), 0, open + wanted);
+    }
+
+    /// <summary>Precedes a query to the old process, which may list servers that arrive here meanwhile.</summary>
+    internal void BeginCount()
+    {
+        lock (_lock)
+        {
+            foreach (var share in _shares.Values)
+                share.AdoptedCount = 0;
+        }
+    }
+
+    /// <summary>Applies the answer.</summary>
+    internal void EndCount(IReadOnlyDictionary<Pool, OldServers> counts)
+    {
+        lock (_lock)
+        {
+            foreach (var pool in counts.Keys)
+                _shares.TryAdd(pool, new Share(pool));
+            foreach (var (pool, share) in _shares)
+                share.Update(counts.GetValueOrDefault(pool));
+        }
+
+        Apply();
+    }
+
+    /// <summary>Passes a slot on to a server that the old process has handed over.</summary>
+    internal void OnAdopted(Pool pool)
+    {
+        lock (_lock)
+        {
+            if (!_shares.TryGetValue(pool, out var share))
+                return;
+            share.OnAdopted();
+            pool.HoldForOldServers(Math.Min(pool.Constraints.OldSlotCount, share.Demand), share.SizeDemand);
+        }
+    }
+
+    /// <summary>Divides the limits again, and lets the pools open or close servers accordingly.</summary>
+    internal void Apply()
+    {
+        List<Pool> pools,
+            relieved;
+        lock (_lock)
+        {
+            var slots = Divide();
+            pools = [.. slots.Keys];
+            relieved = pools.FindAll(pool => slots[pool] < pool.Constraints.OldSlotCount);
+            foreach (var (pool, share) in _shares)
+            {
+                pool.HoldForOldServers(slots[pool], share.SizeDemand);
+                if (share.Demand == 0)
+                    _shares.Remove(pool);
+            }
+        }
+
+        // The database may have refused a login for lack of the very connection that has now been closed.
+        foreach (var pool in WithNeighbours(relieved))
+        {
+            if (pool.LoginFailure is { SqlState: Wire.SqlState.TooManyConnections })
+                pool.ClearLoginFailure();
+            pool.Grow();
+        }
+
+        // Busy servers close when they come back.
+        var exceeded = WithNeighbours(pools.FindAll(IsOverLimit)).ToList();
+        foreach (var limit in exceeded.SelectMany(pool => pool.Constraints.SharedLimits).Distinct())
+        {
+            var excess = limit.Count - limit.Max;
+            foreach (var pool in exceeded.Where(pool => pool.Constraints.SharedLimits.Contains(limit)))
+            {
+                while (excess > 0 && pool.TryTrim())
+                    excess--;
+            }
+        }
+    }
+
+    /// <summary>The limits that all processes together exceed, or of which this process gets nothing.</summary>
+    internal List<LimitUsage> FindExhaustedLimits()
+    {
+        lock (_lock)
+        {
+            var shared =
+                from limit in GroupByLimit()
+                select new LimitUsage(
+                    Name: $"{limit.Key.SettingName} of {limit.First().Pool.Database.Name}",
+                    limit.Key.Max,
+                    OldCount: limit.Sum(share => share.Latest.Open),
+                    OwnCount: limit.Key.Count - limit.Sum(share => share.Pool.Constraints.OldSlotCount)
+                );
+            var sizes =
+                from share in _shares.Values
+                let pool = share.Pool
+                where pool.Size > 0
+                select new LimitUsage(
+                    $"pool_size of {pool.GetName()}",
+                    pool.Size + pool.Settings.ReserveServers,
+                    share.Latest.Pooled,
+                    Math.Max(0, pool.Snapshot().Servers.Count - pool.Constraints.ExtraCount)
+                );
+            return
+            [
+                .. shared
+                    .Concat(sizes)
+                    .Where(limit => limit.OldCount > 0 && limit.OldCount + Math.Max(1, limit.OwnCount) > limit.Max),
+            ];
+        }
+    }
+
+    /// <summary>This process has yet to close a server under one of the pool's limits.</summary>
+    internal static bool IsOverLimit(Pool pool) => pool.Constraints.SharedLimits.Any(limit => limit.IsExceeded);
+
+    private Dictionary<Pool, int> Divide()
+    {
+        var slots = _shares.ToDictionary(pair => pair.Key, pair => pair.Value.Demand);
+        foreach (var limit in GroupByLimit())
+        {
+            var pools = limit.Select(share => share.Pool).ToList();
+            var host = pools[0].Database.SharedHostLimit;
+            var max = host?.TotalLimit == limit.Key ? host.UnreservedMax : limit.Key.Max;
+            var open = limit.Sum(share => share.Servers.Open);
+            var allowance = MayExceedLimits
+                ? GetAllowance(max, open, limit.Sum(share => share.Servers.Wanted), CountLasting(pools))
+                : open;
+            for (var excess = pools.Sum(pool => slots[pool]) - allowance; excess > 0; excess--)
+                slots[pools.MaxBy(pool => slots[pool])!]--;
+        }
+
+        return slots;
+    }
+
+    private IEnumerable<IGrouping<ConnectionLimit, Share>> GroupByLimit() =>
+        from share in _shares.Values
+        from limit in share.Pool.Constraints.SharedLimits
+        group share by limit;
+
+    private static int CountLasting(IEnumerable<Pool> pools) =>
+        pools.Select(pool => pool.Snapshot()).Sum(pool => pool.PinnedCount + pool.ListeningServers.Count);
+
+    /// <summary>These pools, and the active ones that may share a limit with them.</summary>
+    private static IEnumerable<Pool> WithNeighbours(List<Pool> pools) =>
+        pools
+            .Union(pools.SelectMany(PoolSet.GetPoolsSharingLimits))
+            .Union(
+                pools.Select(pool => pool.Database.SharedHostLimit).Distinct().SelectMany(host => host?.Pools ?? [])
+            );
+
+    private sealed class Share(Pool pool)
+    {
+        private OldServers _previous;
+
+        internal Pool Pool => pool;
+
+        internal OldServers Latest { get; private set; }
+
+        /// <summary>The number of servers that have arrived since the count began.</summary>
+        internal int AdoptedCount { get; set; }
+
+        /// <summary>
+        /// A server counts once more after it has left the old process. It may be on its way here, or the database may
+        /// not have ended its session yet.
+        /// </summary>
+        internal OldServers Servers => Latest.AtLeast(_previous);
+
+        internal int Demand => Servers.Open + Servers.Wanted;
+
+        internal int SizeDemand => Servers.Pooled + Servers.Wanted;
+
+        internal void Update(OldServers count) => (_previous, Latest) = (Latest, count.Without(AdoptedCount));
+
+        internal void OnAdopted()
+        {
+            AdoptedCount++;
+
+            // A server that the latest count already lacks was on its way here.
+            if (Latest.Open >= _previous.Open)
+                Latest = Latest.Without(1);
+            _previous = _previous.Without(1);
+        }
+    }
+}

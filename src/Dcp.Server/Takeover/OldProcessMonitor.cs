@@ -1,0 +1,150 @@
+using System.Numerics;
+using Dcp.Server.Config;
+using Dcp.Server.Pools;
+using Dcp.Server.Targets;
+using Row = System.Collections.Generic.Dictionary<string, string>;
+
+namespace Dcp.Server.Takeover;
+
+/// <summary>
+/// Shares the limits with the old process: counts its servers for <see cref="OldServerSlots"/>, and makes it close the
+/// unused ones. It needs only commands that released versions have. One caller at a time.
+/// </summary>
+internal sealed class OldProcessMonitor(int processId, string version, OldProcessConsole console)
+{
+    private static readonly TimeSpan s_minInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Keeps the share of the time that both processes spend on thousands of rows small.</summary>
+    private static readonly TimeSpan s_intervalPerRow = TimeSpan.FromMilliseconds(0.5);
+
+    /// <summary>The number of counts since each old pool has had room for the server that it wants.</summary>
+    private Dictionary<Pool, int> _countsWithRoom = [];
+    private volatile OldPool[] _pools = [];
+    private string _poolsCommand = "SHOW DCP_POOLS";
+    private bool _hasPredecessor;
+    private bool _hasFrontends = true;
+
+    internal int ProcessId => processId;
+
+    internal OldServerSlots Slots { get; } = new();
+
+    /// <summary>The pools of the old process and its predecessors at the last count. Any thread.</summary>
+    internal IReadOnlyList<OldPool> Pools => _pools;
+
+    /// <summary>The time between two counts.</summary>
+    internal TimeSpan Interval { get; private set; } = s_minInterval;
+
+    internal static async Task<OldProcessMonitor> CreateAsync(int processId, OldProcessConsole console)
+    {
+        var version = (await console.RunAsync("SHOW VERSION")).Single()["version"].Split(" . ")[^1];
+        OldProcessMonitor monitor = new(processId, version, console)
+        {
+            _hasPredecessor = await console.TryRunAsync("SHOW OLD_POOLS"),
+        };
+        if (!await console.TryRunAsync(monitor._poolsCommand))
+            monitor._poolsCommand = "SHOW POOLS";
+        return monitor;
+    }
+
+    /// <summary>From now on, the old process closes each server that its remaining clients do not use.</summary>
+    internal Task CloseUnusedServersAsync() => console.TryRunAsync("SET server_idle_timeout = '0.1'");
+
+    internal async Task CountAsync(PoolSet pools)
+    {
+        Slots.BeginCount();
+        _pools = [.. await ReadPoolsAsync(pools), await ReadFrontendsAsync(), .. await ReadPredecessorsAsync()];
+        Dictionary<Pool, OldServers> counts = [];
+        foreach (var old in _pools.Where(old => old.Servers != default))
+        {
+            // The pool of a standby has its own size, but the limits of its database.
+            if (FindPool(pools, old.Database, old.User) is { } pool)
+                counts[pool] = counts
+                    .GetValueOrDefault(pool)
+                    .Plus(pool.Database.Name == old.Database ? old.Servers : old.Servers with { Pooled = 0 });
+        }
+
+        Slots.EndCount(counts);
+        _countsWithRoom = counts
+            .Keys.Where(pool =>
+                counts[pool].Wanted > 0 && !pool.Constraints.IsPaused && !OldServerSlots.IsOverLimit(pool)
+            )
+            .ToDictionary(pool => pool, pool => _countsWithRoom.GetValueOrDefault(pool) + 1);
+    }
+
+    /// <summary>
+    /// Makes the old process log in again where it now has room. After the database has refused it, it would wait for
+    /// up to server_login_retry. Every version ends that wait when a host is set to ready, even if it already was.
+    /// </summary>
+    internal async Task RetryLoginsAsync()
+    {
+        // The clients may wait for another reason, so the attempts get rarer.
+        var due = _countsWithRoom.Where(pair => BitOperations.IsPow2(pair.Value));
+        foreach (var database in due.Select(pair => pair.Key.Database).Distinct())
+        {
+            if (
+                database.Targets?.States.FirstOrDefault(target =>
+                    target is { AdminState: AdminState.Ready, IsAvailable: true }
+                ) is
+                { } host
+            )
+                await console.TryRunAsync($"SET TARGET {database.Name}/{host.Name} STATE ready");
+        }
+    }
+
+    /// <summary>Frees all slots, because the old process has exited.</summary>
+    internal async Task ReleaseAsync(TimeProvider clock)
+    {
+        _pools = [];
+        Dictionary<Pool, OldServers> none = [];
+        Slots.EndCount(none);
+        await Task.Delay(s_minInterval, clock);
+        Slots.EndCount(none);
+    }
+
+    private async Task<List<OldPool>> ReadPoolsAsync(PoolSet pools)
+    {
+        var servers = await console.RunAsync("SHOW SERVERS");
+        var rows = await console.RunAsync(_poolsCommand);
+        Interval = s_minInterval + ((servers.Count + rows.Count) * s_intervalPerRow);
+        var serversByPool = servers.ToLookup(GetName);
+        List<OldPool> found = [];
+        foreach (var row in rows.Where(row => row["database"] != DcpConfig.ConsoleDatabase))
+        {
+            var name = GetName(row);
+            var clientCount = OldPool.GetNumber(row, "cl_active") + OldPool.GetNumber(row, "cl_waiting");
+            if (clientCount == 0 && !serversByPool.Contains(name))
+                continue;
+            var settings = FindPool(pools, name.Database, name.User)?.Settings ?? pools.Registry.Settings;
+            var listeningCount = serversByPool[name].Count(server => server["state"] == "listening");
+            var counted = OldPool.CountServers(row, listeningCount, settings);
+            found.Add(new OldPool(processId, version, name.Database, name.User, clientCount, counted));
+        }
+
+        return found;
+
+        static LoginName GetName(Row row) => new(row["database"], row["user"]);
+    }
+
+    private async Task<OldPool> ReadFrontendsAsync()
+    {
+        var rows = _hasFrontends ? await console.RunAsync("SHOW FRONTENDS") : [];
+        _hasFrontends = rows.Count > 0;
+        return new OldPool(processId, version, "", "", rows.Sum(row => OldPool.GetNumber(row, "sessions")), default);
+    }
+
+    private async Task<IEnumerable<OldPool>> ReadPredecessorsAsync()
+    {
+        var rows = _hasPredecessor ? await console.RunAsync("SHOW OLD_POOLS") : [];
+        _hasPredecessor = rows.Count > 0;
+        return rows.Select(OldPool.Parse);
+    }
+
+    /// <summary>The pool that answers for an old one. The pools of standbys are named <c>database@host</c>.</summary>
+    private static Pool? FindPool(PoolSet pools, string name, string user)
+    {
+        var registry = pools.Registry;
+        if (name.LastIndexOf('@') is > 0 and var end && !registry.Databases.Any(database => database.Name == name))
+            name = name[..end];
+        return registry.FindOrCreate(name) is { } found ? pools.GetOrCreate(found, registry.GetAccount(user)) : null;
+    }
+}

@@ -1,0 +1,48 @@
+using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
+
+namespace Dcp.Server.Takeover;
+
+/// <summary>Lists each old process that still runs as a problem. One caller at a time.</summary>
+internal sealed class OldProcessReporter(PoolerLog log)
+{
+    private const int MaxNamedLimits = 3;
+
+    private int[] _listedIds = [];
+
+    internal void Report(IReadOnlyList<OldPool> pools, OldServerSlots slots)
+    {
+        var processes = pools.ToLookup(pool => pool.ProcessId);
+        var limits = string.Join(' ', slots.FindExhaustedLimits().Take(MaxNamedLimits).Select(Describe));
+        foreach (var process in processes)
+            log.SetProblem(CreateProblem(process, limits));
+
+        foreach (var id in _listedIds.Where(id => !processes.Contains(id)))
+        {
+            log.Problems.Resolve(ProblemKind.OldProcess, $"{id}");
+            log.Note($"old process {id} has exited");
+        }
+
+        _listedIds = [.. processes.Select(process => process.Key)];
+    }
+
+    private static Problem CreateProblem(IGrouping<int, OldPool> process, string limits)
+    {
+        var clients = Plural.Format(process.Sum(pool => pool.ClientCount), "client");
+        var servers = Plural.Format(process.Sum(pool => pool.Servers.Open), "server connection");
+        return new(ProblemKind.OldProcess, limits.Length > 0 ? Severity.Warning : Severity.Info, $"{process.Key}")
+        {
+            Summary =
+                $"old process {process.Key} ({process.First().Version}) still has {clients} and {servers} after an online restart",
+            Evidence = limits,
+            Remedy =
+                "RECONNECT disconnects the clients of its pools after their transactions. "
+                + $"\"kill {process.Key}\" ends it and any older process now, and disconnects all their clients",
+        };
+    }
+
+    private static string Describe(LimitUsage limit) =>
+        limit.OldCount + limit.OwnCount - limit.Max is > 0 and var excess
+            ? $"{limit.Name} is {limit.Max}, and is exceeded by {excess}."
+            : $"{limit.Name} is {limit.Max}, and old processes use all of it.";
+}
