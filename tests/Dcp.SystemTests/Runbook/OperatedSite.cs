@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 using Dcp.SystemTests.Support;
 using Dcp.Tests.Conventions;
@@ -17,17 +18,50 @@ internal sealed class OperatedSite : IAsyncDisposable
         editor() { cp "$1.edited" "$1"; }
         runuser() { shift 3; if [ "$UID" = 0 ]; then command runuser -u postgres -- "$@"; else "$@"; fi; }
         dcp-as-pgbouncer() { sh "$ROOT/packaging/debian/dcp-as-pgbouncer" "$@"; }
+        count() { grep -c "$1" log || :; }
+        # serve TEXT COMMAND...: starts the service's main process, and waits until it has logged the text.
+        serve() {
+            local text=$1 before=$(count "$1"); shift
+            runuser -u dcp -- setsid -f sh -c 'echo $$ >pid; exec "$@"' sh "$@" "$SITE/dcp.ini" </dev/null >>log 2>&1
+            until [ "$(count "$text")" -gt "$before" ]; do sleep 0.1; done
+        }
         systemctl() {
-            if [ "$1" = start ]; then runuser -u postgres -- /usr/sbin/pgbouncer -d "$SITE/dcp.ini"; return; fi
-            runuser -u postgres -- dcp admin --config dcp.ini SHUTDOWN
-            while [ -e pid ]; do sleep 0.1; done
+            case "$*" in
+                'enable dcp') touch log ;;
+                'restart dcp') serve 'process up' first/dcp serve ;;
+                'reload dcp') serve 'takeover: accepting clients' bin/dcp serve -R ;;
+                start*) runuser -u postgres -- /usr/sbin/pgbouncer -d "$SITE/dcp.ini" ;;
+                *)
+                    runuser -u postgres -- dcp admin --config dcp.ini SHUTDOWN
+                    while [ -e pid ] && grep -qsF "$SITE" "/proc/$(cat pid)/cmdline"; do sleep 0.1; done ;;
+            esac
         }
 
         """;
 
+    private const string Domain = "site.example";
+
     private readonly SharedTempDirectory _directory = new();
     private readonly CertificateFiles _certificates = new();
     private readonly List<PostgresServer> _servers = [];
+    private readonly PrivateHosts _hosts = new();
+
+    /// <summary>The file of production.md; null if the site began with PgBouncer.</summary>
+    private string? _productionFile;
+
+    /// <summary>The site has hosts by name, SCRAM secrets and TLS everywhere.</summary>
+    internal bool IsProduction => _productionFile is not null;
+
+    /// <summary>The address that all names of databases have.</summary>
+    internal string Address
+    {
+        get;
+        set
+        {
+            field = value;
+            PublishNames();
+        }
+    } = "127.0.0.1";
 
     internal int Port { get; } = Ports.Reserve();
 
@@ -47,30 +81,44 @@ internal sealed class OperatedSite : IAsyncDisposable
     internal string Log => File.Exists(_directory["log"]) ? File.ReadAllText(_directory["log"]) : "";
 
     /// <summary>Starts a database, and PgBouncer in session pooling.</summary>
-    internal async Task StartAsync()
+    internal async Task StartPgBouncerAsync()
     {
         Prerequisites.RequirePackages("pgbouncer");
-
-        // A standby receives only what has been flushed.
-        PostgresOptions options = new()
-        {
-            Hba = PostgresOptions.HbaForStandbys,
-            Settings = new Dictionary<string, string> { ["synchronous_commit"] = "on" },
-        };
-        _servers.Add(Primary = await PostgresServer.StartAsync(options));
-        await QueryAsync(
-            Primary,
-            $"create role {User} login password '{Password}'; create table tokens (token text); grant all on tokens to {User}"
-        );
-        Directory.CreateDirectory(_directory["certs"]);
-        await DcpBinary.GetPathAsync();
-        DcpBinary.CopyTo(Directory.CreateDirectory(_directory["bin"]).FullName);
-        IssueCertificate("first", suffix: "");
-        PlanUserList(Password);
-        SetHosts(Primary);
-        await RunScriptAsync("editor dcp.ini; editor userlist.txt; systemctl start pgbouncer");
+        await InstallAsync([]);
+        await RunScriptAsync("systemctl start pgbouncer");
         await Eventually.TrueAsync(() => Ports.IsListeningAsync(Port));
     }
+
+    /// <summary>Starts a database, and dcp as production.md says.</summary>
+    /// <param name="released">The executable that runs until the first upgrade; null for the tested one.</param>
+    internal async Task StartProductionAsync(string? released)
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "needs root");
+        await PrivateHosts.SkipIfUnavailableAsync();
+        _productionFile = ToSite(GetSample("production.md", "1. Write the configuration", "ini").Text)
+            .Replace("listen_addr = *", "listen_addr = 127.0.0.1", StringComparison.Ordinal)
+            .Replace(":8404", $":{Ports.Reserve()}", StringComparison.Ordinal);
+        PasteEntry(_productionFile);
+        await InstallAsync(await _certificates.IssueForServerAsync($"*.{Domain}"));
+        if (released is null)
+            Directory.CreateSymbolicLink(_directory["first"], "bin");
+        else
+            DcpBinary.Copy(
+                Directory.GetFiles(Path.GetDirectoryName(released)!),
+                Directory.CreateDirectory(_directory["first"]).FullName
+            );
+        await RunAsync("production.md", "2. Start dcp");
+    }
+
+    /// <summary>Removes a setting from the file at the next edit.</summary>
+    internal void RemoveSetting(string name) => _productionFile = Regex.Replace(_productionFile!, $"\n{name} = .*", "");
+
+    /// <summary>The number of the application's connections, as the database sees it.</summary>
+    internal async Task<int> CountConnectionsAsync() =>
+        int.Parse(
+            (await QueryAsync(Primary, $"select count(*) from pg_stat_activity where usename = '{User}'"))!,
+            CultureInfo.InvariantCulture
+        );
 
     internal static async Task<string?> QueryAsync(PostgresServer server, string sql)
     {
@@ -93,25 +141,32 @@ internal sealed class OperatedSite : IAsyncDisposable
 
     /// <summary>Runs a block of commands under a heading of the manual.</summary>
     internal Task<ToolResult> RunAsync(string page, string heading, int block = 0) =>
-        RunScriptAsync(
-            GetSample(page, heading, block: block)
-                .Text.Replace("/etc/pgbouncer/pgbouncer.ini", "$SITE/dcp.ini", StringComparison.Ordinal)
-                .Replace("/var/run/postgresql/pgbouncer.pid", "$SITE/pid", StringComparison.Ordinal)
-                .Replace("/etc/dcp", "$SITE", StringComparison.Ordinal)
-        );
+        RunScriptAsync(GetScript(page, heading, block));
+
+    internal string GetScript(string page, string heading, int block = 0) =>
+        ToSite(GetSample(page, heading, block: block).Text);
 
     internal async Task<ToolResult> RunScriptAsync(string script)
     {
         await File.WriteAllTextAsync(_directory["dcp.ini.edited"], FormatConfig());
-        Dictionary<string, string> environment = new() { ["SITE"] = _directory.Path, ["ROOT"] = DcpBinary.Root };
-        return (await Tool.RunAsync("bash", ["-c", Prelude + script], environment: environment)).EnsureSuccess();
+        Dictionary<string, string> environment = new()
+        {
+            ["SITE"] = _directory.Path,
+            ["ROOT"] = DcpBinary.Root,
+            ["PGPASSWORD"] = Password,
+        };
+        string[] command = ["bash", "-c", Prelude + script];
+        if (IsProduction)
+            command = _hosts.Wrap(command, isRoot: true);
+        return (await Tool.RunAsync(command[0], command[1..], environment: environment)).EnsureSuccess();
     }
 
-    internal void SetHosts(params PostgresServer[] hosts) =>
-        (Entry["host"], Entry["port"]) = (
-            string.Join(',', hosts.Select(_ => "127.0.0.1")),
-            string.Join(',', hosts.Select(host => host.Port))
-        );
+    internal void SetHosts(params PostgresServer[] hosts)
+    {
+        PublishNames();
+        Entry["host"] = string.Join(',', hosts.Select(host => IsProduction ? GetName(host) : Address));
+        Entry["port"] = string.Join(',', hosts.Select(host => host.Port));
+    }
 
     /// <summary>Copies the keys of the last line for "app" in this text.</summary>
     internal void PasteEntry(string text)
@@ -120,8 +175,14 @@ internal sealed class OperatedSite : IAsyncDisposable
             Entry[pair[0]] = pair[1];
     }
 
-    internal void PlanUserList(string password) =>
-        File.WriteAllText(_directory["userlist.txt.edited"], $"\"{User}\" \"{password}\"\n");
+    /// <summary>Puts the user's present password into the user list at the next edit.</summary>
+    internal async Task PlanUserListAsync()
+    {
+        var secret = IsProduction
+            ? await QueryAsync(Primary, $"select rolpassword from pg_authid where rolname = '{User}'")
+            : Password;
+        await File.WriteAllTextAsync(_directory["userlist.txt.edited"], $"\"{User}\" \"{secret}\"\n");
+    }
 
     internal void IssueCertificate(string name, string suffix)
     {
@@ -142,17 +203,70 @@ internal sealed class OperatedSite : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         // Older processes end with the one that has taken them over. A stale file may name an unrelated process.
-        await RunScriptAsync("""if grep -qsF "$SITE" "/proc/$(cat pid)/cmdline"; then kill -KILL "$(cat pid)"; fi""");
+        if (File.Exists(_directory["pid"]))
+            await RunScriptAsync(
+                """if grep -qsF "$SITE" "/proc/$(cat pid)/cmdline"; then kill -KILL "$(cat pid)"; fi"""
+            );
         foreach (var server in _servers)
             await server.DisposeAsync();
+        _hosts.Dispose();
         _certificates.Dispose();
         _directory.Dispose();
     }
 
-    private string FormatConfig() =>
+    private static string GetName(PostgresServer server) => $"db{server.Port}.{Domain}";
+
+    private void PublishNames() => _hosts.Set(_servers.Select(server => $"{Address} {GetName(server)}"));
+
+    private async Task InstallAsync(Dictionary<string, string> databaseSettings)
+    {
+        // A standby receives only what has been flushed.
+        databaseSettings["synchronous_commit"] = "on";
+        databaseSettings["listen_addresses"] = "127.0.0.1,127.0.0.2";
+        PostgresOptions options = new() { Hba = PostgresOptions.HbaForStandbys, Settings = databaseSettings };
+        _servers.Add(Primary = await PostgresServer.StartAsync(options));
+        await QueryAsync(
+            Primary,
+            $"""
+            create role {User} login password '{Password}';
+            create table tokens (token text, address inet default inet_server_addr(), at timestamptz default now());
+            grant all on tokens to {User}
+            """
+        );
+        Directory.CreateDirectory(_directory["certs"]);
+        File.Copy(_certificates.AuthorityPath, _directory["certs/ca.crt"]);
+        await DcpBinary.GetPathAsync();
+        DcpBinary.CopyTo(Directory.CreateDirectory(_directory["bin"]).FullName);
+        IssueCertificate("first", suffix: "");
+        await PlanUserListAsync();
+        SetHosts(Primary);
+        await RunScriptAsync("editor dcp.ini; editor userlist.txt");
+    }
+
+    /// <summary>Replaces the manual's paths and port, and names the file that commands would find.</summary>
+    private string ToSite(string text) =>
+        Regex
+            .Replace(text, @"\bdcp (admin|advise)\b(?!.*--config)", "$0 --config /etc/dcp/dcp.ini")
+            .Replace("6543", $"{Port}", StringComparison.Ordinal)
+            .Replace("/etc/pgbouncer/pgbouncer.ini", _directory["dcp.ini"], StringComparison.Ordinal)
+            .Replace("/var/run/postgresql/pgbouncer.pid", _directory["pid"], StringComparison.Ordinal)
+            .Replace("/etc/dcp", _directory.Path, StringComparison.Ordinal)
+            .Replace("/run/dcp", _directory.Path, StringComparison.Ordinal);
+
+    private string FormatConfig()
+    {
+        var entry = $"app = {string.Join(' ', Entry.Select(pair => $"{pair.Key}={pair.Value}"))}";
+        return _productionFile is null
+            ? FormatPgBouncerConfig(entry)
+            : Regex
+                .Replace(_productionFile, "^app = .*", entry, RegexOptions.Multiline)
+                .Replace("[web]", $"{DcpSettings}\n[web]", StringComparison.Ordinal);
+    }
+
+    private string FormatPgBouncerConfig(string entry) =>
         $"""
             [databases]
-            app = {string.Join(' ', Entry.Select(pair => $"{pair.Key}={pair.Value}"))}
+            {entry}
             [pgbouncer]
             listen_addr = 127.0.0.1
             listen_port = {Port}

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Security.Authentication;
 using Dcp.SystemTests.Support;
 using Npgsql;
@@ -10,10 +11,16 @@ internal enum WriterKind
     Plain,
     Prepared,
 
+    /// <summary>Writes slowly and without a pause, so that a few of them fill the pool.</summary>
+    Busy,
+
     /// <summary>Connects again for each write, with TLS 1.3.</summary>
     ShortLived,
     Listening,
     Pinned,
+
+    /// <summary>Holds an advisory lock. A write without that lock leaves no row.</summary>
+    Leader,
     Tls12,
 }
 
@@ -28,12 +35,18 @@ internal sealed class TokenWriter : IAsyncDisposable
     private readonly Task _task;
     private volatile bool _isStopping;
     private volatile bool _shouldReconnect;
+    private volatile bool _wasNotified;
 
     internal TokenWriter(WriterKind kind, OperatedSite site)
     {
         (_kind, _site) = (kind, site);
         _task = Task.Run(RunAsync);
     }
+
+    internal WriterKind Kind => _kind;
+
+    /// <summary>The longest time that a write has taken, with the login before it.</summary>
+    internal TimeSpan LongestWrite { get; set; }
 
     internal ConcurrentQueue<string> Acknowledged { get; } = new();
 
@@ -53,6 +66,13 @@ internal sealed class TokenWriter : IAsyncDisposable
             () => Acknowledged.Count >= goal,
             () => $"{_kind} does not write: {_task.Exception} {Failures.LastOrDefault()}"
         );
+    }
+
+    internal async Task WaitForNotificationAsync()
+    {
+        _wasNotified = false;
+        await OperatedSite.QueryAsync(_site.Primary, "notify jobs");
+        await Eventually.TrueAsync(() => _wasNotified || !Failures.IsEmpty);
     }
 
     public async ValueTask DisposeAsync()
@@ -86,7 +106,7 @@ internal sealed class TokenWriter : IAsyncDisposable
             Connections.GetConnectionString(_site.Port, "app", OperatedSite.User, _site.Password)
         );
         builder.ConfigureTypeLoading(types => types.EnableTypeLoading(false)).EnableTransportSecurity();
-        if (_kind is WriterKind.Tls12 or WriterKind.ShortLived)
+        if (_site.IsProduction || _kind is WriterKind.Tls12 or WriterKind.ShortLived)
             builder.ConnectionStringBuilder.SslMode = SslMode.Require;
         builder.UseSslClientAuthenticationOptionsCallback(options =>
         {
@@ -97,16 +117,24 @@ internal sealed class TokenWriter : IAsyncDisposable
                 (Certificate = certificate?.Subject) is not null;
         });
         await using var source = builder.Build();
+        var stopwatch = Stopwatch.StartNew();
         await using var connection = await source.OpenConnectionAsync();
-        if (_kind is WriterKind.Listening or WriterKind.Pinned)
-            await connection.ExecuteAsync(
-                _kind == WriterKind.Pinned ? "create temp table mine as select" : "listen jobs"
-            );
+        connection.Notification += (_, _) => _wasNotified = true;
+        var (setup, clause) = _kind switch
+        {
+            WriterKind.Busy => (null, "from pg_sleep(0.2)"),
+            WriterKind.Listening => ("listen jobs", ""),
+            WriterKind.Pinned => ("create temp table mine as select", "from mine"),
+            WriterKind.Leader => (
+                "select pg_advisory_lock(7)",
+                "where pg_advisory_unlock(7) and pg_try_advisory_lock(7)"
+            ),
+            _ => (null, ""),
+        };
+        if (setup is not null)
+            await connection.ExecuteAsync(setup);
 
-        await using NpgsqlCommand write = new(
-            $"insert into tokens select $1{(_kind == WriterKind.Pinned ? " from mine" : "")}",
-            connection
-        );
+        await using NpgsqlCommand write = new($"insert into tokens select $1 {clause}", connection);
         var token = write.Parameters.AddWithValue("");
         if (_kind == WriterKind.Prepared)
             await write.PrepareAsync();
@@ -115,7 +143,19 @@ internal sealed class TokenWriter : IAsyncDisposable
             token.Value = $"{_kind} {Guid.NewGuid()}";
             await write.ExecuteNonQueryAsync();
             Acknowledged.Enqueue((string)token.Value);
-            await Delay.PaceAsync(40);
+            if (stopwatch.Elapsed > LongestWrite)
+                LongestWrite = stopwatch.Elapsed;
+
+            // An old process closes its server between two of the listener's writes.
+            await Delay.PaceAsync(
+                _kind switch
+                {
+                    WriterKind.Busy => 0,
+                    WriterKind.Listening => 500,
+                    _ => 80,
+                }
+            );
+            stopwatch.Restart();
         } while (!_isStopping && !_shouldReconnect);
     }
 }

@@ -6,60 +6,84 @@ namespace Dcp.SystemTests.Runbook;
 /// Plays a year of operation with the manual's commands, in random orders, while clients write. No acknowledged row may
 /// be missing, and a client may fail only where the manual says so. DCP_YEAR_SEEDS chooses other orders, as in "7 8 9".
 /// </summary>
-[Trait("Category", "Slow")]
 public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDisposable
 {
     private const string Runbook = "runbook.md";
     private const string Replacing = "replacing-pgbouncer.md";
 
+    private const int BusyWriterCount = 6;
+
     private readonly OperatedSite _site = new();
-    private readonly Dictionary<WriterKind, TokenWriter> _writers = [];
+    private readonly List<TokenWriter> _writers = [];
     private int _upgradedAtStep;
     private int _advisedAtStep = int.MaxValue;
     private int _seed;
+    private int _cap = int.MaxValue;
+    private bool _keepsSessions;
 
     /// <summary>Runs a procedure, and returns which failures the manual announces for it.</summary>
     private delegate Task<Predicate<WriterFailure>> Procedure();
 
     public static TheoryData<int> Seeds =>
-        [.. (Environment.GetEnvironmentVariable("DCP_YEAR_SEEDS") ?? "1 2 3 4").Split(' ').Select(int.Parse)];
+        [
+            .. (
+                Environment.GetEnvironmentVariable("DCP_YEAR_SEEDS")
+                ?? (Environment.GetEnvironmentVariable("DCP_TEST_SLOW") is null ? "1 2 3" : "1 2 3 4 5 6")
+            )
+                .Split(' ')
+                .Select(int.Parse),
+        ];
+
+    /// <summary>
+    /// The seed also chooses the installation. One year in three begins in session pooling, one has reached step 5 of
+    /// production.md, and one step 6. Odd years begin with the last release, if there is one. In every fifth, the
+    /// database does not enforce the cap, so that an excess shows.
+    /// </summary>
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public async Task On_the_recommended_file_no_row_is_lost_and_clients_fail_only_where_the_manual_says(int seed)
+    {
+        (_seed, _keepsSessions) = (seed, seed % 12 == 0);
+        var isSessionMode = seed % 3 == 0;
+        _cap = isSessionMode ? 14 : 8;
+        _site.DcpSettings = $"max_db_connections = {_cap}\ndns_max_ttl = 1";
+        _site.Entry["pool_size"] = $"{(isSessionMode ? _cap : _cap - 1)}";
+        if (!isSessionMode)
+        {
+            _site.PasteEntry("\napp = pool_mode=transaction transaction_state=follow");
+            _advisedAtStep = 0;
+        }
+
+        await _site.StartProductionAsync(
+            seed % 2 == 1 ? Environment.GetEnvironmentVariable("DCP_TEST_RELEASED") : null
+        );
+        if (seed % 3 == 2)
+        {
+            _site.RemoveSetting("defaults");
+            _site.RemoveSetting("observe_traffic");
+            await _site.RunScriptAsync("editor dcp.ini; dcp admin --config dcp.ini RELOAD");
+        }
+
+        if (seed % 5 != 0)
+            await OperatedSite.QueryAsync(_site.Primary, $"alter role {OperatedSite.User} connection limit {_cap}");
+        _writers.AddRange(Enumerable.Range(0, BusyWriterCount).Select(_ => new TokenWriter(WriterKind.Busy, _site)));
+        _writers.AddRange(Enumerable.Range(0, 3).Select(_ => new TokenWriter(WriterKind.ShortLived, _site)));
+        await StartWritersAsync(includesTls: true);
+        Procedure[] advice = seed % 6 == 0 ? [ApplyAdviceAsync] : [];
+        await PlayAsync(Shuffle([ChangeAddressAsync, InterruptMoveAsync, .. advice]));
+        await _site.RunScriptAsync("systemctl stop dcp");
+        AssertNoInternalError();
+    }
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public async Task No_row_is_lost_and_clients_fail_only_where_the_manual_says(int seed)
+    [Trait("Category", "Slow")]
+    public async Task After_PgBouncer_no_row_is_lost_and_clients_fail_only_where_the_manual_says(int seed)
     {
-        _seed = seed;
-        Procedure[] year =
-        [
-            ApplyAdviceAsync,
-            UpgradeAsync,
-            UpgradeAsync,
-            MoveAsync,
-            RotatePasswordAsync,
-            RotateCertificateAsync,
-            FailOverAsync,
-        ];
-        new Random(seed).Shuffle(year);
-        await _site.StartAsync();
-
-        foreach (var procedure in (Procedure[])[AdoptAsync, .. year, RollBackAsync])
-        {
-            _site.StepNumber++;
-            await CheckWritersAsync(procedure.Method.Name, await procedure());
-        }
-
-        await StopWritersAsync();
-        var rows = (await OperatedSite.QueryAsync(_site.Primary, "select string_agg(token, ',') from tokens"))!.Split(
-            ','
-        );
-        string[] acknowledged = [.. _writers.Values.SelectMany(writer => writer.Acknowledged)];
-        Assert.Empty(acknowledged.Except(rows));
-        Assert.Distinct(rows);
-
-        // dcp has exited, so its part of the log is complete.
-        var completeLog = _site.Log;
-        Assert.DoesNotContain("internal error", completeLog, StringComparison.Ordinal);
-        output.WriteLine($"{acknowledged.Length} acknowledged rows");
+        (_seed, _keepsSessions) = (seed, seed % 3 == 0);
+        await _site.StartPgBouncerAsync();
+        await PlayAsync([AdoptAsync, .. Shuffle([ApplyAdviceAsync]), RollBackAsync]);
+        AssertNoInternalError();
     }
 
     public async ValueTask DisposeAsync()
@@ -70,29 +94,79 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
         await StopWritersAsync();
     }
 
-    private Task StopWritersAsync() => Task.WhenAll(_writers.Values.Select(writer => writer.DisposeAsync().AsTask()));
+    /// <summary>These procedures and those of every year, in the seed's order.</summary>
+    private Procedure[] Shuffle(Procedure[] procedures)
+    {
+        Procedure[] year =
+        [
+            .. procedures,
+            UpgradeAsync,
+            UpgradeAsync,
+            MoveAsync,
+            RotatePasswordAsync,
+            RotateCertificateAsync,
+            FailOverAsync,
+        ];
+        new Random(_seed).Shuffle(year);
+        return year;
+    }
 
-    private Task WaitForWritersAsync() => Task.WhenAll(_writers.Values.Select(writer => writer.WaitForProgressAsync()));
+    private async Task PlayAsync(Procedure[] year)
+    {
+        foreach (var procedure in year)
+        {
+            _site.StepNumber++;
+            await CheckWritersAsync(procedure.Method.Name, await procedure());
+            await CheckLedgerAsync();
+            await Eventually.MatchAsync(_site.CountConnectionsAsync, count => count <= _cap);
+        }
+
+        await StopWritersAsync();
+        output.WriteLine($"{await CheckLedgerAsync()} acknowledged rows");
+    }
+
+    private async Task<int> CheckLedgerAsync()
+    {
+        string[] acknowledged = [.. _writers.SelectMany(writer => writer.Acknowledged)];
+        var tokens = await OperatedSite.QueryAsync(_site.Primary, "select string_agg(token, ',') from tokens");
+        var rows = tokens!.Split(',');
+        Assert.Empty(acknowledged.Except(rows));
+        Assert.Distinct(rows);
+        return acknowledged.Length;
+    }
+
+    private void AssertNoInternalError()
+    {
+        // dcp has exited, so its part of the log is complete.
+        var completeLog = _site.Log;
+        Assert.DoesNotContain("internal error", completeLog, StringComparison.Ordinal);
+    }
+
+    private TokenWriter GetWriter(WriterKind kind) => _writers.First(writer => writer.Kind == kind);
+
+    private Task StopWritersAsync() => Task.WhenAll(_writers.Select(writer => writer.DisposeAsync().AsTask()));
+
+    private Task WaitForWritersAsync() => Task.WhenAll(_writers.Select(writer => writer.WaitForProgressAsync()));
 
     private Task StartWritersAsync(bool includesTls)
     {
-        foreach (
-            var kind in Enum.GetValues<WriterKind>()
-                .Where(kind => includesTls || kind is not (WriterKind.Tls12 or WriterKind.ShortLived))
-        )
-            _writers[kind] = _writers.GetValueOrDefault(kind) ?? new TokenWriter(kind, _site);
+        var kinds = Enum.GetValues<WriterKind>()
+            .Where(kind => includesTls || kind is not (WriterKind.Tls12 or WriterKind.ShortLived))
+            .Except(_writers.ConvertAll(writer => writer.Kind));
+        _writers.AddRange(kinds.Select(kind => new TokenWriter(kind, _site)));
         return WaitForWritersAsync();
     }
 
     private async Task CheckWritersAsync(string step, Predicate<WriterFailure> isAnnounced)
     {
         await WaitForWritersAsync();
+        await GetWriter(WriterKind.Listening).WaitForNotificationAsync();
         List<WriterKind> failed = [];
-        foreach (var writer in _writers.Values)
+        foreach (var writer in _writers)
         {
             while (writer.Failures.TryDequeue(out var failure))
             {
-                Assert.True(isAnnounced(failure), $"{step}: {failure}");
+                Assert.True(isAnnounced(failure) || IsFromShutdownTimeout(failure), $"{step}: {failure}");
                 failed.Add(failure.Kind);
             }
         }
@@ -105,6 +179,12 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
         failure.ConnectedAtStep <= _upgradedAtStep
         && _upgradedAtStep > 0
         && (failure.Kind >= WriterKind.Listening || failure.ConnectedAtStep < _advisedAtStep);
+
+    /// <summary>production.md limits the life of an old process, which may end during any later step.</summary>
+    private bool IsFromShutdownTimeout(WriterFailure failure) =>
+        MayBeOnOldProcess(failure)
+        && failure.Error.SqlState == Npgsql.PostgresErrorCodes.AdminShutdown
+        && _site.Log.Contains("shutdown_timeout: disconnecting", StringComparison.Ordinal);
 
     /// <summary>PgBouncer cannot hand over TLS clients, so in a takeover they begin afterwards.</summary>
     private async Task<Predicate<WriterFailure>> AdoptAsync()
@@ -123,50 +203,115 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
     private async Task<Predicate<WriterFailure>> ApplyAdviceAsync()
     {
         var report = await _site.RunAsync("advise.md", "Advice from your traffic", block: 1);
+
+        // The report hides passwords.
+        var checkPassword = _site.Entry.GetValueOrDefault("check_password");
         _site.Entry.Clear();
         _site.PasteEntry(report.Output);
+        if (checkPassword is not null)
+            _site.Entry["check_password"] = checkPassword;
         Assert.Equal("transaction", _site.Entry["pool_mode"]);
         await _site.RunAsync("advise.md", "Apply the advice");
         _advisedAtStep = _site.StepNumber;
-        foreach (var writer in _writers.Values.Where(_ => _seed % 3 != 0))
+        foreach (var writer in _writers.Where(_ => !_keepsSessions))
             writer.Reconnect();
         return _ => false;
     }
 
     private async Task<Predicate<WriterFailure>> UpgradeAsync()
     {
-        await _site.RunAsync(Runbook, "Upgrade");
+        _writers.ForEach(writer => writer.LongestWrite = TimeSpan.Zero);
+        await _site.RunAsync(Runbook, "Upgrade", block: _site.IsProduction ? 0 : 1);
         _upgradedAtStep = _site.StepNumber;
+        await Delay.ElapseAsync(TimeSpan.FromSeconds(3));
+        List<int> counts = [];
+        for (var progress = WaitForWritersAsync(); !progress.IsCompleted; await Delay.PaceAsync(200))
+            counts.Add(await _site.CountConnectionsAsync());
+        var slowest = _writers.MaxBy(writer => writer.LongestWrite)!;
+        output.WriteLine(
+            $"year {_seed}: the longest write in an upgrade took {slowest.LongestWrite.TotalSeconds:0.00} s ({slowest.Kind}), "
+                + $"and the database then had up to {counts.Max()} connections of {_cap}"
+        );
         return _ => false;
     }
+
+    /// <summary>The old address keeps working, so only dcp can make the clients leave it.</summary>
+    private async Task<Predicate<WriterFailure>> ChangeAddressAsync()
+    {
+        _site.Address = "127.0.0.2";
+        await Eventually.EqualAsync(_site.Address, async () =>
+        {
+            // Sessions and pinned clients keep their servers, as they would keep direct connections.
+            var hasSessions = _advisedAtStep > _site.StepNumber || _keepsSessions;
+            foreach (
+                var writer in _writers.Where(one => hasSessions || one.Kind is WriterKind.Pinned or WriterKind.Leader)
+            )
+                writer.Reconnect();
+            var since = await OperatedSite.QueryAsync(_site.Primary, "select now()::text");
+            await WaitForWritersAsync();
+            return await OperatedSite.QueryAsync(
+                _site.Primary,
+                $"select string_agg(distinct host(address), ' ') from tokens where at > '{since}'"
+            );
+        });
+        return failure => failure.Kind == WriterKind.Listening;
+    }
+
+    /// <summary>Presses Ctrl-C while PAUSE waits for blocked writes. A script would run KILL next.</summary>
+    private async Task<Predicate<WriterFailure>> InterruptMoveAsync()
+    {
+        await using var migration = await _site.Primary.ConnectAsync("app", Users.Admin);
+        await using var observer = await _site.Primary.ConnectAsync("app", Users.Admin);
+        await migration.ExecuteAsync("begin; lock table tokens");
+        await observer.WaitUntilWaitingForLockAsync("app");
+        await _site.RunScriptAsync(
+            $"""
+            before=$(count PAUSE)
+            setsid env --default-signal=INT bash -c '{GetMoveStep(0)} || {GetMoveStep(1)}' &
+            until [ "$(count PAUSE)" -gt "$before" ]; do sleep 0.1; done
+            kill -INT -- -$!
+            wait $! || [ $? = 130 ]
+            """
+        );
+        return _ => false;
+    }
+
+    private string GetMoveStep(int block) => _site.GetScript(Runbook, "Move the database", block).Trim();
 
     /// <summary>The old host stays writable, so a client that is missed loses rows.</summary>
     private async Task<Predicate<WriterFailure>> MoveAsync()
     {
         var standby = await _site.AddStandbyAsync();
-        var wasKilled = (await _site.RunAsync(Runbook, "Move the database")).Error.Contains(
-            "PAUSE timed out",
-            StringComparison.Ordinal
-        );
+        var pause = await _site.RunScriptAsync($"{GetMoveStep(0)} || echo failed");
+        var wasKilled = pause.Output.Contains("failed", StringComparison.Ordinal);
+        if (wasKilled)
+        {
+            Assert.Contains("PAUSE timed out", pause.Error, StringComparison.Ordinal);
+            await _site.RunAsync(Runbook, "Move the database", block: 1);
+        }
+
         var position = await OperatedSite.QueryAsync(_site.Primary, "select pg_current_wal_flush_lsn()::text");
         await Eventually.EqualAsync("True", () =>
             OperatedSite.QueryAsync(standby, $"select pg_last_wal_receive_lsn() >= '{position}'")
         );
         await _site.PromoteAsync(standby);
         _site.SetHosts(standby);
-        await _site.RunAsync(Runbook, "Move the database", block: 1);
+        await _site.RunAsync(Runbook, "Move the database", block: 2);
         Assert.False(
-            wasKilled && _advisedAtStep < _site.StepNumber && _seed % 3 != 0,
+            wasKilled && _advisedAtStep < _site.StepNumber && !_keepsSessions,
             "PAUSE timed out in transaction pooling."
         );
         return failure =>
-            wasKilled || failure.Kind is WriterKind.Pinned or WriterKind.Listening || MayBeOnOldProcess(failure);
+            wasKilled
+            || failure.Kind is WriterKind.Pinned or WriterKind.Leader or WriterKind.Listening
+            || MayBeOnOldProcess(failure);
     }
 
     private async Task<Predicate<WriterFailure>> RotatePasswordAsync()
     {
         await OperatedSite.QueryAsync(_site.Primary, $"alter role {OperatedSite.User} password 'second'");
-        _site.PlanUserList(_site.Password = "second");
+        _site.Password = "second";
+        await _site.PlanUserListAsync();
         await _site.RunAsync(Runbook, "Rotate a password");
         return failure =>
             failure.Error.Message.Contains("authentication failed", StringComparison.Ordinal)
@@ -178,7 +323,7 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
         _site.IssueCertificate("second", ".new");
         await _site.RunAsync(Runbook, "Rotate a certificate");
         await WaitForWritersAsync();
-        Assert.Equal("CN=second", _writers[WriterKind.ShortLived].Certificate);
+        Assert.Equal("CN=second", GetWriter(WriterKind.ShortLived).Certificate);
         return _ => false;
     }
 
@@ -190,6 +335,7 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
         const string heading = "Prepare for a failover";
         var (oldPrimary, standby) = (_site.Primary, await _site.AddStandbyAsync());
         _site.PasteEntry(OperatedSite.GetSample(Runbook, heading, "ini").Text);
+        await OperatedSite.QueryAsync(oldPrimary, OperatedSite.GetSample(Runbook, heading, "sql").Text);
         _site.SetHosts(oldPrimary, standby);
         await _site.RunAsync(Runbook, heading);
         await CheckWritersAsync(heading, MayBeOnOldProcess);

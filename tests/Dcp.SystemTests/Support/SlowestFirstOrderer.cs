@@ -29,6 +29,7 @@ public sealed class SlowestFirstOrderer : ITestCollectionOrderer
     private static readonly Type[] s_slowestClasses =
     [
         typeof(FullLeakTests),
+        typeof(Runbook.YearOfOperationTests),
         typeof(IsolationFixture),
         typeof(LabTests),
         typeof(DifferentialTests),
