@@ -34,7 +34,8 @@ public sealed class InheritedServerTests : IAsyncLifetime
         var hosts = _chain.Hosts = new PrivateHosts();
         hosts.Set("127.0.0.1 db.example", "127.0.0.2 db.example");
         _chain.Config.Settings["dns_max_ttl"] = "1";
-        _chain.Config.Databases["*"] = $"host=db.example port={_primary.Port} pool_size=2 pool_mode={poolMode}";
+        _chain.Config.Databases["*"] =
+            $"host=db.example port={_primary.Port} pool_size=2 pool_mode={poolMode} load_balance_hosts=leastconn";
         await _chain.StartAsync();
         Assert.Equal("127.0.0.1 127.0.0.2", await GetAddressesAsync());
         if (isDnsDown)
