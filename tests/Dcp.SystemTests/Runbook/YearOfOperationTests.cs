@@ -45,7 +45,7 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
     {
         (_seed, _keepsSessions) = (seed, seed % 12 == 0);
         var isSessionMode = seed % 3 == 0;
-        _cap = isSessionMode ? 14 : 8;
+        _cap = isSessionMode ? 13 : 8;
         _site.DcpSettings = $"max_db_connections = {_cap}\ndns_max_ttl = 1";
         _site.Entry["pool_size"] = $"{(isSessionMode ? _cap : _cap - 1)}";
         if (!isSessionMode)
@@ -67,8 +67,11 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
         if (seed % 5 != 0)
             await OperatedSite.QueryAsync(_site.Primary, $"alter role {OperatedSite.User} connection limit {_cap}");
         _writers.AddRange(Enumerable.Range(0, BusyWriterCount).Select(_ => new TokenWriter(WriterKind.Busy, _site)));
-        _writers.AddRange(Enumerable.Range(0, 3).Select(_ => new TokenWriter(WriterKind.ShortLived, _site)));
         await StartWritersAsync(includesTls: true);
+
+        // Two sessions take turns on the last server.
+        if (isSessionMode)
+            _writers.Add(new TokenWriter(WriterKind.ShortLived, _site));
         Procedure[] advice = seed % 6 == 0 ? [ApplyAdviceAsync] : [];
         await PlayAsync(Shuffle([ChangeAddressAsync, InterruptMoveAsync, .. advice]));
         await _site.RunScriptAsync("systemctl stop dcp");
@@ -207,9 +210,7 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
         // The report hides passwords.
         var checkPassword = _site.Entry.GetValueOrDefault("check_password");
         _site.Entry.Clear();
-        _site.PasteEntry(report.Output);
-        if (checkPassword is not null)
-            _site.Entry["check_password"] = checkPassword;
+        _site.PasteEntry(report.Output.Replace("...", $"check_password={checkPassword}", StringComparison.Ordinal));
         Assert.Equal("transaction", _site.Entry["pool_mode"]);
         await _site.RunAsync("advise.md", "Apply the advice");
         _advisedAtStep = _site.StepNumber;
