@@ -1,3 +1,4 @@
+using Dcp.Server.Config;
 using Dcp.Server.Diagnostics;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
@@ -39,6 +40,9 @@ internal sealed class StateCostMonitor(IPoolerControl control)
     private const int MaxMigrationPeriods = 180;
 
     private const string ReplacementAdvice = "Give these clients their own entry with pool_mode = session.";
+
+    private const string SequenceAdvice =
+        "Set track_sequences = off if the application does not need these calls, or always if it does.";
 
     private const string SetLocalAdvice = "Use SET LOCAL or set_config(..., true) for per-transaction settings.";
     private const string HarmlessFunctionsAdvice =
@@ -125,7 +129,12 @@ internal sealed class StateCostMonitor(IPoolerControl control)
             .OrderByDescending(cost => cost.Growth)
             .Select(cost => cost.Cause)
             .FirstOrDefault();
-        Report(pool, tracker, topCause);
+
+        // The operator has chosen this cost.
+        if (IsSequenceRead(topCause) && pool.Settings.TrackSequences == SequenceTracking.Always)
+            ResolveProblem(pool, tracker);
+        else
+            Report(pool, tracker, topCause);
     }
 
     private void CheckReplacements(Pool pool, Tracker tracker)
@@ -179,12 +188,16 @@ internal sealed class StateCostMonitor(IPoolerControl control)
         tracker.Costs = null;
     }
 
+    private static bool IsSequenceRead(StateCause? cause) =>
+        cause is { Effects: StateEffects.ReadsCurrval, CodeEffects: StateEffects.None };
+
     private static string DescribeTopCause(StateCause? topCause) =>
         topCause is null ? "" : $"The top statement, {Finding.Quote(topCause.Statement.Text)}, {topCause.Reason}.";
 
     /// <summary>A function that sets something is not harmless: the next client would get the setting.</summary>
     private static string GetAdvice(StateCause? topCause) =>
-        topCause is not null && ((topCause.Effects | topCause.CodeEffects) & StateEffects.Settings) != 0
+        IsSequenceRead(topCause) ? SequenceAdvice
+        : topCause is not null && ((topCause.Effects | topCause.CodeEffects) & StateEffects.Settings) != 0
             ? SetLocalAdvice
         : topCause is { CodeEffects: not StateEffects.None } ? HarmlessFunctionsAdvice
         : $"{SetLocalAdvice} {HarmlessFunctionsAdvice}";

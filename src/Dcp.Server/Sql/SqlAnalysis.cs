@@ -47,6 +47,9 @@ internal readonly record struct SqlAnalysis(
             )
         );
 
+    internal bool BeginsOrEndsTransaction =>
+        Details is { } details && Array.Exists(details.Steps, step => step.Kind is StepKind.Begin or StepKind.End);
+
     /// <summary>A failed transaction accepts the text only if it begins with a rollback or a commit.</summary>
     internal bool MayLeaveFailure => Steps is [{ Kind: StepKind.End or StepKind.RollbackToSavepoint }, ..];
 

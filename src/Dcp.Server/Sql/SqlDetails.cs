@@ -19,7 +19,11 @@ internal sealed record SchemaChange(
     StateEffects Effects,
     bool IsFunction,
     SqlTraits Traits = default
-);
+)
+{
+    /// <summary>Null if the statement cannot change which sequences a write advances.</summary>
+    internal SequenceChange? Sequences { get; init; } = SequenceChange.Unknown;
+}
 
 /// <summary>The details that only some texts have. Immutable once they are read. Any thread.</summary>
 internal sealed class SqlDetails

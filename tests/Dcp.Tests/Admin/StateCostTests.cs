@@ -173,6 +173,21 @@ public sealed class StateCostTests
         Assert.NotNull(Assert.Single(problems.All).EndedAt);
     }
 
+    [Theory]
+    [InlineData("auto", 1)]
+    [InlineData("always", 0)]
+    public async Task Reads_of_sequences_are_a_problem_unless_the_operator_chose_them(string tracking, int count)
+    {
+        await using var harness = await PoolerHarness.StartAsync($"track_sequences = {tracking}");
+        var pool = CreatePool(harness);
+        AdvancePeriod(harness, pool, 1_000, 1_000, pool.Sequences.Cause);
+        AdvancePeriod(harness, pool, 1_000, 1_000, pool.Sequences.Cause);
+
+        string[] texts = [.. harness.Pooler.Log.Problems.All.Select(problem => problem.Text)];
+        Assert.Equal(count, texts.Length);
+        Assert.All(texts, text => Assert.Contains("Set track_sequences = off", text, StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task The_problem_ends_when_its_pool_is_removed()
     {

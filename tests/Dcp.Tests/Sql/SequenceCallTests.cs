@@ -44,6 +44,6 @@ public sealed class SequenceCallTests
     public void An_advance_names_its_sequence_or_may_mean_any(string sql, string? name, bool isSetval) =>
         Assert.Equal(
             [(name is null ? NameKey.AnyName : NameKey.From(name), isSetval)],
-            SequenceIndex.FindAdvances(sql)
+            SequenceAdvance.FindAll(sql).Select(call => (call.Key, call.IsSetval))
         );
 }

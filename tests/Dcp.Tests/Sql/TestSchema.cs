@@ -48,6 +48,9 @@ internal sealed class TestSchema
     internal TestSchema AddTrigger(string table, string function) =>
         AddDependency("t", table, "w", GetId($"f {function}"));
 
+    internal TestSchema AddSerialTable(string table, uint sequenceOid) =>
+        AddRow("r", $"{sequenceOid}", $"{table}_id_seq", "S").AddDependency("d", table, "w", $"s{sequenceOid}");
+
     internal TestSchema AddDomain(string name, string function) =>
         AddRow("y", GetId(name), name, GetId($"{name}[]"), GetId($"f {function}"));
 

@@ -71,7 +71,8 @@ internal static class ValueKinds
 
     public static readonly ChoiceKind<SequenceTracking> TrackSequences = new(
         ("auto", SequenceTracking.Auto),
-        ("always", SequenceTracking.Always)
+        ("always", SequenceTracking.Always),
+        ("off", SequenceTracking.Off)
     );
 
     public static readonly ChoiceKind<AuthType> AuthType = new(

@@ -115,6 +115,9 @@ public enum SequenceTracking
     /// <summary>From the pool's first call of lastval or currval.</summary>
     Auto,
     Always,
+
+    /// <summary>Never. A call still gets its client's own value or an error.</summary>
+    Off,
 }
 
 /// <summary>
@@ -369,7 +372,8 @@ internal static class PoolSettings
             s => s.TrackSequences,
             (s, v) => s with { TrackSequences = v },
             "When dcp begins to keep each client's lastval and currval. With auto, it begins at a pool's first such "
-                + "call, which may fail. Set always if the application makes these calls, as PHP's lastInsertId does."
+                + "call, which may fail. Set always if the application makes these calls, as PHP's lastInsertId does. "
+                + "With off, writes cost nothing extra, and a call can fail unless it is in the transaction of its write."
         ).PerDatabaseAndUser(),
         new SwitchSetting(
             "pinned_overflow = 1",

@@ -72,7 +72,7 @@ internal sealed class OwnStatements(Pool pool, Dialect dialect, bool isStandby)
             yield return new(
                 "sequence value query",
                 "If clients call lastval or currval, each write costs more queries, which may log errors.",
-                Query(SequenceReading.GetSql(SequenceSet.Any))
+                Query(SequenceQueries.SampleSql)
             );
         yield return new(
             "read-only transaction",

@@ -93,19 +93,19 @@ internal readonly struct OwnMessages(
     }
 
     /// <summary>Binds these values in text format.</summary>
-    internal void BindText(ReadOnlySpan<byte> statement, params ReadOnlySpan<string> values)
+    internal void BindText(ReadOnlySpan<byte> statement, params ReadOnlySpan<string?> values)
     {
         var maxLength = NoParameters.Length;
         foreach (var value in values)
-            maxLength += sizeof(int) + Encoding.UTF8.GetMaxByteCount(value.Length);
+            maxLength += sizeof(int) + Encoding.UTF8.GetMaxByteCount(value?.Length ?? 0);
 
         var buffer = ArrayPool<byte>.Shared.Rent(maxLength);
         BinaryPrimitives.WriteInt32BigEndian(buffer, values.Length);
         var offset = sizeof(int);
         foreach (var value in values)
         {
-            var length = WireText.GetBytes(value, buffer.AsSpan(offset + sizeof(int)));
-            BinaryPrimitives.WriteInt32BigEndian(buffer.AsSpan(offset), length);
+            var length = WireText.GetBytes(value ?? "", buffer.AsSpan(offset + sizeof(int)));
+            BinaryPrimitives.WriteInt32BigEndian(buffer.AsSpan(offset), value is null ? -1 : length);
             offset += sizeof(int) + length;
         }
 

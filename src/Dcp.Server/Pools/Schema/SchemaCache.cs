@@ -47,6 +47,7 @@ internal sealed class SchemaCache
     private HashSet<ulong> _nonFunctionNames = [];
 
     private volatile SchemaEffects _effects;
+    private volatile SequenceIndex? _sequences;
     private volatile bool _isStale = true;
     private volatile bool _isLoading = true;
 
@@ -69,15 +70,8 @@ internal sealed class SchemaCache
     /// <summary>The catalog has neither been read nor been found unreadable.</summary>
     internal bool IsLoading => _isLoading;
 
-    /// <summary>Null unless the catalog has all changes that clients have made.</summary>
-    internal SequenceIndex? CurrentSequences
-    {
-        get
-        {
-            lock (_gate)
-                return _pendingChanges.Count == 0 ? _effects.Sequences : null;
-        }
-    }
+    /// <summary>Null if the catalog has not been read.</summary>
+    internal SequenceIndex? Sequences => _sequences;
 
     /// <summary>No refresh has started yet.</summary>
     internal bool NeedsFirstLoad => Volatile.Read(ref _refreshCount) == 0;
@@ -94,6 +88,7 @@ internal sealed class SchemaCache
             changes.All.Add(change);
             var previousEffects = _effects;
             _effects = ApplyChange(previousEffects, change);
+            _sequences = _sequences?.With(change);
             changes.NeedsRefresh |= !ReferenceEquals(previousEffects, _effects);
             return changes;
         }
@@ -347,10 +342,11 @@ internal sealed class SchemaCache
             ];
             _harmlessChangeTargets.Clear();
             var effects = snapshot.CreateEffects(_nonFunctionNames, CustomSettings);
+            SequenceIndex? sequences = effects.Sequences is { } catalog ? new(catalog, []) : null;
             foreach (var change in _pendingChanges.SelectMany(changes => changes.All))
-                effects = ApplyChange(effects, change);
+                (effects, sequences) = (ApplyChange(effects, change), sequences?.With(change));
 
-            _effects = effects;
+            (_effects, _sequences) = (effects, sequences);
             (_isLoading, _lastScan) = (false, null);
         }
     }

@@ -130,7 +130,8 @@ internal static class ServerQuery
     internal static Task<ErrorFields?> DiscardResponseAsync(ServerConnection server, TimeSpan timeout) =>
         ReadResponseAsync(server, null, timeout);
 
-    private static void WriteParse(ServerConnection server, Statement statement)
+    /// <summary>The caller checks that the server has room for the statement.</summary>
+    internal static void WriteParse(ServerConnection server, Statement statement)
     {
         server.Statements.Add(statement);
         server.Own.Parse(statement.ServerName, statement.Body, new() { Statement = statement });

@@ -13,44 +13,67 @@ namespace Dcp.Server.Session;
 /// </summary>
 internal struct SequenceTracker
 {
-    /// <summary>The sequences that the client may have advanced since its values were read; null if none.</summary>
-    private SequenceSet? _pending;
+    /// <summary>Null if the client has not written since its values were read.</summary>
+    private UnreadWrites? _unread;
 
-    /// <summary>The sequences that were read in the open transaction. A trigger may advance them at its end.</summary>
-    private SequenceSet? _readInTransaction;
+    /// <summary>The writes that were read in the open transaction. They may fire a trigger at its end.</summary>
+    private UnreadWrites? _dueAtCommit;
+
+    /// <summary>Null stands for <see cref="LeaseScopes.Unchanged"/>.</summary>
+    private LeaseScopes? _scopes;
 
     /// <summary>A statement of this lease has failed, perhaps between the lock of a sequence and its advance.</summary>
     private bool _hasFailed;
 
+    /// <summary>The sequence values in a server's session, as one client sees them.</summary>
+    private enum ServerValues : byte
+    {
+        /// <summary>There are none, or they are discarded before the client's request.</summary>
+        None,
+
+        /// <summary>All are the client's current ones.</summary>
+        Own,
+
+        /// <summary>Some are other clients', and dcp knows them. It keeps them because a sequence is cached.</summary>
+        KnownForeign,
+
+        /// <summary>Any of them may be another client's.</summary>
+        UnknownForeign,
+    }
+
+    /// <summary>The query that has to precede a call.</summary>
+    private enum Preparation : byte
+    {
+        None,
+        Read,
+        Discard,
+    }
+
     /// <summary>The server of the client's last write; 0 if the client has discarded its values since.</summary>
     internal long ServerId { get; private set; }
 
-    /// <summary>The client wrote before its pool read the values.</summary>
+    /// <summary>The client wrote while its pool did not read the values.</summary>
     internal bool HasUntrackedWrite { get; private set; }
 
     internal SequenceValues? Values { get; private set; }
-
-    /// <summary>The sequences that this part of a text may advance; null if there are none.</summary>
-    internal static SequenceSet? FindAdvanced(ClientSession session, in SqlAnalysis analysis, ReadOnlySpan<byte> sql)
-    {
-        var isOpaque =
-            (analysis.AllEffects & (StateEffects.Unknown | StateEffects.Executes)) != 0
-            || session.StateTracker is { MayHaveTempObjects: true };
-        var index = isOpaque ? null : session.Pool!.Database.Schema.CurrentSequences;
-        return sql.IsEmpty ? SequenceSet.Any : SequenceIndex.Find(index, sql, session.LexerRules);
-    }
 
     /// <summary>Begins a lease on a server that has sequence values.</summary>
     internal readonly void BeginLease(ClientSession session, ServerConnection server)
     {
         // Until the catalog arrives, any statement may reach a call.
         var calls = GetCalls(session);
-        if ((calls == SequenceCalls.None && !server.Pool.Database.Schema.IsLoading) || IsOwner(session, server))
+        if (calls == SequenceCalls.None && !server.Pool.Database.Schema.IsLoading)
             return;
 
         // Stored code needs a server without other values, which is worth a gap in a sequence that cannot run out.
         var affordable = calls == SequenceCalls.InStatements ? SequenceCaching.None : SequenceCaching.Wide;
-        if (!(server.Residue.KnownSequences?.Caching > affordable))
+        var shouldDiscard = GetServerValues(session, server) switch
+        {
+            ServerValues.KnownForeign => server.Residue.KnownSequences!.Caching <= affordable,
+            ServerValues.UnknownForeign => true,
+            _ => false,
+        };
+        if (shouldDiscard)
             server.Residue.MarkDirty(DirtyState.Sequences);
     }
 
@@ -65,30 +88,38 @@ internal struct SequenceTracker
         if (server.InRecovery == true)
             return;
 
-        if (!IsOwner(session, server))
-            Values?.IsSpread = Values.ByOid.Count > 0;
+        if (Values is not null && GetServerValues(session, server) != ServerValues.Own)
+            Values.IsSpread = Values.ByOid.Count > 0;
 
         if (ReadsValues(session))
-        {
-            if (server.Residue.SequenceOwnerId == 0 && GetCaching(session) != SequenceCaching.None)
-                server.Residue.KnownSequences = new();
-
-            _pending = SequenceSet.Union(_pending, FindAdvanced(session, analysis, sql));
-        }
-        else if (_pending is not { IsOpen: true })
-        {
-            (_pending, HasUntrackedWrite) = (SequenceSet.Any, true);
-        }
+            Track(session, server, UnreadWrites.From(session, analysis, sql, _scopes?.GetScope(server, analysis)));
+        else if (_unread != UnreadWrites.Untracked)
+            (_unread, HasUntrackedWrite) = (UnreadWrites.Untracked, true);
 
         server.Residue.OnSequenceUsed(session.Id, hasCurrentValues: ServerId == server.Id);
         ServerId = server.Id;
     }
 
-    /// <summary>Records a statement with <see cref="StateEffects.ReadsCurrval"/>. A definition is no call.</summary>
-    internal static void OnCall(ClientSession session, in SqlAnalysis analysis)
+    /// <summary>Records a statement that may change the meaning of names, or begin or end a transaction.</summary>
+    internal void OnEffects(ClientSession session, in SqlAnalysis analysis, ReadOnlySpan<SettingChange> changes)
     {
-        if (analysis.HasAny(SqlTraits.Dml | SqlTraits.CallsRoutine) || !analysis.HasAny(SqlTraits.ChangesSchema))
-            session.Pool!.Sequences.OnCalls(FindCalls(session, analysis));
+        if (_unread is { MayHaveEnded: false } && analysis.BeginsOrEndsTransaction)
+            _unread.OnTransactionBoundary();
+
+        // The pool may begin to read values during this lease.
+        if (_scopes is not null || !changes.IsEmpty || !analysis.IsPlain)
+            _scopes = ReadsValues(session)
+                ? (_scopes ?? LeaseScopes.Unchanged).After(session, analysis, changes)
+                : LeaseScopes.Unknown;
+    }
+
+    /// <summary>Records a statement with <see cref="StateEffects.ReadsCurrval"/>. A definition is no call.</summary>
+    internal static void OnCall(ClientSession session, in SqlAnalysis analysis, ReadOnlySpan<byte> sql = default)
+    {
+        var isDefinition =
+            analysis.HasAny(SqlTraits.ChangesSchema) && !analysis.HasAny(SqlTraits.Dml | SqlTraits.CallsRoutine);
+        if (!isDefinition && !IsOff(session))
+            session.Pool!.Sequences.OnCalls(FindCalls(session, analysis), sql);
     }
 
     /// <summary>Null if the client can get this error as it is.</summary>
@@ -99,24 +130,29 @@ internal struct SequenceTracker
 
     internal void OnTransactionEnded()
     {
-        if (_readInTransaction is not null)
-            (_pending, _readInTransaction) = (SequenceSet.Union(_pending, _readInTransaction), null);
+        if (_dueAtCommit is not null)
+            (_unread, _dueAtCommit) = (UnreadWrites.Join(_unread, _dueAtCommit), null);
     }
 
     internal void EndLease(ServerConnection server)
     {
-        _hasFailed = false;
+        (_hasFailed, _scopes) = (false, null);
         if (Values is { } values)
         {
             values.EndLease();
             OnTransactionEnded();
         }
 
-        if (_pending is null)
+        if (_unread?.Sequences is null)
+        {
+            _unread = null;
             return;
+        }
 
-        Values = null;
-        server.Residue.KnownSequences = null;
+        // The values were not read, so any that dcp has may be out of date.
+        if (_unread != UnreadWrites.Untracked)
+            _unread = UnreadWrites.Untracked;
+        (Values, server.Residue.KnownSequences) = (null, null);
     }
 
     /// <summary>Records the client's DISCARD.</summary>
@@ -125,7 +161,7 @@ internal struct SequenceTracker
     {
         (Values, HasUntrackedWrite) = (null, false);
         if (server?.Id != ServerId)
-            (ServerId, _pending) = (0, null);
+            (ServerId, _unread) = (0, null);
     }
 
     /// <summary>Adopts the values that another process has read.</summary>
@@ -136,29 +172,42 @@ internal struct SequenceTracker
     }
 
     /// <summary>The client's new values have to be read before it leaves its server.</summary>
-    internal readonly bool IsReadDue(ClientSession session) => _pending is not null && ReadsValues(session);
+    internal readonly bool IsReadDue(ClientSession session) =>
+        _unread is not null && ReadsValues(session) && _unread.Refresh(session) is not null;
 
     /// <summary>This statement makes a call, and the server's values are not exactly the client's.</summary>
-    internal readonly bool NeedsStep(ClientSession session, ServerConnection server, in SqlAnalysis analysis) =>
-        FindCalls(session, analysis) != SequenceCalls.None
-        && (!server.Replies.IsTransactionFailed || analysis.MayLeaveFailure)
-        && (
-            IsOwner(session, server) ? Values is { IsSpread: true } : !IsEmpty(server) || Values is { ByOid.Count: > 0 }
-        );
+    internal readonly bool NeedsStep(ClientSession session, ServerConnection server, in SqlAnalysis analysis)
+    {
+        var failsAnyway = server.Replies.IsTransactionFailed && !analysis.MayLeaveFailure;
+        if (FindCalls(session, analysis) == SequenceCalls.None || failsAnyway)
+            return false;
+
+        return GetServerValues(session, server) switch
+        {
+            ServerValues.None => Values is { ByOid.Count: > 0 },
+            ServerValues.Own => Values is { IsSpread: true },
+            _ => true,
+        };
+    }
 
     /// <summary>The next statement needs <see cref="IsolateAsync"/> before <see cref="Supply"/>.</summary>
     internal bool NeedsQuery(ClientSession session, ServerConnection server) =>
-        CanReadNow(session, server) || NeedsDiscard(session, server);
+        ChoosePreparation(session, server) != Preparation.None;
 
     /// <summary>Puts the client's values into its next statement, as far as that is possible.</summary>
     internal readonly void Supply(ClientSession session, ServerConnection server)
     {
         // The Bind after a Parse is planned too.
+        var request = session.PeekRequest();
         if (
-            session.PeekRequest().FirstMessageType is FrontendCode.Query or FrontendCode.Bind
-            && Values?.Substitute(_pending, IsShared(session, server) ? server.Residue.KnownSequences : null) is { } sql
+            request.FirstMessageType is not (FrontendCode.Query or FrontendCode.Bind)
+            || Substitute(session, server) is not { } text
         )
-            Values.ReplaceStatement(sql);
+            return;
+
+        // The new text may have no call left to record.
+        OnCall(session, request.Analysis, request.Sql);
+        Values!.ReplaceStatement(text);
     }
 
     /// <summary>
@@ -168,7 +217,7 @@ internal struct SequenceTracker
     {
         var status = server.Replies.Status;
         ErrorFields? error = null;
-        if (session.Lease.Sequences.CanReadNow(session, server))
+        if (session.Lease.Sequences.ChoosePreparation(session, server) == Preparation.Read)
         {
             await ReadAsync(session, server);
         }
@@ -179,7 +228,10 @@ internal struct SequenceTracker
                 return null;
 
             // The client then wastes cached values once, as its own connection would.
-            if (server.Residue.KnownSequences is { Caching: SequenceCaching.Narrow })
+            if (
+                (IsOff(session) ? GetCaching(session) : server.Residue.KnownSequences?.Caching)
+                == SequenceCaching.Narrow
+            )
                 session.StateTracker!.Pins |= StateEffects.ReadsCurrval;
 
             error = await ServerReset.DiscardSequencesAsync(server);
@@ -195,94 +247,138 @@ internal struct SequenceTracker
     /// <summary>Reads the values of the client's writes, and forgets any that may be out of date.</summary>
     internal static async Task ReadAsync(ClientSession session, ServerConnection server)
     {
-        var (tracker, known) = (session.Lease.Sequences, server.Residue.KnownSequences);
-        var (pending, isOwner) = (tracker._pending ?? SequenceSet.Any, tracker.IsOwner(session, server));
-        var record = session.Lease.Sequences.Values ??= new(session);
-        var values = record.ByOid;
-        SequenceReading reading = new();
-        if (isOwner || known is not null)
-        {
-            // A new lastval from an unexpected sequence shows that the schema has changed.
-            reading = await SequenceReading.ReadAsync(server, pending);
-            var last = reading.Values.GetValueOrDefault(SequenceSet.Lastval);
-            var previous = isOwner
-                ? values.GetValueOrDefault(SequenceSet.Lastval)
-                : known!.Values.GetValueOrDefault(SequenceSet.Lastval);
-            if (!pending.IsOpen && !reading.ExplainsLastval && last != previous && server.CanRunQuery)
-                reading = await SequenceReading.ReadAsync(server, SequenceSet.Any);
-
-            // Unknown code may have called only setval, which leaves lastval undefined.
-            if (pending.IsOpen && reading is { IsComplete: true, Values.Count: 0 } && values.Count > 0)
-                reading = await SequenceReading.ReadAsync(
-                    server,
-                    new([.. values.Keys.Except([SequenceSet.Lastval])], MayCallSetval: true)
-                );
-        }
-        else if (server.Replies.Status == TransactionStatus.InTransaction && !tracker._hasFailed)
-        {
-            reading = await SequenceReading.ReadTransactionAsync(server);
-        }
-
-        var changes = known?.Update(reading);
-        known?.Caching = server.Pool.Database.Schema.Effects.Sequences?.GetCaching(known.Values.Keys) ?? default;
-        if (!reading.IsComplete)
-        {
-            values.Clear();
-            server.Residue.KnownSequences = null;
-        }
-
-        record.Apply(isOwner || changes is null ? reading.Values : changes);
-
-        session.Lease.Sequences._pending = null;
-        if (
-            server.Replies.Status != TransactionStatus.Idle
-            && (pending.IsOpen || server.Pool.Database.Schema.CurrentSequences is not { HasDeferredTriggers: false })
-        )
-            session.Lease.Sequences._readInTransaction = SequenceSet.Union(tracker._readInTransaction, pending);
+        // An async method of a struct would change a copy.
+        var reading = await session.Lease.Sequences.StartRead(session, server);
+        session.Lease.Sequences.OnRead(session, server, reading);
     }
 
+    private static bool IsOff(ClientSession session) => session.Settings!.TrackSequences == SequenceTracking.Off;
+
     private static SequenceCalls GetCalls(ClientSession session) =>
-        session.Pool!.Sequences.Calls
-        | (session.Settings!.TrackSequences == SequenceTracking.Always ? SequenceCalls.InStatements : default);
+        session.Settings!.TrackSequences switch
+        {
+            SequenceTracking.Auto => session.Pool!.Sequences.Calls,
+            SequenceTracking.Always => session.Pool!.Sequences.Calls | SequenceCalls.InStatements,
+            _ => SequenceCalls.None,
+        };
 
     private static SequenceCaching GetCaching(ClientSession session) =>
         session.Pool!.Database.Schema.Effects.Sequences?.Caching ?? default;
 
+    /// <summary>Stored code needs no values, but only a read shows which servers can afford a discard.</summary>
     private static bool ReadsValues(ClientSession session) =>
-        GetCalls(session) is var calls and not SequenceCalls.None
-        && (calls != SequenceCalls.InStoredCode || GetCaching(session) == SequenceCaching.Narrow);
+        GetCalls(session) switch
+        {
+            SequenceCalls.None => false,
+            SequenceCalls.InStoredCode => GetCaching(session) == SequenceCaching.Narrow,
+            _ => true,
+        };
 
-    private static SequenceCalls FindCalls(ClientSession session, in SqlAnalysis analysis) =>
-        session.StateTracker is not { } tracker
-            ? SequenceCalls.None
-            : ((analysis.Effects & StateEffects.ReadsCurrval) != 0 ? SequenceCalls.InStatements : default)
-                | (
-                    ((analysis.IndirectEffects | tracker.GetExecutedEffects(analysis)) & StateEffects.ReadsCurrval) != 0
-                        ? SequenceCalls.InStoredCode
-                        : default
-                );
+    private static SequenceCalls FindCalls(ClientSession session, in SqlAnalysis analysis)
+    {
+        if (session.StateTracker is not { } tracker)
+            return SequenceCalls.None;
 
-    private static bool IsEmpty(ServerConnection server) =>
-        server.Residue.SequenceOwnerId == 0 || (server.Residue.Dirty & DirtyState.Sequences) != 0;
+        var calls = (analysis.Effects & StateEffects.ReadsCurrval) != 0 ? SequenceCalls.InStatements : default;
+        var codeEffects = analysis.IndirectEffects | tracker.GetExecutedEffects(analysis);
+        return (codeEffects & StateEffects.ReadsCurrval) != 0 ? calls | SequenceCalls.InStoredCode : calls;
+    }
 
-    /// <summary>The server has values, and all are the client's current ones.</summary>
-    private readonly bool IsOwner(ClientSession session, ServerConnection server) =>
-        server.Residue.SequenceOwnerId == session.Id && ServerId == server.Id && !IsEmpty(server);
+    private readonly ServerValues GetServerValues(ClientSession session, ServerConnection server) =>
+        server.Residue.SequenceOwnerId == 0 || (server.Residue.Dirty & DirtyState.Sequences) != 0 ? ServerValues.None
+        : server.Residue.SequenceOwnerId == session.Id && ServerId == server.Id ? ServerValues.Own
+        : server.Residue.KnownSequences is not null ? ServerValues.KnownForeign
+        : ServerValues.UnknownForeign;
 
-    private readonly bool IsShared(ClientSession session, ServerConnection server) =>
-        !IsEmpty(server) && !IsOwner(session, server);
+    private void Track(ClientSession session, ServerConnection server, UnreadWrites write)
+    {
+        if (server.Residue.SequenceOwnerId == 0)
+        {
+            if (GetCaching(session) != SequenceCaching.None)
+                server.Residue.KnownSequences = new();
 
-    private readonly bool CanReadNow(ClientSession session, ServerConnection server) =>
-        _pending is not null
-        && server.Replies is { IsBusy: false, Status: not TransactionStatus.Failed and var status }
-        && (status == TransactionStatus.Idle || SequenceReading.CanCatchErrors(server))
-        && (ReadsValues(session) || SequenceCall.FindAll(session.PeekRequest().Sql, session.LexerRules).Count > 0);
+            // Earlier writes have left nothing to read here, and no value that they could have outdated.
+            if (Values is null)
+                _unread = null;
+        }
 
-    private bool NeedsDiscard(ClientSession session, ServerConnection server) =>
-        IsShared(session, server)
-        && (
-            server.Residue.KnownSequences is not { } foreign
-            || FindCalls(session, session.PeekRequest().Analysis) != SequenceCalls.InStatements
-            || (Values ??= new(session)).Substitute(_pending, foreign) is null
+        _unread = UnreadWrites.Join(_unread, write);
+    }
+
+    private Preparation ChoosePreparation(ClientSession session, ServerConnection server)
+    {
+        var request = session.PeekRequest();
+        var canRead = server.Replies switch
+        {
+            { IsBusy: true } or { Status: TransactionStatus.Failed } => false,
+            { Status: TransactionStatus.InTransaction } => SequenceQueries.CanCatchErrors(server),
+            _ => true,
+        };
+        if (
+            canRead
+            && _unread?.Refresh(session) is not null
+            && (ReadsValues(session) || SequenceCall.FindAll(request.Sql, session.LexerRules).Count > 0)
+        )
+            return Preparation.Read;
+
+        switch (GetServerValues(session, server))
+        {
+            case ServerValues.None or ServerValues.Own:
+                return Preparation.None;
+            case ServerValues.KnownForeign when FindCalls(session, request.Analysis) == SequenceCalls.InStatements:
+                Values ??= new(session);
+                return Substitute(session, server) is null ? Preparation.Discard : Preparation.None;
+            default:
+                return Preparation.Discard;
+        }
+    }
+
+    private readonly EditedText? Substitute(ClientSession session, ServerConnection server) =>
+        Values?.Substitute(
+            _unread?.Refresh(session),
+            GetServerValues(session, server) == ServerValues.KnownForeign ? server.Residue.KnownSequences : null
         );
+
+    private Task<SequenceReading> StartRead(ClientSession session, ServerConnection server)
+    {
+        Values ??= new(session);
+        var knowsNewValues = GetServerValues(session, server) is ServerValues.Own or ServerValues.KnownForeign;
+        var locksShowNewValues = server.Replies.Status == TransactionStatus.InTransaction && !_hasFailed;
+        if (!knowsNewValues && !locksShowNewValues)
+            return Task.FromResult(new SequenceReading());
+
+        var pool = session.Pool!;
+        session.Counters.StateProbes++;
+        pool.Database.StateCosts.GetOrAdd(pool.User.Name, pool.Sequences.Cause).RecordProbe();
+        return knowsNewValues
+            ? new SequenceReader(server, _unread!, _scopes ?? LeaseScopes.Unchanged, Values.ByOid).ReadAsync(_hasFailed)
+            : SequenceQueries.ReadTransactionAsync(server);
+    }
+
+    private void OnRead(ClientSession session, ServerConnection server, SequenceReading reading)
+    {
+        var (schema, ownValues) = (server.Pool.Database.Schema, reading.Values);
+        if (server.Residue.KnownSequences is { } known)
+        {
+            var changes = known.Update(reading, _unread!.IsOnlySet);
+            known.Caching = schema.Effects.Sequences?.GetCaching(known.Values.Keys) ?? default;
+            if (GetServerValues(session, server) != ServerValues.Own)
+                ownValues = changes;
+        }
+
+        if (!reading.IsComplete)
+        {
+            Values!.ByOid.Clear();
+            server.Residue.KnownSequences = null;
+        }
+
+        Values!.Apply(ownValues);
+        if (GetServerValues(session, server) == ServerValues.Own && Values.ByOid.Keys.All(reading.Values.ContainsKey))
+            Values.IsSpread = false;
+
+        var mayFireAtCommit = _unread!.Sequences!.IsOpen || schema.Sequences is not { HasDeferredTriggers: false };
+        if (server.Replies.Status != TransactionStatus.Idle && mayFireAtCommit)
+            _dueAtCommit = UnreadWrites.Join(_dueAtCommit, _unread);
+        _unread = null;
+    }
 }

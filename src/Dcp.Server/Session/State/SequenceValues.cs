@@ -81,7 +81,7 @@ internal sealed class SequenceValues(ClientSession session)
             )
                 pending = SequenceSet.Union(
                     pending,
-                    SequenceTracker.FindAdvanced(session, request.Analysis, sql[scannedLength..statementEnd])
+                    UnreadWrites.From(session, request.Analysis, sql[scannedLength..statementEnd]).Sequences
                 );
 
             scannedLength = statementEnd;
@@ -89,11 +89,13 @@ internal sealed class SequenceValues(ClientSession session)
                 argument is { } range
                     ? SequenceCall.FormatCurrval(
                         sql[range],
-                        ByOid.Where(value => value.Key != SequenceSet.Lastval && pending?.Contains(value.Key) != true),
+                        ByOid.Where(value =>
+                            value.Key != SequenceSet.Lastval && pending?.MayContain(value.Key) != true
+                        ),
                         foreign?.Values ?? [],
                         mayChangePerRow: pending is not null
                     )
-                : pending is null or { Oids: [], IsOpen: false } && ByOid.TryGetValue(SequenceSet.Lastval, out var last)
+                : pending is null or { IsEmpty: true } && ByOid.TryGetValue(SequenceSet.Lastval, out var last)
                     ? SequenceCall.FormatLastval(last)
                 : null;
             if (subquery is null && foreign is not null)
@@ -138,7 +140,7 @@ internal sealed class SequenceValues(ClientSession session)
 internal sealed class UntrackedSequenceHint : ResponseRewriter
 {
     private const string Hint =
-        "dcp tracks sequence values from a pool's first call of lastval or currval, and this session wrote before that. "
+        "This session wrote while dcp did not track sequence values, which by default begins at a pool's first call. "
         + "Set track_sequences = always in dcp's configuration.";
 
     internal static bool AppliesTo(ReadOnlySpan<byte> body) =>

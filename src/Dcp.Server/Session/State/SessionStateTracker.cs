@@ -181,7 +181,7 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
     {
         session.Lease.PendingCommit.Add(analysis, session.Lease.ActiveServer.Replies);
         if ((analysis.AllEffects & (StateEffects.ReadsCurrval | StateEffects.Executes)) != 0)
-            SequenceTracker.OnCall(session, analysis);
+            SequenceTracker.OnCall(session, analysis, sql);
 
         if (analysis.MayAdvanceSequence || _tempObjectEffects != StateEffects.None)
         {
@@ -445,9 +445,9 @@ internal sealed class SessionStateTracker(ClientSession session, SessionStateMod
         var textEffects = (analysis.Effects & ~StepEffects) | withTempObjects.IndirectEffects;
         var effects = textEffects;
         var rules = session.Reported.Rules | (MayChangeLexerRules ? LexerRules.Uncertain : LexerRules.Standard);
-        foreach (
-            ref readonly var change in StatementRecorder.RecordSettings(session, withTempObjects, bind, isBound, rules)
-        )
+        var changes = StatementRecorder.RecordSettings(session, withTempObjects, bind, isBound, rules);
+        session.Lease.Sequences.OnEffects(session, withTempObjects, changes);
+        foreach (ref readonly var change in changes)
             effects |= TrackSetting(change);
 
         if (analysis.HasAny(SqlTraits.Compiled) || (textEffects & (StateEffects.Unknown | StateEffects.Executes)) != 0)

@@ -38,6 +38,7 @@ internal static class DdlReader
     /// <summary>Reads a statement from its first word on.</summary>
     internal static void Read(ref SqlLexer lexer, ref SqlAnalyzer analyzer)
     {
+        var start = lexer;
         var isCreate = lexer.Is("create"u8);
         lexer.Read();
         if (lexer.Skip("or"u8))
@@ -48,39 +49,20 @@ internal static class DdlReader
         analyzer.AddEffects(isCreate ? StateEffects.None : StateEffects.ReleasesState, null);
         analyzer.UseName(NameKey.SchemaChange);
         var kind = GetKind(lexer);
-        var outerEffects = analyzer.DefinitionEffects;
+        var (outerEffects, outerKeys) = (analyzer.DefinitionEffects, analyzer.DefinitionKeys);
+        var usedKeys = analyzer.DefinitionKeys = outerKeys ?? [];
         analyzer.DefinitionEffects = analyzer.HasDefinedEffects ? StateEffects.Unknown : StateEffects.None;
         var targets = ReadTargets(ref lexer, ref analyzer, kind, out var isInTempSchema);
         var definedEffects =
             analyzer.DefinitionEffects!.Value
             | (kind == ObjectKind.Extension ? StateEffects.Unknown : StateEffects.None);
-        (analyzer.DefinitionEffects, analyzer.IsInQuery) = (outerEffects, false);
+        (analyzer.DefinitionEffects, analyzer.DefinitionKeys, analyzer.IsInQuery) = (outerEffects, outerKeys, false);
 
-        // These count now, because CREATE TABLE AS runs its query.
-        const StateEffects immediateEffects =
-            StateEffects.Executes | StateEffects.ReadsCurrval | StateEffects.ReadsPreparedList;
-        analyzer.AddEffects(
-            (definedEffects & immediateEffects) | (isInTempSchema ? StateEffects.TempObjects : StateEffects.None),
-            "creates an object"
-        );
-
-        // The first schema of a search_path may be the temporary one.
-        if (isCreate && kind != ObjectKind.Other && !isTemporary)
-            analyzer.AddEffects(StateEffects.TempObjects, MayBeTemporaryReason, isIndirect: true);
-
-        var tempEffect = isInTempSchema ? StateEffects.TempObjects : StateEffects.None;
-        var effects = definedEffects & PropagatedEffects;
-        if (
-            (definedEffects & ~(StateEffects.ChangesScope | StateEffects.ReleasesState | immediateEffects | tempEffect))
-            != 0
-        )
-            effects |= StateEffects.Unknown;
-
-        analyzer.HasDefinedEffects |= (effects & StateEffects.Unknown) != 0;
-        analyzer.AddEffects(
-            effects & ~(StateEffects.NotRestorable | StateEffects.UnknownSettingName),
-            "defines code with side effects",
-            true
+        var effects = AddEffects(
+            ref analyzer,
+            definedEffects,
+            isInTempSchema,
+            isCreate && kind != ObjectKind.Other && !isTemporary
         );
 
         // Later texts must learn of the effects of a temporary object too.
@@ -96,6 +78,17 @@ internal static class DdlReader
                 kind == ObjectKind.Function,
                 analyzer.Traits & SqlTraits.Compiled
             )
+            {
+                Sequences =
+                    (definedEffects & StateEffects.Unknown) != 0
+                        ? SequenceChange.Unknown
+                        : SequenceChange.Read(
+                            start,
+                            start.Remaining.Length - lexer.Remaining.Length,
+                            usedKeys,
+                            isCode: kind != ObjectKind.Table
+                        ),
+            }
         );
     }
 
@@ -113,6 +106,44 @@ internal static class DdlReader
     /// <summary>The current token names this language, as a word or as a string.</summary>
     internal static bool IsLanguage(scoped in SqlLexer lexer, ReadOnlySpan<byte> language) =>
         Ascii.EqualsIgnoreCase(lexer.Token, language);
+
+    /// <summary>Records the effects of the statement itself, and returns those that its targets may gain.</summary>
+    private static StateEffects AddEffects(
+        ref SqlAnalyzer analyzer,
+        StateEffects definedEffects,
+        bool isInTempSchema,
+        bool mayBeTemporary
+    )
+    {
+        // These count now, because CREATE TABLE AS runs its query.
+        const StateEffects immediateEffects =
+            StateEffects.Executes | StateEffects.ReadsCurrval | StateEffects.ReadsPreparedList;
+        analyzer.AddEffects(
+            (definedEffects & immediateEffects) | (isInTempSchema ? StateEffects.TempObjects : StateEffects.None),
+            "creates an object"
+        );
+
+        // The first schema of a search_path may be the temporary one.
+        if (mayBeTemporary)
+            analyzer.AddEffects(StateEffects.TempObjects, MayBeTemporaryReason, isIndirect: true);
+
+        var tempEffect = isInTempSchema ? StateEffects.TempObjects : StateEffects.None;
+        var effects = definedEffects & PropagatedEffects;
+        if (
+            (definedEffects & ~(StateEffects.ChangesScope | StateEffects.ReleasesState | immediateEffects | tempEffect))
+            != 0
+        )
+            effects |= StateEffects.Unknown;
+
+        analyzer.HasDefinedEffects |= (effects & StateEffects.Unknown) != 0;
+        analyzer.AddEffects(
+            effects & ~(StateEffects.NotRestorable | StateEffects.UnknownSettingName),
+            "defines code with side effects",
+            true
+        );
+
+        return effects;
+    }
 
     private static ObjectKind GetKind(scoped in SqlLexer lexer) =>
         StatementReader.GetLowerWord(lexer, stackalloc char[16]) switch
@@ -179,10 +210,15 @@ internal static class DdlReader
 
             // Aggregates, operators and ALTER FUNCTION name a function without parentheses.
             if (lexer.IsName && kind is ObjectKind.Function or ObjectKind.Implicit)
+            {
                 analyzer.UseName(NameKey.From(lexer.Token));
+                if (lexer.NextByte != '.')
+                    analyzer.DefinitionKeys!.Add(NameKey.From(lexer.Token));
+            }
 
+            // In a function, TABLE precedes the columns of its result.
             expectsTarget =
-                PrecedesTarget(lexer, targets.Count == 0)
+                (PrecedesTarget(lexer, targets.Count == 0) && !(kind == ObjectKind.Function && lexer.Is("table"u8)))
                 || (expectsTarget && (lexer.IsName || lexer.IsSymbol('.') || lexer.IsSymbol('(')));
         }
 
@@ -200,7 +236,7 @@ internal static class DdlReader
         StatementReader.GetLowerWord(lexer, stackalloc char[16]) switch
         {
             "function" or "procedure" or "routine" or "aggregate" or "type" or "on" => isFirst,
-            "table" or "view" or "to" or "partition" or "inherit" or "inherits" or "references" => true,
+            "table" or "view" or "sequence" or "to" or "partition" or "inherit" or "inherits" or "references" => true,
             _ => false,
         };
 

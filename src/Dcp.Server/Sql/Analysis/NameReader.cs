@@ -204,6 +204,8 @@ internal struct NameReader
 
     private readonly void VisitCall(scoped in SqlLexer lexer, ulong key, Keyword keyword, ref SqlAnalyzer analyzer)
     {
+        var isComputed = analyzer.Depth > 0 && DynamicSqlTemplate.IsPlaceholder(lexer);
+        analyzer.DefinitionKeys?.Add(isComputed ? NameKey.WithUse(NameKey.AnyName, NameUse.Write) : key);
         if (keyword == Keyword.SetConfig)
         {
             SettingReader.ReadSetConfigCall(lexer, ref analyzer);
@@ -226,7 +228,7 @@ internal struct NameReader
             && !IsCteName(lexer);
         if (!mayBeUnknownFunction)
             analyzer.UseName(key);
-        else if (analyzer.Depth == 0 || !DynamicSqlTemplate.IsPlaceholder(lexer))
+        else if (!isComputed)
             analyzer.UseFunction(key, lexer);
         else if (analyzer.DefinitionEffects is null)
             analyzer.AddEffects(StateEffects.Unknown, "calls a function whose name is computed");
@@ -254,6 +256,13 @@ internal struct NameReader
             key = _isAtTable ? NameKey.AnyTable : NameKey.AnyName;
 
         analyzer.UseTable(key, isWrite);
+        if (analyzer.DefinitionKeys is { } keys && lexer.NextByte != '.')
+        {
+            keys.Add(NameKey.WithUse(key, NameUse.Read));
+            if (isWrite)
+                keys.Add(NameKey.WithUse(key, NameUse.Write));
+        }
+
         if (name.Length < 5 || (name[0] | 0x20) is not ('p' or 't' or 'i' or 'l'))
             return;
 

@@ -60,6 +60,9 @@ internal struct SqlAnalyzer
     /// <summary>The effects of the objects that a statement defines; null outside of such a statement.</summary>
     internal StateEffects? DefinitionEffects { get; set; }
 
+    /// <summary>The keys of the names that those objects use; null outside of such a statement.</summary>
+    internal HashSet<ulong>? DefinitionKeys { get; set; }
+
     /// <summary>
     /// An earlier statement of the text has defined something with effects, which no catalog has yet.
     /// </summary>

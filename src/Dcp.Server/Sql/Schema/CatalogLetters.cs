@@ -43,6 +43,7 @@ internal enum RelationClass
 {
     MaterializedView = 'm',
     ForeignTable = 'f',
+    PartitionedTable = 'p',
 
     /// <summary>No statement can read it.</summary>
     CompositeType = 'c',

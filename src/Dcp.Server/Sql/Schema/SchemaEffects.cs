@@ -97,7 +97,7 @@ internal sealed class SchemaEffects
     internal bool HasCatalog => _graph is not null;
 
     /// <summary>Null if the catalog has not been read.</summary>
-    internal SequenceIndex? Sequences => _graph?.Sequences;
+    internal SequenceCatalog? Sequences => _graph?.Sequences;
 
     internal SqlAnalysisCache AnalysisCache { get; } = new();
 

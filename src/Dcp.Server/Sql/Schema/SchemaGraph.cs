@@ -47,7 +47,7 @@ internal sealed class SchemaGraph
         [
             .. from relation in rows.Relations where relation.Class != RelationClass.CompositeType select relation.Key,
         ];
-        Sequences = new(rows, _dependents, _tableKeys);
+        Sequences = new(rows, _dependents);
         AddTypeKeys(rows);
         FindExtensionOverloads(rows, builtIns);
         AddTypesAndOperators(rows, builtIns);
@@ -87,7 +87,7 @@ internal sealed class SchemaGraph
     /// <summary>The names of the IMMUTABLE functions that read the session, without extensions' own.</summary>
     internal SortedSet<string> MislabeledFunctions { get; } = new(StringComparer.Ordinal);
 
-    internal SequenceIndex Sequences { get; }
+    internal SequenceCatalog Sequences { get; }
 
     /// <summary>The key of a type; null for PostgreSQL's own.</summary>
     internal ulong? FindType(uint id) => _typeKeysByOid.TryGetValue(id, out var key) ? key : null;
@@ -269,11 +269,6 @@ internal sealed class SchemaGraph
                 runsOnWrite ? writeKey : NameKey.WithUse(owner.Key, NameUse.Read),
                 isWrite
             );
-            if (
-                link is { Role: LinkRole.Cascade, Dependencies.RelationOids: [var id] }
-                && rows.GetRelation(id) is { } child
-            )
-                Sequences.AddCascade(writeKey, NameKey.WithUse(child.Key, NameUse.Write));
             if (link.Role == LinkRole.View)
                 AddDependency(rows, builtIns, new([], link.Dependencies.RelationOids, []), writeKey, isWrite: true);
         }

@@ -33,12 +33,12 @@ internal sealed class SchemaRows
 
     internal IEnumerable<Sequence> Sequences => _rowsByKind[CatalogQueries.SequenceKind].Values.OfType<Sequence>();
 
-    /// <summary>Includes unlogged tables, which the rows of relations do not tell from sequences.</summary>
-    internal IEnumerable<(ulong Key, uint Oid)> SequenceNames =>
+    /// <summary>The tables, views and sequences.</summary>
+    internal IEnumerable<(uint Oid, ulong Key)> RelationNames =>
         from row in _rowsByKind[CatalogQueries.RelationKind]
         let relation = (Relation)row.Value
-        where relation.Class == RelationClass.SequenceOrUnlogged
-        select (relation.Key, (uint)row.Key);
+        where relation.Class != RelationClass.CompositeType
+        select ((uint)row.Key, relation.Key);
 
     internal IEnumerable<Link> Links => _rowsByKind.Values.SelectMany(part => part.Values.OfType<Link>());
 
@@ -49,6 +49,11 @@ internal sealed class SchemaRows
 
     internal Relation? GetRelation(uint id) =>
         (Relation?)_rowsByKind[CatalogQueries.RelationKind].GetValueOrDefault(id);
+
+    /// <summary>CockroachDB has no rows of sequences. Unlike an unlogged table, they have no type there.</summary>
+    internal bool IsSequence(uint id) =>
+        _rowsByKind[CatalogQueries.SequenceKind].ContainsKey(id)
+        || GetRelation(id) is { Class: RelationClass.SequenceOrUnlogged, TypeOids: [] };
 
     /// <summary>Adds new rows and replaces changed ones.</summary>
     internal void Add(IEnumerable<string?[]> rows)
@@ -106,7 +111,7 @@ internal sealed class SchemaRows
             return new(effect, usedNames, mentionedSettings)
             {
                 CompiledText = CompiledText.Scan(text),
-                SequenceAdvances = SequenceIndex.FindAdvances(source),
+                SequenceAdvances = SequenceAdvance.FindAll(source),
             };
         }
 
@@ -269,7 +274,7 @@ internal sealed class SchemaRows
     {
         internal CompiledText CompiledText { get; init; } = CompiledText.None;
 
-        internal (ulong NameKey, bool IsSetval)[] SequenceAdvances { get; init; } = [];
+        internal SequenceAdvance[] SequenceAdvances { get; init; } = [];
     }
 
     /// <summary>A function, a procedure or an aggregate.</summary>
@@ -298,7 +303,7 @@ internal sealed class SchemaRows
 
         internal CompiledText CompiledText { get; init; } = CompiledText.None;
 
-        internal (ulong NameKey, bool IsSetval)[] SequenceAdvances { get; init; } = [];
+        internal SequenceAdvance[] SequenceAdvances { get; init; } = [];
 
         internal bool HasArguments { get; init; }
 

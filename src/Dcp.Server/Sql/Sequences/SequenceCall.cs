@@ -8,6 +8,9 @@ namespace Dcp.Server.Sql;
 /// <param name="StatementEnd">The end of its statement. Any write before that may run before the call.</param>
 internal readonly record struct SequenceCall(Range Span, Range? Argument, int StatementEnd)
 {
+    /// <summary>The database plans each branch of a CASE, so further values go into one string.</summary>
+    private const int MaxBranches = 16;
+
     private static readonly string[] s_callWords =
         "select as pg_catalog lastval currval pg_get_serial_sequence regclass".Split(' ');
 
@@ -59,8 +62,22 @@ internal readonly record struct SequenceCall(Range Span, Range? Argument, int St
         StringBuilder sql = new(
             "(SELECT CASE WHEN NOT pg_catalog.has_sequence_privilege(s,'USAGE,SELECT') THEN " + call
         );
-        foreach (var (oid, value) in values)
-            sql.Append($" WHEN s={oid} THEN {FormatValue(value)}");
+        StringBuilder list = new();
+        foreach (var (i, (oid, value)) in values.Index())
+        {
+            if (i < MaxBranches)
+                sql.Append($" WHEN s={oid} THEN {FormatValue(value)}");
+            else
+                list.Append($" {oid}={value}");
+        }
+
+        if (list.Length > 0)
+        {
+            const string key = "pg_catalog.concat(' ',s::pg_catalog.oid::pg_catalog.int8::pg_catalog.text,'=')";
+            var rest = $"pg_catalog.split_part('{list}',{key},2)";
+            sql.Append($" WHEN {rest}<>'' THEN pg_catalog.split_part({rest},' ',1)::pg_catalog.int8");
+        }
+
         foreach (var (oid, value) in foreignValues)
             sql.Append(
                 $" WHEN s={oid}{(value is { } known ? $" AND {call}={FormatValue(known)}" : "")} THEN {failure}"
