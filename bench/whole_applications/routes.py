@@ -1,5 +1,6 @@
 """The three ways from an application to the database."""
 
+import re
 import time
 from collections.abc import Mapping
 from pathlib import Path
@@ -80,8 +81,8 @@ class Dcp(Route):
             time.sleep(2)
 
     def warnings(self, sandbox: Sandbox) -> list[str]:
-        lines = sandbox.log.read_text(errors="replace").splitlines()
-        return [line.partition(" WARNING ")[2] for line in lines if " WARNING " in line]
+        # Without the connection's number, equal warnings are printed once.
+        return re.findall(r" WARNING (?:[CS]-0x\w+: )?(.*)", sandbox.log.read_text(errors="replace"))
 
 
 class PgBouncer(Route):

@@ -281,7 +281,7 @@ internal sealed class SlowPoolAnalyzer(
         var ignoreText =
             pins == StateEffects.UnknownSettingName
                 ? " If no client relies on session state between transactions, transaction_state = ignore avoids the pins "
-                    + "of new clients, but they then see each other's settings."
+                    + "of new clients, but they then see each other's settings and other state."
                 : "";
         return $"Raise {limits} above the number of clients that use this state.{ignoreText} "
             + "pinned_idle_timeout disconnects pinned clients, which not every application survives.";

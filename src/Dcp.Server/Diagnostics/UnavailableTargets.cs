@@ -34,9 +34,7 @@ internal sealed class UnavailableTargets
 
         if ((DescribeFailure(target) ?? connectError) is not { } reason)
             return;
-        var hasOtherTarget = owner.States.Any(other =>
-            other != target && other is { IsAvailable: true, IsServing: true }
-        );
+        var hasOtherTarget = HasOtherTarget(owner, target);
         if (hasOtherTarget && DeclinesRole(target))
             return;
         _faults.Add(
@@ -73,7 +71,7 @@ internal sealed class UnavailableTargets
     private static Problem ToProblem(IGrouping<string, Fault> faults)
     {
         var (address, worst) = (faults.Key, faults.First());
-        string[] owners = [.. faults.Select(fault => fault.Owner).Distinct()];
+        string[] owners = [.. faults.Select(fault => $"\"{fault.Owner}\"").Distinct()];
         var moreText = owners.Length > MaxNamedOwners ? $" and {owners.Length - MaxNamedOwners} more" : "";
         var name = worst.Target.Name;
         var isNamedByAddress = address == name || address.StartsWith($"{name}:", StringComparison.Ordinal);
@@ -84,6 +82,9 @@ internal sealed class UnavailableTargets
             Remedy = worst.Remedy,
         };
     }
+
+    private static bool HasOtherTarget(TargetSet owner, TargetState target) =>
+        owner.States.Any(other => other != target && other is { IsAvailable: true, IsServing: true });
 
     private static string? DescribeFailure(TargetState target) =>
         target switch

@@ -83,6 +83,9 @@ public sealed class ClusterDiagnosisTests
         Assert.Contains(command, finding.Command, StringComparison.Ordinal);
         var health = PacemakerManager.Summarize(new StatusSnapshot(HealthyXml, [finding]));
         Assert.Equal((1, 0, "ha1"), (health.Problems["config"], health.Problems["fencing"], health.Vips["vip1"]));
+        var problem = PacemakerManager.ToProblem(finding);
+        Assert.Equal(Server.Telemetry.Severity.Warning, problem.Severity);
+        Assert.Equal($"cluster: {finding.Text}. Next step: {finding.Command}.", problem.Text);
     }
 
     [Theory]

@@ -1,5 +1,6 @@
 using System.Net;
 using Dcp.Server.Targets;
+using Dcp.Tests.Config;
 using Dcp.Tests.Simulation.Scripted;
 
 namespace Dcp.Tests.Simulation;
@@ -65,7 +66,7 @@ public sealed class AvailabilityProblemTests
         world.AdvanceSeconds(10);
         var problem = world.AssertProblems("warning target 10.0.0.2:5432");
         Assert.Equal("host 10.0.0.2:5432 is down: L4CON Connection refused.", problem.Summary);
-        Assert.Equal("This affects aapp, bapp, capp and 2 more.", problem.Evidence);
+        Assert.Equal("This affects \"aapp\", \"bapp\", \"capp\" and 2 more.", problem.Evidence);
 
         if (isStarted)
             StartSecondHost(world);
@@ -230,6 +231,23 @@ public sealed class AvailabilityProblemTests
         Assert.DoesNotContain("hunter2", problem.Text, StringComparison.Ordinal);
 
         Assert.Null(world.Reload(Options(OneHost)));
+        world.AssertNoProblems();
+    }
+
+    [Theory]
+    [InlineData("auth_hba_file", "host all all all trust\n")]
+    [InlineData("auth_file", "\"alice\" \"secret\"\n")]
+    public async Task A_faulty_file_that_SET_has_named_is_listed_until_a_correct_one_replaces_it(
+        string setting,
+        string line
+    )
+    {
+        using TempFolder folder = new();
+        await using var world = World.Start(Admin);
+        world.Administer($"SET {setting} = '{folder.Write("faulty", line + "nonsense")}'");
+        world.AssertProblems($"warning users {setting}");
+
+        world.Administer($"SET {setting} = '{folder.Write("correct", line)}'");
         world.AssertNoProblems();
     }
 
