@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Sql;

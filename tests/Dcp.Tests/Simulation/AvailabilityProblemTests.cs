@@ -244,7 +244,7 @@ public sealed class AvailabilityProblemTests
     {
         using TempFolder folder = new();
         await using var world = World.Start(Admin);
-        world.Administer($"SET {setting} = '{folder.Write("faulty", line + "nonsense")}'");
+        world.Administer($"SET {setting} = '{folder.Write("faulty", line + "include x")}'");
         world.AssertProblems($"warning users {setting}");
 
         world.Administer($"SET {setting} = '{folder.Write("correct", line)}'");

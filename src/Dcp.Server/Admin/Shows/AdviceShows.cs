@@ -1,6 +1,5 @@
 using Dcp.Server.Diagnostics;
 using Dcp.Server.Session;
-using Dcp.Server.Sql;
 using Dcp.Server.Telemetry;
 
 namespace Dcp.Server.Admin.Shows;
