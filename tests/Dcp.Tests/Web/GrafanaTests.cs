@@ -135,7 +135,10 @@ public sealed partial class GrafanaTests
         ClusterHealth health = new(
             new Dictionary<string, int> { ["quorum"] = 0 },
             new Dictionary<string, string?> { ["10.0.0.100"] = "a" }
-        );
+        )
+        {
+            NodeFaults = [("a", "rejected", false)],
+        };
         MetricFamily[] families =
         [
             .. MetricsCollector.CollectCluster(hasQuorum: true, health),

@@ -111,15 +111,23 @@ internal static class MetricsCollector
             MetricType.UpDownCounter,
             "Current problems, as listed by dcp cluster status."
         );
+        MetricFamily faults = new(
+            "dcp.cluster.node.fault",
+            "",
+            MetricType.Gauge,
+            "1 while a node cannot serve clients for this reason: no_link, database_unreachable or rejected."
+        );
         if (health is not null)
         {
+            foreach (var (node, reason, isPresent) in health.NodeFaults)
+                faults.Add(isPresent ? 1 : 0, ("node", node), ("reason", reason));
             foreach (var (vip, node) in health.Vips)
                 vips.Add(node is null ? 0 : 1, ("vip", vip));
             foreach (var (kind, count) in health.Problems)
                 problems.Add(count, ("kind", kind));
         }
 
-        return [quorum, vips, problems];
+        return [quorum, vips, problems, faults];
     }
 
     /// <summary>The metrics of the certificates that dcp has loaded.</summary>
