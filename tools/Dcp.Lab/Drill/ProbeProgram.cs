@@ -20,7 +20,13 @@ internal sealed class ProbeProgram(LabHosts hosts, int port, TextReader input, T
         TimeSpan.FromMilliseconds(hosts.Info.IsProduction ? 200 : 20),
         clock
     );
-    private readonly TransactionProbe _transactionProbe = new(CreateSettings(hosts.Vip, port), clock);
+
+    // In a full pool, clients with short transactions would mostly be waiting, and have nothing to lose.
+    private readonly TransactionProbe _transactionProbe = new(
+        CreateSettings(hosts.Vip, port),
+        TimeSpan.FromMilliseconds(hosts.Info.IsProduction ? 100 : 5),
+        clock
+    );
     private readonly VipMonitor _vipMonitor = new(hosts.Vip, hosts.VipInterface, clock);
     private readonly BackgroundClients? _backgroundClients = hosts.Info.IsProduction
         ? new(CreateSettings(hosts.Vip, port), clock)

@@ -8,16 +8,14 @@ namespace Dcp.Lab.Drill;
 /// Clients that run transactions in a loop and record which commits were acknowledged. Every transaction updates the
 /// same row, so a lock that outlives its client stops them all. A client reconnects after any error. Any thread.
 /// </summary>
-internal sealed class TransactionProbe(SimpleQuerySettings poolerSettings, TimeProvider clock)
+/// <param name="lockHoldTime">Long enough that the row is nearly always locked when a fault strikes.</param>
+internal sealed class TransactionProbe(SimpleQuerySettings poolerSettings, TimeSpan lockHoldTime, TimeProvider clock)
 {
     private const int Clients = 4;
 
     /// <summary>The time allowed for counting lost rows. Shorter than the drill's timeout for a report.</summary>
     private static readonly TimeSpan s_countTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan s_thinkTime = TimeSpan.FromMilliseconds(5);
-
-    /// <summary>As long as the think time, so that the row is nearly always locked when a fault strikes.</summary>
-    private static readonly TimeSpan s_lockHoldTime = s_thinkTime;
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(1);
 
@@ -152,7 +150,7 @@ internal sealed class TransactionProbe(SimpleQuerySettings poolerSettings, TimeP
             await client.QueryAsync("begin", timeoutSource.Token);
             stepError = new(Statement: 1);
             await client.QueryAsync($"update drill_counter set n = n + 1 where id = {_firstId}", timeoutSource.Token);
-            await Task.Delay(s_lockHoldTime, clock, CancellationToken.None);
+            await Task.Delay(lockHoldTime, clock, CancellationToken.None);
             await client.QueryAsync($"insert into drill values ({id})", timeoutSource.Token);
             stepError = new(Commit: 1);
             await client.QueryAsync("commit", timeoutSource.Token);
