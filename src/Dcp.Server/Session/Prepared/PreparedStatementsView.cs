@@ -102,7 +102,10 @@ internal static class PreparedStatementsView
         if (isInBlock && await ServerQuery.RunAsync(server, "SAVEPOINT dcp_view") is { } savepointError)
             return savepointError;
         SendAliasParses(session, server, statements);
-        var error = await ServerQuery.SyncAsync(server);
+        server.Own.Sync();
+
+        // A Parse may wait for a lock.
+        var error = await ServerQuery.DiscardResponseAsync(server, session.Settings!.QueryTimeout);
         if (!isInBlock || !server.CanRunQuery)
             return error;
         var rollbackSql = error is null ? "" : "ROLLBACK TO SAVEPOINT dcp_view;";

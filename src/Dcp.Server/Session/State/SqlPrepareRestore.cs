@@ -142,12 +142,14 @@ internal static class SqlPrepareRestore
         SqlPreparedStatement statement
     )
     {
+        // PREPARE waits for the same locks as the client's query would.
+        var timeout = session.Settings!.QueryTimeout;
         var scope = ParameterValues.From(statement.ScopeSettings);
         if (!server.Dialect.HasTransactionalSet)
         {
             var overrides = session.Overrides.Where(name => !SqlPreparedStatement.IsScopeSetting(name)).WithAll(scope);
             return (await SettingsRestore.RunAsync(server, overrides)).Error
-                ?? (await ServerQuery.QueryAsync(server, statement.Sql)).Error;
+                ?? (await ServerQuery.QueryAsync(server, statement.Sql, timeout)).Error;
         }
 
         var isInBlock = server.Replies.Status != TransactionStatus.Idle;
@@ -159,12 +161,12 @@ internal static class SqlPrepareRestore
             select new RestoreStep(null, name, scope[name], IsLocal: true).AsSet(),
         ];
         if (steps.Count == 0 && !isInBlock)
-            return (await ServerQuery.QueryAsync(server, statement.Sql)).Error;
+            return (await ServerQuery.QueryAsync(server, statement.Sql, timeout)).Error;
 
         var beginSql = isInBlock ? ServerQuery.SavepointSql : OwnTransaction.GetBeginSql(server);
         var error = await ServerQuery.RunAsync(server, beginSql)
             ?? (await SettingsRestore.RunAsync(server, steps)).Error
-            ?? await ServerQuery.RunAsync(server, statement.Sql);
+            ?? await ServerQuery.RunAsync(server, statement.Sql, timeout);
         if (
             server.CanRunQuery
             && await ServerQuery.RunAsync(server, isInBlock ? ServerQuery.UndoSql : "ROLLBACK") is not null
