@@ -125,6 +125,20 @@ internal sealed partial class ClientStatements(long id, StatementStore store, ob
         UpdateCharge();
     }
 
+    /// <summary>Removes a name between leases. False if the client does not have it.</summary>
+    internal bool TryRemoveIdle(ReadOnlySpan<byte> name)
+    {
+        if (Find(name) is not { } statement)
+            return false;
+        Remove(statement);
+        if (_hasAbandonedRequests)
+            return true;
+        store.Return(statement);
+        if (_unpackedCount == 0)
+            Pack();
+        return true;
+    }
+
     internal void Clear()
     {
         for (var position = _names.GetFollowing(0); position != 0; position = _names.GetFollowing(position))
@@ -232,14 +246,15 @@ internal sealed partial class ClientStatements(long id, StatementStore store, ob
     {
         if (_unpackedCount == _unpacked.Length)
         {
+            store.UnpackedClientCount += _unpacked.Length == 0 ? 1 : 0;
             var larger = ArrayPool<ClientStatement>.Shared.Rent(_unpackedCount + 1);
             _unpacked.CopyTo(larger, 0);
             ArrayPool<ClientStatement>.Shared.Return(_unpacked, clearArray: true);
             _unpacked = larger;
         }
 
-        // A single statement stays unpacked, because many clients run the same one again.
-        _needsPacking |= _unpackedCount > 0;
+        // A single statement may stay unpacked, because many clients run the same one again.
+        _needsPacking |= _unpackedCount > 0 || store.HasManyUnpacked;
         _unpacked[statement.Index = _unpackedCount++] = statement;
         return ~statement.Index;
     }
@@ -248,8 +263,9 @@ internal sealed partial class ClientStatements(long id, StatementStore store, ob
     {
         const int MaxKeptLength = 16;
         Array.Clear(_unpacked, 0, _unpackedCount);
-        if (_unpacked.Length > MaxKeptLength)
+        if (_unpacked.Length > (_hasEnded || store.HasManyUnpacked ? 0 : MaxKeptLength))
         {
+            store.UnpackedClientCount--;
             ArrayPool<ClientStatement>.Shared.Return(_unpacked);
             _unpacked = [];
         }

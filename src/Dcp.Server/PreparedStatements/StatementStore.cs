@@ -22,6 +22,15 @@ internal sealed class StatementStore(MemoryBudget memory, int reactorCount = 1)
 
     internal IdleUnnamedStatements IdleUnnamed { get; } = new(StatementLimits.MaxIdleUnnamedBytes / reactorCount);
 
+    /// <summary>The number of clients that have an array for unpacked statements.</summary>
+    internal int UnpackedClientCount { get; set; }
+
+    /// <summary>
+    /// Further clients must keep no objects between leases. Thousands of them would survive each garbage collection,
+    /// and prolong it.
+    /// </summary>
+    internal bool HasManyUnpacked => UnpackedClientCount > MaxSpareCount;
+
     internal int Count => _byValue.Count;
 
     internal SharedDefinition this[int id] => _byId[id]!;

@@ -12,10 +12,28 @@ namespace Dcp.Server.Session;
 /// <param name="Mode">The pool mode, which decides when the client releases its server.</param>
 /// <param name="StateMode">The treatment of state that the client leaves in its session, outside session
 /// pooling.</param>
-internal sealed record PoolAssignment(Pool? Pool, PoolMode Mode, SessionStateMode StateMode, PoolerSettings? Settings)
+/// <param name="OwnSettings">Null while the client's settings are those of its pool.</param>
+internal sealed record PoolAssignment(
+    Pool? Pool,
+    PoolMode Mode,
+    SessionStateMode StateMode,
+    PoolerSettings? OwnSettings = null
+)
 {
     /// <summary>For a client that has not logged in.</summary>
-    internal static PoolAssignment None { get; } = new(null, default, default, null);
+    internal static PoolAssignment None { get; } = new(null, default, default);
+
+    internal PoolerSettings? Settings => OwnSettings ?? Pool?.Settings;
+
+    /// <summary>
+    /// Null if nothing changes. A reload must not store a reference in every session, because the next garbage
+    /// collection would visit them all.
+    /// </summary>
+    internal PoolAssignment? WithSettings(PoolerSettings settings)
+    {
+        var ownSettings = settings == Pool!.Settings ? null : settings;
+        return ReferenceEquals(ownSettings, OwnSettings) ? null : this with { OwnSettings = ownSettings };
+    }
 }
 
 /// <summary>
@@ -243,14 +261,16 @@ internal sealed partial class ClientSession : SessionVariables, IDisposable
     {
         if (Pool is not null)
             throw new InvalidOperationException("A client has one pool.");
-        Assignment = new PoolAssignment(pool, pool.Settings.PoolMode, settings.SessionStateMode, settings);
+        Assignment = new PoolAssignment(pool, pool.Settings.PoolMode, settings.SessionStateMode);
+        Assignment = Assignment.WithSettings(settings) ?? Assignment;
         Counters = pool.CountersByReactor[Reactor.Index];
         pool.Constraints.CountClients(Mode, 1);
     }
 
     internal void Reconfigure(PoolerSettings settings)
     {
-        Assignment = Assignment with { Settings = settings };
+        if (Assignment.WithSettings(settings) is { } changed)
+            Assignment = changed;
         ModeChange.ApplyIfUnused(this, settings);
     }
 

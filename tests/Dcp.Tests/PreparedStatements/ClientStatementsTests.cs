@@ -144,6 +144,23 @@ public sealed class ClientStatementsTests
             (one.Statement, one.ShapeHash, one.MinParseTick);
     }
 
+    [Fact]
+    public void Only_a_few_idle_clients_keep_their_last_statement_unpacked()
+    {
+        ClientStatements[] clients = [.. Enumerable.Range(2, 1000).Select(id => new ClientStatements(id, _store))];
+        foreach (var client in clients)
+        {
+            Add("s", "select 1", client);
+            client.OnLeaseEnded(hasPendingRequests: false);
+            Assert.NotNull(client.Find("s"u8));
+            client.OnLeaseEnded(hasPendingRequests: false);
+        }
+
+        Assert.Equal(256, _store.UnpackedClientCount);
+        Array.ForEach(clients, client => client.End());
+        Assert.Equal(0, _store.UnpackedClientCount);
+    }
+
     private ClientStatement Add(string name, string sql, ClientStatements? client = null)
     {
         client ??= _statements;

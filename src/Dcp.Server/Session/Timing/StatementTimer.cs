@@ -48,7 +48,10 @@ internal sealed class StatementTimer
                 ? session.Lease.StatementTimer ?? new StatementTimer(session)
                 : null;
         timer?.Configure(settings, traceConfig);
-        session.Lease.StatementTimer = timer;
+
+        // Even storing the same reference makes the garbage collector visit the session.
+        if (session.Lease.StatementTimer != timer)
+            session.Lease.StatementTimer = timer;
     }
 
     private void Configure(PoolerSettings settings, MetricsConfig? traceConfig)
