@@ -199,6 +199,24 @@ internal sealed class ClientRequest(ClientSession session)
         return false;
     }
 
+    /// <summary>The request consists of valid Close messages for named statements, and its Sync.</summary>
+    internal bool OnlyClosesStatements()
+    {
+        for (var messages = Messages; messages.TryRead(out var type, out var body); )
+        {
+            if (type != FrontendCode.Close)
+                return type == FrontendCode.Sync && body.IsEmpty;
+            if (
+                body is not [(byte)ObjectKind.Statement, not 0, ..]
+                || !StatementHeader.TryRead(type, body, out var header)
+                || header.NameEnd != body.Length
+            )
+                break;
+        }
+
+        return false;
+    }
+
     /// <summary>The prepared statements that the request's messages name.</summary>
     internal List<byte[]> ListStatementNames()
     {

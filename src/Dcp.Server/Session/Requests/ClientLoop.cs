@@ -159,14 +159,15 @@ internal static partial class ClientLoop
         if (session.Host.IsSuspended || session.HasNoInput)
             return session.TryFinish() ? NextAction.End : NextAction.Wait;
 
-        if (session.PeekRequest() is { IsSingleStatement: true } request)
+        var request = session.PeekRequest();
+        if (LocalResponder.TryRespond(session, request))
         {
-            if (!request.Analysis.HasAny(SqlTraits.LocallyAnswerable) || !LocalResponder.TryRespond(session, request))
-                return AcquireServer(session);
-
             session.BecomeIdle();
             return session.TryFinish() ? NextAction.End : NextAction.Continue;
         }
+
+        if (request.IsSingleStatement)
+            return AcquireServer(session);
 
         switch (TransactionRecovery.IsReplayDue(session) ? RelayResult.NeedServer : session.ToServer.Run(session))
         {

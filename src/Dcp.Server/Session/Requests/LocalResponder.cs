@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
@@ -15,8 +16,24 @@ internal static class LocalResponder
     private const int VoidTypeOid = 2278;
 
     /// <summary>False if the request needs a server after all; nothing has happened then.</summary>
-    /// <param name="request">A simple request that is <see cref="SqlTraits.LocallyAnswerable"/>.</param>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static bool TryRespond(ClientSession session, ClientRequest request)
+    {
+        if (!request.IsSingleStatement)
+            return request.FirstMessageType == FrontendCode.Close && LocalDeallocation.TryClose(session, request);
+
+        return request.Analysis.HasAny(SqlTraits.LocallyAnswerable)
+            ? TryRunSteps(session, request)
+            : request.Analysis.HasAny(SqlTraits.DeallocatesStatements)
+                && LocalDeallocation.TryDeallocate(session, request);
+    }
+
+    /// <summary>dcp's record is the client's whole session, and the client is ready for a response.</summary>
+    internal static bool CanRespond(ClientSession session) =>
+        session.StateTracker is { Mode: SessionStateMode.Follow, IsPinned: false }
+        && session is { IsMovingTransaction: false, Migration: null, Connection.IsCongested: false };
+
+    private static bool TryRunSteps(ClientSession session, ClientRequest request)
     {
         ref readonly var analysis = ref request.Analysis;
         var commandCount = 0;
@@ -34,7 +51,7 @@ internal static class LocalResponder
         var hasDescribe = request.Shape == RequestShape.Query || request.HasDescribe;
         RunSteps(session, analysis, hasDescribe, resultFormat);
         ReportedParameters.SendChanges(session, ComputeReported(session, overrides));
-        session.OnOverridesChanged(overrides);
+        session.OnOverridesChanged(overrides, choosesRole: session.Overrides.HasRoleSetting);
         session.OnRequest();
         CompleteResponse(session, request, unsentBefore);
         return true;
@@ -96,7 +113,7 @@ internal static class LocalResponder
 
     /// <summary>The database would accept the request's messages.</summary>
     /// <param name="resultFormat">The format of the result.</param>
-    private static bool IsValidRequest(
+    internal static bool IsValidRequest(
         ClientSession session,
         ClientRequest request,
         int commandCount,
@@ -131,14 +148,11 @@ internal static class LocalResponder
 
         // The rights of a role decide what it may set.
         if (
-            session.StateTracker is not { Mode: SessionStateMode.Follow, IsPinned: false }
+            !CanRespond(session)
             || session.LoginValues.Reported.Count == 0
-            || overrides.HasRoleSetting
-            || loginOverrides.HasRoleSetting
-            || session.IsMovingTransaction
-            || session.Migration is not null
             || session.Pool!.LoginParameters.Count == 0
-            || session.Connection.IsCongested
+            || loginOverrides.HasRoleSetting
+            || (overrides.HasRoleSetting && !ResetsRoleSilently(session, analysis.Steps[0]))
         )
             return null;
 
@@ -162,6 +176,16 @@ internal static class LocalResponder
 
         return overrides;
     }
+
+    /// <summary>
+    /// The step returns to the login's role, which cannot fail, and changes no value that a server would report.
+    /// </summary>
+    private static bool ResetsRoleSilently(ClientSession session, in SessionStep step) =>
+        SettingChange.From(step, bind: default, LexerRules.Standard) is { IsDirectReset: true, IsLocal: false } change
+        && (change.Kind == StepKind.DiscardAll || change.Is(SettingNames.Role))
+        && session.Overrides[SettingNames.SessionAuthorization] is null
+        && session.ToClient.ReportedSuperuser
+            == session.Pool!.LoginParameters.FirstOrDefault(one => one.Key == ParameterValues.SuperuserParameter).Value;
 
     /// <summary>The change with its value in the database's spelling; null if a server might reject it.</summary>
     private static SettingChange? Predict(Pool pool, in SettingChange change)

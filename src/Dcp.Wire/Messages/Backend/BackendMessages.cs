@@ -75,6 +75,9 @@ public static partial class BackendMessages
     public static void WriteBindComplete(IBufferWriter<byte> output) =>
         new MessageWriter(output, BackendCode.BindComplete, 0).End();
 
+    public static void WriteCloseComplete(IBufferWriter<byte> output) =>
+        new MessageWriter(output, BackendCode.CloseComplete, 0).End();
+
     public static void WriteEmptyQueryResponse(IBufferWriter<byte> output) =>
         new MessageWriter(output, BackendCode.EmptyQueryResponse, 0).End();
 

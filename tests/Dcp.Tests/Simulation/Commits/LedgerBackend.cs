@@ -186,7 +186,7 @@ internal sealed class LedgerBackend
                 return Describe(describe.Kind, Encoding.UTF8.GetString(describe.Name));
             case FrontendCode.Close when NamedMessage.TryParse(body, out var close):
                 GetTexts(close.Kind).Remove(Encoding.UTF8.GetString(close.Name));
-                ServerMessages.WriteCloseComplete(Link.Output);
+                BackendMessages.WriteCloseComplete(Link.Output);
                 return null;
             case FrontendCode.Flush:
                 Link.Flush();

@@ -50,7 +50,7 @@ internal sealed partial class ScriptedBackend
                 (close.Kind == ObjectKind.Statement ? _statements : _portals).Remove(DecodeUtf8(close.Name));
                 if (close.Kind == ObjectKind.Statement)
                     _sqlPrepared.Remove(DecodeUtf8(close.Name));
-                ServerMessages.WriteCloseComplete(_connection);
+                BackendMessages.WriteCloseComplete(_connection);
                 return true;
             case FrontendCode.Flush:
                 return true;

@@ -44,8 +44,6 @@ internal static class ServerMessages
 
     public static void WriteBindComplete(IBufferWriter<byte> output) => WriteEmpty(output, BackendCode.BindComplete);
 
-    public static void WriteCloseComplete(IBufferWriter<byte> output) => WriteEmpty(output, BackendCode.CloseComplete);
-
     public static void WriteNoData(IBufferWriter<byte> output) => WriteEmpty(output, BackendCode.NoData);
 
     public static void WriteNotificationResponse(
