@@ -357,10 +357,12 @@ public sealed class ProcessGroupTests(PostgresFixture postgres)
             }
         }
 
+        /// <summary>The admission probe uses the first listed user, and is outside the limits.</summary>
         private async Task<int> CountOnceAsync()
         {
             var count = await _connection.ScalarAsync(
                 $"select count(*) from pg_stat_activity where datname = any('{{{_databaseList}}}') and backend_type = 'client backend'"
+                    + $" and usename <> '{Users.Md5}'"
             );
             await Delay.PaceAsync(20);
             return int.Parse(count!, CultureInfo.InvariantCulture);

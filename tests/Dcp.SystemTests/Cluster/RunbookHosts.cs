@@ -16,12 +16,10 @@ internal sealed class RunbookHosts : IAsyncDisposable
 
     internal const string ConsoleCommand = "dcp admin --config /etc/dcp/dcp.ini";
 
-    private const string DebianImage = "bookworm-cluster";
-
     private const string PrepareDatabaseScript = """
-        echo "listen_addresses = '*'" >>/etc/postgresql/15/main/postgresql.conf
-        echo 'host all all all scram-sha-256' >>/etc/postgresql/15/main/pg_hba.conf
-        systemctl restart postgresql@15-main
+        echo "listen_addresses = '*'" >>/etc/postgresql/*/main/postgresql.conf
+        echo 'host all all all scram-sha-256' >>/etc/postgresql/*/main/pg_hba.conf
+        systemctl restart "postgresql@$(ls /etc/postgresql)-main"
         runuser -u postgres -- psql -qc "create role app login password 'secret'" \
             -c "create role reports login password 'old'" -c 'create database app owner app'
         ssh-keygen -q -t ed25519 -N '' -f ~/key
@@ -41,8 +39,9 @@ internal sealed class RunbookHosts : IAsyncDisposable
         """;
 
     private readonly Dictionary<int, DebianHost> _nodes = [];
+    private readonly string _image;
 
-    private RunbookHosts(DebianHost databaseHost) => DatabaseHost = databaseHost;
+    private RunbookHosts(DebianHost databaseHost, string image) => (DatabaseHost, _image) = (databaseHost, image);
 
     internal DebianHost DatabaseHost { get; }
 
@@ -58,10 +57,11 @@ internal sealed class RunbookHosts : IAsyncDisposable
             .Text.Replace("pool_mode", $"logfile = {logFile}\npool_mode", StringComparison.Ordinal)
         + "token = 10s\n";
 
-    internal static async Task<RunbookHosts> StartAsync()
+    internal static async Task<RunbookHosts> StartAsync(string release = "bookworm")
     {
         await DebianPackages.FindAsync("dcp");
-        RunbookHosts hosts = new(await DebianHost.StartAsync(DebianImage));
+        var image = $"{release}-cluster";
+        RunbookHosts hosts = new(await DebianHost.StartAsync(image), image);
         try
         {
             await hosts.DatabaseHost.RunAsync("systemctl disable --now --no-block pacemaker corosync pgbouncer");
@@ -81,8 +81,8 @@ internal sealed class RunbookHosts : IAsyncDisposable
     /// <summary>Starts a new host. dcp's package is in <see cref="WorkDirectory"/>, but not installed.</summary>
     internal async Task BootAsync(int node)
     {
-        var host = _nodes[node] = await DebianHost.StartAsync(DebianImage);
-        await host.RunAsync($"hostname ha{node}; systemctl disable --now pgbouncer postgresql postgresql@15-main");
+        var host = _nodes[node] = await DebianHost.StartAsync(_image);
+        await host.RunAsync($"hostname ha{node}; systemctl disable --now pgbouncer postgresql");
         await host.CopyAsync(await DebianPackages.FindAsync("dcp"), $"{WorkDirectory}/dcp_new.deb");
         await host.CopyAsync(
             Path.Combine(DcpBinary.Root, "tests", "Dcp.SystemTests", "Cluster", "fence-stand-in"),
@@ -147,13 +147,13 @@ internal sealed class RunbookHosts : IAsyncDisposable
 
     internal Task WaitUntilHealthyAsync() => WaitForStatusAsync(1, status => status.ExitCode == 0);
 
-    /// <summary>A cluster of an older version may lack the fencing delay, which the upgrade's last step adds.</summary>
+    /// <summary>A cluster of an older version may lack the rules that the upgrade's last step adds.</summary>
     internal Task WaitUntilOnlyPushIsDueAsync() =>
         WaitForStatusAsync(1, status =>
             status.ExitCode == 0
             || (
                 status.Output.Split("PROBLEM: ") is [_, var problem]
-                && problem.StartsWith("no fencing delay", StringComparison.Ordinal)
+                && problem.Split(':')[0] is "no fencing delay is set" or "the upgrade is not finished"
             )
         );
 

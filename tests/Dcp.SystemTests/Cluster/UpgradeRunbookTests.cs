@@ -30,7 +30,7 @@ public sealed class UpgradeRunbookTests
     private const string StartLoadScript = """
         cat >/run/client <<'END'
         until [ -e /run/stop ]; do
-            PGPASSWORD=secret /usr/lib/postgresql/15/bin/psql -h 10.0.0.250 -p 6432 -U app -At app \
+            PGPASSWORD=secret /usr/lib/postgresql/*/bin/psql -h 10.0.0.250 -p 6432 -U app -At app \
                 -c 'begin; select pg_sleep(0.5)' -c commit || sleep 0.1
         done >>/run/answers 2>&1
         END
@@ -43,15 +43,17 @@ public sealed class UpgradeRunbookTests
         cat /run/answers
         """;
 
-    [Fact]
-    public async Task A_released_cluster_is_upgraded_node_by_node_with_its_edits()
+    [Theory]
+    [InlineData("trixie")]
+    [InlineData("bookworm")]
+    public async Task A_released_cluster_is_upgraded_node_by_node_with_its_edits(string release)
     {
         var releasedBinary = Environment.GetEnvironmentVariable("DCP_TEST_RELEASED");
         Assert.True(
             File.Exists(releasedBinary),
             "DCP_TEST_RELEASED must name the last release; ./test --slow builds it"
         );
-        await using var hosts = await RunbookHosts.StartAsync();
+        await using var hosts = await RunbookHosts.StartAsync(release);
         await Task.WhenAll(InstallAsync(hosts[1], releasedBinary), InstallAsync(hosts[2], releasedBinary));
 
         // dcp 0.1.0 ran as root, and its manual's log file is one that dcp's own account cannot create.
@@ -60,18 +62,27 @@ public sealed class UpgradeRunbookTests
         await SetUpAsync(hosts, logFile);
         await hosts.DatabaseHost.RunAsync(StartLoadScript);
 
+        var releasedRuleCount = await CountRulesAsync(hosts);
         foreach (var node in (int[])[1, 2])
         {
             await hosts.RunSectionAsync(node, "Upgrade");
 
             // A real upgrade deletes the old binary, and not only a link to it. The root helper restarts only then.
-            await hosts[node].RunAsync("rm /opt/released/dcp");
+            await hosts[node].RunAsync("cp /opt/released/dcp /opt/released/kept && rm /opt/released/dcp");
             await hosts.WaitUntilOnlyPushIsDueAsync();
+            if (node == 1)
+                await hosts[1].RunAsync("cd /tmp && dcp cluster init && dcp cluster apply dcp-cluster.tar");
+            Assert.Equal(releasedRuleCount, await CountRulesAsync(hosts));
         }
 
+        if (releasedRuleCount == "0")
+            await hosts.WaitForProblemAsync(1, "the upgrade is not finished");
+        var vipStarts = await CountVipStartsAsync(hosts);
         await hosts.RunSectionAsync(1, "Upgrade", block: 1);
 
         await hosts.AssertNoAlertsAsync();
+        Assert.Equal("2", await CountRulesAsync(hosts));
+        Assert.Equal(vipStarts, await CountVipStartsAsync(hosts));
 
         // The earlier manual's upgrade also ran this.
         Assert.Contains(
@@ -89,6 +100,59 @@ public sealed class UpgradeRunbookTests
             TestContext.Current.TestOutputHelper?.WriteLine($"{count} times: {line}");
         Assert.Contains("COMMIT", outputLines);
         Assert.Equal(outputLines.Count(line => line == "BEGIN"), outputLines.Count(line => line == "COMMIT"));
+
+        await AssertVipLeavesRejectedNodeAsync(hosts);
+        await AssertDowngradeAsync(hosts);
+    }
+
+    private static Task<string> CountRulesAsync(RunbookHosts hosts) =>
+        hosts[1].RunAsync("cibadmin --query | grep -E '<rsc_location.*-needs-(link|admission)' | wc -l");
+
+    private static Task<string[]> CountVipStartsAsync(RunbookHosts hosts)
+    {
+        const string Script = "grep -c 'Result of start operation for vip1' /var/log/pacemaker/pacemaker.log";
+        return Task.WhenAll(hosts[1].RunAsync(Script), hosts[2].RunAsync(Script));
+    }
+
+    private static async Task AssertVipLeavesRejectedNodeAsync(RunbookHosts hosts)
+    {
+        await hosts[1].RunAsync($"ip address | grep -F {RunbookHosts.Vip}");
+        await EditHbaAsync("1i host all all 10.0.0.1/32 reject");
+        await hosts.WaitForProblemAsync(2, "the database rejects ha1");
+        await hosts[2].RunAsync($"until ip address | grep -F {RunbookHosts.Vip}; do sleep 0.5; done");
+        Assert.Equal("1", await hosts.QueryAsync(RunbookHosts.Vip, "app", "secret"));
+        Assert.Contains(
+            "dcp_cluster_node_fault{node=\"ha1\",reason=\"rejected\"} 1",
+            await NodeMetrics.ScrapeAsync(hosts[2]),
+            StringComparison.Ordinal
+        );
+        await EditHbaAsync("1d");
+        await hosts.WaitUntilHealthyAsync();
+
+        Task EditHbaAsync(string edit) =>
+            hosts.DatabaseHost.RunAsync(
+                $"sed -i '{edit}' /etc/postgresql/*/main/pg_hba.conf && systemctl reload postgresql"
+            );
+    }
+
+    /// <summary>After the runbook's downgrade, the last release can remove a VIP.</summary>
+    private static async Task AssertDowngradeAsync(RunbookHosts hosts)
+    {
+        await hosts.RunOnBothAsync("mv /opt/released/kept /opt/released/dcp && mv /srv/old.deb /srv/dcp_new.deb");
+        await hosts.RunSectionAsync(1, "Downgrade");
+        foreach (var node in (int[])[1, 2])
+        {
+            await hosts.RunSectionAsync(node, "Downgrade", block: 1);
+            await hosts.WaitUntilOnlyPushIsDueAsync();
+        }
+
+        Assert.Equal("1", await hosts.QueryAsync(RunbookHosts.Vip, "app", "secret"));
+        await hosts[1].RunAsync("sed -i 's/^vip = .*/vip = none/' /etc/dcp/dcp.ini && dcp cluster push");
+        Assert.DoesNotContain(
+            "vip1",
+            await hosts[1].RunAsync("cibadmin --query --scope resources"),
+            StringComparison.Ordinal
+        );
     }
 
     private static async Task SetUpAsync(RunbookHosts hosts, string logFile)

@@ -138,7 +138,9 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
                 return false;
             switch (BinaryPrimitives.ReadInt32BigEndian(packet))
             {
-                case SslRequestCode or GssRequestCode:
+                case GssRequestCode:
+                    return await RejectAsync("08P01", "GSS encryption is not yet supported", "ERROR");
+                case SslRequestCode:
                     await client.SendAsync("N"u8.ToArray(), SocketFlags.None);
                     continue;
                 case CancelRequestCode:
