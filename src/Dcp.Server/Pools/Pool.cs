@@ -280,7 +280,7 @@ internal sealed partial class Pool
     {
         WithLock(scheduler => scheduler.OnLoggedIn(server));
         PoolSet.Log.ServerConnected(server.LogName, server.LocalAddress);
-        ServerLogin.LogFlavor(server);
+        Database.LogFlavor(server);
     }
 
     /// <summary>

@@ -138,8 +138,12 @@ internal sealed class OldProcess(OldProcessMonitor monitor, OldProcessConsole co
         }
 
         await monitor.ReleaseAsync(s_clock);
-        pools.OldServerSlots = null;
         reporter.Report([], monitor.Slots);
+
+        // The last servers to arrive may exceed a limit, and close only when they come back.
+        do await Task.Delay(s_idleInterval, s_clock);
+        while (pools.All.Any(OldServerSlots.IsOverLimit));
+        pools.OldServerSlots = null;
     }
 
     /// <summary>Counts the old servers until the next round is due, or the operator gives a command.</summary>

@@ -129,6 +129,12 @@ internal sealed class OldProcessConsole : IDisposable
         }
     }
 
+    /// <summary>The text of SHOW HELP. Trying a command that the process lacks would log a warning there.</summary>
+    internal async Task<string> ReadHelpAsync() =>
+        string.Concat(
+            (await _client.QueryAsync("SHOW HELP", CancellationToken.None)).Notices.Select(notice => notice.Detail)
+        );
+
     /// <summary>Runs a command. False if the process refuses it.</summary>
     /// <exception cref="IOException">The process has closed the connection.</exception>
     internal async Task<bool> TryRunAsync(string command)

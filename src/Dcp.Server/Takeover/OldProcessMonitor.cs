@@ -10,7 +10,7 @@ namespace Dcp.Server.Takeover;
 /// Shares the limits with the old process: counts its servers for <see cref="OldServerSlots"/>, and makes it close the
 /// unused ones. It needs only commands that released versions have. One caller at a time.
 /// </summary>
-internal sealed class OldProcessMonitor(int processId, string version, OldProcessConsole console)
+internal sealed class OldProcessMonitor(int processId, string version, string help, OldProcessConsole console)
 {
     private static readonly TimeSpan s_minInterval = TimeSpan.FromMilliseconds(100);
 
@@ -20,8 +20,10 @@ internal sealed class OldProcessMonitor(int processId, string version, OldProces
     /// <summary>The number of counts since each old pool has had room for the server that it wants.</summary>
     private Dictionary<Pool, int> _countsWithRoom = [];
     private volatile OldPool[] _pools = [];
-    private string _poolsCommand = "SHOW DCP_POOLS";
-    private bool _hasPredecessor;
+    private readonly string _poolsCommand = help.Contains("DCP_POOLS", StringComparison.Ordinal)
+        ? "SHOW DCP_POOLS"
+        : "SHOW POOLS";
+    private bool _hasPredecessor = help.Contains("OLD_POOLS", StringComparison.Ordinal);
     private bool _hasFrontends = true;
 
     internal int ProcessId => processId;
@@ -37,13 +39,7 @@ internal sealed class OldProcessMonitor(int processId, string version, OldProces
     internal static async Task<OldProcessMonitor> CreateAsync(int processId, OldProcessConsole console)
     {
         var version = (await console.RunAsync("SHOW VERSION")).Single()["version"].Split(" . ")[^1];
-        OldProcessMonitor monitor = new(processId, version, console)
-        {
-            _hasPredecessor = await console.TryRunAsync("SHOW OLD_POOLS"),
-        };
-        if (!await console.TryRunAsync(monitor._poolsCommand))
-            monitor._poolsCommand = "SHOW POOLS";
-        return monitor;
+        return new OldProcessMonitor(processId, version, await console.ReadHelpAsync(), console);
     }
 
     /// <summary>From now on, the old process closes each server that its remaining clients do not use.</summary>

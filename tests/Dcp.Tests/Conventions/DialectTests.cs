@@ -15,7 +15,6 @@ public sealed partial class DialectTests
         "DatabaseConfig.cs",
         "DatabaseKeys.cs",
         "ValueKinds.cs",
-        "Pool.Welcome.cs",
         "PoolerLog.cs",
         "ServerConnection.Session.cs",
     ];

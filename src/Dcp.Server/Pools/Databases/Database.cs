@@ -144,4 +144,17 @@ internal sealed class Database(string name, DatabaseConfig config, ConnectionLim
 
     /// <summary>The user's last secret from <see cref="CacheSecret"/>, or null.</summary>
     internal UserSecret? FindCachedSecret(string user) => _authQuerySecrets.GetValueOrDefault(user);
+
+    /// <summary>Logs once which settings are useful for a database that turns out to be CockroachDB.</summary>
+    internal void LogFlavor(ServerConnection server)
+    {
+        if (
+            DetectedDialect == Dialect.CockroachDb
+            || Config.Flavor != Flavor.Auto
+            || server.Dialect != Dialect.CockroachDb
+        )
+            return;
+        DetectedDialect = Dialect.CockroachDb;
+        server.Pool.PoolSet.Log.CockroachDetected(Name);
+    }
 }

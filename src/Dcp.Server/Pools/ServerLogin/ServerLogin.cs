@@ -25,20 +25,6 @@ internal static partial class ServerLogin
             (long)server.Reactor.Elapsed(server.StartedAt, server.Reactor.Now).TotalSeconds
         );
 
-    /// <summary>Logs once which settings are useful for a database that turns out to be CockroachDB.</summary>
-    internal static void LogFlavor(ServerConnection server)
-    {
-        var database = server.Pool.Database;
-        if (
-            database.DetectedDialect == Dialect.CockroachDb
-            || database.Config.Flavor != Flavor.Auto
-            || server.Dialect != Dialect.CockroachDb
-        )
-            return;
-        database.DetectedDialect = Dialect.CockroachDb;
-        server.Pool.PoolSet.Log.CockroachDetected(database.Name);
-    }
-
     /// <summary>Tries one host, with one kind of encryption, and then with the other if the mode has two.</summary>
     private static async Task<ServerLoginFailure?> ConnectAsync(
         ServerConnection server,
