@@ -13,7 +13,6 @@ public sealed class BlockPool
         new() { BlockSize = 512, MaxCount = 4096 },
         new() { BlockSize = 2 * 1024, MaxCount = 2048 },
         new() { BlockSize = 8 * 1024, MaxCount = 512 },
-        new() { BlockSize = 16 * 1024, MaxCount = 128 },
         new() { BlockSize = 32 * 1024, MaxCount = 256 },
         new() { BlockSize = 64 * 1024, MaxCount = 32 },
         new() { BlockSize = 128 * 1024, MaxCount = 32 },

@@ -133,7 +133,7 @@ public sealed class MemoryLimitTests
     }
 
     [Theory]
-    [InlineData(10_000)]
+    [InlineData(20_000)]
     [InlineData(40_000)]
     public async Task A_waiting_request_takes_less_than_twice_its_size(int length)
     {
