@@ -1,7 +1,6 @@
 using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
-using Dcp.Server.Sql;
 using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
