@@ -175,12 +175,13 @@ internal sealed class OperatedSite : IAsyncDisposable
             Entry[pair[0]] = pair[1];
     }
 
+    internal Task<string?> ReadSecretAsync() =>
+        QueryAsync(Primary, $"select rolpassword from pg_authid where rolname = '{User}'");
+
     /// <summary>Puts the user's present password into the user list at the next edit.</summary>
     internal async Task PlanUserListAsync()
     {
-        var secret = IsProduction
-            ? await QueryAsync(Primary, $"select rolpassword from pg_authid where rolname = '{User}'")
-            : Password;
+        var secret = IsProduction ? await ReadSecretAsync() : Password;
         await File.WriteAllTextAsync(_directory["userlist.txt.edited"], $"\"{User}\" \"{secret}\"\n");
     }
 

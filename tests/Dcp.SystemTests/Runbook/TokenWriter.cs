@@ -106,6 +106,7 @@ internal sealed class TokenWriter : IAsyncDisposable
             Connections.GetConnectionString(_site.Port, "app", OperatedSite.User, _site.Password)
         );
         builder.ConfigureTypeLoading(types => types.EnableTypeLoading(false)).EnableTransportSecurity();
+        builder.ConnectionStringBuilder.GssEncryptionMode = GssEncryptionMode.Disable;
         if (_site.IsProduction || _kind is WriterKind.Tls12 or WriterKind.ShortLived)
             builder.ConnectionStringBuilder.SslMode = SslMode.Require;
         builder.UseSslClientAuthenticationOptionsCallback(options =>

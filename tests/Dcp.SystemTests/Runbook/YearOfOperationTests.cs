@@ -17,6 +17,7 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
     private readonly List<TokenWriter> _writers = [];
     private int _upgradedAtStep;
     private int _advisedAtStep = int.MaxValue;
+    private PostgresServer? _replacedPrimary;
     private int _seed;
     private int _cap = int.MaxValue;
     private bool _keepsSessions;
@@ -311,6 +312,13 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
     private async Task<Predicate<WriterFailure>> RotatePasswordAsync()
     {
         await OperatedSite.QueryAsync(_site.Primary, $"alter role {OperatedSite.User} password 'second'");
+
+        // As the standby that the runbook asks for, it would get the secret too. A wrong password ends a login.
+        if (_replacedPrimary is { } replaced)
+            await OperatedSite.QueryAsync(
+                replaced,
+                $"alter role {OperatedSite.User} password '{await _site.ReadSecretAsync()}'"
+            );
         _site.Password = "second";
         await _site.PlanUserListAsync();
         await _site.RunAsync(Runbook, "Rotate a password");
@@ -345,6 +353,7 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
         await _site.PromoteAsync(standby);
         await WaitForWritersAsync();
         await oldPrimary.RestartAsync();
+        _replacedPrimary = oldPrimary;
         return _ => true;
     }
 

@@ -57,6 +57,15 @@ internal static class PoolCredentials
             : failure;
     }
 
+    /// <summary>The keys of a new password end the pause after a login with the old ones.</summary>
+    internal static void SetKeys(Pool pool, ScramKeys keys)
+    {
+        var previous = pool.ScramKeys;
+        pool.ScramKeys = keys;
+        if (previous is not null && !previous.StoredKey.SequenceEqual(keys.StoredKey))
+            pool.ClearLoginFailure();
+    }
+
     /// <summary>Inherited keys may be those of an earlier password, and must not replace valid ones.</summary>
     internal static bool ShouldInherit(Pool pool, ScramKeys keys) =>
         pool.Credentials.Secret switch

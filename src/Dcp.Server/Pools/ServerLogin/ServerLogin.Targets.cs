@@ -133,8 +133,10 @@ internal static partial class ServerLogin
     internal static void JoinTarget(ServerConnection server, TargetState target)
     {
         server.HoldTarget(target);
-        // The host may have been taken out of use during the login.
-        if (!target.IsAvailable)
+        // The host may have lost its address, or have been taken out of use, during the login.
+        if (server.Pool.Database.Targets?.States.Contains(target) == false)
+            server.MarkForClose(CloseReason.HostAddressChanged);
+        else if (!target.IsAvailable)
             server.MarkForClose(CloseReason.HostDrained);
         DatabaseTargets.OnRoleReported(server);
     }

@@ -159,7 +159,7 @@ internal static class PoolAssigner
             && session.Identity.ScramKeys is { } keys
             && (!isInherited || PoolCredentials.ShouldInherit(pool, keys))
         )
-            pool.ScramKeys = keys;
+            PoolCredentials.SetKeys(pool, keys);
         var user = account.Name == session.UserName ? account.Name : session.UserName;
         session.SetIdentity(session.Identity with { Database = database.Name, User = user });
         session.AssignPool(pool, registry.Config.GetSettings(entry, user));

@@ -1,6 +1,7 @@
 using Dcp.Server.Notifications;
 using Dcp.Server.Pools;
 using Dcp.Server.Sql;
+using Dcp.Wire;
 
 namespace Dcp.Server.Session;
 
@@ -100,6 +101,17 @@ internal sealed class PinnedListener
         _session.Reactor.Schedule(s_pollInterval, Poll);
         if (_server.Pool.Constraints.IsPaused || _session.Host is not { ShutdownRequest: null, IsSuspended: false })
             return;
+
+        // No hub can connect to a former address. The client is disconnected, as that hub's own clients were.
+        if (
+            _server is { CloseReason: { } reason, TargetState: { } target }
+            && _server.Pool.Database.Targets?.States.Contains(target) == false
+        )
+        {
+            if (_session.CanDisconnectSafely)
+                _session.Stop(StopRequest.Fatal(SqlState.AdminShutdown, reason));
+            return;
+        }
 
         var (isHubAvailable, now) = (_hub.IsAvailable, _session.Reactor.Now);
         if ((isHubAvailable && !_wasHubAvailable) || _session.Reactor.Elapsed(_triedAt, now) >= _retryDelay)
