@@ -112,7 +112,7 @@ public sealed class PassthroughHostTests(PostgresFixture postgres)
         scene.Config.Databases["app"] = $"host=127.0.0.1 port={postgres.Port} check=query check_user={scene.Role}";
         await pooler.ReloadAsync(scene.Config);
 
-        await pooler.WaitForLogAsync("set check_password");
+        await pooler.WaitForLogAsync("Add check_password");
     }
 
     [Fact]

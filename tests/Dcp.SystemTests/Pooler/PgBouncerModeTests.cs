@@ -85,9 +85,16 @@ public sealed partial class PgBouncerModeTests
         await using (var admin = await primary.ConnectAsync("postgres", Users.Admin))
             await admin.ExecuteAsync(alterSql);
         await using var standby = await primary.StartStandbyAsync();
-        await using var dcp = await DcpProcess.StartAsync(
-            PoolerConfig.For(standby, ("defaults", "pgbouncer"), ("pool_mode", "transaction"), ("default_pool_size", 1))
+        var config = PoolerConfig.For(
+            standby,
+            ("defaults", "pgbouncer"),
+            ("pool_mode", "transaction"),
+            ("default_pool_size", 1)
         );
+
+        // Otherwise the log would also have the logins that look for a switchover.
+        config.Databases["*"] += " target_session_attrs=standby";
+        await using var dcp = await DcpProcess.StartAsync(config);
 
         const string show = "show application_name;";
         foreach (var parameters in (string[])["client_encoding=LATIN1", "client_encoding=UTF8"])
