@@ -57,7 +57,7 @@ public sealed class ExtraConnectionsTests
 
         await holder.ExecuteAsync("rollback");
         await pinnedClient.ExecuteAsync("discard all");
-        await WaitForAsync("SHOW POOLS", "|1|0|0|0|0\n");
+        await WaitForAsync("SHOW POOLS", "|1|0|0|0|0|0\n");
 
         Task WaitForAsync(string command, string text) =>
             Eventually.MatchAsync(
