@@ -24,8 +24,7 @@ internal static class HelpTopic
         topic.CompletionSources.Add(_ =>
             root.Subcommands.Where(command => !command.Hidden)
                 .Select(command => command.Name)
-                .Concat(ManualTopics.PageNames)
-                .Append("manual")
+                .Concat(ManualTopics.Names)
         );
         return new("help") { Hidden = true, Arguments = { topic } };
     }

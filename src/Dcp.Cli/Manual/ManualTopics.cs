@@ -23,9 +23,26 @@ internal static partial class ManualTopics
         ["topics"] = IndexPage,
         ["balancing"] = "load-balancing",
         ["cluster-at-night"] = "cluster-runbook",
-        ["cluster-faults"] = "failover",
         ["reads"] = "read-write-splitting",
-        ["retry"] = "retries",
+    };
+
+    /// <summary>Sections that were pages in earlier releases, by the names of those pages.</summary>
+    private static readonly Dictionary<string, (string Page, string Section)> s_sectionAliases = new()
+    {
+        ["cluster-faults"] = ("high-availability", "failover"),
+        ["demo"] = ("experiment", "demo"),
+        ["environment"] = ("configuration", "environment-variables"),
+        ["expiring-passwords"] = ("managed-databases", "short-lived-passwords"),
+        ["failover"] = ("high-availability", "failover"),
+        ["kerberos"] = ("authentication", "kerberos"),
+        ["logs"] = ("monitoring", "logging"),
+        ["patroni"] = ("load-balancing", "patroni"),
+        ["pool-size"] = ("capacity", "pool-sizing"),
+        ["regions"] = ("load-balancing", "regions-and-availability-zones"),
+        ["report"] = ("workloads", "reports"),
+        ["retries"] = ("guarantees", "retries"),
+        ["retry"] = ("guarantees", "retries"),
+        ["web"] = ("monitoring", "web-dashboard"),
     };
 
     /// <summary>Names of the pages.</summary>
@@ -39,6 +56,9 @@ internal static partial class ManualTopics
             .ThenBy(page => page, StringComparer.Ordinal),
     ];
 
+    /// <summary>Topics for shells to complete.</summary>
+    internal static IEnumerable<string> Names => PageNames.Concat(s_sectionAliases.Keys).Append("manual");
+
     /// <summary>The manual's text about a topic, or a notice that there is none.</summary>
     internal static IReadOnlyList<PageBlock> Find(string topic)
     {
@@ -46,6 +66,8 @@ internal static partial class ManualTopics
         name = s_aliases.GetValueOrDefault(name, name);
         if (PageNames.Contains(name))
             return ReadPage(name);
+        if (s_sectionAliases.TryGetValue(name, out var alias))
+            return [.. FindSection(alias.Page, ReadPage(alias.Page), alias.Section)];
         var pages = PageNames.Select(page => (Name: page, Blocks: ReadPage(page))).ToList();
         if (
             pages.Find(page => page.Blocks is [PageBlock.Heading title, ..] && ToPageName(title.Text) == name).Blocks is

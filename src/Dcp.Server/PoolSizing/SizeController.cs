@@ -15,7 +15,7 @@ namespace Dcp.Server.PoolSizing;
 /// J. Kiefer, J. Wolfowitz, "Stochastic estimation of the maximum of a regression function" (1952); for the number of
 /// transactions in a database: H.-U. Heiss, R. Wagner, "Adaptive load control in transaction processing systems" (VLDB
 /// 1991); growing: V. Jacobson, "Congestion avoidance and control" (1988), A. Wald, "Sequential tests of statistical
-/// hypotheses" (1945); the decrease: D.-M. Chiu, R. Jain (1989). See docs/pool-size.md.
+/// hypotheses" (1945); the decrease: D.-M. Chiu, R. Jain (1989). See docs/capacity.md#pool-sizing.
 /// </remarks>
 internal sealed class SizeController
 {

@@ -5,9 +5,9 @@ using Dcp.SystemTests.Support.Patroni;
 namespace Dcp.SystemTests.LoadBalancing;
 
 /// <summary>
-/// dcp with the configuration of docs/patroni.md, in front of Patroni, while hosts fail. A row whose commit a client
-/// sees confirmed after the fault must never be lost, however long the failover takes. Rows that the old primary had
-/// confirmed before, and not yet sent to a standby, are lost with any pooler. <c>./test --slow --filter
+/// dcp with the configuration of docs/load-balancing.md#patroni, in front of Patroni, while hosts fail. A row whose
+/// commit a client sees confirmed after the fault must never be lost, however long the failover takes. Rows that the
+/// old primary had confirmed before, and not yet sent to a standby, are lost with any pooler. <c>./test --slow --filter
 /// PatroniTests</c> prints the stats, a row for each fault.
 /// </summary>
 [Trait("Category", "Slow")]

@@ -198,9 +198,19 @@ public sealed partial class ConfigurationDocTests
     /// <summary>Formats a key's description, turning page names into links.</summary>
     private static string FormatDescription<TModel>(Key<TModel> key)
         where TModel : class =>
-        PageRegex().Replace(key.Description, page => $"[{ReadTitle(page.Value)}]({page.Groups[1]}.md)");
+        PageRegex().Replace(key.Description, link => $"[{ReadTitle(link)}]({link.Groups["target"].Value})");
 
-    private static string ReadTitle(string page) => Repository.Read(page).Split('\n')[0].TrimStart('#', ' ');
+    /// <summary>The heading of the linked section, or else the page's title.</summary>
+    private static string ReadTitle(Match link) =>
+        Repository
+            .Read($"docs/{link.Groups["page"].Value}")
+            .Split('\n')
+            .Where(line => line.StartsWith('#'))
+            .Select(line => line.TrimStart('#', ' '))
+            .First(title =>
+                !link.Groups["section"].Success
+                || title.Replace(' ', '-').Equals(link.Groups["section"].Value, StringComparison.OrdinalIgnoreCase)
+            );
 
     private static string Abbreviate(string allowed) =>
         BytesRegex()
@@ -211,7 +221,7 @@ public sealed partial class ConfigurationDocTests
                 "size"
             );
 
-    [GeneratedRegex(@"docs/([\w-]+)\.md")]
+    [GeneratedRegex(@"docs/(?<target>(?<page>[\w-]+\.md)(#(?<section>[\w-]+))?)")]
     private static partial Regex PageRegex();
 
     [GeneratedRegex("^[0-9]+ to [0-9]+ bytes, .*GB$")]

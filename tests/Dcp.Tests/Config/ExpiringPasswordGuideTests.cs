@@ -6,7 +6,7 @@ namespace Dcp.Tests.Config;
 /// <summary>The samples for cloud services cannot run here, but they must fit dcp and its service.</summary>
 public sealed class ExpiringPasswordGuideTests
 {
-    private const string PagePath = "docs/expiring-passwords.md";
+    private const string PagePath = "docs/managed-databases.md";
 
     private static readonly Sample[] s_samples = [.. Sample.Parse(PagePath, Repository.Read(PagePath))];
 
@@ -15,7 +15,7 @@ public sealed class ExpiringPasswordGuideTests
     {
         string[] commands =
         [
-            .. from line in Repository.Read(PagePath).Split('\n')
+            .. from line in Repository.Read(PagePath).Split("### Providers")[1].Split('\n')
             let cells = line.Split(" | ")
             where cells is [_, ['`', ..], _] && cells[0] != "| provider"
             select cells[1].Trim('`'),

@@ -14,11 +14,29 @@ public sealed class HelpTopicTests
     [InlineData("error messages", "Error messages")]
     [InlineData("balancing", "Load balancing")]
     [InlineData("cluster-at-night", "Cluster runbook")]
-    [InlineData("cluster-faults", "Failover")]
     [InlineData("reads", "Read/write splitting")]
-    [InlineData("retry", "Retries")]
     public void A_page_is_found_by_its_name(string topic, string title) =>
         Assert.StartsWith(title, RenderHelp(topic), StringComparison.OrdinalIgnoreCase);
+
+    [Theory]
+    [InlineData("cluster-faults", "high-availability: Failover")]
+    [InlineData("environment", "configuration: Environment variables")]
+    [InlineData("expiring-passwords", "managed-databases: Short-lived passwords")]
+    [InlineData("failover", "high-availability: Failover")]
+    [InlineData("kerberos", "authentication: Kerberos")]
+    [InlineData("logs", "monitoring: Logging")]
+    [InlineData("patroni", "load-balancing: Patroni")]
+    [InlineData("pool-size", "capacity: Pool sizing")]
+    [InlineData("regions", "load-balancing: Regions and availability zones")]
+    [InlineData("retries", "guarantees: Retries")]
+    [InlineData("retry", "guarantees: Retries")]
+    [InlineData("web", "monitoring: Web dashboard")]
+    public void A_former_page_leads_to_its_section(string topic, string heading) =>
+        Assert.StartsWith(heading, RenderHelp(topic), StringComparison.Ordinal);
+
+    [Fact]
+    public void Every_completed_topic_has_text() =>
+        Assert.All(ManualTopics.Names, name => Assert.True(ManualTopics.Find(name) is [PageBlock.Heading, _, ..]));
 
     [Theory]
     [InlineData("max_client_conn", "settings: ", "100")]

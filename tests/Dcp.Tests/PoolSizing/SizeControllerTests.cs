@@ -5,7 +5,7 @@ using Dcp.Server.PoolSizing;
 namespace Dcp.Tests.PoolSizing;
 
 /// <summary>
-/// The controller against a simulated database. The models are shapes, not measurements: see docs/pool-size.md.
+/// The controller against a simulated database. The models are shapes, not measurements: see docs/capacity.md.
 /// </summary>
 public sealed class SizeControllerTests
 {

@@ -76,7 +76,7 @@ internal static class DatabaseKeys
             ),
             (d, v) => d with { AutoPoolSignals = v },
             "Source of load metrics for automatic pool sizing: `query` for PostgreSQL, HTTP for CockroachDB. See "
-                + "docs/pool-size.md."
+                + "docs/capacity.md#pool-sizing."
         ),
         Key(
             "auto_pool_cores",

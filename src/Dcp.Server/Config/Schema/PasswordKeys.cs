@@ -12,7 +12,8 @@ internal static class PasswordKeys
                 text => CommandTemplate.Split(text) is null ? null : text
             ),
             (s, v) => s with { Command = v },
-            "Command that prints a short-lived password for server connections. See docs/expiring-passwords.md."
+            "Command that prints a short-lived password for server connections. "
+                + "See docs/managed-databases.md#short-lived-passwords."
         ),
         Key(
             "password_file",

@@ -134,7 +134,7 @@ internal static class AccessSettings
             ValueKinds.CredentialFile,
             s => s.KrbServerKeyFile,
             (s, v) => s with { KrbServerKeyFile = v ?? "" },
-            "Kerberos keytab for `gss` rules. Default: the system keytab. See docs/kerberos.md."
+            "Kerberos keytab for `gss` rules. Default: the system keytab. See docs/authentication.md#kerberos."
         ),
         new TypedSetting<NameList>(
             "admin_users =",

@@ -54,7 +54,8 @@ internal static class EntrySettings
             s => s.RetryDrainedAsWritten,
             (s, v) => s with { RetryDrainedAsWritten = v },
             "On any database, 0 stops dcp from repeating reads after a server connection is lost. 1, the default with "
-                + "flavor=cockroachdb, also retries requests that a draining node never started. See docs/retries.md."
+                + "flavor=cockroachdb, also retries requests that a draining node never started. "
+                + "See docs/guarantees.md#retries."
         )
             .PerDatabase()
             .PgBouncerDefault("0");
@@ -67,7 +68,7 @@ internal static class EntrySettings
             s => s.MaxTransactionRetries,
             (s, v) => s with { MaxTransactionRetries = v },
             "Maximum retries of a transaction after a serialization failure (40001) or a lost server "
-                + "connection. Default: 0. See docs/retries.md."
+                + "connection. Default: 0. See docs/guarantees.md#retries."
         ).PerDatabaseAndUser(),
         RetryDrained,
         new TypedSetting<bool?>(

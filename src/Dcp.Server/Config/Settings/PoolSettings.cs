@@ -184,7 +184,7 @@ internal static class PoolSettings
             s => s.DefaultPoolSize,
             (s, v) => s with { DefaultPoolSize = v },
             "Maximum server connections per pool. 0 means unlimited; `auto` adjusts the size automatically. See "
-                + "docs/pool-size.md."
+                + "docs/capacity.md#pool-sizing."
         ).PerDatabaseAndUser("pool_size"),
         new TypedSetting<int>(
             "auto_pool_size_min = 2",
@@ -261,7 +261,7 @@ internal static class PoolSettings
             s => s.MaxHostConnections,
             (s, v) => s with { MaxHostConnections = v },
             "Maximum server connections per database host, across all databases and users. If entries disagree, the "
-                + "lowest limit applies. See docs/pool-size.md."
+                + "lowest limit applies. See docs/capacity.md#pool-sizing."
         ).PerDatabase(zeroIsUnset: true),
         new TypedSetting<int>(
             "host_guaranteed = 50",
@@ -403,7 +403,8 @@ internal static class PoolSettings
             ValueKinds.Retries,
             s => s.MaxSerializationRetries,
             (s, v) => s with { MaxSerializationRetries = v },
-            "Maximum retries of a single statement after a serialization failure (40001). See docs/retries.md."
+            "Maximum retries of a single statement after a serialization failure (40001). "
+                + "See docs/guarantees.md#retries."
         ).PerDatabase(),
         new TypedSetting<int>(
             "scram_iterations = 4096",

@@ -235,7 +235,8 @@ internal static class TimeoutSettings
             "log_slow_statements = 0",
             s => s.SlowStatementThreshold,
             (s, v) => s with { SlowStatementThreshold = v },
-            "Logs statements that take longer than this, without their values; 0 disables it. See docs/logs.md."
+            "Logs statements that take longer than this, without their values; 0 disables it. "
+                + "See docs/monitoring.md#logging."
         ),
         new SwitchSetting(
             "track_statements = 0",

@@ -1,6 +1,6 @@
 namespace Dcp.SystemTests.Support.Patroni;
 
-/// <summary>The configuration of docs/patroni.md as it stands there, with the addresses of a test's cluster.</summary>
+/// <summary>The configuration of docs/load-balancing.md#patroni, with the addresses of a test's cluster.</summary>
 internal static class PatroniGuide
 {
     /// <summary>Settings that the test replaces: its pooler's address, and authentication.</summary>
@@ -15,8 +15,8 @@ internal static class PatroniGuide
 
     internal static PoolerConfig ConfigFor(PatroniCluster cluster)
     {
-        var text = File.ReadAllText(Path.Combine(DcpBinary.Root, "docs", "patroni.md"));
-        var block = text.Split("```ini\n")[1].Split("```")[0];
+        var text = File.ReadAllText(Path.Combine(DcpBinary.Root, "docs", "load-balancing.md"));
+        var block = text.Split("\n## Patroni\n")[1].Split("```ini\n")[1].Split("```")[0];
         PoolerConfig config = new();
         var section = "";
         foreach (var line in block.Split('\n', StringSplitOptions.RemoveEmptyEntries))
