@@ -1,4 +1,4 @@
-"""Shared by bench/reads and bench/lag: a temporary PostgreSQL server with standbys, and dcp in front of them."""
+"""For bench/lag: a temporary PostgreSQL server with standbys, and dcp in front of them."""
 import os
 import subprocess
 import time
