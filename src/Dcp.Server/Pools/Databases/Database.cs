@@ -40,6 +40,9 @@ internal sealed class Database(string name, DatabaseConfig config, ConnectionLim
     /// <summary>The database's hosts; null until <see cref="PoolSet.GetTargets"/> has created them.</summary>
     internal TargetSet? Targets { get; set; }
 
+    /// <summary>A reload or a DNS change has removed this address from the database's hosts.</summary>
+    internal bool IsFormerTarget(TargetState target) => Targets?.States.Contains(target) == false;
+
     /// <summary>The record of whether dcp can reach the hosts. Databases with the same hosts share it.</summary>
     internal required Outage Outage { get; set; }
 

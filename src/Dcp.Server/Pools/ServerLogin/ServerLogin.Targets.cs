@@ -134,7 +134,7 @@ internal static partial class ServerLogin
     {
         server.HoldTarget(target);
         // The host may have lost its address, or have been taken out of use, during the login.
-        if (server.Pool.Database.Targets?.States.Contains(target) == false)
+        if (server.Pool.Database.IsFormerTarget(target))
             server.MarkForClose(CloseReason.HostAddressChanged);
         else if (!target.IsAvailable)
             server.MarkForClose(CloseReason.HostDrained);

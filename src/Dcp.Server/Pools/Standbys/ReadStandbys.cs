@@ -98,7 +98,7 @@ internal sealed class ReadStandbys(PoolSet pools, Database parent)
             return existing;
         foreach (var (oldTarget, standby) in _databasesByStandby)
         {
-            if (parent.Targets?.States.Contains(oldTarget) != true && _databasesByStandby.TryRemove(oldTarget, out _))
+            if (parent.IsFormerTarget(oldTarget) && _databasesByStandby.TryRemove(oldTarget, out _))
                 pools.RemovePools(standby);
         }
 

@@ -105,7 +105,7 @@ internal sealed class PinnedListener
         // No hub can connect to a former address. The client is disconnected, as that hub's own clients were.
         if (
             _server is { CloseReason: { } reason, TargetState: { } target }
-            && _server.Pool.Database.Targets?.States.Contains(target) == false
+            && _server.Pool.Database.IsFormerTarget(target)
         )
         {
             if (_session.CanDisconnectSafely)
