@@ -14,6 +14,9 @@ namespace Dcp.Server.Notifications;
 /// </content>
 internal sealed partial class ListenHub
 {
+    /// <summary>The most notifications that the new connection may deliver before it has taken over.</summary>
+    private const int MaxHeldBytes = 2 * 1024 * 1024;
+
     private long? _moveFailedAt;
 
     /// <summary>
@@ -64,12 +67,16 @@ internal sealed partial class ListenHub
                 OnNotification(body);
         });
         List<byte[]> newAfterMarker = [];
+        var heldBytes = 0L;
         newServer.RouteNotifications(body =>
         {
-            if (newReachedMarker)
+            // A burst can come between the marker and the query's end. It makes the move fail, and loses nothing.
+            if (!newReachedMarker)
+                newReachedMarker = IsMarker(body, markerToken);
+            else if ((heldBytes += body.Length) <= MaxHeldBytes)
                 newAfterMarker.Add(body.ToArray());
             else
-                newReachedMarker = IsMarker(body, markerToken);
+                newReachedMarker = false;
         });
         var markerChannel = Quote.Identifier(MarkerChannel);
         var error = await ServerQuery.RunAsync(

@@ -10,13 +10,13 @@ namespace Dcp.Server.Notifications;
 /// <summary>The hubs by database and address. Any thread.</summary>
 internal sealed class ListenHubs(IReadOnlyList<Reactor> reactors, MemoryBudget memory)
 {
-    private readonly NotificationBudget _budget = new(memory);
-
     /// <summary>Weak, so that the hubs of a removed database are collected with it.</summary>
     private readonly ConditionalWeakTable<
         Database,
         ConcurrentDictionary<(EndPoint EndPoint, string Encoding), ListenHub>
     > _hubs = [];
+
+    internal NotificationBudget Budget { get; } = new(memory);
 
     /// <summary>A client of this process has listened. Until then, requests need no check for LISTEN.</summary>
     internal bool IsUsed { get; private set; }
@@ -41,7 +41,7 @@ internal sealed class ListenHubs(IReadOnlyList<Reactor> reactors, MemoryBudget m
                 key.Encoding,
                 server.Reactor,
                 reactors,
-                _budget
+                Budget
             ));
     }
 }

@@ -10,6 +10,9 @@ internal sealed class NotificationBudget(MemoryBudget memory)
     /// <summary>A hub may always queue this much, so that other databases cannot stop its listeners.</summary>
     internal const int MinBytesPerHub = 64 * 1024;
 
+    /// <summary>A client may always hold this much from its own server, which cannot pause.</summary>
+    internal const int MinBytesPerClient = 2 * 1024 * 1024;
+
     private long _usedBytes;
     private int _laggingHubCount;
 
@@ -22,6 +25,10 @@ internal sealed class NotificationBudget(MemoryBudget memory)
             (Volatile.Read(ref _usedBytes) >= Limit && hubBytes * Volatile.Read(ref _laggingHubCount) >= Limit)
             || !memory.HasRoom(MemoryUse.Notifications)
         );
+
+    /// <summary>A client with this much unsent output may get no more notifications from its own server.</summary>
+    internal bool IsExceededByClient(long unsentBytes) =>
+        unsentBytes > MinBytesPerClient && (unsentBytes >= Limit || !memory.HasRoom(MemoryUse.Notifications));
 
     internal void OnBacklogChanged(long oldBytes, long newBytes)
     {

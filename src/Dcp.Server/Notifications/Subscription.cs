@@ -16,9 +16,6 @@ namespace Dcp.Server.Notifications;
 /// <param name="counters">Counts the delivered notifications.</param>
 internal sealed class Subscription(Signal signal, Counters counters)
 {
-    /// <summary>A client may hold this many bytes from its server even if the hub's backlog is full.</summary>
-    private const int MinHeldBytes = 2 * 1024 * 1024;
-
     private readonly NotificationQueue _queue = new();
 
     /// <summary>The server's notifications until the marker of a handover, each in a batch of its own.</summary>
@@ -204,7 +201,7 @@ internal sealed class Subscription(Signal signal, Counters counters)
             _heldFromServer.Enqueue(NotificationBatch.FromBody(channel, body, Hub!.Backlog));
 
         // The server cannot wait as the hub does, because the end of its response comes after these.
-        if (_heldFromServer.Size > MinHeldBytes && Hub!.Backlog.IsFull)
+        if (_heldFromServer.Size > NotificationBudget.MinBytesPerClient && Hub!.Backlog.IsFull)
             EndAsTooSlow();
         return false;
     }

@@ -31,8 +31,7 @@ internal static class NotificationRelay
         {
             if (session.Subscription?.OnServerNotification(body, mayBeNewChannel) == false)
                 return;
-            var serverProcessId = session.Lease.Server?.ProcessId ?? 0;
-            NotificationWriter.Write(session.Connection, body, session.ToClient.ClientProcessId, serverProcessId);
+            Forward(session, body, session.Lease.Server?.ProcessId ?? 0);
             session.Connection.Flush();
         };
 
@@ -60,7 +59,7 @@ internal static class NotificationRelay
         server.RouteNotifications(body =>
         {
             if (subscription.OnServerNotification(body, subscription.MayHaveNewChannels, processId))
-                NotificationWriter.Write(session.Connection, body, session.ToClient.ClientProcessId, processId);
+                Forward(session, body, processId);
         });
     }
 
@@ -158,6 +157,18 @@ internal static class NotificationRelay
             return;
         session.Counters.ChannelSubscriptions += subscription.Channels.Count - subscription.ReportedChannelCount;
         subscription.ReportedChannelCount = subscription.Channels.Count;
+    }
+
+    /// <summary>
+    /// The server cannot wait for a slow client while dcp needs the response behind these notifications. So the
+    /// client's buffer has the same bound as the hubs' queues.
+    /// </summary>
+    private static void Forward(ClientSession session, ReadOnlySpan<byte> body, int serverProcessId)
+    {
+        if (session.Host.ListenHubs.Budget.IsExceededByClient(session.Connection.UnsentBytes))
+            session.Stop(StopRequest.Fatal(SqlState.ProgramLimitExceeded, CloseReason.NotificationOverflow));
+        if (!session.IsStopped)
+            NotificationWriter.Write(session.Connection, body, session.ToClient.ClientProcessId, serverProcessId);
     }
 
     /// <summary>

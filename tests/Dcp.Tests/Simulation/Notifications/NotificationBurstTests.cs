@@ -66,6 +66,54 @@ public sealed class NotificationBurstTests
         world.AssertClean();
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_burst_that_precedes_the_handover_has_the_same_bound(bool exceedsBound)
+    {
+        await using var world = exceedsBound ? StartBounded(new()) : World.Start();
+        world.Database.HangOnText = "pg_listening_channels";
+        var listener = Listen(world, isPaused: true);
+        SendBurst(world);
+
+        world.Database.HangOnText = null;
+        world.Database.SetStalled(false);
+        world.Run();
+        listener.ResumeReading();
+        world.Run();
+
+        var payloads = listener.Notifications.Select(one => one.Payload).ToArray();
+        Assert.Equal(exceedsBound ? s_payloads[..payloads.Length] : s_payloads, payloads);
+        Assert.Equal(exceedsBound, payloads.Sum(payload => payload.Length) < 1.5 * Bound);
+        Assert.Equal(exceedsBound ? "54000" : null, listener.FatalError?.SqlState);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task A_burst_right_after_the_marker_postpones_a_reconnect()
+    {
+        await using var world = World.Start();
+        var (listener, database) = (Listen(world), world.Database);
+        var oldConnection = Assert.Single(world.PoolStats().ListeningServers);
+        var markerCount = 0;
+        database.NotificationDelay = () =>
+        {
+            if (++markerCount == database.Backends.Count)
+                Array.ForEach(s_payloads, payload => database.Notify(database.Backends[0], "a", payload));
+            return TimeSpan.Zero;
+        };
+
+        foreach (var pool in world.Pools.All)
+            pool.CloseAll("database configuration changed");
+        world.Run();
+        Assert.Same(oldConnection, Assert.Single(world.PoolStats().ListeningServers));
+        world.AdvanceSeconds(3);
+
+        Assert.NotSame(oldConnection, Assert.Single(world.PoolStats().ListeningServers));
+        AssertComplete(listener);
+        world.AssertClean();
+    }
+
     [Fact]
     public async Task A_full_backlog_does_not_pause_another_shared_connection()
     {
