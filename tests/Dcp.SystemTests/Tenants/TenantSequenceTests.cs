@@ -82,14 +82,22 @@ public sealed class TenantSequenceTests(PostgresFixture postgres) : IAsyncLifeti
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Schemas_that_swap_their_names_outside_dcp_give_no_old_id(bool isAfterWrite)
+    [InlineData(false, WarmUpCount, 0)]
+    [InlineData(true, WarmUpCount, 0)]
+    [InlineData(true, WarmUpCount, 20)]
+    [InlineData(true, 0, 0)]
+    public async Task Schemas_that_swap_their_names_outside_dcp_lose_no_id(
+        bool isAfterWrite,
+        int earlierWriteCount,
+        int otherSchemaCount
+    )
     {
         const string swapSql = "alter schema a rename to c; alter schema b rename to a; alter schema c rename to b";
+        for (var i = 0; i < otherSchemaCount; i++)
+            await _admin.QueryAsync($"create schema other{i} create table orders(id serial)");
         await StartAsync();
         for (var i = 0; i < WarmUpCount; i++)
-            await RunAsync(_client, "begin", InsertSql, LogSql, "commit");
+            await RunAsync(i < earlierWriteCount ? _client : _neighbor, "begin", InsertSql, LogSql, "commit");
 
         await _admin.QueryAsync(isAfterWrite ? "" : swapSql);
         await _neighbor.QueryAsync(isAfterWrite ? LogSql : "");

@@ -17,6 +17,9 @@ internal sealed class SequenceReader(
     Dictionary<uint, long> held
 )
 {
+    /// <summary>Up to this many sequences of one name are read in case of doubt; of more, only the client's.</summary>
+    private const int MaxDoubtfulCount = 16;
+
     private readonly SequenceHistory _history = server.Pool.Sequences.History;
     private readonly NameScope _scope = NameScope.From(server.Overrides);
     private readonly bool _isInTransaction = server.Replies.Status != TransactionStatus.Idle;
@@ -158,8 +161,9 @@ internal sealed class SequenceReader(
         [
             .. from relation in set.Named
             where !reading.Values.Keys.Any(oid => IsNew(reading, oid) && relation.Candidates.Oids.Contains(oid))
-            from oid in held.Keys
-            where !reading.Values.ContainsKey(oid) && relation.Candidates.Oids.Contains(oid)
+            let oids = relation.Candidates.Oids
+            from oid in oids
+            where !reading.Values.ContainsKey(oid) && (oids.Length <= MaxDoubtfulCount || held.ContainsKey(oid))
             select oid,
         ];
         return suspects is [] || !reading.IsComplete ? null : ListAgain(suspects.Concat(reading.Values.Keys));
