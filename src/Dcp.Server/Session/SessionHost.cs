@@ -166,8 +166,10 @@ internal sealed class SessionHost
     internal string? OverloadReason =>
         !Memory.HasRoom(MemoryUse.NewClient, MemoryBudget.BytesPerClient) ? "out of memory"
         : Settings.MaxClientConn is > 0 and var max && ClientCount >= max ? "max_client_conn has been reached"
-        : LoopDelays.Any(delay => delay.IsStuck) ? "an event loop is unresponsive"
-        : null;
+        : UnhealthyReason;
+
+    /// <summary>The reason why this process should be restarted; null if there is none. Any thread.</summary>
+    internal string? UnhealthyReason => LoopDelays.Any(delay => delay.IsStuck) ? "an event loop is unresponsive" : null;
 
     /// <summary>The process is shutting down, and only the console accepts new clients. Any thread.</summary>
     internal bool IsShuttingDown

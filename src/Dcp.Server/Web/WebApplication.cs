@@ -50,7 +50,7 @@ internal sealed class WebApplication : IHttpApplication<HttpContext>, IDisposabl
         _reportEndpoints = new ReportEndpoints(control, clock);
         _loginEndpoints = new LoginEndpoints(_access, control);
         _actionEndpoints = new ActionEndpoints(control);
-        _healthEndpoints = new HealthEndpoints(control, clock);
+        _healthEndpoints = new HealthEndpoints(control);
         _metricsEndpoint = new PrometheusEndpoint(control, clock);
     }
 

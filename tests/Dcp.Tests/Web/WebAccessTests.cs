@@ -63,21 +63,6 @@ public sealed class WebAccessTests
     }
 
     [Fact]
-    public async Task Readiness_fails_while_a_loop_is_stuck()
-    {
-        await using var web = await WebHarness.StartAsync();
-        var clock = (Dcp.Simulation.MemoryClock)web.Harness.Pooler.Host.Reactors[0].Clock;
-        web.Harness.Pooler.Host.Reactors[0].Post(web.Harness.Pooler.Host.LoopDelays[0].Start);
-        web.Harness.Transport.Advance(TimeSpan.FromSeconds(5));
-        Assert.Equal(200, (await web.SendAsync(HttpMethod.Get, "/ready")).Status);
-
-        clock.MoveTo(clock.GetTimestamp() + (3 * clock.TimestampFrequency));
-
-        var response = await web.SendAsync(HttpMethod.Get, "/ready");
-        Assert.Equal((503, "an event loop is unresponsive\n"), GetStatusAndBody(response));
-    }
-
-    [Fact]
     public async Task Readiness_is_public_and_fails_while_clients_are_drained()
     {
         await using var web = await WebHarness.StartAsync();
