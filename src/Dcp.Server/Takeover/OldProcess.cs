@@ -25,8 +25,6 @@ internal sealed class OldProcess(OldProcessMonitor monitor, OldProcessConsole co
     /// </summary>
     private static readonly TimeSpan s_handoverTime = TimeSpan.FromSeconds(3);
 
-    /// <summary>Most servers arrive within this time, so no limit is exceeded before.</summary>
-    private static readonly TimeSpan s_transferTime = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_idleInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_busyInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeProvider s_clock = TimeProvider.System;
@@ -43,7 +41,6 @@ internal sealed class OldProcess(OldProcessMonitor monitor, OldProcessConsole co
     private Task? _runTask;
     private volatile Round _lastRound = new(0, [], s_clock.GetTimestamp());
     private long _lastTicket;
-    private long _countedAt;
 
     internal int ProcessId => monitor.ProcessId;
 
@@ -72,7 +69,7 @@ internal sealed class OldProcess(OldProcessMonitor monitor, OldProcessConsole co
         pauseConsole.SetTimeout(TimeSpan.Zero);
         _lastRound = new Round(0, [], s_clock.GetTimestamp());
         _runTask = Task.WhenAll(pools.Log.WatchAsync(RunAsync(pools, handoverBegun), "takeover"), linkClosed);
-        _ = pools.Log.WatchAsync(WatchAsync(pools, _runTask), "takeover");
+        _ = pools.Log.WatchAsync(monitor.WatchAsync(pools, _runTask, s_handoverTime), "takeover");
     }
 
     /// <summary>Queues a command that returns at once.</summary>
@@ -121,44 +118,14 @@ internal sealed class OldProcess(OldProcessMonitor monitor, OldProcessConsole co
         _wakeUp.Dispose();
     }
 
-    /// <summary>Divides the limits and lists the problem until the exit, even if the old process freezes.</summary>
-    private async Task WatchAsync(PoolSet pools, Task exit)
-    {
-        var startedAt = s_clock.GetTimestamp();
-        OldProcessReporter reporter = new(pools.Log);
-        while (true)
-        {
-            await exit.WaitAsync(s_transferTime, s_clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (exit.IsCompleted)
-                break;
-            monitor.Slots.MayExceedLimits = true;
-            monitor.Slots.Apply();
-            if (s_clock.GetElapsedTime(startedAt) >= s_handoverTime)
-                reporter.Report(monitor.Pools, monitor.Slots);
-        }
-
-        await monitor.ReleaseAsync(s_clock);
-        reporter.Report([], monitor.Slots);
-
-        // The last servers to arrive may exceed a limit, and close only when they come back.
-        do await Task.Delay(s_idleInterval, s_clock);
-        while (pools.All.Any(OldServerSlots.IsOverLimit));
-        pools.OldServerSlots = null;
-    }
-
     /// <summary>Counts the old servers until the next round is due, or the operator gives a command.</summary>
     private async Task CountUntilNextRoundAsync(PoolSet pools, TimeSpan delay)
     {
         var startedAt = s_clock.GetTimestamp();
         do
         {
-            if (s_clock.GetElapsedTime(_countedAt) < monitor.Interval)
-                continue;
-            await monitor.CountAsync(pools);
-            _countedAt = s_clock.GetTimestamp();
-
             // On this console, so that it cannot overtake the operator's own SET TARGET.
-            await monitor.RetryLoginsAsync();
+            await monitor.CountIfDueAsync(pools);
         } while (!await _wakeUp.WaitAsync(s_busyInterval) && s_clock.GetElapsedTime(startedAt) < delay);
     }
 

@@ -17,6 +17,11 @@ internal sealed class OldProcessMonitor(int processId, string version, string he
     /// <summary>Keeps the share of the time that both processes spend on thousands of rows small.</summary>
     private static readonly TimeSpan s_intervalPerRow = TimeSpan.FromMilliseconds(0.5);
 
+    /// <summary>Most servers arrive within this time, so no limit is exceeded before.</summary>
+    private static readonly TimeSpan s_transferTime = TimeSpan.FromMilliseconds(500);
+
+    private static readonly TimeProvider s_clock = TimeProvider.System;
+
     /// <summary>The number of counts since each old pool has had room for the server that it wants.</summary>
     private Dictionary<Pool, int> _countsWithRoom = [];
     private volatile OldPool[] _pools = [];
@@ -25,6 +30,8 @@ internal sealed class OldProcessMonitor(int processId, string version, string he
         : "SHOW POOLS";
     private bool _hasPredecessor = help.Contains("OLD_POOLS", StringComparison.Ordinal);
     private bool _hasFrontends = true;
+    private TimeSpan _countInterval = s_minInterval;
+    private long _countedAt;
 
     internal int ProcessId => processId;
 
@@ -32,9 +39,6 @@ internal sealed class OldProcessMonitor(int processId, string version, string he
 
     /// <summary>The pools of the old process and its predecessors at the last count. Any thread.</summary>
     internal IReadOnlyList<OldPool> Pools => _pools;
-
-    /// <summary>The time between two counts.</summary>
-    internal TimeSpan Interval { get; private set; } = s_minInterval;
 
     internal static async Task<OldProcessMonitor> CreateAsync(int processId, OldProcessConsole console)
     {
@@ -67,11 +71,49 @@ internal sealed class OldProcessMonitor(int processId, string version, string he
             .ToDictionary(pool => pool, pool => _countsWithRoom.GetValueOrDefault(pool) + 1);
     }
 
+    internal async Task CountIfDueAsync(PoolSet pools)
+    {
+        if (s_clock.GetElapsedTime(_countedAt) < _countInterval)
+            return;
+        await CountAsync(pools);
+        _countedAt = s_clock.GetTimestamp();
+        await RetryLoginsAsync();
+    }
+
+    /// <summary>
+    /// Divides the limits and lists the problem until the exit, even if the old process freezes. It needs no console,
+    /// and runs next to the counts.
+    /// </summary>
+    /// <param name="handoverTime">The old process is no problem for this long.</param>
+    internal async Task WatchAsync(PoolSet pools, Task exit, TimeSpan handoverTime)
+    {
+        var startedAt = s_clock.GetTimestamp();
+        OldProcessReporter reporter = new(pools.Log);
+        while (true)
+        {
+            await exit.WaitAsync(s_transferTime, s_clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (exit.IsCompleted)
+                break;
+            Slots.MayExceedLimits = true;
+            Slots.Apply();
+            if (s_clock.GetElapsedTime(startedAt) >= handoverTime)
+                reporter.Report(Pools, Slots);
+        }
+
+        await ReleaseAsync();
+        reporter.Report([], Slots);
+
+        // The last servers to arrive may exceed a limit, and close only when they come back.
+        do await Task.Delay(TimeSpan.FromSeconds(1), s_clock);
+        while (pools.All.Any(OldServerSlots.IsOverLimit));
+        pools.OldServerSlots = null;
+    }
+
     /// <summary>
     /// Makes the old process log in again where it now has room. After the database has refused it, it would wait for
     /// up to server_login_retry. Every version ends that wait when a host is set to ready, even if it already was.
     /// </summary>
-    internal async Task RetryLoginsAsync()
+    private async Task RetryLoginsAsync()
     {
         // The clients may wait for another reason, so the attempts get rarer.
         var due = _countsWithRoom.Where(pair => BitOperations.IsPow2(pair.Value));
@@ -88,12 +130,12 @@ internal sealed class OldProcessMonitor(int processId, string version, string he
     }
 
     /// <summary>Frees all slots, because the old process has exited.</summary>
-    internal async Task ReleaseAsync(TimeProvider clock)
+    private async Task ReleaseAsync()
     {
         _pools = [];
         Dictionary<Pool, OldServers> none = [];
         Slots.EndCount(none);
-        await Task.Delay(s_minInterval, clock);
+        await Task.Delay(s_minInterval, s_clock);
         Slots.EndCount(none);
     }
 
@@ -101,7 +143,7 @@ internal sealed class OldProcessMonitor(int processId, string version, string he
     {
         var servers = await console.RunAsync("SHOW SERVERS");
         var rows = await console.RunAsync(_poolsCommand);
-        Interval = s_minInterval + ((servers.Count + rows.Count) * s_intervalPerRow);
+        _countInterval = s_minInterval + ((servers.Count + rows.Count) * s_intervalPerRow);
         var serversByPool = servers.ToLookup(GetName);
         List<OldPool> found = [];
         foreach (var row in rows.Where(row => row["database"] != DcpConfig.ConsoleDatabase))
