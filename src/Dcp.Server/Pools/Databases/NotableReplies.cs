@@ -21,7 +21,7 @@ internal sealed class NotableReplies
     /// <summary>Counts an error if it is 25006, read_only_sql_transaction, and a standby has sent it.</summary>
     internal void OnError(ServerConnection server, ReadOnlySpan<byte> body)
     {
-        if (server is not { InRecovery: true, TargetState: { } target } || body.IndexOf("\0C25006\0"u8) < 0)
+        if (server is not { InRecovery: true, TargetState: { } target } || !Demotion.IsRejectedWrite(body))
             return;
         LastStandbyWrite = new StandbyWrite(server.Pool.User.Name, target.Entry.Target);
         Interlocked.Increment(ref _standbyWriteCount);

@@ -10,11 +10,10 @@ internal static class Demotion
     internal static bool IsRejectedWrite(ReadOnlySpan<byte> errorBody) => errorBody.IndexOf("\0C25006\0"u8) >= 0;
 
     /// <summary>
-    /// True if the server rejects a write, and no other host of the database would accept it. The server's own address
-    /// may already lead to the new primary.
+    /// True if no other host of the database would accept a write that this server has rejected. The server's own
+    /// address may already lead to the new primary.
     /// </summary>
-    internal static bool IsIndicatedBy(ServerConnection server, ReadOnlySpan<byte> errorBody) =>
-        IsRejectedWrite(errorBody)
-        && server.Pool.Database.Targets is { } targets
+    internal static bool HasNoOtherPrimary(ServerConnection server) =>
+        server.Pool.Database.Targets is { } targets
         && targets.States.All(target => target == server.TargetState || target.Role is { InRecovery: true });
 }

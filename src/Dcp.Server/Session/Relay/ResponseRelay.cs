@@ -342,9 +342,11 @@ internal sealed class ResponseRelay(ClientSession session) : IDisposable
     {
         EndedWithError = code == BackendCode.ErrorResponse;
         if (EndedWithError && server.InRecovery == true && Demotion.IsRejectedWrite(body))
+        {
             SwitchoverProbe.OnWriteRejected(server);
-        if (EndedWithError && server.InRecovery == true && !IsReportedStandby)
-            SawPrimaryDemoted |= Demotion.IsIndicatedBy(server, body);
+            SawPrimaryDemoted |= !IsReportedStandby && Demotion.HasNoOtherPrimary(server);
+        }
+
         if (EndedWithError && NeedsErrorRewrite(_failedRequest) && !body.IsEmpty)
             _action = MessageAction.Withhold;
         if (!server.Replies.HasRewrittenReply || server.Replies.OldestRewriter is not { } rewriter)
