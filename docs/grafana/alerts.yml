@@ -123,14 +123,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: dcp on {{ $labels.instance }} will soon refuse large requests for lack of memory
-          description: "{{ $value | humanizePercentage }} of the heap limit is in use, and refusals begin at 55 %. Raise the memory limit."
+          description: "{{ $value | humanizePercentage }} of the heap limit is in use, and refusals begin at 55 %. Raise the memory limit, and restart dcp."
       - alert: DcpPausesForMemory
         expr: rate(dcp_gc_pause_time_seconds_total[5m]) > 0.01
         for: 15m
         labels: { severity: info }
         annotations:
           summary: Garbage collection pauses dcp on {{ $labels.instance }} for more than 1 % of the time
-          description: "{{ $value | humanizePercentage }}. Queries should not allocate memory, so please report this as a bug."
+          description: "{{ $value | humanizePercentage }}. If the heap is nearly full, raise the memory limit and restart dcp. Otherwise look for clients that reconnect often."
       - alert: DcpCertificateExpires
         expr: dcp_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 5m

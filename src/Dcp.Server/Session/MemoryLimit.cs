@@ -21,7 +21,7 @@ internal static class MemoryLimit
     /// <summary>The same for the characters in its settings and in the texts of PREPARE.</summary>
     private const int MaxSmallStateLength = 64 * 1024;
 
-    private const string Advice = "Raise dcp's memory limit, or add an instance.";
+    private const string Advice = "Raise dcp's memory limit and restart dcp, or add an instance.";
 
     private static readonly TimeSpan s_readTime = TimeSpan.FromSeconds(1);
 

@@ -15,7 +15,7 @@ internal sealed class ListenFailures(bool isStrict, bool isTakeover, Action<stri
 {
     private const string PortAdvice =
         ". Another program, such as PgBouncer, is listening there. Stop it, or choose another listen_port (without a "
-        + "file, DCP_LISTEN_PORT=6433). To share a port, both need so_reuseport = 1, the same operating system user "
+        + "file, DCP_LISTEN_PORT=7432). To share a port, both need so_reuseport = 1, the same operating system user "
         + "and their own unix_socket_dir";
 
     private readonly List<string> _messages = [];
