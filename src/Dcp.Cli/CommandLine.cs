@@ -53,6 +53,8 @@ internal static class CommandLine
 
         if (isPgBouncer || parsed.CommandResult.Command.Name is ServeCommand.Name or SuperviseCommand.Name)
             IgnoredSignals.Restore();
+        else
+            TerminalWriter.Install();
 
         // No timeout after a signal: each command shuts down in its own way.
         var exitCode = await parsed.InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null });

@@ -5,7 +5,8 @@ namespace Dcp.Cli;
 /// <summary>
 /// Turns the first SIGINT, SIGTERM or SIGHUP into a cancellation, so that a verb can end its work and print its
 /// results. A second one ends the program at once, except within <see cref="DuplicateWindow"/>: <c>timeout</c> signals
-/// its child and then the whole process group, and so does a shell whose terminal is closed.
+/// its child and then the whole process group. SIGHUP never does, because a closed terminal sends it twice, once from
+/// the shell and once from the kernel.
 /// </summary>
 internal sealed class Interruption : IDisposable
 {
@@ -51,7 +52,8 @@ internal sealed class Interruption : IDisposable
         {
             if (_signalNumber != 0)
             {
-                context.Cancel = _time.GetElapsedTime(_signaledAt) < DuplicateWindow;
+                context.Cancel =
+                    context.Signal == PosixSignal.SIGHUP || _time.GetElapsedTime(_signaledAt) < DuplicateWindow;
                 return;
             }
 

@@ -25,6 +25,7 @@ public sealed class InterruptionTests
         ContinuesAfter(interruption, PosixSignal.SIGINT, 2);
         _time.Advance(Interruption.DuplicateWindow.TotalSeconds / 2);
 
+        Assert.True(ContinuesAfter(interruption, PosixSignal.SIGINT, 2));
         Assert.True(ContinuesAfter(interruption, PosixSignal.SIGHUP, 1));
         Assert.Equal(130, interruption.ExitCode);
     }
@@ -37,6 +38,16 @@ public sealed class InterruptionTests
         _time.Advance(Interruption.DuplicateWindow.TotalSeconds);
 
         Assert.False(ContinuesAfter(interruption, PosixSignal.SIGTERM, 15));
+    }
+
+    [Fact]
+    public void A_late_hangup_does_not_end_the_cleanup()
+    {
+        using Interruption interruption = new(_time);
+        ContinuesAfter(interruption, PosixSignal.SIGHUP, 1);
+        _time.Advance(10);
+
+        Assert.True(ContinuesAfter(interruption, PosixSignal.SIGHUP, 1));
     }
 
     private static bool ContinuesAfter(Interruption interruption, PosixSignal signal, int signalNumber)

@@ -83,9 +83,10 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
         bool hasCommitted;
         ProbeReport outageReport;
 
-        // A lab node boots in a second and then resets its old connections, which would release their locks too early.
-        using (CreateFlagFile(hosts.Lab.DelayBootFile))
+        try
         {
+            // A lab node boots in a second and resets its old connections, which would release their locks too early.
+            await using var bootDelay = CreateFlagFile(hosts.Lab.DelayBootFile);
             if (fault == DrillFault.FencingRefused)
                 await IsolateUnfencedAsync(probe, vipHolder, violations, cancellation);
             else if (fault.LeavesNodesAlive())
@@ -95,6 +96,12 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
             canConnect = await TryStepAsync(() => WaitForSteadyConnectsAsync(probe, cancellation), failures);
             hasCommitted = canConnect && await TryStepAsync(() => WaitForCommitAsync(probe, cancellation), failures);
             outageReport = await probe.GetReportAsync();
+        }
+        finally
+        {
+            // The cluster cannot repair this fault, so it must not outlast an interrupted drill.
+            if (fault is DrillFault.DatabaseUnreachable)
+                await LabFaults.RepairAsync(vipHolder);
         }
 
         var logLines = hosts.Database.CountLogLines() - logLinesBefore;
@@ -148,8 +155,6 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
         CancellationToken cancellation
     )
     {
-        if (fault is DrillFault.DatabaseUnreachable)
-            await LabFaults.RepairAsync(host);
         await hosts.Database.RestoreStandbyAsync(cancellation);
         var maySettle = canConnect || fault.LeavesNodesAlive();
         return (

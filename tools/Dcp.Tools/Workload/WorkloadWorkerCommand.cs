@@ -8,8 +8,8 @@ using Dcp.Workload.Running.Workers;
 namespace Dcp.Tools.Workload;
 
 /// <summary>
-/// <c>dcp workload worker</c>, hidden: a worker process of a run. It ignores the terminal's Ctrl-C, because only the
-/// runner may stop it.
+/// <c>dcp workload worker</c>, hidden: a worker process of a run. It ignores the terminal's Ctrl-C and hangup, because
+/// only the runner may stop it.
 /// </summary>
 internal static class WorkloadWorkerCommand
 {
@@ -29,6 +29,7 @@ internal static class WorkloadWorkerCommand
     private static async Task<int> RunAsync()
     {
         using var sigintRegistration = PosixSignalRegistration.Create(PosixSignal.SIGINT, c => c.Cancel = true);
+        using var sighupRegistration = PosixSignalRegistration.Create(PosixSignal.SIGHUP, c => c.Cancel = true);
         using StreamReader input = new(Console.OpenStandardInput());
         await using StreamWriter output = new(Console.OpenStandardOutput());
         try
