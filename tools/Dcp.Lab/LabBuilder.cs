@@ -14,6 +14,7 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
 {
     private static readonly TimeSpan s_vipTimeout = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan s_settleTimeout = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan s_corosyncTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>The size of each node's pool.</summary>
@@ -29,8 +30,7 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
     /// behind.</exception>
     internal async Task<LabHosts> BuildAsync(CancellationToken cancellation)
     {
-        if (await LabRequirements.FindMissingAsync() is { } missing)
-            throw new ClusterException(missing);
+        await LabRequirements.EnsureAsync();
         if (lab.Exists && new LabSwitch(lab).InitPid is not null)
             throw new ClusterInputException($"lab '{lab.Name}' is already running; remove it with 'dcp lab down'");
         await LabCleaner.CleanAsync(lab, clock);
@@ -42,6 +42,29 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         {
             await LabCleaner.CleanAsync(lab, clock);
             throw;
+        }
+    }
+
+    /// <summary>Boots one host until its Corosync responds, and removes it again.</summary>
+    /// <exception cref="ClusterException">This machine cannot run a lab.</exception>
+    internal async Task CheckAsync(CancellationToken cancellation)
+    {
+        await LabRequirements.EnsureAsync();
+        try
+        {
+            WriteFiles();
+            await new LabSwitch(lab).StartAsync();
+            LabHosts hosts = new(lab);
+            await InstallNodesAsync(hosts, LabPlan.CreatePoolerConfig(lab.Name, info));
+            var host = hosts.Nodes[0];
+            await host.BootAsync();
+            var query = host.WrapCommand(["corosync-cfgtool", "-s"]);
+            if (!await Polling.UntilAsync(() => ExternalTool.SucceedsAsync(query), s_corosyncTimeout, cancellation))
+                throw new ClusterException($"{host.Name} did not boot: Corosync does not respond{ReadLogs(hosts)}");
+        }
+        finally
+        {
+            await LabCleaner.CleanAsync(lab, clock);
         }
     }
 
@@ -72,21 +95,7 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
             OutsideDatabase?.FormatAccessSettings()
         );
         log($"starting {hosts.Nodes.Count} hosts with Corosync, Pacemaker and dcp");
-        var corosyncConf = CorosyncConf.Write(
-            lab.Name,
-            LabPlan.CreateNodes(info),
-            CorosyncTiming.For(info.Nodes, info.TokenMs)
-        );
-        var cib = Cib.CreateDocument(LabPlan.CreateClusterModel(info)).ToString();
-        var authKey = AuthKey.Create();
-        ClusterBundle.Create(corosyncConf, authKey, cib, poolerConfig, LabPlan.CreateNodes(info)).Write(lab.BundleFile);
-        foreach (var host in hosts.Nodes)
-        {
-            host.Install(corosyncConf, authKey, cib, poolerConfig);
-            if (info.IsProduction)
-                ProductionSetup.WriteNodeFiles($"{lab.HostDirectory(host.Name)}/upper");
-            await host.SetPacemakerPermissionsAsync();
-        }
+        await InstallNodesAsync(hosts, poolerConfig);
 
         var startedAt = clock.GetTimestamp();
         await Task.WhenAll(hosts.Nodes.Select(host => host.BootAsync()));
@@ -105,6 +114,25 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
         await BalanceVipsAsync(hosts, cancellation);
         await new LabPortForwarder(lab).StartAsync(labSwitch);
         return hosts;
+    }
+
+    private async Task InstallNodesAsync(LabHosts hosts, string poolerConfig)
+    {
+        var corosyncConf = CorosyncConf.Write(
+            lab.Name,
+            LabPlan.CreateNodes(info),
+            CorosyncTiming.For(info.Nodes, info.TokenMs)
+        );
+        var cib = Cib.CreateDocument(LabPlan.CreateClusterModel(info)).ToString();
+        var authKey = AuthKey.Create();
+        ClusterBundle.Create(corosyncConf, authKey, cib, poolerConfig, LabPlan.CreateNodes(info)).Write(lab.BundleFile);
+        foreach (var host in hosts.Nodes)
+        {
+            host.Install(corosyncConf, authKey, cib, poolerConfig);
+            if (info.IsProduction)
+                ProductionSetup.WriteNodeFiles($"{lab.HostDirectory(host.Name)}/upper");
+            await host.SetPacemakerPermissionsAsync();
+        }
     }
 
     /// <summary>
@@ -130,6 +158,7 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
 
     private void WriteFiles()
     {
+        lab.Create();
         foreach (
             var directory in new[]
             {
@@ -149,6 +178,8 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
             source.CopyTo(target);
         }
 
+        // A container's own file is a mount, which the hosts' overlays do not show.
+        File.WriteAllText($"{lab.LayersDirectory}/etc/hosts", "127.0.0.1 localhost\n::1 localhost\n");
         WriteExecutable(
             $"{lab.LayersDirectory}/usr/sbin/{LabPlan.FenceAgent}",
             SelfCommand.CreateExecScript("lab", "fence")

@@ -4,7 +4,7 @@ using Dcp.Cluster.Processes;
 namespace Dcp.Lab;
 
 /// <summary>
-/// Removes a lab in any state. Its processes are found by their marker, its namespaces and mounts disappear with them,
+/// Removes a lab in any state. Its processes are found by their marker, its namespaces disappear with them,
 /// and all its files are in its own directories.
 /// </summary>
 internal static class LabCleaner
@@ -43,7 +43,7 @@ internal static class LabCleaner
             {
                 if (Directory.Exists(disk))
                     Directory.Delete(disk, recursive: true);
-                Directory.Delete(lab.Root, recursive: true);
+                lab.Delete();
             }
             catch (Exception e)
                 when (e is IOException or UnauthorizedAccessException && clock.GetElapsedTime(startedAt) < s_timeout)

@@ -42,7 +42,7 @@ internal sealed class LabDatabase(LabDirectory lab, LabInfo info)
 
     internal async Task CreateAsync(CancellationToken cancellation)
     {
-        await BootAsync(Hosts[0], cancellation);
+        await Hosts[0].BootAsync();
         await RunDatabaseScriptAsync(
             Hosts[0],
             info.IsExperiment ? ["create", GetDiskDirectory(lab)] : ["create"],
@@ -68,7 +68,7 @@ internal sealed class LabDatabase(LabDirectory lab, LabInfo info)
         var primaryAddress = PrimaryAddress;
         try
         {
-            await BootAsync(standby, cancellation);
+            await standby.BootAsync();
             await RunDatabaseScriptAsync(standby, ["follow", primaryAddress.ToString()], cancellation);
 
             // Set after the backup, so that the standby accepts commits by itself once it is promoted.
@@ -130,14 +130,6 @@ internal sealed class LabDatabase(LabDirectory lab, LabInfo info)
     private string GetDataDirectory(LabHost host) => $"{lab.HostDirectory(host.Name)}/data";
 
     private bool IsStandby(LabHost host) => File.Exists($"{GetDataDirectory(host)}/standby.signal");
-
-    private static async Task BootAsync(LabHost host, CancellationToken cancellation)
-    {
-        await host.BootAsync();
-        var address = LabPlan.GetAddress(host.Name);
-        if (!await Polling.UntilAsync(() => Task.FromResult(host.HasAddress(address)), s_timeout, cancellation))
-            throw new ClusterException($"{host.Name} did not boot");
-    }
 
     private Task<string> RunDatabaseScriptAsync(LabHost host, string[] action, CancellationToken cancellation)
     {

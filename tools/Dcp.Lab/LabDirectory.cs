@@ -1,11 +1,12 @@
 using System.Net;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Dcp.Cluster;
 
 namespace Dcp.Lab;
 
-/// <summary>A lab's files: one directory under /run, which <c>down</c> removes.</summary>
+/// <summary>A lab's files: one tmpfs under /run, which <c>down</c> removes.</summary>
 internal sealed partial class LabDirectory
 {
     /// <summary>
@@ -14,6 +15,7 @@ internal sealed partial class LabDirectory
     internal const string MarkerVariable = "DCP_LAB";
 
     private const string ParentDirectory = "/run/dcp-lab";
+    private const int MntDetach = 2;
 
     private static readonly string[] s_logFiles =
     [
@@ -21,6 +23,7 @@ internal sealed partial class LabDirectory
         "postgres.log",
         "log/corosync.out",
         "log/pacemakerd.out",
+        "log/dcp.log",
     ];
 
     /// <exception cref="ClusterInputException">The name is not suitable for a directory.</exception>
@@ -67,6 +70,24 @@ internal sealed partial class LabDirectory
 
     internal string HostDirectory(string host) => $"{HostsDirectory}/{host}";
 
+    /// <summary>
+    /// The hosts' overlays write to this directory. It needs its own file system, because a container's /run is on an
+    /// overlay, which Linux does not accept as the upper layer of another.
+    /// </summary>
+    internal void Create()
+    {
+        Directory.CreateDirectory(Root);
+        if (Mount("tmpfs", Root, "tmpfs", 0, "mode=755") != 0)
+            throw new ClusterException($"cannot mount a tmpfs on {Root}: {Marshal.GetLastPInvokeErrorMessage()}");
+    }
+
+    internal void Delete()
+    {
+        // An older or half-built lab has no mount. After any other error, the deletion fails too.
+        _ = Unmount(Root, MntDetach);
+        Directory.Delete(Root, recursive: true);
+    }
+
     /// <summary>The last lines of a host's logs, to append to an error message.</summary>
     internal string ReadLogTails(string host) =>
         string.Concat(
@@ -95,4 +116,10 @@ internal sealed partial class LabDirectory
 
     [GeneratedRegex("^[a-z0-9][a-z0-9-]{0,19}$")]
     private static partial Regex ValidNamePattern();
+
+    [LibraryImport("libc", EntryPoint = "mount", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Mount(string source, string target, string type, nuint flags, string options);
+
+    [LibraryImport("libc", EntryPoint = "umount2", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Unmount(string target, int flags);
 }

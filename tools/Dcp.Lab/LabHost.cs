@@ -14,6 +14,8 @@ namespace Dcp.Lab;
 /// </summary>
 internal sealed class LabHost(LabDirectory lab, string name)
 {
+    private static readonly TimeSpan s_bootTimeout = TimeSpan.FromSeconds(60);
+
     private readonly LabNamespace _namespace = new(lab, name);
     private readonly LabSwitch _switch = new(lab);
 
@@ -65,7 +67,8 @@ internal sealed class LabHost(LabDirectory lab, string name)
         ]);
     }
 
-    /// <summary>Powers the host on; does nothing if it is already on.</summary>
+    /// <summary>Powers the host on, and waits until it has its address. Does nothing if it is already on.</summary>
+    /// <exception cref="ClusterException">The host did not boot. The message ends with its logs.</exception>
     internal async Task BootAsync()
     {
         Directory.CreateDirectory(lab.HostDirectory(name));
@@ -84,8 +87,23 @@ internal sealed class LabHost(LabDirectory lab, string name)
             LabPlan.GetIPv6Cidr(name),
             .. LabNetwork.List(lab.ReadInfo()).Select(network => network.GetCidr(LabPlan.HostNumber(name))),
         ];
-        var initPid = await _namespace.StartAsync(command);
-        await _switch.PlugInAsync(name, initPid);
+        try
+        {
+            await _switch.PlugInAsync(name, await _namespace.StartAsync(command));
+            if (!await Polling.UntilAsync(() => Task.FromResult(IsWaitOver()), s_bootTimeout) || InitPid is null)
+                throw new ClusterException("it has no address");
+        }
+        catch (ClusterException e)
+        {
+            // Any step fails on a dead host, and only the log has the cause.
+            var reason = InitPid is null ? "its first process exited" : e.Message;
+            throw new ClusterException($"{name} did not boot: {reason}{lab.ReadLogTails(name)}", e);
+        }
+
+        bool IsWaitOver() =>
+            InitPid is null
+            || HasAddress(LabPlan.GetAddress(name))
+            || (isClusterNode && File.Exists(lab.DelayBootFile));
     }
 
     /// <summary>Cuts the host's power, and waits until its processes and its network link are gone.</summary>

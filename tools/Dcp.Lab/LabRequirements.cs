@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Dcp.Cluster;
 using Dcp.Cluster.Processes;
 using Dcp.Workload.Database;
@@ -17,42 +18,59 @@ internal static class LabRequirements
         ("/bin/bash", "bash"),
     ];
 
-    private static readonly TimeSpan s_installTimeout = TimeSpan.FromMinutes(10);
-
-    /// <summary>The reason why this machine cannot run a lab; null if it can.</summary>
-    internal static async Task<string?> FindMissingAsync()
+    /// <exception cref="ClusterException">A package or a privilege is missing.</exception>
+    internal static async Task EnsureAsync()
     {
-        if (!OperatingSystem.IsLinux())
-            return "a lab requires Linux namespaces";
-        if (!Environment.IsPrivilegedProcess)
-            return "a lab requires root to create namespaces, a bridge and mounts";
+        EnsureRootOnLinux();
         if (FindMissingPackages() is { Count: > 0 } packages)
-            return $"missing packages: {string.Join(' ', packages)} (use apt-get, or 'up' or 'experiment' with --install)";
+            throw new ClusterException(
+                $"missing packages: {string.Join(' ', packages)} (use apt-get, or 'up' or 'experiment' with --install)"
+            );
         var probe = await ExternalTool.RunAsync(
             [.. LabNamespace.UnshareCommand, "ip", "link", "add", "br0", "type", "bridge"],
             ExternalTool.DefaultTimeout
         );
-        return probe.Ok ? null : $"cannot create a network namespace with a bridge: {probe.ErrorMessage}";
+        if (!probe.Ok)
+            throw new ClusterException(
+                $"cannot create a network namespace with a bridge: {probe.ErrorMessage} (a container needs --privileged)"
+            );
     }
 
-    /// <summary>Installs the missing packages, without starting their daemons on this machine.</summary>
+    /// <summary>
+    /// Installs the missing packages, without starting their daemons on this machine. apt shows its progress on stderr.
+    /// </summary>
     internal static async Task InstallAsync()
     {
+        EnsureRootOnLinux();
         if (FindMissingPackages() is not { Count: > 0 } packages)
             return;
+
+        // A policy that stayed after an interruption would keep all later packages from starting their services.
         const string Script = """
-            policy=/usr/sbin/policy-rc.d made=
-            [ -e $policy ] || { printf '#!/bin/sh\nexit 101\n' >$policy && chmod 755 $policy && made=1; }
+            exec </dev/null >&2
+            echo "installing $*"
+            policy=/usr/sbin/policy-rc.d
+            if [ ! -e $policy ]; then
+                trap 'trap "" HUP INT TERM; rm -f $policy' EXIT
+                trap 'exit 1' HUP INT TERM PIPE
+                printf '#!/bin/sh\nexit 101\n' >$policy && chmod 755 $policy
+            fi
             export DEBIAN_FRONTEND=noninteractive
             apt-get -q -o DPkg::Lock::Timeout=400 update &&
                 apt-get -q -y --no-install-recommends -o DPkg::Lock::Timeout=400 -o Dpkg::Use-Pty=0 install "$@"
-            status=$?
-            [ -z "$made" ] || rm -f $policy
-            exit $status
             """;
-        var result = await ExternalTool.RunAsync(["sh", "-c", Script, "install", .. packages], s_installTimeout);
-        if (!result.Ok)
-            throw new ClusterException($"could not install {string.Join(' ', packages)}: {result.ErrorMessage}");
+        using var process = Process.Start("sh", ["-c", Script, "install", .. packages]);
+        await process.WaitForExitAsync();
+        if (process.ExitCode != 0)
+            throw new ClusterException($"could not install {string.Join(' ', packages)}; see the messages above");
+    }
+
+    private static void EnsureRootOnLinux()
+    {
+        if (!OperatingSystem.IsLinux())
+            throw new ClusterException("a lab requires Linux namespaces");
+        if (!Environment.IsPrivilegedProcess)
+            throw new ClusterException("a lab requires root to create namespaces, a bridge and mounts");
     }
 
     private static List<string> FindMissingPackages()

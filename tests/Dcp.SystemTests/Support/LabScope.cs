@@ -26,7 +26,9 @@ public sealed class LabScope : IAsyncDisposable
     public static async Task<LabScope> CreateAsync()
     {
         var checkResult = await DcpProcess.RunAsync(["lab", "check"]);
-        if (checkResult.ExitCode == 3)
+
+        // A host that does not boot may be a bug in the lab.
+        if (checkResult.ExitCode == 3 && !checkResult.Error.Contains("did not boot", StringComparison.Ordinal))
             Assert.Skip(checkResult.Error.Trim());
         checkResult.EnsureSuccess();
         return new LabScope();
@@ -100,7 +102,7 @@ public sealed class LabScope : IAsyncDisposable
     {
         (await DcpProcess.RunAsync(["lab", "down", "--name", Name])).EnsureSuccess();
         Assert.False(Directory.Exists($"/run/dcp-lab/{Name}"));
-        Assert.DoesNotContain(Name, await File.ReadAllTextAsync("/proc/self/mountinfo"), StringComparison.Ordinal);
+        Assert.DoesNotMatch($@"{Name}\b", await File.ReadAllTextAsync("/proc/self/mountinfo"));
         Assert.DoesNotContain(Directory.GetDirectories("/proc"), IsLabProcess);
     }
 

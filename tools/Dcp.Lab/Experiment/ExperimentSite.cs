@@ -28,9 +28,6 @@ internal sealed class ExperimentSite(
     /// <summary>Corosync's token timeout in a cluster with dcp's defaults.</summary>
     private const int TokenMs = 3000;
 
-    /// <summary>For the sampler, the health checks and the setup.</summary>
-    private const int SpareConnections = 10;
-
     private const string FreeConnectionsSql = """
         SELECT current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
             - count(datid) FROM pg_stat_activity
@@ -59,8 +56,7 @@ internal sealed class ExperimentSite(
 
     internal async Task StartAsync(CancellationToken cancellation)
     {
-        if (await LabRequirements.FindMissingAsync() is { } missing)
-            throw new ClusterException(missing);
+        await LabRequirements.EnsureAsync();
         if (options.DatabaseUri is not null)
         {
             var uri = PostgresUri.Parse(options.DatabaseUri);
@@ -180,17 +176,10 @@ internal sealed class ExperimentSite(
             null,
             async (connection, server) =>
             {
-                // After a power cut, the dead host's sessions last for a while.
-                var needed =
-                    Math.Max(options.Rounds > 0 ? options.Clients : 0, 2 * options.PoolSize) + SpareConnections;
-                if (
-                    server.Dialect == Dialect.PostgreSql
-                    && await connection.QueryScalarAsync<long>(FreeConnectionsSql, cancellation) is var free
-                    && free < needed
-                )
-                    throw new ClusterInputException(
-                        $"the experiment needs {needed} connections, but the database's max_connections leaves {free}; "
-                            + "lower --clients and --pool-size"
+                if (server.Dialect == Dialect.PostgreSql)
+                    ExperimentCapacity.Check(
+                        options,
+                        await connection.QueryScalarAsync<long>(FreeConnectionsSql, cancellation)
                     );
                 return server.Dialect;
             },

@@ -54,11 +54,14 @@ internal static class LabCommand
         );
 
     private static Command CreateCheck() =>
-        new Command("check", "Check whether this machine meets the requirements for a lab.").WithAction(
-            async (_, _) =>
+        new Command("check", "Check whether this machine can run a lab, by booting one host.").WithAction(
+            async (_, interruption) =>
             {
-                if (await LabRequirements.FindMissingAsync() is { } missing)
-                    throw new ClusterException(missing);
+                LabDirectory lab = new($"check-{Environment.ProcessId}");
+                LabInfo info = new(Nodes: 2, LabUpCommand.DefaultTokenTimeoutMs);
+                await new LabBuilder(lab, info, Console.Error.WriteLine, TimeProvider.System).CheckAsync(
+                    interruption.Token
+                );
                 await Console.Out.WriteLineAsync("this machine can run a lab");
                 return ExitCode.Success;
             }
