@@ -36,6 +36,7 @@ public sealed partial class PortabilityTests
         "example.com",
         "example.org",
         "example.net",
+        "dot.net",
         "dotnet.microsoft.com",
         "learn.microsoft.com",
         "github.com",
