@@ -30,7 +30,7 @@ internal sealed record AdmissionLogin(DatabaseConfig Entry, string User, string 
             group choice.Item by target;
         return loginsByHost.ToDictionary(
             logins => logins.Key,
-            logins => logins.DistinctBy(login => (login.User, login.DbName)).Take(MaxPerHost).ToArray()
+            logins => logins.DistinctBy(login => (login.User, login.DbName, login.Entry.Tls)).Take(MaxPerHost).ToArray()
         );
     }
 

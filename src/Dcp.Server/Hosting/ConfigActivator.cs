@@ -1,4 +1,5 @@
 using Dcp.Server.Config;
+using Dcp.Server.Pools;
 using Dcp.Server.Session;
 using Dcp.Server.Targets;
 
@@ -10,21 +11,32 @@ internal sealed class ConfigActivator(SessionHost host)
     /// <summary>
     /// Applies a configuration. If its certificates are invalid, returns the reasons and keeps the old configuration.
     /// </summary>
-    internal List<string> Apply(DcpConfig config)
+    /// <param name="mayKeepOldTls">Applies the rest of the configuration even then. Its entries must be the running
+    /// ones.</param>
+    internal List<string> Apply(DcpConfig config, bool mayKeepOldTls = false)
     {
-        var problems = LoadTls(config.Pooler);
-        if (problems.Count == 0)
-            Activate(config);
+        var oldEntries = host.Registry.Config.Entries.DistinctBy(entry => entry.Tls);
+        var oldTls = oldEntries.ToDictionary(entry => entry.Tls, host.Registry.ServerTls.Get);
+        var problems = LoadTls(config);
+        if (problems.Count == 0 || mayKeepOldTls)
+            Activate(config, oldTls);
         return problems;
     }
 
-    internal void Activate(DcpConfig config)
+    private void Activate(DcpConfig config, Dictionary<EntryTls, ServerTls> oldTls)
     {
+        var oldConfig = host.Registry.Config;
         host.Log.Configure(host.Settings, config.Pooler);
         if (host.Registry.Apply(config, host.Pools) is { Count: > 0 } removedDatabases)
             host.StopSessions(StopRequest.DatabaseRemoved, session =>
                 session.Pool is { } pool && removedDatabases.Contains(pool.Database)
             );
+        foreach (var database in host.Registry.Databases)
+        {
+            if (oldConfig.FindDatabase(database.Name) is { } oldEntry)
+                OnTlsReloaded(database, oldTls[oldEntry.Tls]);
+        }
+
         host.ReconfigureSessions();
         host.Reactors[0].Post(() => _ = host.Log.WatchAsync(ModeChange.LogAsync(host), "reload"));
         host.Pools.ConfigureTargets();
@@ -32,26 +44,29 @@ internal sealed class ConfigActivator(SessionHost host)
     }
 
     /// <summary>Applies certificates and keys. If they are invalid, keeps the old ones and returns why.</summary>
-    internal List<string> LoadTls(PoolerSettings settings)
+    internal List<string> LoadTls(DcpConfig config)
     {
         List<string> problems = [];
-        var clientTls = ClientTls.Load(settings, problems);
-        var serverTls = ServerTls.Load(settings, problems);
-        if (clientTls is null || serverTls is null)
-            return [.. problems.Select(text => $"TLS setup failed: {text}")];
-        host.Tls = clientTls;
-        var hasServerTlsChanged = host.Registry.ServerTls.SettingsKey != serverTls.SettingsKey;
-        host.Registry.ServerTls = serverTls;
-        if (!hasServerTlsChanged && serverTls.UserCertificates is null)
-            return [];
-        foreach (var pool in host.Pools.All)
+        if (
+            ClientTls.Load(config.Pooler, problems) is { } clientTls
+            && host.Registry.ServerTls.TryLoad(config, problems)
+        )
+            host.Tls = clientTls;
+        return [.. problems.Select(text => $"TLS setup failed: {text}")];
+    }
+
+    private void OnTlsReloaded(Database database, ServerTls oldTls)
+    {
+        var tls = host.Registry.ServerTls.Get(database.Config);
+        var hasChanged = tls.SettingsKey != oldTls.SettingsKey;
+        if (!hasChanged && tls.UserCertificates is null)
+            return;
+        foreach (var pool in database.AllPools)
         {
-            if (hasServerTlsChanged)
+            if (hasChanged)
                 pool.Reconnect();
             pool.ClearLoginFailure();
         }
-
-        return [];
     }
 
     /// <summary>

@@ -180,7 +180,7 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
     {
         var settings = Host.Settings;
         StartedAt = _transport.Reactors[0].Clock.GetUtcNow();
-        if (_activator.LoadTls(settings) is { Count: > 0 } problems)
+        if (_activator.LoadTls(Host.Registry.Config) is { Count: > 0 } problems)
             throw new IOException(string.Join('\n', problems));
         try
         {
@@ -282,13 +282,12 @@ internal sealed partial class Pooler : IPoolerControl, IAsyncDisposable
             ProblemList problems = new();
             var config = ConfigLoader.WithSettings(Host.Registry.Config, result.Settings, problems);
             LogProblems(problems.ToList());
-
-            // A key and its certificate are replaced one after the other. Until they match, the old ones stay in use.
-            foreach (var text in _activator.LoadTls(config.Pooler))
-                Log.Error(text);
             if (config.Pooler.ConfFile != Host.Settings.ConfFile)
                 _source = config.Pooler.ConfFile is { } file ? new ConfigSource(file, _source?.Variables) : null;
-            _activator.Activate(config);
+
+            // A key and its certificate are replaced one after the other. Until they match, the old ones stay in use.
+            foreach (var text in _activator.Apply(config, mayKeepOldTls: true))
+                Log.Error(text);
             return result;
         }
     }

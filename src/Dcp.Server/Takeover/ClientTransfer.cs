@@ -114,6 +114,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
         writer.WriteText(client.ReportedSuperuser);
         writer.WriteNumber(client.IsReportedStandby ? 1 : 0);
         writer.WritePairs(Server?.ConnectQueryParameters?.Items.ToArray() ?? []);
+        writer.WriteText(Server?.TlsKey);
     }
 
     internal ClientTransfer ReadExtensions(ref TransferReader reader)
@@ -154,7 +155,12 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
             IsReportedStandby = !reader.IsAtEnd && reader.ReadNumber() != 0,
         };
         var loginSettings = reader.IsAtEnd ? null : ParameterValues.From(reader.ReadPairs());
-        return new(client, UnreadInput, Server is null ? null : Server with { ConnectQueryParameters = loginSettings });
+        var tlsKey = reader.IsAtEnd ? null : reader.ReadOptionalText();
+        return new(
+            client,
+            UnreadInput,
+            Server is null ? null : Server with { ConnectQueryParameters = loginSettings, TlsKey = tlsKey }
+        );
     }
 
     internal static ClientTransfer Read(ref TransferReader reader)

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Dcp.Net;
+using Dcp.Net.Tls;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
 using Dcp.Server.Targets;
@@ -30,6 +31,9 @@ internal sealed record ServerTransfer(
     /// <summary>The settings of the server's login; null if the other process has not sent them.</summary>
     internal ParameterValues? ConnectQueryParameters { get; init; }
 
+    /// <summary>The server's <see cref="ServerTls.SettingsKey"/>; null if the other process has not sent it.</summary>
+    internal string? TlsKey { get; init; }
+
     /// <summary>Captures a server's state. On its reactor, while its connection is being handed over.</summary>
     internal static ServerTransfer Capture(ServerConnection server, ReadOnlySpan<byte> input) =>
         new(
@@ -47,6 +51,7 @@ internal sealed record ServerTransfer(
         )
         {
             ConnectQueryParameters = server.ConnectQueryParameters,
+            TlsKey = server.Tls?.SettingsKey ?? "",
         };
 
     internal void Write(TransferWriter writer)
@@ -99,7 +104,8 @@ internal sealed record ServerTransfer(
         }
 
         ServerConnection server = new(pool, connection.Reactor);
-        server.OnConnected(connection, Target, EndPoint, TlsNames.Describe(connection));
+        var tls = FindUnchangedTls(pool, connection);
+        server.OnConnected(connection, Target, EndPoint, TlsNames.Describe(connection), tls);
         server.OnLoggedIn(LoginParameters, ProcessId, CancelKey);
         server.OnLoginSettingsRead(ConnectQueryParameters ?? ParameterValues.Empty);
         server.OnTakenOver(Age, Parameters);
@@ -114,9 +120,24 @@ internal sealed record ServerTransfer(
             JoinTarget(server, targetState);
         if (ConnectQueryParameters is not null || !LoginSettings.MayExist(server))
             server.OnAccepted();
+        if (tls is null)
+            server.MarkForClose(CloseReason.ConfigurationChanged);
         if (pool.Constraints.IsPaused)
             server.MarkForClose(CloseReason.Paused);
         return server;
+    }
+
+    /// <summary>The entry's TLS settings; null if the server was opened with other ones.</summary>
+    private ServerTls? FindUnchangedTls(Pool pool, Connection connection)
+    {
+        var entry = pool.Database.Config;
+        var tls = pool.PoolSet.Registry.ServerTls.Get(entry);
+
+        // PgBouncer and dcp up to 0.4 send no key, and have only the global settings.
+        var isUnchanged = TlsKey is null
+            ? entry.Tls.IsEmpty && (connection is TlsConnection || Target.IsUnix || tls.Mode < SslMode.Require)
+            : TlsKey == tls.SettingsKey;
+        return isUnchanged ? tls : null;
     }
 
     private static void JoinTarget(ServerConnection server, TargetState target)

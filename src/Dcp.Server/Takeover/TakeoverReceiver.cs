@@ -238,6 +238,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
             transfer.UnreadInput,
             MovedConnection.ReadTls(ref reader)
         );
+        transfer = transfer with { TlsKey = reader.IsAtEnd ? null : reader.ReadOptionalText() };
         _serverCount++;
         var reactor = NextReactor();
         reactor.Post(() =>

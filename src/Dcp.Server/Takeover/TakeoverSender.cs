@@ -329,6 +329,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
         TransferWriter body = new();
         detached.Transfer.Write(body);
         MovedConnection.WriteTls(body, detached.MovedConnection.Tls);
+        body.WriteText(detached.Transfer.TlsKey);
         Enqueue(new OutgoingMessage(TransferKind.Server, body, [detached.MovedConnection.Descriptor]));
         Interlocked.Increment(ref _serverCount);
     }

@@ -33,6 +33,7 @@ internal sealed class SharedChecks
             config,
             entry.CheckProxyProtocol,
             logsIn ? checkLogin.Credentials.User : null,
+            logsIn ? checkLogin.Tls.SettingsKey : null,
             isDatabaseSpecific ? checkLogin.DbName : null,
             logsIn && isOptionSpecific ? checkLogin.Options : null
         );
@@ -73,6 +74,7 @@ internal sealed class SharedChecks
 
 /// <summary>The properties that targets must have in common to share a check.</summary>
 /// <param name="User">Null if the check does not log in.</param>
+/// <param name="TlsKey">Null if the check does not log in.</param>
 /// <param name="DbName">Null if the check may log in to the database of any of the targets.</param>
 /// <param name="Options">Null if the check may use the options of any of the targets.</param>
 internal sealed record CheckKey(
@@ -81,6 +83,7 @@ internal sealed record CheckKey(
     CheckConfig Config,
     ProxyProtocol Proxy,
     string? User,
+    string? TlsKey,
     string? DbName,
     string? Options
 );

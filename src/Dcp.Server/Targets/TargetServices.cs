@@ -26,6 +26,9 @@ internal sealed record TargetServices(
     /// </summary>
     internal Func<TargetEntry, Task<(DatabaseLogin? Login, string? Problem)>>? GetLagLogin { get; init; }
 
+    /// <summary>The <see cref="ServerTls.SettingsKey"/> of that login. Any thread, under any lock.</summary>
+    internal Func<string>? GetTlsKey { get; init; }
+
     /// <summary>There are clients for whom the lag of standbys matters. Any thread.</summary>
     internal Func<bool>? HasClients { get; init; }
 

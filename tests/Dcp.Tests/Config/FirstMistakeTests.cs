@@ -7,7 +7,11 @@ public sealed class FirstMistakeTests
     [InlineData("", "pool_size = 5", "did you mean \"default_pool_size\"?")]
     [InlineData("", "max_connections = 5", "did you mean \"max_client_conn\"?")]
     [InlineData("", "sslmode = require", "did you mean \"server_tls_sslmode\"?")]
-    [InlineData("sslmode=require", "", "unknown key \"sslmode\"; set server_tls_sslmode in [pgbouncer]")]
+    [InlineData(
+        "sslmode=require",
+        "",
+        "unknown key \"sslmode\"; set server_tls_sslmode in [pgbouncer] or in an entry of [databases]"
+    )]
     public void A_setting_name_from_another_program_gets_a_suggestion(
         string entryOption,
         string setting,

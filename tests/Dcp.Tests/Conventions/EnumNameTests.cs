@@ -2,7 +2,6 @@ using System.Reflection;
 using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
 using Dcp.Server.Pools;
-using Dcp.Server.Targets;
 using Dcp.Wire.Authentication;
 
 namespace Dcp.Tests.Conventions;
@@ -24,7 +23,7 @@ public sealed class EnumNameTests
     ];
 
     /// <summary>Types whose texts are for developers, or are only compared in memory.</summary>
-    private static readonly Type[] s_exemptTypes = [typeof(UserSecret), typeof(PooledServer), typeof(ServerTls)];
+    private static readonly Type[] s_exemptTypes = [typeof(UserSecret), typeof(PooledServer)];
 
     [Fact]
     public void The_name_of_an_enum_member_never_becomes_text() =>

@@ -274,7 +274,7 @@ internal sealed class ConfigDraft
         where TModel : class
     {
         if (MisplacedNames.FindForKey(keyName) is { } setting)
-            return $"unknown key \"{keyName}\"; set {setting} in [pgbouncer]";
+            return $"unknown key \"{keyName}\"; set {setting} in [pgbouncer] or in an entry of [databases]";
         var names = keys.Select(k => k.Name);
         var containsSecret = pairs.Exists(pair => NameSuggester.IsSecretKey(pair.Key));
         return NameSuggester.DescribeUnknownWithList("key", keyName, names, containsSecret);
@@ -283,7 +283,7 @@ internal sealed class ConfigDraft
     private DatabaseConfig WithTargets(DatabaseConfig database)
     {
         string[] hosts = database.Host is null ? [Pooler.UnixSocketDir] : [.. HostsKind.Split(database.Host)];
-        return CockroachDefaults.WithTlsCheck(database, Pooler.ServerTlsSslMode) with
+        return CockroachDefaults.WithTlsCheck(database, database.Tls.ApplyTo(Pooler).ServerTlsSslMode) with
         {
             Targets =
             [

@@ -33,7 +33,12 @@ internal static class ConfigFiles
 
     /// <summary>dcp's own certificates, without those of authorities.</summary>
     internal static IEnumerable<string> Certificates(DcpConfig config) =>
-        NonEmpty(config.Pooler.ClientTlsCertFile, config.Pooler.ServerTlsCertFile, config.Web?.TlsCertFile);
+        NonEmpty([
+            config.Pooler.ClientTlsCertFile,
+            config.Pooler.ServerTlsCertFile,
+            config.Web?.TlsCertFile,
+            .. config.Entries.Select(entry => entry.Tls.CertFile),
+        ]);
 
     /// <summary>Replaces each name with <c>%u</c> by the files that exist for it.</summary>
     internal static IEnumerable<string> ExpandPerUserFiles(IEnumerable<string> files) =>

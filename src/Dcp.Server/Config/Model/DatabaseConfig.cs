@@ -74,6 +74,9 @@ public sealed record DatabaseConfig
     /// <summary>SQL that runs on each new server before its first use.</summary>
     public string? ConnectQuery { get; init; }
 
+    /// <summary>Each entry of each reload has its own object, by which its loaded certificates are found.</summary>
+    internal EntryTls Tls { get; init; } = new();
+
     public AuthPolicy AuthPolicy { get; init; } = AuthPolicy.Default;
 
     /// <summary>Command-line options for the backend, such as <c>-c search_path=app</c>.</summary>

@@ -213,6 +213,7 @@ internal static class DatabaseKeys
             (d, v) => d with { ApplicationName = v },
             "Startup parameter for server connections."
         ),
+        .. TlsKeys.All,
         // libpq has the next three keys, and PgBouncer does not.
         Key(
             "channel_binding",

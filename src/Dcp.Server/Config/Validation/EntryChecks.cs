@@ -49,11 +49,10 @@ internal static class EntryChecks
     {
         if (database.Check is not { Method.Kind: CheckKind.Query, Password: null, User: { } user })
             return;
-        var mayUseCertificate = config.Pooler.ServerTlsCertFile.Length > 0;
         var hasOnlySecret = config.Secrets.Find(user) is { } secret
             ? secret.Kind == SecretKind.Scram
             : GlobalChecks.UsesAuthQuery(config);
-        if (hasOnlySecret && !mayUseCertificate && LacksPassword(database, user))
+        if (hasOnlySecret && LacksPassword(config, database, user))
             problems.Warning(
                 $"dcp has no plain-text password for check_user \"{user}\", so it cannot notice a promotion until that "
                     + "user has logged in; set check_password unless the database trusts dcp"
@@ -120,7 +119,10 @@ internal static class EntryChecks
                 "health checks do not use password_command or password_file; set check_user and check_password, or use "
                     + "check=pgsql"
             );
-        if (config.Pooler.ServerTlsSslMode < SslMode.Require && database.Targets.Any(target => !target.IsUnix))
+        if (
+            database.Tls.ApplyTo(config.Pooler).ServerTlsSslMode < SslMode.Require
+            && database.Targets.Any(target => !target.IsUnix)
+        )
             problems.Note(
                 "a database that verifies this password externally requests it in clear text; set server_tls_sslmode = "
                     + "verify-full"
@@ -149,8 +151,6 @@ internal static class EntryChecks
     /// <summary>Finds an auth_user without a password. Only a warning, because the database may trust dcp.</summary>
     private static void CheckAuthUsers(DcpConfig config, ConfigDraft draft)
     {
-        if (config.Pooler.ServerTlsCertFile.Length > 0)
-            return;
         HashSet<string> reportedUsers = [];
         foreach (var entry in config.Entries)
         {
@@ -159,7 +159,7 @@ internal static class EntryChecks
             var authDatabase = (entry.AuthDbName ?? config.Pooler.AuthDbName) is { Length: > 0 } name
                 ? config.FindDatabase(name)
                 : entry;
-            if (authDatabase is not null && LacksPassword(authDatabase, user) && reportedUsers.Add(user))
+            if (authDatabase is not null && LacksPassword(config, authDatabase, user) && reportedUsers.Add(user))
                 draft.Problems.Warning(
                     entry.AuthUser is null ? draft.GetPosition("auth_user") : entry.At,
                     $"no password for auth_user \"{user}\": add it to auth_file unless the database trusts dcp"
@@ -167,9 +167,10 @@ internal static class EntryChecks
         }
     }
 
-    /// <summary>Over a Unix socket, the database usually knows the user by dcp's account.</summary>
-    private static bool LacksPassword(DatabaseConfig entry, string user) =>
+    /// <summary>The database may know the user by a certificate, or over a Unix socket by dcp's account.</summary>
+    private static bool LacksPassword(DcpConfig config, DatabaseConfig entry, string user) =>
         !entry.PasswordSource.IsSet
+        && entry.Tls.ApplyTo(config.Pooler).ServerTlsCertFile.Length == 0
         && (entry.User != user || entry.Password is null)
         && !entry.Targets.All(target => target.IsUnix);
 

@@ -22,8 +22,10 @@ internal static class PassthroughChecks
                     + "auth_passthrough_require_tls = 0"
             );
         if (
-            settings.ServerTlsSslMode < SslMode.VerifyCa
-            && config.Entries.Any(entry => entry.Targets.Any(target => !target.IsUnix))
+            config.Entries.Any(entry =>
+                entry.Tls.ApplyTo(settings).ServerTlsSslMode < SslMode.VerifyCa
+                && entry.Targets.Any(target => !target.IsUnix)
+            )
         )
             draft.Problems.Note(
                 at,

@@ -6,31 +6,49 @@ namespace Dcp.Server.Config.Validation;
 /// <summary>
 /// Checks the TLS settings: the files must be readable and belong together, and the cipher suites must exist.
 /// </summary>
-internal static class TlsChecks
+/// <param name="entry">The entry whose own settings are checked; null for the global ones.</param>
+internal sealed class TlsChecks(ConfigDraft draft, DatabaseConfig? entry)
 {
     public static void Run(DcpConfig config, ConfigDraft draft)
     {
-        var settings = config.Pooler;
-        if (settings.ClientTlsSslMode != SslMode.Disable)
-            CheckClientTls(settings, draft);
-        if (settings.ServerTlsSslMode != SslMode.Disable)
-            CheckServerTls(config, draft);
+        TlsChecks global = new(draft, null);
+        if (config.Pooler.ClientTlsSslMode != SslMode.Disable)
+            global.CheckClientTls(config.Pooler);
+
+        // Each entry would repeat the errors of the settings that it inherits.
+        if (!global.CheckServerTls(config.Pooler, config.Entries.Where(database => database.Tls.IsEmpty)))
+            return;
+        foreach (var group in config.Entries.Where(database => !database.Tls.IsEmpty).GroupBy(database => database.Tls))
+        {
+            var (first, settings) = (group.First(), group.Key.ApplyTo(config.Pooler));
+            EntryProblems problems = new(draft.Problems, first.At, $"database \"{first.Name}\"");
+            if (group.Key is { KeyFile: not null, CertFile: null or "" })
+                problems.Error("server_tls_key_file needs a server_tls_cert_file in the same entry");
+            else
+                new TlsChecks(draft, first).CheckServerTls(settings, group);
+            if (group.Key.CaFile is not null && settings.ServerTlsSslMode < SslMode.VerifyCa)
+                problems.Warning(
+                    "server_tls_ca_file has no effect unless server_tls_sslmode is verify-ca or verify-full"
+                );
+        }
     }
 
-    private static void CheckClientTls(PoolerSettings settings, ConfigDraft draft)
+    private Position GetPosition(string setting) => entry?.At ?? draft.GetPosition(setting);
+
+    private void CheckClientTls(PoolerSettings settings)
     {
         var mode = ValueKinds.SslMode.Format(settings.ClientTlsSslMode);
-        var canLoad = CheckRequiredFile(draft, "client_tls_key_file", settings.ClientTlsKeyFile, mode);
-        canLoad &= CheckRequiredFile(draft, "client_tls_cert_file", settings.ClientTlsCertFile, mode);
+        var canLoad = CheckRequiredFile("client_tls_key_file", settings.ClientTlsKeyFile, mode);
+        canLoad &= CheckRequiredFile("client_tls_cert_file", settings.ClientTlsCertFile, mode);
         if (settings.ClientTlsSslMode >= SslMode.VerifyCa)
-            canLoad &= CheckRequiredFile(draft, "client_tls_ca_file", settings.ClientTlsCaFile, mode);
+            canLoad &= CheckRequiredFile("client_tls_ca_file", settings.ClientTlsCaFile, mode);
         else if (settings.ClientTlsCaFile.Length > 0)
-            canLoad &= CheckReadable(draft, "client_tls_ca_file", settings.ClientTlsCaFile);
+            canLoad &= CheckReadable("client_tls_ca_file", settings.ClientTlsCaFile);
         canLoad &=
-            TryLoad(draft, "client_tls_ciphers", problems =>
+            TryLoad("client_tls_ciphers", problems =>
                 TlsSettingsParser.ParseSuites(settings.ClientTlsCiphers, null, problems)
             )
-            & TryLoad(draft, "client_tls13_ciphers", problems =>
+            & TryLoad("client_tls13_ciphers", problems =>
                 TlsSettingsParser.ParseSuites("default", settings.ClientTls13Ciphers, problems)
             );
         if (
@@ -40,40 +58,38 @@ internal static class TlsChecks
         {
             canLoad = false;
             draft.Problems.Error(
-                draft.GetPosition("client_tls_ecdhcurve"),
+                GetPosition("client_tls_ecdhcurve"),
                 $"TLS setup failed: the system's OpenSSL does not support the curves \"{curves}\""
             );
         }
 
         if (TlsSettingsParser.ParseDh(settings.ClientTlsDheParams) is null)
             draft.Problems.Error(
-                draft.GetPosition("client_tls_dheparams"),
+                GetPosition("client_tls_dheparams"),
                 "TLS setup failed: client_tls_dheparams must be none, auto or legacy, not "
                     + $"\"{settings.ClientTlsDheParams}\""
             );
-        KeyFile.WarnIfTooPermissive(
-            draft.Problems,
-            draft.GetPosition("client_tls_key_file"),
-            settings.ClientTlsKeyFile,
-            ""
-        );
+        KeyFile.WarnIfTooPermissive(draft.Problems, GetPosition("client_tls_key_file"), settings.ClientTlsKeyFile, "");
         if (canLoad)
-            TryLoad(draft, "client_tls_cert_file", problems => TlsSetup.LoadForClients(settings, problems));
+            TryLoad("client_tls_cert_file", problems => TlsSetup.LoadForClients(settings, problems));
     }
 
-    private static void CheckServerTls(DcpConfig config, ConfigDraft draft)
+    /// <summary>False if the settings cannot be loaded.</summary>
+    /// <param name="entries">The entries that connect with these settings.</param>
+    private bool CheckServerTls(PoolerSettings settings, IEnumerable<DatabaseConfig> entries)
     {
-        var settings = config.Pooler;
+        if (settings.ServerTlsSslMode == SslMode.Disable)
+            return true;
         var canLoad = true;
         if (settings is { ServerTlsSslNegotiation: SslNegotiation.Direct, ServerTlsSslMode: < SslMode.Require })
             draft.Problems.Error(
-                draft.GetPosition("server_tls_sslnegotiation"),
+                GetPosition("server_tls_sslnegotiation"),
                 "server_tls_sslnegotiation = direct requires server_tls_sslmode = require, verify-ca or verify-full: "
                     + $"{ValueKinds.SslMode.Format(settings.ServerTlsSslMode)} must first negotiate whether to use TLS"
             );
         var isPerUser = UserFile.IsPerUser(settings.ServerTlsCertFile) || UserFile.IsPerUser(settings.ServerTlsKeyFile);
         if (isPerUser)
-            UserFileChecks.Run(config, draft);
+            new UserFileChecks(draft.Problems, GetPosition).Run(settings, entries);
         foreach (
             var (setting, file) in (ReadOnlySpan<(string, string)>)
                 [
@@ -84,55 +100,52 @@ internal static class TlsChecks
         )
         {
             if (file.Length > 0 && !(isPerUser && setting != "server_tls_ca_file"))
-                canLoad &= CheckReadable(draft, setting, file);
+                canLoad &= CheckReadable(setting, file);
         }
         canLoad &=
-            TryLoad(draft, "server_tls_ciphers", problems =>
+            TryLoad("server_tls_ciphers", problems =>
                 TlsSettingsParser.ParseSuites(settings.ServerTlsCiphers, null, problems)
             )
-            & TryLoad(draft, "server_tls13_ciphers", problems =>
+            & TryLoad("server_tls13_ciphers", problems =>
                 TlsSettingsParser.ParseSuites("default", settings.ServerTls13Ciphers, problems)
             );
         if (!isPerUser)
             KeyFile.WarnIfTooPermissive(
                 draft.Problems,
-                draft.GetPosition(
-                    settings.ServerTlsKeyFile.Length > 0 ? "server_tls_key_file" : "server_tls_cert_file"
-                ),
+                GetPosition(settings.ServerTlsKeyFile.Length > 0 ? "server_tls_key_file" : "server_tls_cert_file"),
                 settings.ServerTlsKeyFile,
                 settings.ServerTlsCertFile
             );
-        if (canLoad)
-            TryLoad(draft, "server_tls_cert_file", problems => TlsSetup.LoadForServers(settings, problems));
+        return canLoad && TryLoad("server_tls_cert_file", problems => TlsSetup.LoadForServers(settings, problems));
     }
 
     /// <summary>Loads a part of the TLS setup and reports its problems. True if there are none.</summary>
-    private static bool TryLoad(ConfigDraft draft, string setting, Action<List<string>> load)
+    private bool TryLoad(string setting, Action<List<string>> load)
     {
         List<string> problems = [];
         load(problems);
         foreach (var problem in problems)
-            draft.Problems.Error(draft.GetPosition(setting), $"TLS setup failed: {problem}");
+            draft.Problems.Error(GetPosition(setting), $"TLS setup failed: {problem}");
         return problems.Count == 0;
     }
 
-    private static bool CheckRequiredFile(ConfigDraft draft, string setting, string file, string mode)
+    private bool CheckRequiredFile(string setting, string file, string mode)
     {
         if (file.Length > 0)
-            return CheckReadable(draft, setting, file);
-        draft.Problems.Error(draft.GetPosition("client_tls_sslmode"), $"client_tls_sslmode = {mode} needs {setting}");
+            return CheckReadable(setting, file);
+        draft.Problems.Error(GetPosition("client_tls_sslmode"), $"client_tls_sslmode = {mode} needs {setting}");
         return false;
     }
 
-    private static bool CheckReadable(ConfigDraft draft, string setting, string file)
+    private bool CheckReadable(string setting, string file)
     {
         if (!Path.Exists(file))
             draft.Problems.Error(
-                draft.GetPosition(setting),
+                GetPosition(setting),
                 $"TLS setup failed: {setting} {file}: No such file or directory"
             );
         else if (Ini.TextFile.Read(file, Ini.TextFile.MaxConfigSize, out _, out var error) is null)
-            draft.Problems.Error(draft.GetPosition(setting), $"TLS setup failed: {setting} {file}: {error}");
+            draft.Problems.Error(GetPosition(setting), $"TLS setup failed: {setting} {file}: {error}");
         else
             return true;
         return false;

@@ -5,26 +5,25 @@ namespace Dcp.Server.Config.Validation;
 /// exist for users named in the configuration. Other users' files are looked for at their login, and a missing one is
 /// an error only for that user.
 /// </summary>
-internal static class UserFileChecks
+internal sealed class UserFileChecks(ProblemList problems, Func<string, Position> getPosition)
 {
     private const string CertificateSetting = "server_tls_cert_file";
     private const string KeySetting = "server_tls_key_file";
 
-    public static void Run(DcpConfig config, ConfigDraft draft)
+    public void Run(PoolerSettings settings, IEnumerable<DatabaseConfig> entries)
     {
-        var settings = config.Pooler;
         if (!UserFile.IsPerUser(settings.ServerTlsCertFile))
         {
-            draft.Problems.Error(
-                draft.GetPosition(KeySetting),
+            problems.Error(
+                getPosition(KeySetting),
                 $"{KeySetting} contains %u but {CertificateSetting} does not: use it in both or neither"
             );
             return;
         }
         if (settings.ServerTlsKeyFile.Length > 0 && !UserFile.IsPerUser(settings.ServerTlsKeyFile))
         {
-            draft.Problems.Error(
-                draft.GetPosition(CertificateSetting),
+            problems.Error(
+                getPosition(CertificateSetting),
                 $"{CertificateSetting} contains %u but {KeySetting} does not: use it in both or neither"
             );
             return;
@@ -35,45 +34,45 @@ internal static class UserFileChecks
             (KeySetting, settings.ServerTlsKeyFile),
         ];
         foreach (var (setting, file) in files.Where(item => item.File.Length > 0))
-            CheckFolder(draft, setting, file);
-        foreach (var (user, at) in GetConfiguredUsers(config, draft).DistinctBy(item => item.User))
+            CheckFolder(setting, file);
+        foreach (var (user, at) in GetConfiguredUsers(settings, entries).DistinctBy(item => item.User))
         {
             foreach (var (setting, file) in files.Where(item => item.File.Length > 0))
-                CheckExists(draft, setting, file, user, at);
+                CheckExists(setting, file, user, at);
         }
     }
 
-    private static void CheckFolder(ConfigDraft draft, string setting, string file)
+    private void CheckFolder(string setting, string file)
     {
         var folder = Path.GetDirectoryName(file);
         if (!string.IsNullOrEmpty(folder) && !UserFile.IsPerUser(folder) && !Directory.Exists(folder))
-            draft.Problems.Error(
-                draft.GetPosition(setting),
-                $"TLS setup failed: {setting}: directory {folder} does not exist"
-            );
+            problems.Error(getPosition(setting), $"TLS setup failed: {setting}: directory {folder} does not exist");
     }
 
-    private static void CheckExists(ConfigDraft draft, string setting, string file, string user, Position at)
+    private void CheckExists(string setting, string file, string user, Position at)
     {
         var userFile = UserFile.Resolve(file, user);
         if (userFile is null)
-            draft.Problems.Warning(
+            problems.Warning(
                 at,
                 $"user \"{user}\" cannot have a {setting}: a user name in a file name may contain {UserFile.UserNameRule}"
             );
         else if (!File.Exists(userFile))
-            draft.Problems.Warning(
+            problems.Warning(
                 at,
                 $"user \"{user}\" cannot log in to the database with a certificate: {setting} {userFile}: No such file or directory"
             );
     }
 
     /// <summary>The users that servers log in as because of entries and settings.</summary>
-    private static IEnumerable<(string User, Position At)> GetConfiguredUsers(DcpConfig config, ConfigDraft draft)
+    private IEnumerable<(string User, Position At)> GetConfiguredUsers(
+        PoolerSettings settings,
+        IEnumerable<DatabaseConfig> entries
+    )
     {
-        if (config.Pooler.AuthUser is { Length: > 0 } authUser)
-            yield return (authUser, draft.GetPosition("auth_user"));
-        foreach (var database in config.Entries)
+        if (settings.AuthUser is { Length: > 0 } authUser)
+            yield return (authUser, getPosition("auth_user"));
+        foreach (var database in entries)
         {
             foreach (var user in (string?[])[database.User, database.AuthUser])
             {

@@ -11,14 +11,19 @@ internal static class DatabaseChecks
     internal static async Task<IEnumerable<ConfigProblem>> RunAsync(DcpConfig config, string file)
     {
         List<string> tlsProblems = [];
-        if (ServerTls.Load(config.Pooler, tlsProblems) is not { } tls)
+        ServerTlsStore tls = new();
+        if (!tls.TryLoad(config, tlsProblems))
             return tlsProblems.Select(text => new ConfigProblem(ProblemSeverity.Error, file, 0, text));
         await using var transport = TransportFactory.Create(new() { Kind = TransportKind.Sockets, ReactorCount = 1 });
         var reactor = transport.Reactors[0];
         return await await ReactorCall.RunAsync(reactor, () => RunAsync(config, reactor, tls));
     }
 
-    private static async Task<IEnumerable<ConfigProblem>> RunAsync(DcpConfig config, Reactor reactor, ServerTls tls)
+    private static async Task<IEnumerable<ConfigProblem>> RunAsync(
+        DcpConfig config,
+        Reactor reactor,
+        ServerTlsStore tls
+    )
     {
         DirectLogin login = new(config, reactor, tls);
         var loginProblems = await LoginCheck.CheckAsync(config, login);

@@ -11,11 +11,13 @@ namespace Dcp.Server.Hosting;
 /// <summary>
 /// Connects <c>dcp check --ask</c> to the database of an entry, as the entry's servers connect. Reactor thread.
 /// </summary>
-internal sealed class DirectLogin(DcpConfig config, Reactor reactor, ServerTls tls)
+internal sealed class DirectLogin(DcpConfig config, Reactor reactor, ServerTlsStore tls)
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(5);
 
     private readonly Resolver _resolver = new(reactor.Clock, () => TimeSpan.MaxValue);
+
+    internal ServerTlsStore Tls => tls;
 
     /// <param name="FailureReason">The reason for the failure; null after a success.</param>
     /// <param name="IsReachable">A host has answered, if only with an error.</param>

@@ -19,7 +19,7 @@ internal sealed class LoginCheck(DcpConfig config, DirectLogin login)
 
     private readonly ProblemList _problems = new();
     private readonly Dictionary<(string Entry, string User), Outcome> _outcomes = [];
-    private readonly HashSet<string> _unreachableHosts = [];
+    private readonly HashSet<(string Hosts, EntryTls Tls)> _unreachableHosts = [];
     private readonly HashSet<(string Entry, string User, string Query)> _triedQueries = [];
     private readonly HashSet<string> _failedEntries = [];
     private bool _hasHitLoginLimit;
@@ -155,7 +155,7 @@ internal sealed class LoginCheck(DcpConfig config, DirectLogin login)
         bool mayGetKeysFromClient = true
     )
     {
-        var hosts = string.Join(',', entry.Targets);
+        var hosts = (string.Join(',', entry.Targets), entry.Tls);
         if (!_outcomes.TryGetValue((entry.Name, user), out var outcome))
         {
             _hasHitLoginLimit |= _outcomes.Count >= MaxLogins;
@@ -192,6 +192,7 @@ internal sealed class LoginCheck(DcpConfig config, DirectLogin login)
         !outcome.LacksPassword ? outcome.FailureReason!
         : config.Secrets.Find(user) is { IsEmpty: false }
             ? "its password hash does not match the database's authentication method; use the plain-text password"
+        : config.EnvironmentUsers.Contains(user) ? $"no password for {user}; set DCP_DATABASE_PASSWORD"
         : $"no password for {user}; add it to auth_file";
 
     private void Fail(DatabaseConfig entry, string text)

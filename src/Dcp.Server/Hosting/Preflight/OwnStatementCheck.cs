@@ -23,7 +23,7 @@ internal sealed class OwnStatementCheck(DcpConfig config, DirectLogin login, Rea
         [reactor],
         new PoolerLog(NullLogger.Instance, () => new(false, false, false)),
         new Resolver(reactor.Clock, () => TimeSpan.MaxValue),
-        new DatabaseRegistry(config)
+        new DatabaseRegistry(config) { ServerTls = login.Tls }
     );
 
     /// <summary>Entries for one database may use different features, but each kind is tried only once.</summary>

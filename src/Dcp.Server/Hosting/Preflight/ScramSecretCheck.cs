@@ -29,7 +29,7 @@ internal static class ScramSecretCheck
         ProblemList allProblems = new();
         foreach (var group in HostGroup.CreateAll(config))
         {
-            if (group.Entries.FirstOrDefault(LogsInAsClient) is not { } entry)
+            if (group.Entries.OrderBy(hasFailed).FirstOrDefault(LogsInAsClient) is not { } entry)
                 continue;
             EntryProblems problems = new(allProblems, entry.At, group.Name);
             List<(string User, string Reason)> unverifiedUsers = [];

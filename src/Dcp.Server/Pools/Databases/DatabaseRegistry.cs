@@ -15,8 +15,8 @@ internal sealed class DatabaseRegistry
     private readonly ConcurrentDictionary<string, Account> _accounts = new();
     private readonly ConcurrentDictionary<string, ConnectionLimit> _clientLimitsByUser = new();
 
-    /// <summary>One entry for each set of hosts.</summary>
-    private readonly ConcurrentDictionary<string, Outage> _outages = new();
+    /// <summary>One for each set of hosts and TLS settings, because a failed handshake counts as unreachable.</summary>
+    private readonly ConcurrentDictionary<(string Hosts, EntryTls Tls), Outage> _outages = new();
 
     internal DatabaseRegistry(DcpConfig config)
     {
@@ -37,8 +37,8 @@ internal sealed class DatabaseRegistry
 
     internal PoolerSettings Settings => Config.Pooler;
 
-    /// <summary>The TLS settings for connections to the database. A reload replaces them.</summary>
-    internal ServerTls ServerTls { get; set; } = ServerTls.Disabled;
+    /// <summary>The TLS settings for connections to the database.</summary>
+    internal ServerTlsStore ServerTls { get; set; } = new();
 
     /// <summary>The configured databases, and those made from the fallback entry.</summary>
     internal IEnumerable<Database> Databases => _databases.Values;
@@ -167,7 +167,7 @@ internal sealed class DatabaseRegistry
         };
 
     private Outage GetOutage(DatabaseConfig entry) =>
-        _outages.GetOrAdd(string.Join(',', entry.Targets), _ => new Outage());
+        _outages.GetOrAdd((string.Join(',', entry.Targets), entry.Tls), _ => new Outage());
 
     /// <summary>The database's limits apply to all nodes together.</summary>
     private bool HasClusterScope(DatabaseConfig entry) => Config.GetSettings(entry).LimitScope == LimitScope.Cluster;

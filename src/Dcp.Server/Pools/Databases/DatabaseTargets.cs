@@ -21,6 +21,7 @@ internal static class DatabaseTargets
             Checks = pools.HealthChecks,
             LagMonitors = pools.LagMonitors,
             GetLagLogin = entry => GetLagLoginAsync(pools, database, entry),
+            GetTlsKey = () => pools.Registry.ServerTls.Get(database.Config).SettingsKey,
             HasClients = () => database.ClientLimit.Count > 0,
             OnDefaultsChanged = () =>
             {

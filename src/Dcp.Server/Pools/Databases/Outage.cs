@@ -6,7 +6,7 @@ namespace Dcp.Server.Pools;
 /// <summary>
 /// Decides whether new clients wait for an unreachable database or get an error. It may be starting, restarting or
 /// failing over, so they wait until it has been unreachable for as long as a login may take. One object for all
-/// databases with the same hosts. Any thread.
+/// databases with the same hosts and TLS settings. Any thread.
 /// </summary>
 internal sealed class Outage
 {

@@ -61,14 +61,13 @@ internal static partial class ServerLogin
     {
         if (server.Pool.PoolSet.Log.IsVerbose)
             server.Pool.PoolSet.Log.ServerConnecting(server.LogName, endPoint);
-        var tls = server.Pool.PoolSet.Registry.ServerTls;
-        var login = CreateLogin(server, tls, credentials);
+        var login = CreateLogin(server, credentials);
         ConnectRequest request = new(server.Reactor, targetState.Entry.Target, endPoint, login, timeout)
         {
             SocketSettings = ServerKeepAlive.GetSocketSettings(server.Pool, endPoint),
         };
         ServerLoginFailure? lastFailure = null;
-        return await tls.TryEncryptionsAsync(request.Target, request.Deadline, async encryption =>
+        return await login.Tls.TryEncryptionsAsync(request.Target, request.Deadline, async encryption =>
         {
             if (lastFailure is { IsRejected: false })
                 LogFailedAttempt(server, lastFailure);
@@ -116,7 +115,7 @@ internal static partial class ServerLogin
         {
             var connection = opened.Host.Connection;
             var tlsDescription = connection is TlsConnection encrypted ? TlsNames.Describe(encrypted) : "";
-            server.OnConnected(connection, request.Target, request.EndPoint, tlsDescription);
+            server.OnConnected(connection, request.Target, request.EndPoint, tlsDescription, request.Login.Tls);
             var failure = await opened.LogInAsync(server.Pool.PoolSet.ScramKeys) is { } loginFailure
                 ? ToServerLoginFailure(server, loginFailure, host: null)
                 : await FinishLoginAsync(server, opened.LoginState!, opened.Host);
@@ -151,9 +150,9 @@ internal static partial class ServerLogin
     }
 
     /// <summary>A replication server gets only its client's parameters, without the entry's options.</summary>
-    private static DatabaseLogin CreateLogin(ServerConnection server, ServerTls tls, ServerCredentials credentials)
+    private static DatabaseLogin CreateLogin(ServerConnection server, ServerCredentials credentials)
     {
-        var login = DatabaseLogin.For(server.Pool.Database.Config, tls, credentials);
+        var login = DatabaseLogin.For(server.Pool.Database.Config, server.Pool.PoolSet.Registry.ServerTls, credentials);
         var parameters = server.DedicatedStartupParameters ?? GetStartupParameters(server.Pool);
         return login with { Parameters = parameters, Options = server.IsReplication ? null : login.Options };
     }

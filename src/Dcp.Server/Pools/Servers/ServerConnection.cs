@@ -5,6 +5,7 @@ using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.PreparedStatements;
 using Dcp.Server.Sql;
+using Dcp.Server.Targets;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
@@ -51,6 +52,9 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
 
     /// <summary>The encryption, as in SHOW SERVERS; empty without TLS.</summary>
     internal string TlsDescription { get; private set; } = "";
+
+    /// <summary>The settings with which the connection was opened; null if only a former process had them.</summary>
+    internal ServerTls? Tls { get; private set; }
 
     internal ServerKeepAlive KeepAlive { get; }
 
@@ -193,11 +197,18 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
         $"S-0x{Id:x}: {Pool.Database.Name}/{Pool.User.Name}@{AddressFormatter.Format(EndPoint, ProcessId, Target?.Port ?? 0)}";
 
     /// <summary>Records the new network connection. The login follows.</summary>
-    internal void OnConnected(Connection connection, Target target, EndPoint endPoint, string tlsDescription)
+    internal void OnConnected(
+        Connection connection,
+        Target target,
+        EndPoint endPoint,
+        string tlsDescription,
+        ServerTls? tls = null
+    )
     {
         Connection = connection;
         Replies.Reset();
         TlsDescription = tlsDescription;
+        Tls = tls;
         Target = target;
         EndPoint = endPoint;
     }

@@ -178,7 +178,7 @@ internal static class CancelRequest
         // The cancel connection is encrypted if the connection that the key belongs to is.
         var encryption = server.Connection is TlsConnection ? Encryption.Required : Encryption.None;
         // There is no login. The user only selects the certificate, if each user has one.
-        DatabaseLogin login = new(ServerCredentials.None(server.Pool.User.Name), "") { Tls = registry.ServerTls };
+        DatabaseLogin login = new(ServerCredentials.None(server.Pool.User.Name), "") { Tls = ChooseTls(server) };
         Connection? connection = null;
         foreach (var (target, endPoint) in hosts)
         {
@@ -199,6 +199,16 @@ internal static class CancelRequest
         if (server.Dialect.ForwardsCancelRequests)
             server.MarkForClose(CloseReason.CancelPending);
         return isConfirmed ? Outcome.Confirmed : Outcome.Unconfirmed;
+    }
+
+    /// <summary>
+    /// The entry's current settings have any renewed certificates. If a reload has changed the settings themselves,
+    /// they may be meant for another host than this server's.
+    /// </summary>
+    private static ServerTls ChooseTls(ServerConnection server)
+    {
+        var current = server.Pool.PoolSet.Registry.ServerTls.Get(server.Pool.Database.Config);
+        return server.Tls is { } own && own.SettingsKey != current.SettingsKey ? own : current;
     }
 
     /// <summary>Sends a request over a new connection. True if the other end has confirmed it, by closing.</summary>

@@ -33,10 +33,10 @@ internal sealed partial record DatabaseLogin(ServerCredentials Credentials, stri
     internal bool MayLackCertificate { get; private init; }
 
     /// <summary>The login of the entry's servers.</summary>
-    internal static DatabaseLogin For(DatabaseConfig entry, ServerTls tls, ServerCredentials credentials) =>
+    internal static DatabaseLogin For(DatabaseConfig entry, ServerTlsStore tls, ServerCredentials credentials) =>
         new(credentials, entry.DbName)
         {
-            Tls = tls,
+            Tls = tls.Get(entry),
             AuthPolicy = entry.AuthPolicy,
             Options = entry.StartupOptions,
         };

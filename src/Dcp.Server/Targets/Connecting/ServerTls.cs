@@ -1,6 +1,7 @@
 using Dcp.Net;
 using Dcp.Net.Tls;
 using Dcp.Server.Config;
+using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Targets;
 
@@ -8,7 +9,7 @@ namespace Dcp.Server.Targets;
 /// <param name="Client">The settings to offer and check; null with <see cref="SslMode.Disable"/>. Without a certificate
 /// if each user has one.</param>
 /// <param name="SettingsKey">The settings as one string. Servers opened under a different key have to be
-/// replaced.</param>
+/// replaced, also by the process that takes them over.</param>
 internal sealed record ServerTls(SslMode Mode, TlsClientSettings? Client, string SettingsKey = "")
 {
     internal static ServerTls Disabled { get; } = new(SslMode.Disable, null);
@@ -95,9 +96,9 @@ internal sealed record ServerTls(SslMode Mode, TlsClientSettings? Client, string
     private static string BuildSettingsKey(PoolerSettings settings) =>
         string.Join(
             '\n',
-            settings.ServerTlsSslMode,
-            settings.ServerTlsSslNegotiation,
-            settings.TlsRecords,
+            ValueKinds.SslMode.Format(settings.ServerTlsSslMode),
+            ValueKinds.SslNegotiation.Format(settings.ServerTlsSslNegotiation),
+            SettingsTable.Find("tls_records")!.Format(settings),
             settings.ServerTlsCaFile,
             settings.ServerTlsCertFile,
             settings.ServerTlsKeyFile,

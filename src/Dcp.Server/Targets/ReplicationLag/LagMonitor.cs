@@ -36,18 +36,18 @@ internal sealed partial class LagMonitor
     /// <summary>An entry has max_lag without reads, so its standbys have to be judged before any request.</summary>
     private bool _isAlwaysActive;
 
-    internal LagMonitor(string hostsKey, TargetServices services)
+    internal LagMonitor(LagMonitorKey key, TargetServices services)
     {
-        (HostsKey, _reactor, _log, _sendDuePolls) = (hostsKey, services.Reactors[0], services.Log, SendDuePolls);
+        (Key, _reactor, _log, _sendDuePolls) = (key, services.Reactors[0], services.Log, SendDuePolls);
         _waitersByReactor = [.. services.Reactors.Select(reactor => new LagWaiters(reactor))];
         _pollSignal = new Signal(_reactor);
         _reactor.Post(() => RunInBackground(RunPollLoopAsync()));
     }
 
-    internal string HostsKey { get; }
+    internal LagMonitorKey Key { get; }
 
     /// <summary>Runs a task without awaiting it, and logs its failure.</summary>
-    internal void RunInBackground(Task task) => _ = _log.WatchAsync(task, $"{HostsKey} lag");
+    internal void RunInBackground(Task task) => _ = _log.WatchAsync(task, $"{Key.Hosts} lag");
 
     /// <summary>The address and the login for a host, from one of its entries.</summary>
     internal async Task<(ConnectRequest? Request, string? Problem)> CreateRequestAsync(HostWalState host)
