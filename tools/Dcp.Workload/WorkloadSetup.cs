@@ -64,8 +64,11 @@ internal sealed class WorkloadSetup(TimeProvider time)
             targetUri,
             ApplicationName,
             null,
-            (connection, server) =>
-                workload.InitializeAsync(connection, server.Dialect, checkedArguments, progress, cancellation),
+            async (connection, server) =>
+            {
+                await workload.InitializeAsync(connection, server.Dialect, checkedArguments, progress, cancellation);
+                await FollowerReadBarrier.WaitAsync(connection, server.Dialect, workload.MainTable, time, cancellation);
+            },
             cancellation
         );
         return time.GetElapsedTime(startedAt);

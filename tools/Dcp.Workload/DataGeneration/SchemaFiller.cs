@@ -1,6 +1,7 @@
 using Dcp.Terminal;
 using Dcp.Workload.Connections;
 using Dcp.Workload.Database;
+using Dcp.Workload.Workloads;
 using Npgsql;
 
 namespace Dcp.Workload.DataGeneration;
@@ -82,6 +83,7 @@ internal static class SchemaFiller
             filledTableIds.Add(table.Id);
         }
 
+        await FollowerReadBarrier.WaitAsync(connection, server.Dialect, table: null, TimeProvider.System, cancellation);
         if (transaction is null)
             return;
         await transaction.CommitAsync(cancellation);

@@ -22,7 +22,7 @@ internal sealed class FakeSession(FakeNode node, Socket client) : IDisposable
     };
     private readonly FakeFrameReader _clientReader = new(client);
     private readonly FakeStatementRewriter _rewriter = new(node);
-    private readonly FakeTransactions _transactions = new(node.Cluster.Version);
+    private readonly FakeTransactions _transactions = new(node.Cluster.Version, node.Cluster.Options.FollowerReadAge);
     private readonly FakeStalePlans _stalePlans = new();
     private readonly SemaphoreSlim _clientWriteLock = new(1, 1);
     private readonly Lock _lock = new();

@@ -14,11 +14,12 @@ namespace Dcp.SystemTests.Cockroach.Fake;
 /// <item>A schema change first commits the transaction block (autocommit_before_ddl). Without that setting, COMMIT and
 /// ROLLBACK outside a block are errors.</item>
 /// <item>SET LOCAL does nothing outside a block, even among several statements (release notes of 21.2).</item>
-/// <item>A statement with AS OF SYSTEM TIME is refused in a block. Elsewhere it reads the present data.</item>
+/// <item>A statement with AS OF SYSTEM TIME is refused in a block. Elsewhere it reads the present data, but its
+/// now() is that of a follower read.</item>
 /// </list>
 /// It must see the response to one request before the next request, so it cannot serve a batch that contains a Query.
 /// </summary>
-internal sealed partial class FakeTransactions(FakeVersion version)
+internal sealed partial class FakeTransactions(FakeVersion version, TimeSpan followerReadAge)
 {
     private const string InternalStatementName = "dcp_stand_in_commit";
     private const string InlineReplayMarker = "replay";
@@ -130,9 +131,11 @@ internal sealed partial class FakeTransactions(FakeVersion version)
     }
 
     private string RewriteHistorical(string sql) =>
-        _isInBlock && HistoricalRegex().IsMatch(sql)
-            ? FakeStatementRewriter.HistoricalMarker
-            : HistoricalRegex().Replace(sql, "");
+        !HistoricalRegex().IsMatch(sql) ? sql
+        : _isInBlock ? FakeStatementRewriter.HistoricalMarker
+        : HistoricalRegex()
+            .Replace(sql, "")
+            .Replace("now()", $"(now() - interval '{followerReadAge}')", StringComparison.Ordinal);
 
     private string RewriteQuery(string sql)
     {

@@ -186,6 +186,12 @@ SELECT f.flight_number, f.scheduled_departure, f.scheduled_arrival, f.phase, f.g
 ----
 SELECT f.flight_id, f.flight_number, f.scheduled_departure, f.scheduled_arrival, f.phase, f.gate, s.status FROM flights AS f JOIN flight_status AS s ON s.flight_id = f.flight_id WHERE f.departure_airport = $1 AND f.arrival_airport = $2 AND f.scheduled_departure >= $3 AND f.scheduled_departure < $4 ORDER BY f.scheduled_departure LIMIT 50
 ----
+SELECT now()
+----
+SELECT now(), count(*) FROM flights AS OF SYSTEM TIME follower_read_timestamp() WHERE false
+----
+SELECT now(), count(*) FROM (VALUES (1)) AS one AS OF SYSTEM TIME follower_read_timestamp() WHERE false
+----
 SELECT flight_id FROM flights AS OF SYSTEM TIME follower_read_timestamp() LIMIT $1 OFFSET $2
 ----
 CREATE TABLE airlines (airline_id UUID PRIMARY KEY DEFAULT gen_random_uuid(), name STRING NOT NULL)
