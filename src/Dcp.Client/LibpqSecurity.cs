@@ -86,8 +86,8 @@ public static class LibpqSecurity
 
         void AddDefaultFile(string name, string file)
         {
-            if (getVariable("HOME") is { Length: > 0 } home && File.Exists($"{home}/.postgresql/{file}"))
-                parameters.TryAdd(name, $"{home}/.postgresql/{file}");
+            if (LibpqLogin.FindInHome($".postgresql/{file}", getVariable) is { } path)
+                parameters.TryAdd(name, path);
         }
     }
 

@@ -23,7 +23,9 @@ public sealed class LibpqUrl
         foreach (var (name, value) in Query)
             Set(Uri.UnescapeDataString(name), value);
 
-        Scheme = scheme;
+        // SQLAlchemy's URLs name their driver after a plus sign, and frameworks name their adapter in the scheme.
+        IsPostgres =
+            scheme.Split('+')[0].ToLowerInvariant() is "postgresql" or "postgres" or "postgis" or "cockroachdb";
         HasAtSignAfterHost = (path ?? query)?.Contains('@') == true;
         var safeQuery = string.Join('&', pairs.Where(pair => !IsPassword(pair)));
         WithoutPassword =
@@ -32,7 +34,8 @@ public sealed class LibpqUrl
             + (safeQuery.Length == 0 ? "" : "?" + safeQuery);
     }
 
-    public string Scheme { get; }
+    /// <summary>The scheme is one of those that stand for the PostgreSQL protocol.</summary>
+    public bool IsPostgres { get; }
 
     /// <summary>All parts that are not empty, by libpq's names: host, port, user, password, dbname, sslmode.</summary>
     public OrderedDictionary<string, string> Parameters { get; } = new(StringComparer.Ordinal);

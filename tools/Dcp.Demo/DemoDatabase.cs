@@ -1,4 +1,6 @@
+using Dcp.Client;
 using Dcp.Terminal;
+using Dcp.Workload;
 using Dcp.Workload.Database;
 
 namespace Dcp.Demo;
@@ -25,11 +27,14 @@ internal static class DemoDatabase
             throw new BadInputException($"--binary can only be used with --database {Cockroach}");
         if (options.Database is { } text and not Cockroach and not Postgres)
         {
-            return Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "postgresql" or "postgres"
-                ? new ExternalDatabase(uri)
-                : throw new BadInputException(
+            if (LibpqUrl.Parse(text) is not { IsPostgres: true })
+                throw new BadInputException(
                     $"--database must be {Postgres}, {Cockroach}, or a URI like postgresql://user:password@host:5432/db"
                 );
+
+            // A URI that the pooler cannot use must fail before the load.
+            _ = PostgresUri.Parse(text).GetPoolerParameters();
+            return new ExternalDatabase(text);
         }
 
         var cockroachPath = options.Database == Postgres ? null : FindCockroach(options);

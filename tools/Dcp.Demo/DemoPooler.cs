@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Dcp.Server.Config;
 using Dcp.Workload;
 using Dcp.Workload.Database;
 using Dcp.Workload.Running.Workers;
@@ -6,15 +7,16 @@ using Npgsql;
 
 namespace Dcp.Demo;
 
-/// <summary>A <c>dcp serve</c> child process in front of the demo's database, with a generated configuration.</summary>
+/// <summary>A <c>dcp serve</c> child process in front of a database, with a generated configuration.</summary>
 internal sealed class DemoPooler : IAsyncDisposable
 {
-    private const string ConsoleUser = "dcp_demo";
+    private const string User = "dcp_demo";
+    private const string EntryName = "demo";
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(10);
 
     private readonly GuardedProcess _process;
 
-    private DemoPooler(GuardedProcess process, Uri uri, Uri consoleUri)
+    private DemoPooler(GuardedProcess process, string uri, string consoleUri)
     {
         _process = process;
         Uri = uri;
@@ -22,39 +24,34 @@ internal sealed class DemoPooler : IAsyncDisposable
     }
 
     /// <summary>Connects to the database through the pooler.</summary>
-    public Uri Uri { get; }
+    public string Uri { get; }
 
-    public Uri ConsoleUri { get; }
+    public string ConsoleUri { get; }
 
     public int Pid => _process.Pid;
 
+    /// <param name="extraKeys">Further key=value pairs for the database entry.</param>
     /// <exception cref="DatabaseUnavailableException">The pooler did not start, or cannot reach the
     /// database.</exception>
     public static async Task<DemoPooler> StartAsync(
-        IWorkloadDatabase database,
+        PostgresUri database,
         int poolSize,
         int maxClients,
-        CancellationToken cancellation
+        CancellationToken cancellation,
+        string extraKeys = ""
     )
     {
         cancellation.ThrowIfCancellationRequested();
-        var uri = PostgresUri.Parse(database.UserUri.OriginalString);
-        var uriSettings = uri.Settings;
-        var databaseName = uriSettings.Database ?? uriSettings.Username ?? "";
-        var consolePassword = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
+        var entry = UrlEntry.FormatWithForcedUser(database.GetPoolerParameters());
+
+        // Clients get their own password, because the database may need none, and any local user can reach the port.
+        var password = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
         var port = FreePort.Find();
         var directory = GuardedProcess.CreateDirectory("dcp-pool-");
-        var authFile = $"""
-            {Quote(uriSettings.Username)} {Quote(uriSettings.Password)}
-            {Quote(ConsoleUser)} {Quote(consolePassword)}
-
-            """;
+        var authFile = $"\"{User}\" \"{password}\"\n";
         var configText = $"""
             [databases]
-            {Quote(databaseName)} = host={string.Join(',', uri.Hosts.Select(host => host.Host))} port={string.Join(
-                ',',
-                uri.Hosts.Select(host => host.Port)
-            )} dbname={Quote(databaseName, '\'')}{GetFlavorSettings(database)}
+            {EntryName} = {entry} {extraKeys}
 
             [pgbouncer]
             listen_addr = 127.0.0.1
@@ -62,12 +59,10 @@ internal sealed class DemoPooler : IAsyncDisposable
             unix_socket_dir =
             auth_type = scram-sha-256
             auth_file = {directory}/userlist.txt
-            admin_users = {ConsoleUser}
+            admin_users = {User}
             pool_mode = transaction
             default_pool_size = {poolSize}
             max_client_conn = {maxClients + 50}
-            server_tls_sslmode = {FormatTlsMode(uriSettings.SslMode)}
-            server_tls_ca_file = {uriSettings.RootCertificate}
 
             """;
         await File.WriteAllTextAsync(Path.Combine(directory, "userlist.txt"), authFile, CancellationToken.None);
@@ -78,8 +73,8 @@ internal sealed class DemoPooler : IAsyncDisposable
         {
             DemoPooler pooler = new(
                 process,
-                CreateUri(uriSettings.Username, uriSettings.Password, port, databaseName),
-                CreateUri(ConsoleUser, consolePassword, port, "pgbouncer")
+                CreateUri(password, port, EntryName),
+                CreateUri(password, port, "pgbouncer")
             );
             await pooler.WaitUntilReadyAsync(cancellation);
             return pooler;
@@ -95,31 +90,11 @@ internal sealed class DemoPooler : IAsyncDisposable
 
     private async Task WaitUntilReadyAsync(CancellationToken cancellation)
     {
-        var connectionSettings = PostgresUri.Parse(Uri.OriginalString).Settings;
+        var connectionSettings = PostgresUri.Parse(Uri).Settings;
         await using var source = new NpgsqlSlimDataSourceBuilder(connectionSettings.ConnectionString).Build();
         await using var connection = await DatabaseReadiness.WaitAsync(source, _process, "dcp serve", cancellation);
     }
 
-    /// <summary>A CockroachDB cluster that the demo started gets HTTP health checks.</summary>
-    private static string GetFlavorSettings(IWorkloadDatabase database) =>
-        database is ScratchCockroach { HttpUris: [var first, ..] }
-            ? $" flavor=cockroachdb check=https://:{first.Port}/health?ready=1"
-            : "";
-
-    private static string FormatTlsMode(SslMode mode) =>
-        mode switch
-        {
-            SslMode.VerifyCA => "verify-ca",
-            SslMode.VerifyFull => "verify-full",
-            _ => mode.ToString().ToLowerInvariant(),
-        };
-
-    private static string Quote(string? text, char quote = '"') =>
-        quote + (text ?? "").Replace($"{quote}", $"{quote}{quote}", StringComparison.Ordinal) + quote;
-
-    private static Uri CreateUri(string? user, string? password, int port, string database) =>
-        new(
-            $"postgresql://{Uri.EscapeDataString(user ?? "")}:{Uri.EscapeDataString(password ?? "")}@127.0.0.1:{port}/"
-                + $"{Uri.EscapeDataString(database)}?sslmode=disable"
-        );
+    private static string CreateUri(string password, int port, string database) =>
+        $"postgresql://{User}:{password}@127.0.0.1:{port}/{database}?sslmode=disable";
 }

@@ -72,7 +72,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
         Dictionary<string, string> setupArguments = new() { ["flights"] = $"{options.FlightCount}" };
         var elapsed = await new WorkloadSetup(time).RunAsync(
             WorkloadName,
-            database.UserUri.OriginalString,
+            database.UserUri,
             setupArguments,
             new LoadProgress(step),
             cancellation
@@ -181,27 +181,34 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
         else if (needsFreshData)
             await new WorkloadSetup(time).ReloadAsync(
                 WorkloadName,
-                database.UserUri.OriginalString,
+                database.UserUri,
                 runOptions.Arguments,
                 cancellation
             );
         await DatabaseMaintenance.VacuumAsync(
-            database.UserUri.OriginalString,
+            database.UserUri,
             WorkloadName,
             _ => step.Report(0, "vacuuming the workload's tables"),
             cancellation
         );
-        await DatabaseMaintenance.CheckpointAsync(database.AdminUri.OriginalString, cancellation);
+        await DatabaseMaintenance.CheckpointAsync(database.AdminUri, cancellation);
         if (!isPooled)
             return await MeasureAsync(step, runOptions, database, null, cancellation);
         await using var pooler = await DemoPooler.StartAsync(
-            database,
+            PostgresUri.Parse(database.UserUri),
             options.PoolSize,
             options.MaxConnections,
-            cancellation
+            cancellation,
+            GetFlavorKeys(database)
         );
         return await MeasureAsync(step, runOptions, database, pooler, cancellation);
     }
+
+    /// <summary>A CockroachDB cluster that the demo started gets HTTP health checks.</summary>
+    private static string GetFlavorKeys(IWorkloadDatabase database) =>
+        database is ScratchCockroach { HttpUris: [var first, ..] }
+            ? $"flavor=cockroachdb check=https://:{first.Port}/health?ready=1"
+            : "";
 
     private async Task<RunResult> MeasureAsync(
         IDemoStep step,
@@ -213,7 +220,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     {
         runOptions = runOptions with
         {
-            Uri = (pooler?.Uri ?? database.UserUri).OriginalString,
+            Uri = pooler?.Uri ?? database.UserUri,
             Arguments = new Dictionary<string, string>(runOptions.Arguments)
             {
                 ["txn_pooling"] = pooler is null ? "false" : "true",
@@ -221,10 +228,10 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
         };
         SamplingOptions samplingOptions = new()
         {
-            DatabaseUri = database.AdminUri.OriginalString,
+            DatabaseUri = database.AdminUri,
             Run = runOptions,
             DatabasePid = database.Pid,
-            ConsoleUri = pooler?.ConsoleUri.OriginalString,
+            ConsoleUri = pooler?.ConsoleUri,
             PoolerPid = pooler?.Pid,
             CockroachNodes = (database as ScratchCockroach)?.HttpUris,
         };

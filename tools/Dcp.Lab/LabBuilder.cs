@@ -92,7 +92,7 @@ internal sealed class LabBuilder(LabDirectory lab, LabInfo info, Action<string> 
             info,
             PoolSize,
             OutsideDatabase?.FormatEntry(),
-            OutsideDatabase?.FormatAccessSettings()
+            OutsideDatabase?.AccessSettings
         );
         log($"starting {hosts.Nodes.Count} hosts with Corosync, Pacemaker and dcp");
         await InstallNodesAsync(hosts, poolerConfig);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using Dcp.Cluster;
+using Dcp.Server.Config;
 using Dcp.Workload;
 
 namespace Dcp.Lab;
@@ -13,18 +14,13 @@ internal sealed class OutsideDatabase(LabDirectory lab, PostgresUri uri, bool is
 {
     private const string AuthFile = "/etc/dcp-lab-users.txt";
 
-    private static readonly (string Parameter, string Setting)[] s_tlsFiles =
-    [
-        ("sslrootcert", "server_tls_ca_file"),
-        ("sslcert", "server_tls_cert_file"),
-        ("sslkey", "server_tls_key_file"),
-    ];
-
     private readonly CancellationTokenSource _stop = new();
     private readonly List<TcpRelay> _relays = [];
 
     /// <summary>The password of the lab's user. Without one, any local user could reach the database.</summary>
     internal string ClientPassword { get; } = RandomNumberGenerator.GetHexString(32);
+
+    internal string AccessSettings { get; } = $"auth_type = scram-sha-256\nauth_file = {AuthFile}";
 
     /// <summary>The hosts keep their names, which certificates and the routers of cloud databases need.</summary>
     private IEnumerable<string> Names =>
@@ -39,8 +35,7 @@ internal sealed class OutsideDatabase(LabDirectory lab, PostgresUri uri, bool is
             throw new ClusterInputException(
                 "--database: with sslmode=verify-full, use the host's name, because the lab gives it another address"
             );
-        if (uri["sslpassword"] is not null)
-            throw new ClusterInputException("--database: sslpassword is not supported; use a key without a password");
+        _ = uri.GetPoolerParameters();
     }
 
     /// <summary>Starts the relays, and writes the files that the lab's hosts need.</summary>
@@ -63,27 +58,12 @@ internal sealed class OutsideDatabase(LabDirectory lab, PostgresUri uri, bool is
     }
 
     /// <summary>The poolers' database entry. Call <see cref="AttachAsync"/> first.</summary>
-    internal string FormatEntry() =>
-        $"host={string.Join(',', Names)} port={string.Join(',', _relays.Select(relay => relay.Port))} "
-        + $"dbname={Quote(uri.Settings.Database!)} user={Quote(uri.Settings.Username!)} check=pgsql"
-        + (uri.FindPassword() is { Length: > 0 } password ? $" password={Quote(password)}" : "")
-        + (uri.IsLoadBalanced ? "" : " load_balance_hosts=first")
-        + (uri.SessionKind == "any" ? "" : $" target_session_attrs={uri.SessionKind}")
-        + (isCockroach ? " flavor=cockroachdb" : "");
-
-    internal string FormatAccessSettings()
+    internal string FormatEntry()
     {
-        var files =
-            from file in s_tlsFiles
-            let path = uri[file.Parameter]
-            where path is not (null or "system")
-            select $"{file.Setting} = {Path.GetFullPath(path)}";
-        return $"""
-            auth_type = scram-sha-256
-            auth_file = {AuthFile}
-            server_tls_sslmode = {uri.TlsMode}
-            {string.Join('\n', files)}
-            """;
+        var parameters = uri.GetPoolerParameters();
+        parameters["host"] = string.Join(',', Names);
+        parameters["port"] = string.Join(',', _relays.Select(relay => relay.Port));
+        return $"{UrlEntry.FormatWithForcedUser(parameters)} check=pgsql{(isCockroach ? " flavor=cockroachdb" : "")}";
     }
 
     public async ValueTask DisposeAsync()
@@ -92,9 +72,4 @@ internal sealed class OutsideDatabase(LabDirectory lab, PostgresUri uri, bool is
         _relays.ForEach(relay => relay.Dispose());
         _stop.Dispose();
     }
-
-    private static string Quote(string value) =>
-        value.Any(char.IsControl)
-            ? throw new ClusterInputException("--database: the URI contains a control character")
-            : $"'{value.Replace("'", "''", StringComparison.Ordinal)}'";
 }

@@ -101,9 +101,13 @@ internal sealed class ConsoleOptions(string applicationName)
         var console = settings.ToQuerySettings(applicationName);
         if (string.IsNullOrEmpty(console.Password))
             console = console with { Password = Environment.GetEnvironmentVariable(PasswordVariable) };
-        if (!string.IsNullOrEmpty(console.Password) || PasswordFile.GetPath(settings) is not { } path)
+        if (
+            !string.IsNullOrEmpty(console.Password)
+            || PasswordFile.GetPath(settings["passfile"], LibpqLogin.GetProcessVariable) is not { } path
+        )
             return console;
-        var password = PasswordFile.Find(path, settings, warning =>
+        var (host, port) = settings.Hosts[0];
+        var password = PasswordFile.Find(path, host, port, settings.Database, settings.User, warning =>
             warningWriter.WriteLine($"dcp: {ResultFormatter.Sanitize(warning)}")
         );
         return console with { Password = password, PasswordFilePath = password is null ? null : path };

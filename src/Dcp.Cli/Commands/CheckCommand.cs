@@ -97,7 +97,7 @@ internal static class CheckCommand
                     .. HaproxyImporter.Translate(path).Problems,
                 ]
             );
-        var (config, problems) = ConfigLoader.Load(source);
+        var (config, problems) = ConfigLoader.Load(source with { IsForLoginCheck = queriesDatabases });
         if (config is not null)
             problems =
             [

@@ -39,7 +39,7 @@ public static class ConfigLoader
         if (source.Variables is null)
             return Load(source.Name, previous);
         ProblemList problems = new();
-        var variableEntries = VariableConfig.Read(source.File, source.Variables, problems);
+        var variableEntries = VariableConfig.Read(source.File, source.Variables, problems, source.IsForLoginCheck);
         // An invalid variable leaves its entry missing, so further checks would report misleading problems.
         if (problems.HasErrors)
             return (null, problems.ToList());
@@ -253,7 +253,8 @@ public static class ConfigLoader
         if (config.HasNoUsers && string.IsNullOrEmpty(config.Pooler.AuthFile) && !draft.Problems.HasErrors)
             draft.Problems.Error(
                 draft.FilePosition,
-                $"no user can log in: specify a user and password, as in {DatabaseUrl.ExpectedFormat}, or set DCP_USERLIST"
+                $"no user can log in: specify a user and password, as in {DatabaseUrl.ExpectedFormat}, or set "
+                    + $"DCP_USERLIST. If the database needs no password, {UrlUsers.NoPasswordAdvice}"
             );
     }
 }

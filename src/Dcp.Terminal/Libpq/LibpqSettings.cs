@@ -81,6 +81,9 @@ internal sealed partial class LibpqSettings
         Database = this["dbname"] ?? defaultDatabase ?? User;
     }
 
+    /// <summary>All parameters by libpq's names, including those from the environment.</summary>
+    public IReadOnlyDictionary<string, string> Parameters => _parameters;
+
     /// <summary>The hosts and their ports; never empty.</summary>
     public IReadOnlyList<(string Host, int Port)> Hosts { get; }
 
@@ -124,10 +127,7 @@ internal sealed partial class LibpqSettings
     public static (LibpqSettings Settings, string WithoutPassword) ParseUri(string text, bool isConsole)
     {
         var (database, port) = isConsole ? (ConsoleDatabase, ConsolePort) : (null, 5432);
-        if (
-            LibpqUrl.Parse(text, port) is not { } url
-            || url.Scheme.ToLowerInvariant() is not ("postgresql" or "postgres")
-        )
+        if (LibpqUrl.Parse(text, port) is not { IsPostgres: true } url)
             throw new BadInputException(
                 "the URI must begin with postgresql://, as in postgresql://user:password@host:5432/database"
             );
@@ -136,7 +136,15 @@ internal sealed partial class LibpqSettings
         // The parser keeps an invalid escape as it is, but libpq rejects it.
         if (InvalidEscapeRegex().IsMatch(text))
             throw new BadInputException("'%' in the URI must be followed by two hexadecimal digits");
-        return (new(url.Parameters, Environment.GetEnvironmentVariable, database, port), url.WithoutPassword);
+        // The default user and certificate are meant for the database. A console might reject them.
+        if (!isConsole)
+        {
+            LibpqLogin login = new(url.Parameters, LibpqLogin.GetProcessVariable);
+            foreach (var (name, value) in login.FindCertificate().Append(("user", login.User)))
+                url.Parameters[name] = value;
+        }
+
+        return (new(url.Parameters, LibpqLogin.GetProcessVariable, database, port), url.WithoutPassword);
     }
 
     /// <summary>The settings with which a <see cref="SimpleQueryClient"/> connects to the first host.</summary>

@@ -32,13 +32,13 @@ public sealed class ScratchCockroachTests
                 CockroachPlan.Addresses.Select(address => $"https://{address}:{httpPort}/"),
                 cockroach.HttpUris.Select(uri => uri.ToString())
             );
-            Assert.Contains("user=pgb&", cockroach.UserUri.Query, StringComparison.Ordinal);
+            Assert.Contains("user=pgb&", cockroach.UserUri, StringComparison.Ordinal);
             Assert.Contains(
                 $"host=127.0.0.1,127.0.0.2,127.0.0.3&port={sqlPort}&sslmode=verify-full&",
-                cockroach.UserUri.Query,
+                cockroach.UserUri,
                 StringComparison.Ordinal
             );
-            Assert.Contains($"host=127.0.0.1&port={sqlPort}&", cockroach.AdminUri.Query, StringComparison.Ordinal);
+            Assert.Contains($"host=127.0.0.1&port={sqlPort}&", cockroach.AdminUri, StringComparison.Ordinal);
             Assert.All(pids, pid => Assert.True(Directory.Exists($"/proc/{pid}")));
         }
 

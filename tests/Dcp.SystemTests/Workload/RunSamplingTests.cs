@@ -38,8 +38,8 @@ public sealed class RunSamplingTests : IAsyncLifetime
         var sampling = await RunSampling.StartAsync(
             new SamplingOptions
             {
-                DatabaseUri = Postgres.AdminUri.OriginalString,
-                Run = new() { Workload = "flights", Uri = Postgres.UserUri.OriginalString },
+                DatabaseUri = Postgres.AdminUri,
+                Run = new() { Workload = "flights", Uri = Postgres.UserUri },
             },
             TimeProvider.System,
             Cancellation
@@ -119,7 +119,7 @@ public sealed class RunSamplingTests : IAsyncLifetime
             (await Tool.RunAsync("unshare", [.. isolation, "true"])).ExitCode == 0,
             "Namespaces need root."
         );
-        var uri = Postgres.AdminUri.OriginalString;
+        var uri = Postgres.AdminUri;
         await WorkloadDatabase.InitAsync("ledger", uri);
         using SharedTempDirectory files = new();
         var arguments = $"workload run ledger --uri {uri} --sample {uri} -d 4 --out".Split(' ');

@@ -1,6 +1,6 @@
 using System.Runtime.Versioning;
 using CsCheck;
-using Dcp.Terminal;
+using Dcp.Client;
 
 namespace Dcp.Tests.Workload;
 
@@ -95,12 +95,7 @@ public sealed class PasswordFileTests : IDisposable
         Assert.Equal([$"password file \"{_directory}\" is not a plain file"], _warnings);
     }
 
-    private string? Find(string path) =>
-        PasswordFile.Find(
-            path,
-            LibpqSettings.ParseUri("postgresql://u@h:6432/d", isConsole: false).Settings,
-            _warnings.Add
-        );
+    private string? Find(string path) => PasswordFile.Find(path, "h", 6432, "d", "u", _warnings.Add);
 
     private string WritePasswordFile(string text)
     {

@@ -160,13 +160,19 @@ internal sealed class ConnectionFactory : IAsyncDisposable
         NpgsqlSlimDataSourceBuilder builder = new(uri.Settings.ConnectionString);
         var (name, port) = uri.Hosts[hostIndex];
         (builder.ConnectionStringBuilder.Host, builder.ConnectionStringBuilder.Port) = (uri.Addresses[hostIndex], port);
-        if (name != uri.Addresses[hostIndex])
+        builder.ConnectionStringBuilder.Password = uri.FindPassword(name, port);
+
+        // Without a password, Npgsql would read the password file itself, and throw at lines that libpq accepts.
+        builder.ConnectionStringBuilder.Passfile = "/dev/null";
+        builder.UseSslClientAuthenticationOptionsCallback(tls =>
         {
             // With hostaddr, the name still identifies the server.
-            builder.UseSslClientAuthenticationOptionsCallback(tls => tls.TargetHost = name);
-            builder.ConnectionStringBuilder.Password = uri.FindPassword();
-        }
+            tls.TargetHost = name;
 
+            // Npgsql finds the default certificate even with sslcertmode=disable.
+            if (uri["sslcert"] is null)
+                (tls.ClientCertificates, tls.ClientCertificateContext) = (null, null);
+        });
         builder.ConnectionStringBuilder.ApplicationName ??= applicationName;
         builder.EnableArrays();
 

@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Net;
+using Dcp.Client;
 using Dcp.Terminal;
 using Dcp.Wire.Authentication;
 using Dcp.Workload.Connections;
@@ -36,6 +38,9 @@ internal sealed class PostgresUri
         "target_session_attrs",
         "tcp_user_timeout",
     ];
+
+    /// <summary>A command parses its URI many times.</summary>
+    private static readonly ConcurrentDictionary<string, bool> s_shownWarnings = new(StringComparer.Ordinal);
 
     private PostgresUri(string uri, bool isConsole)
     {
@@ -87,11 +92,50 @@ internal sealed class PostgresUri
     /// <summary>Parses the URI of an admin console, with the console's default database and port.</summary>
     public static PostgresUri ParseConsole(string uri) => new(uri, isConsole: true);
 
-    /// <summary>The password from the URI, the environment or the password file; null if there is none.</summary>
-    public string? FindPassword() =>
-        Libpq["password"]
-        ?? Environment.GetEnvironmentVariable("PGPASSWORD")
-        ?? (PasswordFile.GetPath(Libpq) is { } path ? PasswordFile.Find(path, Libpq, Console.Error.WriteLine) : null);
+    /// <summary>A host's password from the URI, the environment or the password file; null if there is none.</summary>
+    public string? FindPassword(string host, int port) =>
+        new LibpqLogin(Libpq.Parameters, LibpqLogin.GetProcessVariable).FindPassword(host, port, WarnOnce);
+
+    /// <summary>
+    /// The parameters with which a pooler makes the same connections as the workloads, whatever its environment and
+    /// working directory.
+    /// </summary>
+    /// <exception cref="BadInputException">A pooler cannot use this URI.</exception>
+    public Dictionary<string, string> GetPoolerParameters()
+    {
+        if (this["sslpassword"] is not null)
+            throw new BadInputException("the pooler does not support sslpassword; use a key without a password");
+        var parameters = Libpq.Parameters.ExceptBy(IgnoredParameters, pair => pair.Key).ToDictionary();
+        parameters["dbname"] = Libpq.Database;
+        parameters["host"] = string.Join(',', Hosts.Select(host => host.Host));
+        parameters["port"] = string.Join(',', Hosts.Select(host => host.Port));
+        if (new LibpqLogin(parameters, LibpqLogin.GetProcessVariable).FindCommonPassword(WarnOnce) is { } password)
+            parameters["password"] = password;
+
+        // An entry has no hostaddr, and only verify-full needs the names.
+        if (TlsMode != "verify-full")
+            parameters["host"] = string.Join(',', Addresses);
+
+        // The workloads spread their connections evenly, which a small pool would not do at random.
+        parameters["load_balance_hosts"] = IsLoadBalanced ? "leastconn" : "first";
+        foreach (var name in (string[])["sslrootcert", "sslcert", "sslkey"])
+        {
+            if (this[name] is { } file and not LibpqSecurity.SystemAuthorities)
+                parameters[name] = Path.GetFullPath(file);
+        }
+
+        if (this["sslcert"] is null)
+            parameters.Remove("sslkey");
+        return parameters.Values.Any(value => value.Any(char.IsControl))
+            ? throw new BadInputException("the URI or its password contains a control character")
+            : parameters;
+    }
+
+    private static void WarnOnce(string warning)
+    {
+        if (s_shownWarnings.TryAdd(warning, true))
+            Console.Error.WriteLine($"dcp: {warning}");
+    }
 
     private static string[] ReadAddresses(LibpqSettings libpq)
     {
@@ -114,7 +158,6 @@ internal sealed class PostgresUri
             Database = libpq.Database,
             Username = libpq.User,
             Password = libpq["password"],
-            Passfile = libpq["passfile"],
             ApplicationName = libpq["application_name"],
             Options = libpq["options"],
             SslMode = Enum.Parse<SslMode>(libpq.SslMode.Replace("-", "", StringComparison.Ordinal), ignoreCase: true),

@@ -6,15 +6,11 @@ public interface IWorkloadDatabase : IAsyncDisposable
     /// <summary>Product and version for display, such as <c>PostgreSQL 15.18</c>.</summary>
     string Version { get; }
 
-    string Host { get; }
-
-    int Port { get; }
-
     /// <summary>URI of the unprivileged user who owns the data, including the password.</summary>
-    Uri UserUri { get; }
+    string UserUri { get; }
 
     /// <summary>URI of a user who can read all users' statistics, including the password.</summary>
-    Uri AdminUri { get; }
+    string AdminUri { get; }
 
     /// <summary>The server's main process, the parent of all its other processes; null if unavailable.</summary>
     int? Pid { get; }

@@ -40,9 +40,9 @@ public sealed class ScratchCockroach : IWorkloadDatabase
     /// <summary>Each node's address for its web console, metrics and health check.</summary>
     public IReadOnlyList<Uri> HttpUris => [.. CockroachPlan.Addresses.Select((_, node) => _plan.HttpUri(node))];
 
-    public Uri UserUri => CreateUri("pgb", _userPassword, CockroachPlan.Addresses);
+    public string UserUri => CreateUri("pgb", _userPassword, CockroachPlan.Addresses);
 
-    public Uri AdminUri => CreateUri("me", _adminPassword, [Host]);
+    public string AdminUri => CreateUri("me", _adminPassword, [Host]);
 
     public IReadOnlyList<int> Pids => [.. _nodes.Select(node => node.Pid)];
 
@@ -201,14 +201,12 @@ public sealed class ScratchCockroach : IWorkloadDatabase
         await _program.RunAsync(FirstNodeDirectory, _plan.SqlArguments("users.sql"), cancellation);
     }
 
-    private Uri CreateUri(string user, string password, IReadOnlyList<string> hosts)
+    private string CreateUri(string user, string password, IReadOnlyList<string> hosts)
     {
         var caFile = Uri.EscapeDataString(
             Path.Combine(FirstNodeDirectory, CockroachPlan.CertificateDirectory, "ca.crt")
         );
         var loadBalancing = hosts.Count > 1 ? "&load_balance_hosts=random" : "";
-        return new Uri(
-            $"postgresql:///{Database}?user={user}&password={password}&host={string.Join(',', hosts)}&port={Port}&sslmode=verify-full&sslrootcert={caFile}{loadBalancing}"
-        );
+        return $"postgresql:///{Database}?user={user}&password={password}&host={string.Join(',', hosts)}&port={Port}&sslmode=verify-full&sslrootcert={caFile}{loadBalancing}";
     }
 }

@@ -73,9 +73,9 @@ public sealed class ScratchPostgres : IWorkloadDatabase
     /// <summary>Password of the superuser <c>postgres</c>.</summary>
     public string AdminPassword { get; }
 
-    public Uri UserUri => CreateUri(User, UserPassword, _database);
+    public string UserUri => CreateUri(User, UserPassword, _database);
 
-    public Uri AdminUri => CreateUri(AdminUser, AdminPassword, _database);
+    public string AdminUri => CreateUri(AdminUser, AdminPassword, _database);
 
     public int Pid => _process.Pid;
 
@@ -249,8 +249,6 @@ public sealed class ScratchPostgres : IWorkloadDatabase
 
     private static string NewPassword() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
 
-    private Uri CreateUri(string user, string password, string database) =>
-        new(
-            $"postgresql://{Uri.EscapeDataString(user)}:{password}@{Host}:{Port}/{Uri.EscapeDataString(database)}?sslmode=disable"
-        );
+    private string CreateUri(string user, string password, string database) =>
+        $"postgresql://{Uri.EscapeDataString(user)}:{password}@{Host}:{Port}/{Uri.EscapeDataString(database)}?sslmode=disable";
 }

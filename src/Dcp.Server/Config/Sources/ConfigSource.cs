@@ -10,6 +10,11 @@ internal sealed record ConfigSource(string? File, EnvironmentVariables? Variable
 
     internal string Name => File ?? EnvironmentName;
 
+    /// <summary>
+    /// The configuration will log in to the databases, but never serve clients. A URL's user then needs no password.
+    /// </summary>
+    internal bool IsForLoginCheck { get; init; }
+
     /// <summary>Chooses the source. Null if there is no file, and no variable names a database.</summary>
     /// <param name="file">The file on the command line; null for none.</param>
     internal static ConfigSource? Find(string? file, EnvironmentVariables variables)

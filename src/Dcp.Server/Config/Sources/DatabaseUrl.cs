@@ -23,8 +23,7 @@ internal static class DatabaseUrl
 
     private static string? FindError(LibpqUrl? url)
     {
-        // SQLAlchemy's URLs name their driver after a plus sign, and frameworks name their adapter in the scheme.
-        if (url?.Scheme.Split('+')[0] is not ("postgresql" or "postgres" or "postgis" or "cockroachdb"))
+        if (url is not { IsPostgres: true })
             return "not a PostgreSQL URL";
         if (url.HasAtSignAfterHost)
             return $"the URL has an @ after its host: {EncodingHint}";

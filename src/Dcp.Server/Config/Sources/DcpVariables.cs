@@ -1,4 +1,3 @@
-using Dcp.Client;
 using Dcp.Server.Config.Schema;
 
 namespace Dcp.Server.Config;
@@ -10,10 +9,10 @@ internal static class DcpVariables
     internal const string CommonUrlVariable = "DATABASE_URL";
 
     private const string UrlVariable = "DCP_DATABASE_URL";
-    private const string PasswordVariable = "DCP_DATABASE_PASSWORD";
-    private const string DatabasesVariable = "DCP_DATABASES";
+    internal const string PasswordVariable = "DCP_DATABASE_PASSWORD";
+    internal const string DatabasesVariable = "DCP_DATABASES";
     private const string UsersVariable = "DCP_USERS";
-    private const string UserListVariable = "DCP_USERLIST";
+    internal const string UserListVariable = "DCP_USERLIST";
 
     /// <summary>The keys that have a variable each.</summary>
     private static readonly (string Variable, string Section, string Key)[] s_keyVariables =
@@ -80,8 +79,8 @@ internal static class DcpVariables
 
         foreach (var name in entries.UnreadNames.Select(VariableEntries.WithoutFileSuffix).Distinct().ToArray())
             ReadNamedKey(name, entries);
-        foreach (var url in urls)
-            AddUser(url, urlVariables[0].At, entries);
+        if (urls.Count > 0)
+            UrlUsers.AddAll(urls, urlVariables[0].At, entries);
         entries.AddUsers(entries.Read(UserListVariable));
         ReportUnknown(entries);
     }
@@ -94,24 +93,6 @@ internal static class DcpVariables
         if (mayUseCommonUrl && !SpecifiesDatabase(entries.Variables))
             dcpUrl = entries.Read(CommonUrlVariable);
         return dcpUrl is null ? [] : [dcpUrl];
-    }
-
-    private static void AddUser(LibpqUrl url, Position at, VariableEntries entries)
-    {
-        var password = entries.ReadPassword(PasswordVariable) ?? url["password"];
-        if (url["user"] is not { } user)
-            return;
-        if (password is not null || entries.Find("auth_type")?.Value == "trust")
-            entries.AddUser(user, password ?? "");
-        else if (
-            entries.Find("auth_file") is null
-            && entries.Read(UserListVariable) is null
-            && !entries.Problems.HasErrors
-        )
-            entries.Problems.Warning(
-                at,
-                $"the URL has no password, so its user cannot log in: add one, or set {PasswordVariable}"
-            );
     }
 
     private static void ReadNamedKey(string variable, VariableEntries entries)

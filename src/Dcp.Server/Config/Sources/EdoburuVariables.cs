@@ -1,3 +1,5 @@
+using Dcp.Client;
+
 namespace Dcp.Server.Config;
 
 /// <summary>The variables of the image edoburu/pgbouncer, with that image's defaults.</summary>
@@ -84,8 +86,13 @@ internal static class EdoburuVariables
     {
         var (user, password) = (entries.Read("DB_USER")?.Value, entries.ReadPassword("DB_PASSWORD"));
         Add(user, password);
-        foreach (var url in ReadUrls(entries).Select(text => DatabaseUrl.Parse(text, entries.Problems)))
-            Add(url?["user"], url?["password"] ?? password);
+        foreach (var variable in ReadUrls(entries))
+        {
+            if (DatabaseUrl.Parse(variable, entries.Problems) is not { } url)
+                continue;
+            LibpqLogin login = new(url.Parameters, _ => null);
+            Add(url["user"], login.FindCommonPassword(text => entries.Problems.Warning(variable.At, text)) ?? password);
+        }
 
         void Add(string? name, string? secret)
         {

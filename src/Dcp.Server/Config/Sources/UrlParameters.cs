@@ -9,15 +9,14 @@ namespace Dcp.Server.Config;
 /// </summary>
 internal sealed class UrlParameters
 {
-    /// <summary>libpq's parameters that are settings of the whole process here.</summary>
-    private static readonly Dictionary<string, string> s_settingByParameter = new(StringComparer.Ordinal)
+    /// <summary>libpq's parameters that have another name here, as a setting and as an entry's key.</summary>
+    private static readonly Dictionary<string, string> s_tlsKeyByParameter = new(StringComparer.Ordinal)
     {
         ["sslmode"] = "server_tls_sslmode",
         ["sslrootcert"] = "server_tls_ca_file",
         ["sslcert"] = "server_tls_cert_file",
         ["sslkey"] = "server_tls_key_file",
         ["sslnegotiation"] = "server_tls_sslnegotiation",
-        ["connect_timeout"] = "server_connect_timeout",
     };
 
     private static readonly string[] s_tlsVersions = ["tlsv1", "tlsv1.1", "tlsv1.2", "tlsv1.3"];
@@ -26,9 +25,10 @@ internal sealed class UrlParameters
     private readonly VariableEntries _entries;
     private readonly Position _at;
 
-    internal UrlParameters(LibpqUrl url, Position at, VariableEntries entries)
+    internal UrlParameters(IReadOnlyDictionary<string, string> parameters, Position at, VariableEntries entries)
     {
-        (_parameters, _at, _entries) = (new(url.Parameters, StringComparer.Ordinal), at, entries);
+        (_parameters, _at, _entries) = (new(parameters, StringComparer.Ordinal), at, entries);
+        AddDefaultCertificate();
 
         // With a file, its settings take the place of libpq's defaults.
         if (LibpqSecurity.Resolve(_parameters, name => entries.HasFile ? null : entries.Variables[name]) is { } error)
@@ -43,24 +43,25 @@ internal sealed class UrlParameters
         if (_parameters.Remove("fallback_application_name", out var fallback))
             _parameters.TryAdd("application_name", fallback);
         foreach (var (name, value) in _parameters.Where(pair => !NeedsNoTranslation(pair.Key, pair.Value)))
-            Translate(name, value, url[name] is null ? FindVariablePosition(name) : null);
+            Translate(name, value, parameters.ContainsKey(name) ? null : FindVariablePosition(name));
     }
 
     /// <summary>The settings of [pgbouncer], each with the parameter that it comes from.</summary>
     internal List<(string Parameter, string Setting, Variable Value)> Settings { get; } = [];
 
-    /// <summary>The keys of the entry in [databases].</summary>
+    /// <summary>The TLS settings, which may stand in [pgbouncer] or in the entry.</summary>
+    internal List<(string Key, Variable Value)> TlsKeys { get; } = [];
+
+    /// <summary>The other keys of the entry in [databases].</summary>
     internal List<(string Key, string? Value)> EntryKeys { get; } = [];
 
     /// <summary>The parameter is handled elsewhere, or asks for what dcp does anyway.</summary>
     private static bool NeedsNoTranslation(string name, string value) =>
         (name, value)
             is
-                ("user" or "password", _)
+                ("user" or "password" or "passfile", _)
                 or
                 ("dbname", WildcardEntry.CatchAll)
-                or
-                ("sslrootcert", LibpqSecurity.SystemAuthorities)
                 or
                 ("gssencmode", "disable")
                 or
@@ -77,7 +78,6 @@ internal sealed class UrlParameters
         {
             "keepalives" or "keepalives_idle" or "keepalives_interval" or "keepalives_count" or "tcp_user_timeout" =>
                 ": use dcp's tcp_ settings",
-            "passfile" => ": set DCP_DATABASE_PASSWORD_FILE",
             "sslpassword" => ": the key must not be encrypted",
             "hostaddr" => ": dcp resolves the host's name",
             _ => SettingsTable.Find(name) is null ? "" : $": set {DcpVariables.GetVariableName(name)}",
@@ -85,8 +85,10 @@ internal sealed class UrlParameters
 
     private void Translate(string name, string value, Position? variablePosition)
     {
-        if (s_settingByParameter.TryGetValue(name, out var setting))
-            Settings.Add((name, setting, new(value, variablePosition ?? _at)));
+        if (s_tlsKeyByParameter.TryGetValue(name, out var key))
+            TlsKeys.Add((key, new(value, variablePosition ?? _at)));
+        else if (name == "connect_timeout")
+            Settings.Add((name, "server_connect_timeout", new(value, _at)));
         else if (DatabaseKeys.All.Any(known => known.Name == name))
             EntryKeys.Add((name, value));
         else if (name == "ssl" && value is not ("false" or "0" or "disable" or "allow" or "prefer"))
@@ -104,6 +106,18 @@ internal sealed class UrlParameters
         LibpqSecurity.GetVariable(parameter) is { } name && !_entries.HasFile && _entries.Variables.HasAny(name)
             ? new Position(name, 0)
             : null;
+
+    private void AddDefaultCertificate()
+    {
+        var mayHaveOtherCertificate =
+            _entries.HasFile || _entries.Variables.HasAny("DCP_SERVER_TLS_CERT_FILE", "SERVER_TLS_CERT_FILE");
+        if (mayHaveOtherCertificate)
+            return;
+        foreach (
+            var (name, file) in new LibpqLogin(_parameters, variable => _entries.Variables[variable]).FindCertificate()
+        )
+            _parameters[name] = file;
+    }
 
     private void CheckRootCertificate()
     {

@@ -4,12 +4,18 @@ namespace Dcp.Server.Config;
 internal static class VariableConfig
 {
     /// <param name="file">The configuration file that the variables add to; null for none.</param>
-    internal static VariableEntries Read(string? file, EnvironmentVariables variables, ProblemList problems)
+    internal static VariableEntries Read(
+        string? file,
+        EnvironmentVariables variables,
+        ProblemList problems,
+        bool isForLoginCheck = false
+    )
     {
         var mayUseImageVariables = variables.IsInContainer && !DcpVariables.SpecifiesDatabase(variables);
         VariableEntries entries = new(variables, problems)
         {
             HasFile = file is not null,
+            IsForLoginCheck = isForLoginCheck,
             ReplacesPgBouncerImage = mayUseImageVariables && Path.GetFileName(file) is null or "pgbouncer.ini",
         };
         if (file is null && !mayUseImageVariables)

@@ -20,6 +20,9 @@ internal sealed class VariableEntries(EnvironmentVariables variables, ProblemLis
     /// <summary>The variables add to a configuration file.</summary>
     internal bool HasFile { get; init; }
 
+    /// <inheritdoc cref="ConfigSource.IsForLoginCheck"/>
+    internal bool IsForLoginCheck { get; init; }
+
     /// <inheritdoc cref="DcpConfig.ReplacesPgBouncerImage"/>
     internal bool ReplacesPgBouncerImage { get; init; }
 
@@ -92,14 +95,17 @@ internal sealed class VariableEntries(EnvironmentVariables variables, ProblemLis
             _entries[(section, name)] = new IniEntry(section, name, value.Value, value.At);
     }
 
-    /// <summary>Adds an entry of [databases], without the keys that have no value.</summary>
-    internal void AddDatabase(string name, Position at, IEnumerable<(string Key, string? Value)> keys)
+    internal void AddDatabase(string name, Position at, IEnumerable<(string Key, string? Value)> keys) =>
+        Add(Sections.Databases, name, new(FormatPairs(keys), at));
+
+    /// <summary>The text of an entry of [databases], without the keys that have no value.</summary>
+    internal static string FormatPairs(IEnumerable<(string Key, string? Value)> keys)
     {
         var pairs =
             from key in keys
             where !string.IsNullOrEmpty(key.Value)
             select $"{key.Key}='{key.Value.Replace("'", "''", StringComparison.Ordinal)}'";
-        Add(Sections.Databases, name, new(string.Join(' ', pairs), at));
+        return string.Join(' ', pairs);
     }
 
     /// <summary>Adds a variable's lines to a section, as if they stood in a file.</summary>

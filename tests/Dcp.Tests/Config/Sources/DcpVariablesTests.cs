@@ -82,7 +82,7 @@ public sealed class DcpVariablesTests : IDisposable
     }
 
     [Theory]
-    [InlineData("postgresql://b:y@two/b", "two URLs differ in sslmode")]
+    [InlineData("postgresql://b:y@two/b?connect_timeout=3", "two URLs differ in connect_timeout")]
     [InlineData("postgresql://b:y@two/a?sslmode=require", "two URLs use the database name \"a\"")]
     [InlineData("postgresql://a:y@two/b?sslmode=require", "different passwords")]
     public void A_second_URL_cannot_silently_change_the_first(string secondUrl, string expected) =>

@@ -57,6 +57,21 @@ public sealed class UrlParametersTests : IDisposable
     }
 
     [Fact]
+    public void URLs_that_differ_in_TLS_keep_their_own_settings()
+    {
+        var config = LoadValid(
+            "DCP_COMMAND_LINE=postgres://u:x@db/a?sslrootcert=system\npostgres://u:x@db/b\npostgres://u:x@db/c?sslmode=disable"
+        );
+
+        Assert.Equal(
+            [(SslMode.VerifyFull, ""), (SslMode.Prefer, ""), (SslMode.Disable, "")],
+            config
+                .Entries.Select(entry => entry.Tls.ApplyTo(config.Pooler))
+                .Select(settings => (settings.ServerTlsSslMode, settings.ServerTlsCaFile))
+        );
+    }
+
+    [Fact]
     public void The_environment_does_not_weaken_a_file()
     {
         var file = _folder.Write("dcp.ini", "[pgbouncer]\nserver_tls_sslmode = verify-full");
@@ -97,7 +112,7 @@ public sealed class UrlParametersTests : IDisposable
 
     [Theory]
     [InlineData(
-        "hostaddr passfile keepalives keepalives_idle keepalives_interval keepalives_count tcp_user_timeout replication"
+        "hostaddr keepalives keepalives_idle keepalives_interval keepalives_count tcp_user_timeout replication"
     )]
     [InlineData("sslpassword sslsni sslcompression sslkeylogfile min_protocol_version max_protocol_version")]
     [InlineData("krbsrvname gsslib gssdelegation scram_client_key scram_server_key")]

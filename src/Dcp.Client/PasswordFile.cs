@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Dcp.Terminal;
+namespace Dcp.Client;
 
 /// <summary>
 /// Reads libpq's password file, which is <c>~/.pgpass</c> unless PGPASSFILE or <c>passfile</c> is set
@@ -8,7 +8,7 @@ namespace Dcp.Terminal;
 /// <c>host:port:database:user:password</c>, and the first match wins. A field of <c>*</c> matches anything, and a
 /// backslash escapes the next character.
 /// </summary>
-internal static class PasswordFile
+public static class PasswordFile
 {
     private const string PathVariable = "PGPASSFILE";
     private const UnixFileMode GroupAndOtherBits = (UnixFileMode)0b000_111_111;
@@ -18,22 +18,18 @@ internal static class PasswordFile
     /// </summary>
     private static readonly string[] s_defaultSocketDirectories = ["/tmp", "/var/run/postgresql", "/run/postgresql"];
 
-    /// <summary>The password file for these settings; null if none is set and there is no home directory.</summary>
-    public static string? GetPath(LibpqSettings settings)
-    {
-        if (settings["passfile"] is { Length: > 0 } passfile)
-            return passfile;
-        if (Environment.GetEnvironmentVariable(PathVariable) is { Length: > 0 } path)
-            return path;
-        var home = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
-        return home.Length == 0 ? null : Path.Combine(home, ".pgpass");
-    }
+    /// <summary>The password file; null if none is set and there is no home directory.</summary>
+    /// <param name="passfile">The connection parameter of that name.</param>
+    public static string? GetPath(string? passfile, Func<string, string?> getVariable) =>
+        (passfile ?? getVariable(PathVariable)) is { Length: > 0 } path
+            ? path
+            : LibpqLogin.FindInHome(".pgpass", getVariable);
 
     /// <summary>
     /// Returns the password, or null if the file is missing, is insecure or has no matching line.
     /// </summary>
     /// <param name="warn">Receives libpq's warning if the file exists but is ignored.</param>
-    public static string? Find(string path, LibpqSettings settings, Action<string> warn)
+    public static string? Find(string path, string host, int port, string database, string user, Action<string> warn)
     {
         try
         {
@@ -51,8 +47,7 @@ internal static class PasswordFile
                 return null;
             }
 
-            var (host, port) = settings.Hosts[0];
-            return Find(File.ReadLines(path), host, port, settings.Database, settings.User);
+            return Find(File.ReadLines(path), host, port, database, user);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
