@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Dcp.Client;
 using Dcp.Cluster;
 using Dcp.Cluster.Processes;
+using Dcp.Demo;
 using Dcp.Workload;
 using Dcp.Workload.Connections;
 using Dcp.Workload.Report;
@@ -11,6 +12,7 @@ using Dcp.Workload.Running.Comparing;
 using Dcp.Workload.Running.Workers;
 using Dcp.Workload.Sampling;
 using Dcp.Workload.Workloads;
+using Dcp.Workload.Workloads.Ledger;
 
 namespace Dcp.Lab.Experiment;
 
@@ -18,6 +20,10 @@ namespace Dcp.Lab.Experiment;
 /// An experiment's cluster and database, and the ways to reach them. The clients run in the lab's network, while this
 /// process stays outside, where it sees the processes of every host. Disposal removes whatever was created.
 /// </summary>
+/// <remarks>
+/// The user's database is compared outside the lab, through a local pooler. The cluster reaches it only through a
+/// relay, whose delay would lengthen every lease. A relay on both routes would still cost a small pool the most.
+/// </remarks>
 internal sealed class ExperimentSite(
     LabDirectory lab,
     ExperimentOptions options,
@@ -37,12 +43,13 @@ internal sealed class ExperimentSite(
 
     private readonly string _schema = $"dcp_experiment_{RandomNumberGenerator.GetHexString(8, lowercase: true)}";
     private OutsideDatabase? _outside;
+    private DemoPooler? _localPooler;
     private LabHosts? _hosts;
 
     internal LabHosts Hosts => _hosts ?? throw new InvalidOperationException("The lab has not started.");
 
     /// <summary>The URI by which this process reaches the workloads' tables.</summary>
-    internal string TablesUri => InSchema(DatabaseUri);
+    internal string TablesUri => InSchema(DatabaseUri, PostgresUri.Parse(DatabaseUri)["options"]);
 
     internal LabHost Holder =>
         Hosts.GetVipHolders() is [var holder] ? holder : throw new ClusterException("no single host holds the VIP");
@@ -52,7 +59,7 @@ internal sealed class ExperimentSite(
     private (int Pooler, int Dashboard, int? Database) Ports =>
         new LabPortForwarder(lab).Ports ?? throw new ClusterException($"lab '{lab.Name}' was removed");
 
-    private string ConsoleUri => GetLabUri($"127.0.0.1:{Ports.Pooler}", "pgbouncer");
+    private string ClusterConsoleUri => GetLabUri($"127.0.0.1:{Ports.Pooler}", "pgbouncer");
 
     internal async Task StartAsync(CancellationToken cancellation)
     {
@@ -65,6 +72,15 @@ internal sealed class ExperimentSite(
             log($"creating the schema {_schema} in {uri.WithoutPassword}");
             await ExecuteAsync($"CREATE SCHEMA {_schema}");
             _outside = new(lab, uri, dialect == Dialect.CockroachDb);
+            var flavor = dialect == Dialect.CockroachDb ? "flavor=cockroachdb" : "";
+            if (options.Rounds > 0)
+                _localPooler = await DemoPooler.StartAsync(
+                    uri,
+                    options.PoolSize,
+                    options.Clients,
+                    cancellation,
+                    flavor
+                );
         }
 
         LabBuilder builder = new(lab, new LabInfo(2, TokenMs, IsExperiment: true), log, clock)
@@ -92,8 +108,9 @@ internal sealed class ExperimentSite(
             Workers = options.Workers,
         };
         var isDirect = target == RunGroup.DirectTarget;
-        if (isDirect && _outside is not null)
-            return run;
+        var isFailover = workload == LedgerWorkload.WorkloadName;
+        if (_localPooler is not null && !isFailover)
+            return isDirect ? run : run with { Uri = InSchema(_localPooler.Uri) };
         var address = isDirect
             ? $"{Hosts.Database.PrimaryAddress}:{LabPlan.DatabasePort}"
             : $"{Hosts.Vip}:{LabPlan.PoolerPort}";
@@ -110,22 +127,16 @@ internal sealed class ExperimentSite(
             Run = run,
             DatabaseUri = DatabaseUri,
             DatabasePid = _outside is null ? Hosts.Database.FindPid() : null,
-            ConsoleUri = run.Target == RunGroup.DirectTarget ? null : ConsoleUri,
-            PoolerPid = Holder.FindPoolerPid(),
+            ConsoleUri = run.Target == RunGroup.DirectTarget ? null : _localPooler?.ConsoleUri ?? ClusterConsoleUri,
+            PoolerPid = _localPooler?.Pid ?? Holder.FindPoolerPid(),
         };
 
     /// <summary>Gives the next run new tables, and a database without the last run's sessions.</summary>
     internal async Task ResetAsync(string workload, Dictionary<string, string> size, CancellationToken cancellation)
     {
-        SimpleQuerySettings settings = new(
-            new IPEndPoint(IPAddress.Loopback, Ports.Pooler),
-            LabPlan.User,
-            "pgbouncer",
-            _outside?.ClientPassword,
-            "dcp experiment"
-        );
-        using (var console = await SimpleQueryClient.ConnectAsync(settings, cancellation))
-            await console.QueryAsync("RECONNECT", cancellation);
+        await CloseServersAsync(ClusterConsoleUri, cancellation);
+        if (_localPooler is not null)
+            await CloseServersAsync(_localPooler.ConsoleUri, cancellation);
         Dictionary<string, string> arguments = new(size) { [TableInitializer.FreshFlagName] = "true" };
         await new WorkloadSetup(clock).RunAsync(workload, TablesUri, arguments, new Progress<string>(), cancellation);
         if (_outside is null)
@@ -144,6 +155,8 @@ internal sealed class ExperimentSite(
 
     public async ValueTask DisposeAsync()
     {
+        if (_localPooler is not null)
+            await _localPooler.DisposeAsync();
         if (_hosts is not null)
         {
             log("removing the lab");
@@ -157,15 +170,30 @@ internal sealed class ExperimentSite(
         await ExecuteAsync($"DROP SCHEMA {_schema} CASCADE");
     }
 
-    private string GetLabUri(string address, string database) =>
-        $"postgresql://{LabPlan.User}{(_outside is null ? "" : $":{_outside.ClientPassword}")}@{address}/{database}";
+    private static async Task CloseServersAsync(string consoleUri, CancellationToken cancellation)
+    {
+        var uri = PostgresUri.Parse(consoleUri);
+        SimpleQuerySettings settings = new(
+            new IPEndPoint(IPAddress.Loopback, uri.Hosts[0].Port),
+            uri.Settings.Username!,
+            "pgbouncer",
+            uri["password"],
+            "dcp experiment"
+        );
+        using var console = await SimpleQueryClient.ConnectAsync(settings, cancellation);
+        await console.QueryAsync("RECONNECT", cancellation);
+    }
 
-    /// <summary>Keeps the workloads away from the user's tables. Both targets get the user's own options.</summary>
-    private string InSchema(string uri)
+    private string GetLabUri(string address, string database) =>
+        $"postgresql://{LabPlan.User}{(_outside is null ? "" : $":{_outside.ClientPassword}")}@{address}/{database}"
+        + "?sslmode=disable";
+
+    /// <summary>Keeps the workloads away from the user's tables. A pooler's entry has the user's options.</summary>
+    private string InSchema(string uri, string? userOptions = null)
     {
         if (_outside is null)
             return uri;
-        var startup = $"{PostgresUri.Parse(DatabaseUri)["options"]} -c search_path={_schema}".TrimStart();
+        var startup = $"{userOptions} -c search_path={_schema}".TrimStart();
         return $"{uri}{(uri.Contains('?', StringComparison.Ordinal) ? '&' : '?')}options={Uri.EscapeDataString(startup)}";
     }
 
