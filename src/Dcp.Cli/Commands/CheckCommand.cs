@@ -105,6 +105,7 @@ internal static class CheckCommand
                 .. await StartChecks.CheckAddressesAsync(config),
                 .. StartChecks.Run(config, path),
                 .. KeepAliveCheck.Check(config, path),
+                .. HostRoleCheck.Check(config),
                 .. queriesDatabases
                     ? await DatabaseChecks.RunAsync(config, path)
                     : ConnectionLimitCheck.Estimate(config),
