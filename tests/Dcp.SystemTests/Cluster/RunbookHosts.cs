@@ -48,14 +48,21 @@ internal sealed class RunbookHosts : IAsyncDisposable
     /// <summary>The node haN.</summary>
     internal DebianHost this[int node] => _nodes[node];
 
-    /// <summary>The manual's dcp.ini, with metrics, a log file, and timeouts for a busy test machine.</summary>
-    internal static string GetExampleConfig(string logFile) =>
-        $"[web]\nlisten = {NodeMetrics.Address}\n"
-        + Sample
-            .Parse("", ReadDocPage("high-availability.md"))
-            .First(sample => sample.Language == "ini")
-            .Text.Replace("pool_mode", $"logfile = {logFile}\npool_mode", StringComparison.Ordinal)
-        + "token = 10s\n";
+    /// <summary>
+    /// The packaged dcp.ini with the manual's changes, and with metrics, a log file, and timeouts for a busy machine.
+    /// </summary>
+    internal static string GetExampleConfig(string logFile)
+    {
+        // The comments have apostrophes, and the tests put the text between single quotes.
+        var packagedLines = File.ReadLines(Path.Combine(DcpBinary.Root, "packaging", "files", "dcp.ini"))
+            .Where(line => !line.StartsWith(';'));
+        var pooler = string.Join('\n', packagedLines)
+            .Replace("@CONF@", "/etc/dcp", StringComparison.Ordinal)
+            .Replace("* = host=127.0.0.1", "app = host=10.0.0.11", StringComparison.Ordinal)
+            .Replace("listen_addr = localhost", "listen_addr = *", StringComparison.Ordinal);
+        var cluster = Sample.Parse("", ReadDocPage("high-availability.md")).First(sample => sample.Language == "ini");
+        return $"[web]\nlisten = {NodeMetrics.Address}\n{pooler}\nlogfile = {logFile}\n{cluster.Text}token = 10s\n";
+    }
 
     internal static async Task<RunbookHosts> StartAsync(string release = "bookworm")
     {

@@ -1,6 +1,7 @@
 using System.Text;
 using Dcp.Cluster;
 using Dcp.Cluster.Agents;
+using Dcp.Cluster.Config;
 using Dcp.Cluster.Distribution;
 using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Provisioning;
@@ -364,18 +365,27 @@ public sealed class DistributionTests : IDisposable
     }
 
     [Fact]
-    public void The_manuals_cluster_starts_from_the_packaged_settings()
+    public void The_manuals_cluster_extends_the_packaged_file_and_the_production_guides()
     {
-        var example = Sample
-            .Parse("", Repository.Read("docs/high-availability.md"))
-            .First(sample => sample.Language == "ini");
-        var packagedLines = Repository
+        var section = ReadExample("docs/high-availability.md");
+        var packaged = Repository
             .Read("packaging/files/dcp.ini")
-            .Replace("@CONF@", "/etc/dcp", StringComparison.Ordinal)
+            .Replace("listen_addr = localhost", "listen_addr = *", StringComparison.Ordinal);
+        // The guide's certificates do not exist here.
+        var production = ReadExample("docs/production.md")
             .Split('\n')
-            .Where(line => line is [>= 'a' and <= 'z', ..]);
+            .Where(line => !line.Contains("_tls_", StringComparison.Ordinal));
 
-        Assert.Equal(["listen_addr = localhost"], packagedLines.Except(example.Text.Split('\n')));
+        Assert.Equal(["[cluster]"], section.Split('\n').Where(line => line.StartsWith('[')));
+        Assert.All([packaged, string.Join('\n', production)], file =>
+        {
+            var (config, problems) = ConfigLoader.LoadText(file + section, "dcp.ini");
+            Assert.True(config is not null, string.Join('\n', problems));
+            Assert.Empty(ClusterConfigReader.Read(config).Problems);
+        });
+
+        static string ReadExample(string page) =>
+            Sample.Parse(page, Repository.Read(page)).First(sample => sample.Language == "ini").Text;
     }
 
     private IReadOnlyList<string> Install(int version, ConfigSet set) =>
