@@ -16,10 +16,11 @@ internal static partial class ManualTopics
     /// <summary>Pages with reference tables, which come first in search results.</summary>
     private static readonly string[] s_referencePages = ["settings", "show", "messages", "metrics", "limits"];
 
-    /// <summary>Aliases of pages: their names in earlier releases, and two for the index.</summary>
+    /// <summary>Aliases of pages: their names in earlier releases, and those of the index.</summary>
     private static readonly Dictionary<string, string> s_aliases = new()
     {
         ["manual"] = IndexPage,
+        ["readme"] = IndexPage,
         ["topics"] = IndexPage,
         ["balancing"] = "load-balancing",
         ["cluster-at-night"] = "cluster-runbook",
