@@ -11,7 +11,10 @@ namespace Dcp.SystemTests.Docs;
 /// </summary>
 public sealed class SampleRunTests
 {
-    /// <summary>More clients than max_client_conn's default, which the README's file must raise.</summary>
+    /// <summary>The other pages use the dcp that this one starts.</summary>
+    private const string FirstPage = "docs/concepts.md";
+
+    /// <summary>More clients than max_client_conn's default, which the first page's file must raise.</summary>
     private const string ManyClientsCommand =
         "PGPASSWORD=secret pgbench -n -c 120 -t 1 -f <(echo 'select 1') -h 127.0.0.1 -p 6432 -U app app";
 
@@ -55,7 +58,7 @@ public sealed class SampleRunTests
                 script.AppendLine("ln -s $DCP dcp");
             foreach (var sample in samples)
                 script.AppendLine($"place={sample.Location}").AppendLine(GetCommands(sample));
-            if (name == "README.md")
+            if (name == FirstPage)
                 script
                     .AppendLine("sed 's:userlist.txt:/etc/dcp/&:' dcp.ini >/etc/dcp/dcp.ini")
                     .AppendLine(ManyClientsCommand);
@@ -68,20 +71,18 @@ public sealed class SampleRunTests
     private static string ReadPage(string page) =>
         File.ReadAllText(page).Replace("SHA-256$HASH", $"SHA-256${new string('0', 64)}", StringComparison.Ordinal);
 
-    /// <summary>The README first: the guides use the dcp that it starts.</summary>
     private static IEnumerable<string> GetPages() =>
-        [
-            Path.Combine(DcpBinary.Root, "README.md"),
-            .. Directory
-                .EnumerateFiles(Path.Combine(DcpBinary.Root, "docs"), "*.md", SearchOption.AllDirectories)
-                .Order(StringComparer.Ordinal),
-        ];
+        Directory
+            .EnumerateFiles(Path.Combine(DcpBinary.Root, "docs"), "*.md", SearchOption.AllDirectories)
+            .Append(Path.Combine(DcpBinary.Root, "README.md"))
+            .Order(StringComparer.Ordinal)
+            .Prepend(Path.Combine(DcpBinary.Root, FirstPage))
+            .Distinct(StringComparer.Ordinal);
 
     private static string GetCommands(Sample sample) =>
         sample switch
         {
-            { Language: "sh", Mark: "serves" } =>
-                $"stop_serving\n{{\n{sample.Text}}} >>$SCRATCH/log/serve 2>&1 &\nserving=$!\nwait_for 6432",
+            { Language: "sh", Mark: "serves" } => $"{{\n{sample.Text}}} >>$SCRATCH/log/serve 2>&1 &\nwait_for 6432",
             { Language: "sh" } => sample.Text,
             { Mark: "added to the file above" } =>
                 $"cat >>sample.ini <<'END OF SAMPLE'\n{sample.Text}END OF SAMPLE\ncheck_file sample.ini",

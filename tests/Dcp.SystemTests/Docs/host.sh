@@ -73,13 +73,6 @@ wait_for() {
     return 1
 }
 
-# stop_serving: ends the dcp of an earlier sample, so that the next one gets its port.
-stop_serving() {
-    [ -n "${serving:-}" ] || return 0
-    dcp admin 'host=/tmp port=6432 user=pgbouncer' SHUTDOWN
-    wait "$serving"
-}
-
 query() { psql -X -q -v ON_ERROR_STOP=1 -h 127.0.0.1 "$@"; }
 wait_for 5432
 until query -U postgres -c 'select 1' >/dev/null 2>&1; do sleep 0.05; done

@@ -4,7 +4,7 @@ using Dcp.Tests.Conventions;
 
 namespace Dcp.SystemTests.Hosting;
 
-/// <summary>Runs the README's first examples unchanged, except for the ports.</summary>
+/// <summary>Runs the examples of the README and of concepts.md unchanged, except for the ports.</summary>
 [Trait("Category", "Smoke")]
 public sealed class ReadmeTests(PostgresFixture postgres)
 {
@@ -14,15 +14,21 @@ public sealed class ReadmeTests(PostgresFixture postgres)
         await using (var admin = await postgres.ConnectAsync(user: Users.Admin))
             await admin.ExecuteAsync("create role app login password 'secret'");
         var port = Ports.Reserve();
-        var blocks = await ReadCodeBlocksAsync(port);
-        await using (var poolerFromUrl = await ServeAsync(blocks[0], port))
-            Assert.Contains("(1 row)", await RunBlockAsync(blocks[1]), StringComparison.Ordinal);
+        var readme = ReadPage("README.md", port);
+        var serve = readme.Split('\n').Single(line => line.StartsWith("./dcp serve ", StringComparison.Ordinal));
+        var psql = readme.Split('`').Single(code => code.StartsWith("psql ", StringComparison.Ordinal));
+        await using (var poolerFromUrl = await ServeAsync(serve, port))
+            Assert.Contains("(1 row)", await RunBlockAsync($"echo 'select 1' | {psql}"), StringComparison.Ordinal);
 
         port = Ports.Reserve();
-        blocks = await ReadCodeBlocksAsync(port);
-        await using var poolerFromFile = await ServeAsync(blocks[2], port);
-        Assert.Contains("(1 row)", await RunBlockAsync(blocks[1]), StringComparison.Ordinal);
-        Assert.Contains(" cl_waiting ", await RunBlockAsync(blocks[3]), StringComparison.Ordinal);
+        var blocks = Sample
+            .Parse("", ReadPage("docs/concepts.md", port))
+            .Where(sample => sample.Language == "sh")
+            .ToList();
+        await using var poolerFromFile = await ServeAsync(blocks[0].Text, port);
+        var output = await RunBlockAsync(blocks[1].Text);
+        Assert.Contains("(1 row)", output, StringComparison.Ordinal);
+        Assert.Contains(" cl_waiting ", output, StringComparison.Ordinal);
     }
 
     private static Task<PoolerProcess> ServeAsync(string block, int port)
@@ -47,23 +53,8 @@ public sealed class ReadmeTests(PostgresFixture postgres)
     private static async Task<string> RunBlockAsync(string block) =>
         (await Tool.RunAsync("/bin/sh", ["-e", "-c", block])).EnsureSuccess().Output;
 
-    private async Task<IReadOnlyList<string>> ReadCodeBlocksAsync(int port)
-    {
-        var text = await File.ReadAllTextAsync(
-            Path.Combine(DcpBinary.Root, "README.md"),
-            TestContext.Current.CancellationToken
-        );
-        return
-        [
-            .. Sample
-                .Parse("README.md", text)
-                .Where(sample => sample is { Language: "sh", SkipReason: null })
-                .Select(sample => sample.Text)
-                .Select(block =>
-                    block
-                        .Replace("5432", postgres.Port.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal)
-                        .Replace("6432", port.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal)
-                ),
-        ];
-    }
+    private string ReadPage(string page, int port) =>
+        File.ReadAllText(Path.Combine(DcpBinary.Root, page))
+            .Replace("5432", postgres.Port.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal)
+            .Replace("6432", port.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal);
 }
