@@ -1,15 +1,18 @@
 """Shared by the bench scripts: starts a temporary PostgreSQL server and a pooler, and runs a test suite on both."""
 import argparse
+import contextlib
 import json
 import os
 import shutil
 import signal
 import socket
+import statistics
 import subprocess
 import sys
 import tempfile
 import time
 import xml.etree.ElementTree as xml
+from pathlib import Path
 
 ROOT = os.path.dirname(os.path.dirname(os.path.realpath(__file__)))
 USER = "driver_tests"
@@ -29,6 +32,23 @@ def free_port():
 def fail(message):
     print(message, file=sys.stderr)
     sys.exit(2)
+
+
+def positive(text):
+    if not text.isdecimal() or int(text) == 0:
+        raise argparse.ArgumentTypeError(f"expected a whole number above 0, not {text!r}")
+    return int(text)
+
+
+def executable(text):
+    if not (path := shutil.which(text)):
+        raise argparse.ArgumentTypeError(f"{text} is not an executable")
+    return os.path.abspath(path)
+
+
+def spread(values, digits=2):
+    """Formats the median and the range."""
+    return f"{statistics.median(values):.{digits}f} ({min(values):.{digits}f}-{max(values):.{digits}f})"
 
 
 def run(command, **more):
@@ -59,6 +79,10 @@ class Server:
                 time.sleep(0.1)
         fail(f"{command[0]} did not start listening within a minute")
 
+    def cpu_seconds(self) -> float:
+        fields = Path(f"/proc/{self.process.pid}/stat").read_text().rsplit(")", 1)[1].split()
+        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
     def stop(self, how=signal.SIGINT):
         self.running.remove(self)
         self.process.send_signal(how)
@@ -67,6 +91,23 @@ class Server:
         except subprocess.TimeoutExpired:
             self.process.kill()
             self.process.wait()
+
+
+@contextlib.contextmanager
+def server_directories(count):
+    """Yields temporary directories that servers can write to. Stops all servers afterwards, even after SIGTERM."""
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(2))
+    directories = [Path(tempfile.mkdtemp(prefix="dcp-bench-")) for _ in range(count)]
+    try:
+        if account():
+            for directory in directories:
+                shutil.chown(directory, "postgres")
+        yield directories
+    finally:
+        for server in Server.running[::-1]:
+            server.stop(signal.SIGQUIT)
+        for directory in directories:
+            shutil.rmtree(directory, ignore_errors=True)
 
 
 def postgres_program(name):

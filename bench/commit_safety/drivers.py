@@ -8,7 +8,6 @@ from pathlib import Path
 
 from suites import ROOT, fail, run
 
-from . import pgjdbc
 from .workload import SCRIPTS, WITH_SAVEPOINTS, Program
 
 SOURCES, BUILT = Path(__file__).with_name("workers"), Path(ROOT, "artifacts", "commit-safety")
@@ -62,7 +61,8 @@ def install_java() -> None:
     jar = BUILT / "pgjdbc.jar"
     if not jar.exists():
         require(f"pgjdbc as {jar}", "apt-get", "--version")
-        pgjdbc.download(jar)
+        # Debian's stable releases lack the versions that send BEGIN as a request of its own.
+        run([f"{ROOT}/bench/fetch", "pgjdbc", str(BUILT)])
     if is_outdated("Worker.class", SOURCES / "Worker.java"):
         run(["javac", "-cp", CLASS_PATH, "-d", str(BUILT), str(SOURCES / "Worker.java")])
 
