@@ -17,7 +17,7 @@ public sealed class ReleaseTests
         unset SOURCE_DATE_EPOCH
         export GIT_CONFIG_GLOBAL=/dev/null GIT_COMMITTER_DATE=2027-01-02T03:04:05Z
         echo '<Version>1.2.3</Version>' >Directory.Build.props
-        printf '## Next\n- One change.\n' >CHANGELOG.md
+        printf '## Unreleased\n- One change.\n' >CHANGELOG.md
         git init -q && git add -A && git -c user.name=test -c user.email=test@example.org commit -qm one
 
         """;
@@ -48,6 +48,7 @@ public sealed class ReleaseTests
     [Fact]
     public async Task The_bill_of_materials_has_the_linked_packages_and_the_chart_has_the_version()
     {
+        Prerequisites.RequirePackages("gcc", "libc6-dev");
         using SharedTempDirectory checkout = new();
 
         var lines = await RunAsync(
@@ -89,7 +90,9 @@ public sealed class ReleaseTests
             git config user.name test && git config user.email test@example.org
             printf '## 1.3.0\n- One change.\n' >CHANGELOG.md
             printf '#!/bin/sh\necho "$3"\n[ "$3" != "$FAILING" ]\n' >test
-            chmod 755 test && git add -A && git commit -qm two
+            mkdir bench && printf '#!/bin/sh\necho gate\n[ gate != "$FAILING" ]\n' >bench/gate
+            chmod 755 test bench/gate && git add -A && git commit -qm two
+            FAILING=gate ./package release 1.3.0 | xargs
             FAILING=system ./package release 1.3.0 | xargs
             FAILING=slow ./package release 1.3.0 | xargs
             echo more >>LICENSE && git commit -qam three
@@ -98,7 +101,42 @@ public sealed class ReleaseTests
             """
         );
 
-        Assert.Equal(["checks unit system", "system slow", "checks unit"], lines);
+        Assert.Equal(["checks unit gate", "gate system", "system slow", "checks unit"], lines);
+    }
+
+    [Fact]
+    public async Task Missing_prerequisites_are_reported_together_before_the_build()
+    {
+        using SharedTempDirectory checkout = new();
+
+        var lines = await RunAsync(
+            checkout,
+            """
+            printf '#!/bin/sh\necho compiling\n' >dcp && chmod 755 dcp
+            mkdir broken && ln -s /bin/false broken/clang
+            sed -i s/busybox:busybox/absent:busybox/ packaging/image/root
+            PATH=$PWD/broken:$PATH ./package tar image 2>&1 || echo "status $?"
+            """
+        );
+
+        Assert.Collection(
+            lines,
+            line => Assert.EndsWith("(apt-get install gcc libc6-dev)", line, StringComparison.Ordinal),
+            line => Assert.EndsWith("(apt-get install busybox)", line, StringComparison.Ordinal),
+            line => Assert.Contains("nothing was built", line, StringComparison.Ordinal),
+            line => Assert.Equal("status 3", line)
+        );
+    }
+
+    [Fact]
+    public async Task The_test_classes_of_the_gate_exist()
+    {
+        var classes = (
+            await Tool.RunAsync(Path.Combine(DcpBinary.Root, "bench", "gate"), ["--classes"])
+        ).EnsureSuccess();
+
+        Assert.NotEmpty(classes.Lines);
+        Assert.All(classes.Lines, name => Assert.NotNull(Type.GetType(name)));
     }
 
     [Fact]
