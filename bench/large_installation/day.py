@@ -34,6 +34,8 @@ class Day:
     def phases(self) -> Iterator[tuple[str, Callable[[], None]]]:
         yield "empty", self.rest
         yield "clients arrive", lambda: self.arrive(self.options.clients)
+        if self.options.entries > 1:
+            yield "catalogs load", self.load_catalogs
         yield "quiet", self.rest
         yield "all clients work", self.work_all
         yield "churn", lambda: self.churn(self.options.seconds)
@@ -58,6 +60,13 @@ class Day:
         for _ in range(count):
             self.clients.append(self.pooler.connect("app", next(self.numbers)))
             self.clients[-1].batch(self.parses)
+
+    def load_catalogs(self) -> None:
+        """Gives each further entry a client that stays, and whose first query makes dcp read the catalog."""
+        self.residents = [self.pooler.connect(f"app{n}") for n in range(1, self.options.entries)]
+        for client in self.residents:
+            client.query("SELECT count(*) FROM items")
+        self.rest()
 
     def work(self) -> None:
         names = [f"S_{self.random.randrange(self.options.statements)}" for _ in range(2)]

@@ -1,7 +1,6 @@
 """The pooler under test."""
 
 import argparse
-import os
 import re
 import ssl
 from pathlib import Path
@@ -18,6 +17,7 @@ class Pooler:
         lines = [
             "[databases]",
             f"app = host=127.0.0.1 port={database_port} dbname=postgres",
+            *(f"app{n} = host=127.0.0.1 port={database_port} dbname=postgres" for n in range(1, options.entries)),
             f"bystander = host=127.0.0.1 port={database_port} dbname=template1 pool_size={options.reactors}",
             "[pgbouncer]",
             "listen_addr = 127.0.0.1",
@@ -54,8 +54,7 @@ class Pooler:
         old.stop()
 
     def cpu_seconds(self) -> float:
-        fields = Path(f"/proc/{self.server.process.pid}/stat").read_text().rsplit(")", 1)[1].split()
-        return self.earlier_cpu + (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        return self.earlier_cpu + self.server.cpu_seconds()
 
     def megabytes(self) -> float:
         status = Path(f"/proc/{self.server.process.pid}/status").read_text()
