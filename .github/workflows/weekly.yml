@@ -1,0 +1,59 @@
+# Runs the checks that take too long for a pull request, and shows that the benchmarks still work.
+name: weekly
+
+on:
+  schedule:
+    - cron: "17 3 * * 1"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  check:
+    name: ${{ matrix.name }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - name: gate
+            command: bench/gate
+          - name: test
+            command: ./test --slow
+          - name: bench
+            command: bench/all --tiny
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    container:
+      # The oldest supported C library. The tests make namespaces, and need a process 1 that reaps orphans.
+      image: debian:12
+      options: --privileged --init
+      # The applications need overlay mounts, which cannot write to the container's own overlay.
+      volumes:
+        - /tmp
+    steps:
+      - name: Install the build tools
+        run: |
+          apt-get update
+          apt-get --yes --no-install-recommends install bzip2 ca-certificates curl gcc git libc6-dev libicu72 xz-utils
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: ${{ matrix.command }}
+      - uses: actions/upload-artifact@v4
+        if: ${{ !cancelled() }}
+        with:
+          name: ${{ matrix.name }}
+          path: artifacts/${{ matrix.name }}
