@@ -52,6 +52,18 @@ public sealed class UrlLoginTests(TlsDatabase database) : IClassFixture<TlsDatab
     }
 
     [Fact]
+    public async Task A_workload_names_the_key_that_it_cannot_load()
+    {
+        WriteHome();
+        var url = $"{GetUrl(TlsDatabase.CertificateUser)}&sslkey={_home["one.sql"]}";
+
+        var result = await RunAsync(await DcpBinary.GetPathAsync(), "workload", "init", "ledger", "--uri", url);
+
+        Assert.Equal(3, result.ExitCode);
+        Assert.Matches("cannot load .*postgresql.crt or .*one.sql", result.Error);
+    }
+
+    [Fact]
     public async Task Serve_lends_its_certificate_only_to_clients_with_the_chosen_password()
     {
         var (certificate, key) = database.Certificates.Issue(TlsDatabase.CertificateUser);

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Dcp.Terminal;
 using Dcp.Workload.Workloads;
 using Npgsql;
@@ -42,6 +43,12 @@ internal sealed class ConnectionFactory : IAsyncDisposable
                 )
             {
                 // As in libpq, an unavailable host is skipped, but any other error from a server is final.
+            }
+            catch (Exception e) when (e is CryptographicException or UnauthorizedAccessException)
+            {
+                // Npgsql reads these files at each handshake, and does not wrap their errors.
+                string?[] files = [_uri["sslcert"], _uri["sslkey"], _uri.Libpq.RootCertificate];
+                throw new NpgsqlException($"cannot load {string.Join(" or ", files.OfType<string>())}: {e.Message}");
             }
         }
     }
