@@ -19,7 +19,7 @@ public sealed class TransactionRunnerTests
     };
 
     private readonly AutoAdvancingTime _time = new();
-    private readonly WorkerStatistics _statistics = new(["pay"]);
+    private readonly WorkerStatistics _statistics = new(["pay"], TimeProvider.System);
     private int _attempts;
 
     [Theory]
@@ -28,7 +28,7 @@ public sealed class TransactionRunnerTests
     public async Task A_retryable_transaction_is_retried_until_it_succeeds(string sqlState)
     {
         var outcome = await RunAsync(sqlState, failures: 2);
-        var report = _statistics.Drain(0);
+        var report = _statistics.Drain();
 
         Assert.Equal(TransactionOutcome.Succeeded, outcome);
         Assert.Equal(3, _attempts);
@@ -41,7 +41,7 @@ public sealed class TransactionRunnerTests
     public async Task A_transaction_s_latency_spans_all_attempts()
     {
         await RunAsync("40001", failures: 2);
-        var latencyMs = LatencyHistogram.FromBase64(_statistics.Drain(0).Latencies["pay"]).MaxMs;
+        var latencyMs = LatencyHistogram.FromBase64(_statistics.Drain().Latencies["pay"]).MaxMs;
 
         var waitedMs = _time.Waits.Sum(w => w.TotalMilliseconds);
         Assert.InRange(latencyMs, waitedMs * 0.999, waitedMs * 1.001);
@@ -64,7 +64,7 @@ public sealed class TransactionRunnerTests
     public async Task After_the_last_retry_the_error_is_counted()
     {
         var outcome = await RunAsync("40001", failures: 100);
-        var report = _statistics.Drain(0);
+        var report = _statistics.Drain();
 
         Assert.NotEqual(TransactionOutcome.Succeeded, outcome);
         Assert.Equal(4, _attempts);
@@ -94,7 +94,7 @@ public sealed class TransactionRunnerTests
     public async Task Other_errors_are_not_retried(string sqlState)
     {
         await RunAsync(sqlState, failures: 1);
-        var report = _statistics.Drain(0);
+        var report = _statistics.Drain();
 
         Assert.Equal(1, _attempts);
         Assert.Equal(0, report.Retries);
@@ -116,7 +116,7 @@ public sealed class TransactionRunnerTests
         var outcome = await RunAsync(_ => throw new NpgsqlException("oh", new IOException("reset by peer")));
 
         Assert.Equal(TransactionOutcome.ConnectionLost, outcome);
-        Assert.Equal([new ErrorCount("pay", "-----", 1, "reset by peer")], _statistics.Drain(0).Errors);
+        Assert.Equal([new ErrorCount("pay", "-----", 1, "reset by peer")], _statistics.Drain().Errors);
     }
 
     [Theory]
@@ -136,11 +136,11 @@ public sealed class TransactionRunnerTests
     public async Task A_step_that_is_skipped_is_counted_apart_and_has_no_latency()
     {
         Assert.Equal(TransactionOutcome.Succeeded, await RunAsync((Func<int, Task>?)null));
-        var report = _statistics.Drain(0);
+        var report = _statistics.Drain();
 
         Assert.Empty(report.Latencies);
         Assert.Equal(1, report.Skipped["pay"]);
-        Assert.Empty(_statistics.Drain(1).Skipped);
+        Assert.Empty(_statistics.Drain().Skipped);
     }
 
     [Fact]
@@ -148,7 +148,7 @@ public sealed class TransactionRunnerTests
     {
         await RunAsync(_ => Task.CompletedTask, lag: TimeSpan.FromSeconds(3));
 
-        Assert.InRange(LatencyHistogram.FromBase64(_statistics.Drain(0).Latencies["pay"]).MaxMs, 3000, 3010);
+        Assert.InRange(LatencyHistogram.FromBase64(_statistics.Drain().Latencies["pay"]).MaxMs, 3000, 3010);
     }
 
     [Fact]
@@ -170,7 +170,7 @@ public sealed class TransactionRunnerTests
             await RunAsync(a => a == 1 ? throw CreateError("40001") : Task.CompletedTask, isMeasured: false)
         );
         await RunAsync(_ => throw CreateError("23505"), isMeasured: false);
-        var report = _statistics.Drain(0);
+        var report = _statistics.Drain();
 
         Assert.Empty(report.Latencies);
         Assert.Empty(report.Errors);

@@ -24,6 +24,7 @@ internal sealed class RunAggregate
     private readonly ErrorTally _errors = new();
     private readonly int[] _openConnectionsByWorker;
     private readonly List<PhaseTotals> _schedulePhases = [];
+    private readonly List<DateTimeOffset> _workerEnds = [];
     private long _retries;
     private long _reconnects;
     private ClientLosses? _losses;
@@ -120,6 +121,8 @@ internal sealed class RunAggregate
             }
 
             _losses = ClientLosses.Sum([_losses, report.Losses]);
+            if (report.End is { } end)
+                _workerEnds.Add(end);
             _retries += report.Retries;
             _reconnects += report.Reconnects;
 
@@ -188,10 +191,12 @@ internal sealed class RunAggregate
         }
     }
 
-    public RunResult ToResult(DateTimeOffset end, string serverVersion, string? partialReason)
+    /// <param name="now">The run's end if a worker was lost. Otherwise the workers' own times count.</param>
+    public RunResult ToResult(DateTimeOffset now, string serverVersion, string? partialReason)
     {
         lock (_gate)
         {
+            var end = _workerEnds.Count == _plan.Workers ? _workerEnds.Max() : now;
             return new RunResult
             {
                 RunName = _plan.GetRunName(_measuredFrom),

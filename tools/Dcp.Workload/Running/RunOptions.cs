@@ -98,7 +98,7 @@ internal sealed record RunOptions
     /// <summary>Starts the worker processes; null launches this executable.</summary>
     public IWorkerLauncher? Launcher { get; init; }
 
-    /// <summary>Maximum concurrent connection attempts across all workers.</summary>
+    /// <summary>Maximum concurrent connection attempts across all workers, except those of lost clients.</summary>
     public int MaxConcurrentOpens { get; init; } = 32;
 
     /// <summary>Timeout for opening all connections before the first cycle.</summary>

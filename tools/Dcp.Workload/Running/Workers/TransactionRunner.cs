@@ -65,7 +65,7 @@ internal sealed class TransactionRunner(
             }
 
             if (isMeasured)
-                statistics.Errors.Add(transaction.Name, error);
+                statistics.RecordError(transaction.Name, error);
             if (error.IsFatalToRun)
                 throw new ExternalFailureException(DescribeError(transaction, error));
             return connection.Connection.State == ConnectionState.Open

@@ -118,7 +118,8 @@ internal sealed class WorkerClient : IAsyncDisposable
 
     private async Task<bool> TryOpenAsync(CancellationToken stop)
     {
-        _connection = await _context.TryOpenAsync(stop);
+        // Real clients do not wait for each other after an outage, and a queue here would count as part of it.
+        _connection = await (IsLost ? _context.TryOpenAsync(stop) : _context.TryOpenInTurnAsync(stop));
         if (_context.Settings.ConnectionLifetime is TimeSpan lifetime)
         {
             var seconds = lifetime.TotalSeconds * (0.8 + (0.4 * _random.NextDouble()));
@@ -141,7 +142,9 @@ internal sealed class WorkerClient : IAsyncDisposable
                 !IsDone && !stop.IsCancellationRequested && _context.GetTimeUntilActive(_clientNumber) == TimeSpan.Zero
             )
             {
-                if (await RunCycleAsync(connection, stop, abandonToken) == TransactionOutcome.ConnectionLost)
+                var outcome = await RunCycleAsync(connection, stop, abandonToken);
+                _context.RecordCycleEnd();
+                if (outcome == TransactionOutcome.ConnectionLost)
                 {
                     if (_context.IsMeasuring)
                         _context.Statistics.RecordReconnect();

@@ -25,6 +25,7 @@ internal sealed class WorkerContext(
     private readonly CancellationTokenSource _failureSource = new();
     private readonly SemaphoreSlim _connectSlots = new(Math.Max(1, settings.OpeningAtOnce / settings.Workers));
     private long _lastSuccessAt = time.GetTimestamp();
+    private long _lastCycleEndTicks;
     private bool _hasStarted;
     private string? _failure;
 
@@ -42,6 +43,10 @@ internal sealed class WorkerContext(
 
     /// <summary>The time when new cycles were stopped; null while running, or if all cycles completed.</summary>
     public DateTimeOffset? EndedAt { get; private set; }
+
+    /// <summary>The end of the latest cycle, whatever its outcome; null before the first.</summary>
+    public DateTimeOffset? LastCycleEnd =>
+        Volatile.Read(ref _lastCycleEndTicks) is > 0 and var ticks ? new(ticks, TimeSpan.Zero) : null;
 
     public IWorkloadRun Run => run;
 
@@ -78,6 +83,7 @@ internal sealed class WorkerContext(
     public void Begin(DateTimeOffset start)
     {
         MeasuredFrom = start + settings.WarmUp;
+        statistics.Begin(MeasuredFrom);
         RatePeriods = [.. CreateRatePeriods(start)];
         _hasStarted = true;
         RecordSuccess();
@@ -117,6 +123,8 @@ internal sealed class WorkerContext(
     /// <summary>Records the time after which no cycle starts.</summary>
     public void RecordEnd(DateTimeOffset now) => EndedAt = now;
 
+    public void RecordCycleEnd() => Volatile.Write(ref _lastCycleEndTicks, time.GetUtcNow().UtcTicks);
+
     /// <summary>Records a success, which shows that the database is reachable.</summary>
     public void RecordSuccess() => Volatile.Write(ref _lastSuccessAt, time.GetTimestamp());
 
@@ -127,11 +135,24 @@ internal sealed class WorkerContext(
             _failureSource.Cancel();
     }
 
-    /// <summary>Waits for a turn to connect, then opens a connection and times it.</summary>
+    /// <summary>As <see cref="TryOpenAsync"/>, but only a few clients connect at a time.</summary>
+    public async Task<WorkloadConnection?> TryOpenInTurnAsync(CancellationToken stop)
+    {
+        await _connectSlots.WaitAsync(stop);
+        try
+        {
+            return await TryOpenAsync(stop);
+        }
+        finally
+        {
+            _connectSlots.Release();
+        }
+    }
+
+    /// <summary>Opens a connection and times it.</summary>
     /// <returns>Null if the attempt failed, which is counted as an error.</returns>
     public async Task<WorkloadConnection?> TryOpenAsync(CancellationToken stop)
     {
-        await _connectSlots.WaitAsync(stop);
         try
         {
             var startedAt = time.GetTimestamp();
@@ -146,10 +167,6 @@ internal sealed class WorkerContext(
             RecordConnectError(DatabaseError.From(e));
             return null;
         }
-        finally
-        {
-            _connectSlots.Release();
-        }
     }
 
     public void Dispose()
@@ -160,7 +177,7 @@ internal sealed class WorkerContext(
 
     private void RecordConnectError(DatabaseError error)
     {
-        statistics.Errors.Add(OperationNames.Connect, error);
+        statistics.RecordError(OperationNames.Connect, error);
         var timeout = _hasStarted ? UnreachableTimeout : InitialConnectTimeout;
         if (time.GetElapsedTime(Volatile.Read(ref _lastSuccessAt)) <= timeout)
             return;

@@ -49,7 +49,7 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
             settings,
             connectionFactory,
             run,
-            new WorkerStatistics(workload.GetEnabledOperations(arguments)),
+            new WorkerStatistics(workload.GetEnabledOperations(arguments), time),
             time
         );
         List<WorkerClient> clients = [];
@@ -91,29 +91,23 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         {
             // Wait for all workers. Otherwise these clients could take the last connection, which another worker needs
             // for its probe.
-            await SendReportAsync(context.Statistics.Drain(WorkerReport.BeforeStart));
+            await SendReportAsync(context.Statistics.Drain());
             await commands.OpenRequested;
             if (context.Settings.OpensFirst)
             {
                 var openTask = Task.WhenAll(clients.Select(c => c.OpenAsync(stop.Token)));
                 while (!await CompletesWithinAsync(openTask, ReportInterval))
-                    await SendReportAsync(context.Statistics.Drain(WorkerReport.BeforeStart));
+                    await SendReportAsync(context.Statistics.Drain());
                 await openTask;
             }
 
-            await SendReportAsync(context.Statistics.Drain(WorkerReport.BeforeStart) with { Opened = true });
+            await SendReportAsync(context.Statistics.Drain() with { Opened = true });
             context.Begin(await commands.StartTime);
             return true;
         }
         catch (OperationCanceledException)
         {
-            await SendReportAsync(
-                context.Statistics.Drain(WorkerReport.BeforeStart) with
-                {
-                    Failure = context.Failure,
-                    Final = true,
-                }
-            );
+            await SendReportAsync(context.Statistics.Drain() with { Failure = context.Failure, Final = true });
             foreach (var client in clients)
                 await client.DisposeAsync();
             return false;
@@ -138,7 +132,7 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         using var stopRegistration = stop.Token.Register(() => context.RecordEnd(time.GetUtcNow()));
         using CancellationTokenSource monitorStop = new();
         var monitorTask = TimerDelayMonitor.RunAsync(context, monitorStop.Token);
-        var second = await ReportUntilAsync(endTask, context);
+        await ReportUntilAsync(endTask, context);
         await endTask;
         await monitorStop.CancelAsync();
         await monitorTask;
@@ -149,14 +143,23 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
             );
         RecordUnstartedCycles(context);
         ClientLosses losses = new(clients.Count(c => c.WasLost), clients.Count(c => c.IsLost), unfinishedCount);
-        await SendReportAsync(
-            context.Statistics.Drain(second) with
-            {
-                Failure = context.Failure,
-                Losses = losses,
-                Final = true,
-            }
-        );
+        var reports = context.Statistics.DrainAll();
+        reports[^1] = reports[^1] with
+        {
+            Failure = context.Failure,
+            Losses = losses,
+            Final = true,
+            End = unfinishedCount > 0 ? time.GetUtcNow() : GetEnd(context, stop.IsCancellationRequested),
+        };
+        foreach (var report in reports)
+            await SendReportAsync(report);
+    }
+
+    /// <summary>The work ends with its last request, unless the clients were still waiting for more to do.</summary>
+    private DateTimeOffset GetEnd(WorkerContext context, bool wasStopped)
+    {
+        var stoppedAt = context.EndedAt ?? time.GetUtcNow();
+        return context.LastCycleEnd is { } last && (!wasStopped || last > stoppedAt) ? last : stoppedAt;
     }
 
     /// <summary>
@@ -194,19 +197,20 @@ internal sealed class WorkerProgram(TextReader input, TextWriter output, TimePro
         await Task.WhenAny(task, cancelled.Task);
     }
 
-    /// <summary>Sends a report every second during the warm-up and the run.</summary>
-    /// <returns>The second in which the run ended, which has not been reported yet.</returns>
-    private async Task<int> ReportUntilAsync(Task endTask, WorkerContext context)
+    /// <summary>Reports each second of the run when it has ended, and the connections during the warm-up.</summary>
+    private async Task ReportUntilAsync(Task endTask, WorkerContext context)
     {
-        for (var second = -(int)Math.Ceiling(context.Settings.WarmUp / ReportInterval); ; second++)
+        while (!await CompletesWithinAsync(endTask, GetTimeToNextSecond()))
         {
-            var remaining = context.MeasuredFrom + (ReportInterval * (second + 1)) - time.GetUtcNow();
-            var hasEnded =
-                remaining > TimeSpan.Zero ? await CompletesWithinAsync(endTask, remaining) : endTask.IsCompleted;
-            var reportedSecond = Math.Max(second, WorkerReport.BeforeStart);
-            if (hasEnded)
-                return reportedSecond;
-            await SendReportAsync(context.Statistics.Drain(reportedSecond));
+            foreach (var report in context.Statistics.DrainEndedSeconds())
+                await SendReportAsync(report);
+        }
+
+        // Timers have millisecond resolution and may fire slightly early.
+        TimeSpan GetTimeToNextSecond()
+        {
+            var elapsed = (time.GetUtcNow() - context.MeasuredFrom).TotalSeconds;
+            return TimeSpan.FromSeconds(Math.Floor(elapsed) + 1 - elapsed) + TimeSpan.FromMilliseconds(1);
         }
     }
 

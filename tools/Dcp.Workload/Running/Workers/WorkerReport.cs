@@ -16,6 +16,7 @@ namespace Dcp.Workload.Running.Workers;
 /// </param>
 /// <param name="Skipped">Number of cycles that skipped each operation in this second.</param>
 /// <param name="Failure">The reason why this worker cannot continue, which ends the whole run.</param>
+/// <param name="End">The end of this worker's work, in its last report.</param>
 internal sealed record WorkerReport(
     int Second,
     IReadOnlyDictionary<string, string> Latencies,
@@ -27,7 +28,8 @@ internal sealed record WorkerReport(
     string? Failure = null,
     bool Opened = false,
     bool Final = false,
-    ClientLosses? Losses = null
+    ClientLosses? Losses = null,
+    DateTimeOffset? End = null
 )
 {
     public const int BeforeStart = -1;

@@ -1,17 +1,27 @@
+using Dcp.Workload.Connections;
 using Dcp.Workload.Statistics;
 
 namespace Dcp.Workload.Running.Workers;
 
-/// <summary>Counters and histograms shared by a worker's clients. Thread-safe.</summary>
+/// <summary>
+/// Counters and histograms shared by a worker's clients. A request counts in the second in which it ended, however
+/// late that second is reported. Thread-safe.
+/// </summary>
 internal sealed class WorkerStatistics
 {
     private readonly Dictionary<string, OperationRecorder> _recorders;
+    private readonly TimeProvider _time;
+    private readonly Lock _gate = new();
+    private readonly List<WorkerReport> _endedSeconds = [];
+    private DateTimeOffset _measuredFrom = DateTimeOffset.MaxValue;
+    private int _second = WorkerReport.BeforeStart;
     private long _retries;
     private long _reconnects;
     private int _openConnections;
 
-    public WorkerStatistics(IEnumerable<string> operations)
+    public WorkerStatistics(IEnumerable<string> operations, TimeProvider time)
     {
+        _time = time;
         _recorders = operations
             .Concat([
                 OperationNames.Cycle,
@@ -25,7 +35,20 @@ internal sealed class WorkerStatistics
 
     public ErrorTally Errors { get; } = new();
 
-    public void Record(string operation, TimeSpan latency) => _recorders[operation].Record(latency);
+    /// <summary>Sets the start of second 0. Called before any client runs.</summary>
+    public void Begin(DateTimeOffset measuredFrom) => _measuredFrom = measuredFrom;
+
+    public void Record(string operation, TimeSpan latency)
+    {
+        AdvanceSecond();
+        _recorders[operation].Record(latency);
+    }
+
+    public void RecordError(string operation, DatabaseError error)
+    {
+        AdvanceSecond();
+        Errors.Add(operation, error);
+    }
 
     /// <summary>Records that a cycle skipped the operation.</summary>
     public void RecordSkip(string operation) => _recorders[operation].RecordSkip();
@@ -38,8 +61,27 @@ internal sealed class WorkerStatistics
 
     public void OnConnectionClosed() => Interlocked.Decrement(ref _openConnections);
 
-    /// <summary>Returns the counts since the last call, and resets them.</summary>
-    public WorkerReport Drain(int second)
+    /// <summary>Returns the seconds that have ended since the last call, or the counts of the warm-up so far.</summary>
+    public WorkerReport[] DrainEndedSeconds()
+    {
+        AdvanceSecond();
+        lock (_gate)
+        {
+            WorkerReport[] reports = _second == WorkerReport.BeforeStart ? [Drain()] : [.. _endedSeconds];
+            _endedSeconds.Clear();
+            return reports;
+        }
+    }
+
+    /// <summary>Returns all unreported seconds, and the current one last.</summary>
+    public WorkerReport[] DrainAll()
+    {
+        lock (_gate)
+            return [.. DrainEndedSeconds(), Drain()];
+    }
+
+    /// <summary>Returns the current second's counts, and resets them.</summary>
+    public WorkerReport Drain()
     {
         Dictionary<string, string> latencies = [];
         Dictionary<string, long> skipped = [];
@@ -53,7 +95,7 @@ internal sealed class WorkerStatistics
 
         var errors = Errors.Drain();
         return new WorkerReport(
-            second,
+            _second,
             latencies,
             skipped,
             errors,
@@ -61,5 +103,19 @@ internal sealed class WorkerStatistics
             Interlocked.Exchange(ref _reconnects, 0),
             Volatile.Read(ref _openConnections)
         );
+    }
+
+    private void AdvanceSecond()
+    {
+        var second = Math.Floor((_time.GetUtcNow() - _measuredFrom).TotalSeconds);
+        if (second <= Volatile.Read(ref _second))
+            return;
+        lock (_gate)
+        {
+            if (second <= _second)
+                return;
+            _endedSeconds.Add(Drain());
+            Volatile.Write(ref _second, (int)second);
+        }
     }
 }
