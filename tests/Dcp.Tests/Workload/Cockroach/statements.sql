@@ -66,7 +66,7 @@ UPDATE events_jsonb_status SET status = CASE WHEN random() < 0.9 THEN 'COMPLETE'
 ----
 UPDATE events_jsonb SET payload = jsonb_set( jsonb_set(payload, ARRAY['metrics', 'flags', 'fleeted'], to_jsonb(random() < 0.5)), ARRAY['state'], to_jsonb((ARRAY['NEW', 'QUEUED', 'IN_PROGRESS', 'APPLIED', 'CANCELLED'])[1 + floor(5 * random())::INT])) WHERE id = ANY($1)
 ----
-SELECT event_id FROM events_jsonb_status WHERE status IN ('COMPLETE', 'FAILED') LIMIT $1 FOR UPDATE SKIP LOCKED
+SELECT event_id FROM events_jsonb_status WHERE event_id = ANY($1) AND status IN ('COMPLETE', 'FAILED') FOR UPDATE
 ----
 INSERT INTO events_jsonb_archive (id, payload, event_type, authority_id, created_at, train_id) SELECT id, payload, event_type, authority_id, created_at, train_id FROM events_jsonb WHERE id = ANY($1)
 ----
@@ -86,7 +86,7 @@ CREATE INDEX events_jsonb_type ON events_jsonb (event_type, created_at DESC)
 ----
 CREATE INDEX events_jsonb_authority ON events_jsonb (authority_id)
 ----
-CREATE INDEX events_jsonb_status_updated ON events_jsonb_status (status, updated_at)
+CREATE INDEX events_jsonb_status_updated ON events_jsonb_status (updated_at) WHERE status IN ('PENDING', 'PROCESSING')
 ----
 CREATE INVERTED INDEX events_jsonb_payload ON events_jsonb (payload)
 ----
@@ -104,7 +104,7 @@ UPDATE events_jsonb_manual_status SET status = CASE WHEN random() < 0.9 THEN 'CO
 ----
 UPDATE events_jsonb_manual SET payload = jsonb_set( jsonb_set(payload, ARRAY['metrics', 'flags', 'fleeted'], to_jsonb(random() < 0.5)), ARRAY['state'], to_jsonb((ARRAY['NEW', 'QUEUED', 'IN_PROGRESS', 'APPLIED', 'CANCELLED'])[1 + floor(5 * random())::INT])) WHERE id = ANY($1)
 ----
-SELECT event_id FROM events_jsonb_manual_status WHERE status IN ('COMPLETE', 'FAILED') LIMIT $1 FOR UPDATE SKIP LOCKED
+SELECT event_id FROM events_jsonb_manual_status WHERE event_id = ANY($1) AND status IN ('COMPLETE', 'FAILED') FOR UPDATE
 ----
 INSERT INTO events_jsonb_manual_archive (id, payload, event_type, authority_id, created_at, train_id) SELECT id, payload, event_type, authority_id, created_at, train_id FROM events_jsonb_manual WHERE id = ANY($1)
 ----
@@ -124,7 +124,7 @@ CREATE INDEX events_jsonb_manual_type ON events_jsonb_manual (event_type, create
 ----
 CREATE INDEX events_jsonb_manual_authority ON events_jsonb_manual (authority_id)
 ----
-CREATE INDEX events_jsonb_manual_status_updated ON events_jsonb_manual_status (status, updated_at)
+CREATE INDEX events_jsonb_manual_status_updated ON events_jsonb_manual_status (updated_at) WHERE status IN ('PENDING', 'PROCESSING')
 ----
 INSERT INTO events_text (payload, created_at, event_type, authority_id, train_id) SELECT u.payload, u.created_at, u.event_type::event_type, u.authority_id, u.train_id FROM unnest($1::TEXT[], $2::TIMESTAMPTZ[], $3::TEXT[], $4::UUID[], $5::TEXT[]) AS u (payload, created_at, event_type, authority_id, train_id) RETURNING id
 ----
@@ -140,7 +140,7 @@ UPDATE events_text_status SET status = CASE WHEN random() < 0.9 THEN 'COMPLETE' 
 ----
 UPDATE events_text SET payload = (jsonb_set( jsonb_set(payload::JSONB, ARRAY['metrics', 'flags', 'fleeted'], to_jsonb(random() < 0.5)), ARRAY['state'], to_jsonb((ARRAY['NEW', 'QUEUED', 'IN_PROGRESS', 'APPLIED', 'CANCELLED'])[1 + floor(5 * random())::INT])))::TEXT WHERE id = ANY($1)
 ----
-SELECT event_id FROM events_text_status WHERE status IN ('COMPLETE', 'FAILED') LIMIT $1 FOR UPDATE SKIP LOCKED
+SELECT event_id FROM events_text_status WHERE event_id = ANY($1) AND status IN ('COMPLETE', 'FAILED') FOR UPDATE
 ----
 INSERT INTO events_text_archive (id, payload, event_type, authority_id, created_at, train_id) SELECT id, payload, event_type, authority_id, created_at, train_id FROM events_text WHERE id = ANY($1)
 ----
@@ -160,7 +160,7 @@ CREATE INDEX events_text_type ON events_text (event_type, created_at DESC)
 ----
 CREATE INDEX events_text_authority ON events_text (authority_id)
 ----
-CREATE INDEX events_text_status_updated ON events_text_status (status, updated_at)
+CREATE INDEX events_text_status_updated ON events_text_status (updated_at) WHERE status IN ('PENDING', 'PROCESSING')
 ----
 CREATE TYPE event_type AS ENUM ('ROUTE_AUTHORIZATION', 'SIGNAL_CLEAR', 'SPEED_RESTRICTION', 'TRACK_OUT_OF_SERVICE', 'TRAIN_POSITION_UPDATE', 'SWITCH_POSITION_CHANGE', 'WORK_ZONE_PROTECTION', 'CROSSING_FAILURE', 'POWER_OUTAGE', 'DISPATCH_NOTE')
 ----

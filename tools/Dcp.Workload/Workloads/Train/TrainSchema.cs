@@ -66,9 +66,11 @@ internal static class TrainSchema
             $"CREATE INDEX {table}_type ON {table} (event_type, created_at DESC)"
         );
         yield return ("index on events by authority", $"CREATE INDEX {table}_authority ON {table} (authority_id)");
+
+        // With an index that begins with the status, each batch would sort the whole queue.
         yield return (
             "index on statuses",
-            $"CREATE INDEX {variant.StatusTable}_updated ON {variant.StatusTable} (status, updated_at)"
+            $"CREATE INDEX {variant.StatusTable}_updated ON {variant.StatusTable} (updated_at) WHERE status IN ('PENDING', 'PROCESSING')"
         );
         if (variant.HasGeneratedColumns)
         {

@@ -72,8 +72,8 @@ internal sealed class TrainStatements
         );
 
         SelectFinished = new Statement(
-            $"SELECT event_id FROM {statusTable} WHERE status IN ('COMPLETE', 'FAILED') LIMIT $1 FOR UPDATE SKIP LOCKED",
-            Statement.Long
+            $"SELECT event_id FROM {statusTable} WHERE event_id = ANY($1) AND status IN ('COMPLETE', 'FAILED') FOR UPDATE",
+            Statement.UuidArray
         );
         CopyToArchive = new Statement(
             $"""
@@ -102,6 +102,7 @@ internal sealed class TrainStatements
 
     public Statement ChangePayloads { get; }
 
+    /// <summary>Locks those of the given events whose processing has committed.</summary>
     public Statement SelectFinished { get; }
 
     public Statement CopyToArchive { get; }
