@@ -96,6 +96,24 @@ public sealed class ReportPageTests(BrowserFixture browser) : IClassFixture<Brow
     }
 
     [Fact]
+    public async Task The_answer_and_its_tables_fit_a_phone()
+    {
+        RunResult[] runs = [SampleRuns.Direct(), SampleRuns.Managed()];
+
+        await OpenAsync([.. runs, .. runs.Select(run => run with { Workload = "other", Samples = [] })], 390, "light");
+
+        Assert.Equal(3, await Page.EvaluateExpressionAsync<int>("document.querySelectorAll('#overview svg').length"));
+        Assert.InRange(
+            await Page.EvaluateExpressionAsync<int>("document.querySelector('header').offsetHeight"),
+            200,
+            750
+        );
+        Assert.Equal(390, await Page.EvaluateExpressionAsync<int>("document.documentElement.scrollWidth"));
+        Assert.Empty(await Page.EvaluateFunctionAsync<string[]>(ClippedLabelsScript));
+        Assert.Empty(_errors);
+    }
+
+    [Fact]
     public async Task CockroachDBs_charts_are_drawn_as_well()
     {
         await OpenAsync(
@@ -164,7 +182,8 @@ public sealed class ReportPageTests(BrowserFixture browser) : IClassFixture<Brow
             new MediaFeatureValue { MediaFeature = MediaFeature.PrefersColorScheme, Value = colorScheme },
         ]);
         await Page.GoToAsync("file://" + path);
-        await Page.ClickAsync(".contents button");
+        foreach (var button in await Page.QuerySelectorAllAsync(".contents button"))
+            await button.ClickAsync();
         await Page.WaitForFunctionAsync(
             "() => [...document.querySelectorAll('.chart[id]')].every(one => one.firstChild)",
             BrowserFixture.WaitOptions

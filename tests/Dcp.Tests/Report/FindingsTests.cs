@@ -55,7 +55,7 @@ public sealed class FindingsTests
             Findings.Headline(group),
             StringComparison.Ordinal
         );
-        Assert.DoesNotContain(" less", findingsText, StringComparison.Ordinal);
+        Assert.Contains("102 through dcp (25 % more)", findingsText, StringComparison.Ordinal);
         Assert.DoesNotContain(" worse", findingsText, StringComparison.Ordinal);
     }
 

@@ -39,7 +39,8 @@ public sealed partial class ReportBuilderTests
         Assert.Contains("<h1>512 connections, without a pooler and through dcp</h1>", page, StringComparison.Ordinal);
         Assert.Contains("2,741.80", page, StringComparison.Ordinal);
         Assert.Contains("1,151.56", page, StringComparison.Ordinal);
-        Assert.Contains("not compared: one round", page, StringComparison.Ordinal);
+        Assert.Contains("58 % less time", page, StringComparison.Ordinal);
+        Assert.Equal(2, page.Split(Change.OneRoundCaveat).Length);
         foreach (
             var chart in (string[])
                 [
@@ -152,7 +153,7 @@ public sealed partial class ReportBuilderTests
         );
         Assert.Contains("<h1>JSONB or text</h1>", page, StringComparison.Ordinal);
         Assert.Contains(
-            "Direct: a cycle took 1,152 ms on average with text instead of 2,742 ms with JSONB (not compared: one round).",
+            "Direct: a cycle took 1,152 ms on average with text instead of 2,742 ms with JSONB (58 % less time).",
             page,
             StringComparison.Ordinal
         );

@@ -89,12 +89,19 @@ public sealed class RunGroupTests
         var parts = CycleBreakdown.From(run)!;
 
         // By hand: four operations of 1,146.7 ms a cycle in all (2,730.3 x 0.42), of 8,192 cycles.
-        Assert.Equal(2741.8 * 0.42, parts.Pause + parts.PoolWait!.Value + parts.Execution!.Value + parts.Rest, 6);
+        Assert.Equal(
+            2741.8 * 0.42,
+            parts.Pause + parts.PoolWait!.Value + parts.Execution!.Value + parts.Commit!.Value + parts.Rest,
+            6
+        );
         Assert.Equal((2741.8 - 2730.3) * 0.42, parts.Pause, 6);
         Assert.Equal(812_345.0 / 8192, parts.PoolWait.Value, 6);
         Assert.Equal((120_000.0 + 48_000) / 8192, parts.Execution.Value, 6);
         Assert.Equal(88.2, parts.Connect, 6);
-        Assert.Null(parts.Commit);
+
+        // About 9 sessions waited to commit for 80 s.
+        Assert.Equal(9 * 80_000.0 / 8192, parts.Commit.Value, 0.5);
+        Assert.Null(CycleBreakdown.From(run with { Samples = [] })!.Commit);
     }
 
     [Fact]

@@ -171,7 +171,7 @@ internal static class SampleRuns
             [MetricKeys.TemporaryFiles] = 0.2 * wave,
             [MetricKeys.BlockReadTime] = 0.3 * wave,
             [MetricKeys.WalSyncTime] = 6 * wave,
-            [MetricKeys.CommitMean] = 9 * wave,
+            [MetricKeys.WaitingForCommit] = 9 * wave,
             [MetricKeys.SessionsBeyondCores] = sessions * 0.7 * wave,
             [MetricKeys.RunQueue] = sessions * 0.3 * wave,
             [MetricKeys.SchedulingMean] = 4 * latencyFactor * wave,

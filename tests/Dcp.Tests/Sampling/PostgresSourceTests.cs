@@ -54,9 +54,8 @@ public sealed class PostgresSourceTests
         statements.AddLockWaits(1, 3);
         var values = Poll(0, (1, 130, 1160, 150), (2, 60, 40, 0), (3, 5, 1, 5));
 
-        Assert.Equal(35, values[MetricKeys.Queries]);
-        Assert.Equal(91.0 / 35, values[MetricKeys.StatementMean], 6);
-        Assert.Equal(3, values[MetricKeys.CommitMean]);
+        Assert.Equal(30, values[MetricKeys.Queries]);
+        Assert.Equal(3, values[MetricKeys.StatementMean], 6);
         Assert.Equal(
             [
                 new StatementActivity("UPDATE a SET b = $1", 20, 60, 40, 3000),

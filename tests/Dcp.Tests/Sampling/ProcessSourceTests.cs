@@ -101,20 +101,23 @@ public sealed class ProcessSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task The_memory_of_many_processes_is_read_in_batches()
+    public async Task The_memory_of_many_processes_is_complete_at_once_and_follows_their_growth()
     {
         _proc.WriteHostStat("cpu 0 0 0 0 0 0 0 0 0 0", cores: 1);
         _proc.WriteProcess(10, "postgres", 0, 0, pssKb: 1024);
-        int[] childPids = [.. Enumerable.Range(100, 149)];
+        int[] childPids = [.. Enumerable.Range(100, 449)];
         foreach (var child in childPids)
             _proc.WriteProcess(child, "postgres", 0, 0, pssKb: 1024);
         _proc.WriteChildren(10, childPids);
         var source = NewSource();
 
-        Assert.Equal(64, (await ReadValuesAsync(source))["memory"]);
-        Assert.Equal(128, (await ReadValuesAsync(source))["memory"]);
-        Assert.Equal(150, (await ReadValuesAsync(source))["memory"]);
-        Assert.Equal(150, (await ReadValuesAsync(source))["memory"]);
+        Assert.Equal(450, (await ReadValuesAsync(source))["memory"]);
+        Assert.Equal(TimeSpan.FromSeconds(2), source.Interval);
+
+        // A checkpointer and the first sampled session are large, and count only once.
+        foreach (var child in childPids)
+            _proc.WriteProcess(child, "postgres", 0, 0, pssKb: (child is 100 or 107 ? 100 : 2) * 1024);
+        Assert.Equal(1 + (2 * 100) + (447 * 2), (await ReadValuesAsync(source))["memory"]);
     }
 
     [Fact]

@@ -21,7 +21,10 @@ internal static class ComparisonText
     /// <param name="width">Terminal width, for wrapping.</param>
     public static string Format(ComparisonResult result, int width)
     {
-        var roundsText = result.Rounds == 1 ? "one round" : $"median (lowest–highest) of {result.Rounds} rounds";
+        var roundsText =
+            result.Rounds == 1
+                ? "one round, not tested for significance"
+                : $"median (lowest–highest) of {result.Rounds} rounds";
         List<string> parts = [];
         if (result.Partial is not null)
             parts.Add(TextWidth.Wrap($"partial: {result.Partial}", width) + "\n");

@@ -19,6 +19,7 @@ internal static class Numbers
         Math.Abs(value) switch
         {
             0 => "0",
+            < 0.01 => value.ToString("0.####", Culture),
             < 1 => value.ToString("0.00", Culture),
             < 100 => value.ToString("0.0", Culture),
             _ => Whole(value),
@@ -33,6 +34,13 @@ internal static class Numbers
 
     /// <summary>A rounded latency for headlines: milliseconds below one second, otherwise seconds.</summary>
     public static string RoundedLatency(double ms) => ms < 1000 ? $"{Whole(ms)} ms" : $"{Compact(ms / 1000)} s";
+
+    /// <summary>A fraction as a percentage without its sign. Nearly all is not rounded up to 100.</summary>
+    public static string Percent(double fraction) =>
+        fraction is > 0.99 and < 1 ? Compact(Math.Min(99.9, 100 * fraction)) : Whole(100 * fraction);
+
+    public static string JoinWithAnd(IReadOnlyList<string> parts) =>
+        parts.Count == 1 ? parts[0] : $"{string.Join(", ", parts.SkipLast(1))} and {parts[^1]}";
 
     /// <summary>Capitalizes the first letter.</summary>
     public static string Capitalize(string text) =>

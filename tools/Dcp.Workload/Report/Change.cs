@@ -7,6 +7,11 @@ namespace Dcp.Workload.Report;
 /// <param name="Low">Lower bound of the ratio's 95 % confidence interval; null with one round.</param>
 public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt)
 {
+    /// <summary>Accompanies the observed differences of a single round, once for all of them.</summary>
+    public const string OneRoundCaveat =
+        "One round cannot show a statistically significant difference, so these are observations. "
+        + "Use --rounds 3 to test them.";
+
     // Smaller differences do not matter in practice, and no run is that precise.
     private const double MinRelativeDifference = 0.03;
 
@@ -34,6 +39,12 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
         2.093,
         2.086,
     ];
+
+    /// <summary>1 for an increase and -1 for a decrease, significant or seen in the only round; otherwise 0.</summary>
+    internal int Direction =>
+        Doubt is Doubt.None or Doubt.OneRound && Math.Max(Ratio, 1 / Ratio) > 1 + MinRelativeDifference
+            ? Math.Sign(Ratio - 1)
+            : 0;
 
     /// <param name="baselineValues">The baseline's value in each round.</param>
     /// <param name="noise">Run-to-run variation (0.08 is 8 %). A smaller difference is not significant.</param>
@@ -93,25 +104,20 @@ public sealed record Change(double Ratio, double? Low, double? High, Doubt Doubt
         return from == to ? null : $"{from}–{to} {unit}";
     }
 
-    private string Describe(string noun, string multipleText)
-    {
-        return Doubt switch
+    private string Describe(string noun, string multipleText) =>
+        Doubt switch
         {
             Doubt.Failed => "not compared: errors",
             Doubt.Few => "not compared: too few samples",
-            Doubt.OneRound => "not compared: one round",
+            Doubt.OneRound when Direction == 0 => "about the same",
             Doubt.Noise => "not significant",
             _ => Ratio switch
             {
                 >= 2 => $"{Numbers.Compact(Ratio)} {multipleText}",
-                >= 1 => $"{Percent(Ratio - 1)} % more {noun}".TrimEnd(),
-                _ => $"{Percent(1 - Ratio)} % less {noun}".TrimEnd(),
+                >= 1 => $"{Numbers.Percent(Ratio - 1)} % more {noun}".TrimEnd(),
+                _ => $"{Numbers.Percent(1 - Ratio)} % less {noun}".TrimEnd(),
             },
         };
-
-        static string Percent(double fraction) =>
-            fraction is > 0.99 and < 1 ? Numbers.Compact(100 * fraction) : Numbers.Whole(100 * fraction);
-    }
 
     /// <summary>
     /// Welch's confidence interval for the ratio of two geometric means. It does not assume equal variances.

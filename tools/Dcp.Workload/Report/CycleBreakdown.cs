@@ -11,11 +11,8 @@ namespace Dcp.Workload.Report;
 /// <param name="Pause">The workload's think time between operations.</param>
 /// <param name="PoolWait">Time spent waiting for a server connection.</param>
 /// <param name="Execution">Time in the database's executor, including lock waits.</param>
-/// <param name="Commit">
-/// Time spent waiting for the WAL flush of implicit commits. It is sampled once a second, so it is rough for short
-/// runs.
-/// </param>
-/// <param name="Rest">Everything else: network, scheduling, pooler, client, and unknown parts.</param>
+/// <param name="Commit">Time spent committing. It is sampled once a second, so it is rough for short runs.</param>
+/// <param name="Rest">Everything else: planning, scheduling, network, pooler, client, and unknown parts.</param>
 internal sealed record CycleBreakdown(
     double Connect,
     double Pause,
@@ -25,6 +22,9 @@ internal sealed record CycleBreakdown(
     double Rest
 )
 {
+    /// <summary>The mean cycle time.</summary>
+    internal double Total => Pause + (PoolWait ?? 0) + (Execution ?? 0) + (Commit ?? 0) + Rest;
+
     /// <summary>Null for a run without cycles.</summary>
     public static CycleBreakdown? From(RunResult run)
     {
@@ -42,20 +42,16 @@ internal sealed record CycleBreakdown(
                 ? Math.Min(operationsMs, run.Statements.Sum(statement => statement.TotalMs) / completedCycles)
                 : null;
 
-        // The integral of waiting sessions is in session-seconds. An explicit COMMIT is already included in the
-        // execution time.
-        var hasExplicitCommit = RunMetrics.Mean(run, MetricKeys.CommitMean) is not null;
-        double? commitMs =
-            !hasExplicitCommit
-            && executionMs is { } knownExecutionMs
-            && RunMetrics.Integral(run, MetricKeys.WaitingForCommit) is { } waitingSeconds
-                ? Math.Min(operationsMs - knownExecutionMs, 1000 * waitingSeconds / completedCycles)
-                : null;
-
         // Older result files include the waits of the whole warm-up, which could exceed the cycle time.
-        var remainingMs = operationsMs - (executionMs ?? 0) - (commitMs ?? 0);
+        var remainingMs = operationsMs - (executionMs ?? 0);
         double? poolWaitMs = run.PoolWait is { } poolWait
             ? Math.Min(remainingMs, poolWait.TotalMs / completedCycles)
+            : null;
+        remainingMs -= poolWaitMs ?? 0;
+
+        // pg_stat_statements stops timing before the commit. The integral of committing sessions is in session-seconds.
+        double? commitMs = RunMetrics.Integral(run, MetricKeys.WaitingForCommit) is { } seconds
+            ? Math.Min(remainingMs, 1000 * seconds / completedCycles)
             : null;
         return new CycleBreakdown(
             run.Connect.Count * run.Connect.MeanMs / cycleCount,
@@ -63,7 +59,7 @@ internal sealed record CycleBreakdown(
             poolWaitMs,
             executionMs,
             commitMs,
-            remainingMs - (poolWaitMs ?? 0)
+            remainingMs - (commitMs ?? 0)
         );
     }
 }

@@ -31,9 +31,22 @@ internal sealed record FailoverRun(RunResult Run, FailoverResult Failover)
 
     public static FailoverRun? From(RunResult run) => run.Failover is { } failover ? new(run, failover) : null;
 
+    public static FailoverRun? FindWorst(IEnumerable<FailoverRun> failovers) =>
+        failovers.MaxBy(item => (item.Problem is not null, item.Ledger.GapMs));
+
     public string Describe() =>
         Problem is { } problem
             ? $"The failover failed: {problem}."
-            : $"Writes stopped for {Numbers.RoundedLatency(Ledger.GapMs)} after {Failover.Host} lost power. "
+            : $"Writes stopped for {Numbers.RoundedLatency(Ledger.GapMs)} after the pooler's host "
+                + $"{Failover.Host} lost power{DescribeFencingDelay()}. The slowest client wrote again after "
+                + $"{Numbers.RoundedLatency(Ledger.ClientGapMs)}. "
                 + "Every client returned, and no acknowledged row was lost.";
+
+    private string DescribeFencingDelay() =>
+        Failover.FencingDelaySeconds switch
+        {
+            null => "",
+            0 => ", with no fencing delay",
+            { } seconds => $", including a fencing delay of {Numbers.Whole(seconds)} s",
+        };
 }

@@ -6,7 +6,7 @@ namespace Dcp.Workload.Report;
 
 /// <summary>
 /// Summarizes the runs in a few sentences, including unfavorable results. Failures come first, and a difference is
-/// reported only if it is significant and was not caused by other load on the machine.
+/// claimed only if it is significant and was not caused by other load on the machine.
 /// </summary>
 public static class Findings
 {
@@ -108,7 +108,7 @@ public static class Findings
                 ?? $"The runs {baseline.Phrase} and {other.Phrase} are not compared, because too many operations "
                     + "failed.";
         if (changes.Throughput.Doubt == Doubt.OneRound)
-            return "One round cannot show a statistically significant difference. 'dcp workload compare' runs several.";
+            return Change.OneRoundCaveat;
         var (baselineP99, otherP99) = (baseline.Cycle!.P99Ms, other.Cycle!.P99Ms);
         var tailText =
             $"the 99th percentile latency was {Numbers.RoundedLatency(otherP99)} instead of {Numbers.RoundedLatency(baselineP99)}";
@@ -145,20 +145,21 @@ public static class Findings
         ];
 
     /// <summary>The numbers behind <see cref="DescribeResult"/>.</summary>
-    private static string DescribeMeasurements(RunGroup group, TargetRuns other)
+    internal static string DescribeMeasurements(RunGroup group, TargetRuns other)
     {
         if (GetChanges(group, other) is not { Throughput.Doubt: not (Doubt.Failed or Doubt.Few) } changes)
             return "";
         var baseline = group.Baseline;
         var (baselineCycle, otherCycle) = (baseline.Cycle!, other.Cycle!);
-        var intervalText = changes.Throughput.FormatInterval() is { } interval
-            ? $" (95 % confidence interval of the difference: {interval})"
+        var intervalText =
+            changes.Throughput.FormatInterval() is { } interval
+                ? $" (95 % confidence interval of the difference: {interval})"
+            : changes.Throughput.Doubt == Doubt.OneRound ? $" ({changes.Throughput.DescribeAmount()})"
             : "";
-        var meanChangeText = changes.Mean.Doubt == Doubt.OneRound ? "" : $" ({changes.Mean.DescribeTime()})";
         return $"Throughput was {Numbers.Compact(Throughput(baseline))} cycles per second {baseline.Phrase} and "
             + $"{Numbers.Compact(Throughput(other))} {other.Phrase}{intervalText}. "
             + $"A cycle took {Numbers.Latency(baselineCycle.MeanMs)} on average {baseline.Phrase} and "
-            + $"{Numbers.Latency(otherCycle.MeanMs)} {other.Phrase}{meanChangeText}. "
+            + $"{Numbers.Latency(otherCycle.MeanMs)} {other.Phrase} ({changes.Mean.DescribeTime()}). "
             + $"The 99th percentiles were {Numbers.Latency(baselineCycle.P99Ms)} and {Numbers.Latency(otherCycle.P99Ms)}.";
     }
 
@@ -217,7 +218,7 @@ public static class Findings
         var baseline = group.Baseline;
         var baselineText = baseline.Name == RunGroup.DirectTarget ? "" : $", compared with {baseline.Label}";
         return $"With {Numbers.CountWithNoun(baseline.Rounds[0].Connections, "connection")} {other.Phrase}, the database and the "
-            + $"pooler together used {JoinWithAnd(parts)}{baselineText}.";
+            + $"pooler together used {Numbers.JoinWithAnd(parts)}{baselineText}.";
 
         static double? TotalMemory(RunResult run) =>
             RunMetrics.Peak(run, MetricKeys.DatabaseMemory) + (RunMetrics.Peak(run, MetricKeys.PoolerMemory) ?? 0);
@@ -243,7 +244,7 @@ public static class Findings
 
         if (DescribeCpu(group, other) is { } cpu)
             parts.Add(cpu);
-        return parts.Count == 0 ? null : $"The database {JoinWithAnd(parts)}.";
+        return parts.Count == 0 ? null : $"The database {Numbers.JoinWithAnd(parts)}.";
 
         (double Baseline, double Other)? GetPeaks(string metric) =>
             GetPeak(baseline, metric) is { } before && GetPeak(other, metric) is { } after ? (before, after) : null;
@@ -316,7 +317,4 @@ public static class Findings
 
     private static double? GetPeak(TargetRuns target, string metric) =>
         target.GetStats(run => RunMetrics.Peak(run, metric))?.Median;
-
-    private static string JoinWithAnd(List<string> parts) =>
-        parts.Count == 1 ? parts[0] : $"{string.Join(", ", parts[..^1])} and {parts[^1]}";
 }

@@ -64,6 +64,8 @@ internal static class FixedRateLatency
             }
         }
 
+        if (group.HasOneRoundComparison)
+            sentences.Add("With one round, these differences may be due to chance.");
         return sentences;
     }
 }

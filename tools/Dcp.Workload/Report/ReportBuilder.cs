@@ -34,6 +34,10 @@ public static class ReportBuilder
         return path;
     }
 
+    /// <inheritdoc cref="Answer.From"/>
+    internal static Answer? GetAnswer(IReadOnlyList<RunResult> runs) =>
+        Answer.From(GetGroups(runs), GetFailovers(runs));
+
     private static IReadOnlyList<RunGroup> GetGroups(IEnumerable<RunResult> runs) =>
         RunGroup.CreateAll(runs.Where(run => run.Failover is null));
 
@@ -48,13 +52,21 @@ public static class ReportBuilder
     {
         RunGroup[][] workloads = [.. groups.GroupBy(group => group.Workload).Select(parts => parts.ToArray())];
         var title = string.Join(", ", workloads.Select(parts => parts[0].Workload).DefaultIfEmpty("failover"));
+        VariantComparison[] variants = [.. VariantComparison.Find(groups)];
+        var hasOneRound =
+            workloads.Any(parts => parts[0].HasOneRoundComparison)
+            || variants.SelectMany(comparison => comparison.Variants).Any(variant => !variant.Group.HasRounds);
         IEnumerable<Html> articles =
         [
             .. fileProblems.Select(RenderSkippedFile),
-            OverviewSection.Render([.. workloads.Select(parts => parts[0])]),
+            OverviewSection.Render(
+                [.. workloads.Select(parts => parts[0])],
+                Answer.From(groups, failovers),
+                hasOneRound ? Change.OneRoundCaveat : null
+            ),
             FailoverSection.Render(failovers),
             .. workloads.Select((parts, index) => Render(parts, $"g{index}")),
-            .. VariantComparison.Find(groups).Select(VariantSection.Render),
+            .. variants.Select(VariantSection.Render),
         ];
         return ReportPage.Render($"{title}: dcp report", $"{articles}");
     }

@@ -6,13 +6,15 @@ namespace Dcp.Workload.Report;
 /// <summary>The contents of <c>report.json</c>. Latencies are medians across rounds, in milliseconds.</summary>
 internal sealed record ReportSummary(
     IReadOnlyList<ReportSummary.Group> Groups,
-    IReadOnlyList<ReportSummary.Failover> Failovers
+    IReadOnlyList<ReportSummary.Failover> Failovers,
+    Answer? Answer
 )
 {
-    public static ReportSummary From(IReadOnlyList<RunGroup> groups, IEnumerable<FailoverRun> failovers) =>
+    public static ReportSummary From(IReadOnlyList<RunGroup> groups, IReadOnlyList<FailoverRun> failovers) =>
         new(
             [.. groups.Select(Describe)],
-            [.. failovers.Select(item => new Failover(item.Run.RunName, item.Problem, item.Requests, item.Failover))]
+            [.. failovers.Select(item => new Failover(item.Run.RunName, item.Problem, item.Requests, item.Failover))],
+            Answer.From(groups, failovers)
         );
 
     private static Group Describe(RunGroup group) =>

@@ -1,3 +1,4 @@
+using Dcp.Workload.Output;
 using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Report;
@@ -16,6 +17,9 @@ public sealed class RunGroup
 
     /// <summary>With fewer samples of an operation, its latency is not reliable.</summary>
     private const int MinSamples = 30;
+
+    /// <summary>Retries and ends of tables change the number of rows a little, even for the same work.</summary>
+    private const double MaxRowVariation = 0.05;
 
     private RunGroup? _fixedClientGroup;
 
@@ -54,6 +58,8 @@ public sealed class RunGroup
     public bool IsComparison => Targets.Count > 1;
 
     public bool HasRounds => Targets.Any(target => target.Rounds.Count > 1);
+
+    public bool HasOneRoundComparison => IsComparison && Targets.Any(target => target.Rounds.Count == 1);
 
     public TargetRuns Baseline => Targets[0];
 
@@ -148,6 +154,7 @@ public sealed class RunGroup
                 differences.Add($"{GetRunLabel(target, run)} ended early ({run.Partial})");
         }
 
+        differences.AddRange(DescribeUnequalWrites().Take(1));
         return differences;
 
         void AddIfDifferent(string label, Func<RunResult, string> value)
@@ -185,6 +192,17 @@ public sealed class RunGroup
     /// Arguments that are expected to differ: txn_pooling describes the target, and each round has its own seed.
     /// </summary>
     private static IReadOnlyList<string> IgnoredArguments { get; } = ["txn_pooling", "random_seed", "default_seed"];
+
+    /// <summary>The same cycles can do less work, for example if they find a queue empty.</summary>
+    private IEnumerable<string> DescribeUnequalWrites() =>
+        from run in Runs
+        where run.Statements.Count > 0 && RunMetrics.HasFixedWork(run)
+        group (double)
+            run
+                .Statements.Where(statement => statement.IsWrite)
+                .Sum(statement => statement.Rows) by run.Options.GetValueOrDefault("seed") into rows
+        where Change.GetVariation(rows) > MaxRowVariation
+        select $"rows written {string.Join(" vs. ", rows.Select(Numbers.Whole))}";
 
     private static RunGroup[] AttachFixedClientGroup(RunGroup[] groups)
     {

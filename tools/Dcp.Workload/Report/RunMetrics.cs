@@ -1,5 +1,6 @@
 using System.Globalization;
 using Dcp.Workload.Results;
+using Dcp.Workload.Sampling;
 
 namespace Dcp.Workload.Report;
 
@@ -8,6 +9,14 @@ public static class RunMetrics
 {
     // A run that lasts at most this multiple of its planned duration is measured as a whole.
     private const double MaxOverrunFactor = 1.05;
+
+    /// <summary>Metrics that are a mean time per event, with the rate of those events.</summary>
+    private static readonly Dictionary<string, string> s_eventRates = new()
+    {
+        [MetricKeys.StatementMean] = MetricKeys.Queries,
+        [MetricKeys.WalSyncTime] = MetricKeys.WalSyncs,
+        [MetricKeys.BlockReadTime] = MetricKeys.BlockReads,
+    };
 
     public static double DurationSeconds(RunResult run) => (run.EndTime - run.StartTime).TotalSeconds;
 
@@ -59,29 +68,45 @@ public static class RunMetrics
                 .Sum(operation => operation.Count) / DurationSeconds(run)
             : 0;
 
+    /// <summary>True if the database's statistics cover a fixed number of cycles.</summary>
+    public static bool HasFixedWork(RunResult run) =>
+        GetNumericOption(run, "iterations") > 0 && GetNumericOption(run, "warmup") is not > 0;
+
+    /// <summary>The mean time of a statement, as the database measured it; null if it was not sampled.</summary>
+    public static double? StatementMs(RunResult run) =>
+        run.Statements.Sum(statement => statement.Calls) is > 0 and var calls
+            ? run.Statements.Sum(statement => statement.TotalMs) / calls
+            : null;
+
+    /// <summary>The samples that have a metric, without those that were taken after the clients had left.</summary>
+    public static IEnumerable<MetricSample> GetSamples(RunResult run, string metric) =>
+        run.Samples.Where(sample => sample.Second <= DurationSeconds(run) && sample.Values.ContainsKey(metric));
+
     /// <summary>Highest sample of a metric; null when it was not sampled.</summary>
     public static double? Peak(RunResult run, string metric) =>
-        run.Samples.Max(sample => sample.Values.TryGetValue(metric, out var value) ? value : (double?)null);
+        GetSamples(run, metric).Max(sample => (double?)sample.Values[metric]);
 
     /// <summary>
-    /// Time-weighted mean of a metric; null if it was not sampled. Each sample is weighted by the time since the
-    /// previous one, because samples are far apart on a busy host.
+    /// The mean of a metric; null if it was not sampled. A sample stands for the time since the previous one, because
+    /// samples are far apart on a busy host. A latency stands for the events in that time.
     /// </summary>
     public static double? Mean(RunResult run, string metric)
     {
-        double? lastSecond = null;
-        var (sum, totalWeight) = (0.0, 0.0);
-        foreach (var sample in run.Samples)
+        if (metric == MetricKeys.StatementMean && StatementMs(run) is { } exactMs)
+            return exactMs;
+        var rate = s_eventRates.GetValueOrDefault(metric) is { } key && Peak(run, key) > 0 ? key : null;
+        var (lastSecond, sum, totalWeight) = (0.0, 0.0, 0.0);
+        foreach (var sample in GetSamples(run, rate ?? metric))
         {
+            var weight = Math.Max(sample.Second - lastSecond, 0.001) * (rate is null ? 1 : sample.Values[rate]);
+            lastSecond = sample.Second;
             if (!sample.Values.TryGetValue(metric, out var value))
                 continue;
-            var weight = Math.Max(sample.Second - (lastSecond ?? (sample.Second - 1)), 0.001);
-            lastSecond = sample.Second;
             sum += value * weight;
             totalWeight += weight;
         }
 
-        return lastSecond is null ? null : sum / totalWeight;
+        return totalWeight > 0 ? sum / totalWeight : null;
     }
 
     /// <summary>The integral of a metric over the run, in its unit times seconds.</summary>

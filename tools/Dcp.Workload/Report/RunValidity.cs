@@ -67,7 +67,7 @@ internal static class RunValidity
         return $"Throughput was limited by {string.Join(" and by ", bottlenecks)}.";
     }
 
-    private static string DescribeBottleneck(RunResult run)
+    public static string DescribeBottleneck(RunResult run)
     {
         var cpu = RunMetrics.Mean(run, MetricKeys.HostCpu) ?? RunMetrics.Mean(run, MetricKeys.DatabaseCpu);
         if (cpu is >= SaturatedPercent)

@@ -65,6 +65,9 @@ public sealed class TargetRuns
     /// <summary>Failures of the worst round; null if no round had any.</summary>
     public RunFailures? Failures => Rounds.Select(RunFailures.From).MaxBy(failures => failures?.ErrorRate ?? 0);
 
+    /// <summary>The target has dcp's name, or a pooler's console was sampled.</summary>
+    public bool IsPooler => Rounds[0] is { Target: RunGroup.PooledTarget or "dcp" } or { PoolWait: not null };
+
     public bool IsDamaged => Rounds.Any(run => RunDamage.Describe(run) is not null);
 
     /// <summary>The first loss of clients or of the database in any round; null if there was none.</summary>

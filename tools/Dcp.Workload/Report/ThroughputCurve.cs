@@ -84,11 +84,11 @@ internal sealed class ThroughputCurve
                         + $"{Numbers.Compact(Throughput(Levels[0], _group.Baseline) ?? 0)} cycles per second "
                         + $"{_group.Baseline.Phrase} "
                         + $"and {Numbers.Compact(Throughput(Levels[0], other) ?? 0)} {other.Phrase} "
-                        + $"({onlyLevel.Change.DescribeAmount()})."
+                        + $"({onlyLevel.Change.DescribeAmount()}{(_group.HasOneRoundComparison ? ", in one round" : "")})."
                 );
             else if (significantChanges.Length > 0)
                 sentences.Add(
-                    $"{Numbers.Capitalize(other.Phrase)}, the database did {JoinWithAnd(significantChanges)} clients."
+                    $"{Numbers.Capitalize(other.Phrase)}, the database did {Numbers.JoinWithAnd(significantChanges)} clients."
                 );
             else if (changes.Length > 0 && changes.All(item => item.Change.Doubt is Doubt.OneRound or Doubt.Few))
                 sentences.Add(
@@ -138,9 +138,6 @@ internal sealed class ThroughputCurve
             : $"{prefix}peaks at {Numbers.Whole(best.Clients)} clients ({Numbers.Compact(best.Throughput)} cycles per "
                 + $"second) and falls to {Numbers.Compact(last.Throughput)} with {Numbers.Whole(last.Clients)}.";
     }
-
-    private static string JoinWithAnd(string[] parts) =>
-        parts.Length == 1 ? parts[0] : $"{string.Join(", ", parts[..^1])} and {parts[^1]}";
 
     private static IEnumerable<RunResult> FindLevels(RunResult run, int clientCount) =>
         run.Levels.Where(level => level.Connections == clientCount).Select(level => level.AsRun(run));

@@ -13,6 +13,14 @@ internal sealed record VariantComparison(IReadOnlyList<VariantComparison.Variant
         ("-text", "text"),
     ];
 
+    /// <summary>The mean time of each statement that touches the payload. All variants share the others.</summary>
+    public static IReadOnlyList<(string Name, Func<RunResult, double?> Value)> PayloadStatements { get; } =
+    [
+        ("insert", run => GetStatementMs(run, "(payload, created_at")),
+        ("update", run => GetStatementMs(run, "SET payload")),
+        ("copy", run => GetStatementMs(run, "(id, payload")),
+    ];
+
     /// <summary>Finds the workloads that ran in more than one variant.</summary>
     public static IEnumerable<VariantComparison> Find(IReadOnlyList<RunGroup> groups) =>
         from item in groups
@@ -43,6 +51,17 @@ internal sealed record VariantComparison(IReadOnlyList<VariantComparison.Variant
                 firstRuns.IsDamaged || otherRuns.IsDamaged ? Doubt.Failed : Doubt.None
             )
             : null;
+
+    private static double? GetStatementMs(RunResult run, string text) =>
+        RunMetrics.StatementMs(
+            run with
+            {
+                Statements =
+                [
+                    .. run.Statements.Where(statement => statement.Text.Contains(text, StringComparison.Ordinal)),
+                ],
+            }
+        );
 
     /// <param name="Name">The display name.</param>
     internal sealed record Variant(string Name, RunGroup Group)

@@ -3,7 +3,14 @@ namespace Dcp.Workload.Results;
 /// <summary>A power cut during a run, on the host that held the virtual IP address (VIP).</summary>
 /// <param name="CutSecond">Seconds since the run's start.</param>
 /// <param name="MovedSecond">The time when another host had the VIP; null if none did before the run ended.</param>
-public sealed record FailoverResult(string Host, double CutSecond, LedgerTotals Ledger, double? MovedSecond = null);
+/// <param name="FencingDelaySeconds">The configured wait before this host is fenced; null in older files.</param>
+public sealed record FailoverResult(
+    string Host,
+    double CutSecond,
+    LedgerTotals Ledger,
+    double? MovedSecond = null,
+    double? FencingDelaySeconds = null
+);
 
 /// <summary>The database's side of a run of the ledger workload.</summary>
 /// <param name="Lost">Acknowledged writes that have no row.</param>

@@ -13,4 +13,6 @@ public sealed record StatementActivity(string Text, long Calls, double TotalMs, 
 {
     [JsonIgnore]
     public double MeanMs => Calls > 0 ? TotalMs / Calls : 0;
+
+    internal bool IsWrite => Text.Split(' ')[0].ToUpperInvariant() is "INSERT" or "UPDATE" or "DELETE";
 }

@@ -1,8 +1,11 @@
 namespace Dcp.Workload.Sampling;
 
-/// <summary>A source of metrics that is polled once a second. Not thread-safe.</summary>
+/// <summary>A source of metrics that is polled at intervals. Not thread-safe.</summary>
 internal interface ISampleSource : IAsyncDisposable
 {
+    /// <summary>The time until the next reading.</summary>
+    TimeSpan Interval => TimeSpan.FromSeconds(1);
+
     /// <summary>
     /// Adds the source's current values to <paramref name="metrics"/>. May throw: the caller leaves a gap and tries
     /// again next time.

@@ -3,12 +3,11 @@ using Npgsql;
 
 namespace Dcp.Workload.Sampling;
 
-/// <summary>
-/// Current activity of the sessions: <c>pg_stat_activity</c> with its wait events, and <c>pg_locks</c>.
-/// </summary>
+/// <summary>Current activity of the sessions: <c>pg_stat_activity</c> with its wait events.</summary>
 internal sealed class PostgresActivity(int? cores)
 {
     // An active session that waits in ClientRead has sent its response but not yet updated its state.
+    // A COMMIT can wait without an event, as in commit_delay. pg_locks is not read, because that blocks the sessions.
     private const string SessionCountsQuery = """
         select count(*),
             count(*) filter (where state = 'active'),
@@ -19,8 +18,8 @@ internal sealed class PostgresActivity(int? cores)
             count(*) filter (where state = 'active' and wait_event_type = 'IO'),
             count(*) filter (where state = 'active' and wait_event_type not in ('Lock', 'LWLock', 'IO', 'Client')),
             count(*) filter (where state = 'active' and coalesce(wait_event_type, 'Client') = 'Client'),
-            count(*) filter (where wait_event in ('WALSync', 'WalSync', 'WALWrite', 'WalWrite', 'SyncRep')),
-            (select count(*) from pg_locks where not granted)
+            count(*) filter (where wait_event in ('WALSync', 'WalSync', 'WALWrite', 'WalWrite', 'SyncRep')
+                   or (state = 'active' and query ~* '^\s*(commit|end)[\s;]*$'))
         from pg_stat_activity
         where backend_type = 'client backend' and datname = current_database() and pid <> pg_backend_pid()
         """;
@@ -69,7 +68,6 @@ internal sealed class PostgresActivity(int? cores)
             MetricKeys.WaitsOther,
             MetricKeys.WaitsNone,
             MetricKeys.WaitingForCommit,
-            MetricKeys.LocksWaiting,
         ];
         var counts = await connection.QueryRowsAsync(
             SessionCountsQuery,
@@ -78,7 +76,7 @@ internal sealed class PostgresActivity(int? cores)
         );
         foreach (var (key, count) in keys.Zip(counts[0]))
             metrics[key] = count;
-        metrics[MetricKeys.WaitsLock] = metrics[MetricKeys.WaitingForLock];
+        metrics[MetricKeys.LocksWaiting] = metrics[MetricKeys.WaitsLock] = metrics[MetricKeys.WaitingForLock];
         if (cores is { } coreCount)
             metrics[MetricKeys.SessionsBeyondCores] = Math.Max(0, metrics[MetricKeys.ActiveSessions] - coreCount);
     }

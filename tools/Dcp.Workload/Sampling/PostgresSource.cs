@@ -24,6 +24,9 @@ internal sealed class PostgresSource : SqlSource
         _statements = new PostgresStatements(user, time);
     }
 
+    /// <inheritdoc cref="SamplingOptions.SessionOpened"/>
+    public Func<int, Task>? SessionOpened { get; init; }
+
     /// <summary>
     /// The statements executed since <paramref name="start"/>; empty without pg_stat_statements. Call it after sampling
     /// ends.
@@ -43,6 +46,8 @@ internal sealed class PostgresSource : SqlSource
         }
 
         await _statements.DetectExtensionAsync(connection, cancellation);
+        if (SessionOpened is not null)
+            await SessionOpened(connection.ProcessID);
     }
 
     protected override async Task ReadAsync(

@@ -30,7 +30,6 @@ internal sealed class PostgresStatements(string user, TimeProvider time)
     private readonly Dictionary<long, Totals> _lastTotals = [];
     private readonly List<StatementDelta> _deltas = [];
     private readonly Dictionary<long, string> _texts = [];
-    private readonly HashSet<long> _commitQueryIds = [];
     private readonly HashSet<long> _samplerQueryIds = [];
     private DateTimeOffset _lastTime;
     private bool _isFirstReading = true;
@@ -95,7 +94,7 @@ internal sealed class PostgresStatements(string user, TimeProvider time)
     public IReadOnlyList<StatementActivity> GetActivitySince(DateTimeOffset start) =>
         [
             .. _deltas
-                .Where(delta => delta.Time >= start && !_samplerQueryIds.Contains(delta.QueryId))
+                .Where(delta => delta.Time >= start)
                 .GroupBy(delta => delta.QueryId)
                 .Select(deltas => new StatementActivity(
                     _texts.GetValueOrDefault(deltas.Key, $"statement {deltas.Key}"),
@@ -114,19 +113,16 @@ internal sealed class PostgresStatements(string user, TimeProvider time)
         var readAt = time.GetUtcNow();
         var seconds = (readAt - _lastTime).TotalSeconds;
         Totals allStatements = default;
-        Totals commits = default;
         foreach (var (queryId, totals) in currentTotals)
         {
             // A new statement counts from zero, and so does one whose counters were reset.
             var before = _lastTotals.GetValueOrDefault(queryId);
             var increase = totals.Calls >= before.Calls ? totals - before : totals;
             _lastTotals[queryId] = totals;
-            if (_isFirstReading || increase.Calls == 0)
+            if (_isFirstReading || increase.Calls == 0 || _samplerQueryIds.Contains(queryId))
                 continue;
             _deltas.Add(new StatementDelta(readAt, queryId, increase, 0));
             allStatements += increase;
-            if (_commitQueryIds.Contains(queryId))
-                commits += increase;
         }
 
         if (!_isFirstReading && seconds > 0)
@@ -136,7 +132,6 @@ internal sealed class PostgresStatements(string user, TimeProvider time)
                 MetricKeys.StatementMean,
                 allStatements.Calls > 0 ? allStatements.Milliseconds / allStatements.Calls : null
             );
-            metrics.SetIfKnown(MetricKeys.CommitMean, commits.Calls > 0 ? commits.Milliseconds / commits.Calls : null);
         }
 
         (_lastTime, _isFirstReading) = (readAt, false);
@@ -144,8 +139,6 @@ internal sealed class PostgresStatements(string user, TimeProvider time)
 
     internal void AddText(long queryId, string text)
     {
-        if (text.Trim().Equals("commit", StringComparison.OrdinalIgnoreCase))
-            _commitQueryIds.Add(queryId);
         if (text.Contains("pg_stat_", StringComparison.Ordinal))
             _samplerQueryIds.Add(queryId);
         _texts[queryId] = StatementText.Redact(text);

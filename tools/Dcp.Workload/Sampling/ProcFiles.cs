@@ -8,8 +8,14 @@ internal sealed class ProcFiles(string root = "/proc")
     // USER_HZ, which is independent of the kernel's internal tick rate.
     public const double TicksPerSecond = 100;
 
+    private const int ProcessesPerSecond = 400;
+
     // Virtual and memory-backed devices, and layers on top of disks that are already counted.
     private static readonly string[] IgnoredDevices = ["loop", "ram", "zram", "dm-", "md", "sr", "fd", "nbd"];
+
+    /// <summary>Many processes are read less often, or the sampler would slow down the run that has more.</summary>
+    public static TimeSpan GetInterval(int processCount) =>
+        TimeSpan.FromSeconds(1 + (processCount / ProcessesPerSecond));
 
     /// <summary>
     /// CPU time of a process and of its reaped children, in ticks; null when there is no such process.
@@ -127,7 +133,7 @@ internal sealed class ProcFiles(string root = "/proc")
 
     private static long ParseNumber(string text) => long.Parse(text, NumberStyles.None, CultureInfo.InvariantCulture);
 
-    private string[] ListThreadDirectories(int pid)
+    public string[] ListThreadDirectories(int pid)
     {
         try
         {

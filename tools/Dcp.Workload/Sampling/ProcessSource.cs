@@ -6,11 +6,14 @@ namespace Dcp.Workload.Sampling;
 /// <remarks>
 /// Memory is the sum of proportional set sizes, which counts shared pages once. Resident minus shared memory is cheaper
 /// to read, but three times too large with hundreds of sessions, because copy-on-write pages count in each. Reading PSS
-/// takes half a millisecond per process, so the processes are read in rotation and keep their last value in between.
+/// takes up to milliseconds per process, so the memory of many sessions is estimated from some of them.
 /// </remarks>
 internal sealed class ProcessSource : ISampleSource
 {
-    private const int MemoryReadsPerSecond = 64;
+    /// <summary>A postmaster and its background processes come first, and each has a size of its own.</summary>
+    private const int OldestProcesses = 8;
+
+    private const int SampledSessions = 16;
 
     private readonly ProcFiles _proc;
     private readonly int _pid;
@@ -19,8 +22,7 @@ internal sealed class ProcessSource : ISampleSource
     private readonly TimeProvider _time;
     private readonly CounterRate _cpuRate;
     private readonly int _cores;
-    private readonly Dictionary<int, long> _memoryByPid = [];
-    private readonly Queue<int> _memoryReadQueue = new();
+    private int _childCount;
 
     /// <param name="memoryKey">Null to skip memory.</param>
     public ProcessSource(int pid, string cpuKey, string? memoryKey, TimeProvider time)
@@ -37,12 +39,15 @@ internal sealed class ProcessSource : ISampleSource
         _cores = proc.CountCores();
     }
 
+    public TimeSpan Interval => ProcFiles.GetInterval(_childCount);
+
     public Task ReadAsync(IDictionary<string, double> metrics, CancellationToken cancellation)
     {
         var startedAt = _time.GetTimestamp();
         if (_proc.ReadCpuTicks(_pid) is not { } parentTicks)
             return Task.CompletedTask;
         var children = _proc.ReadChildPids(_pid);
+        _childCount = children.Count;
 
         // A child's time moves to the parent's reaped children when it ends, so the sum only grows.
         var ticks =
@@ -60,25 +65,20 @@ internal sealed class ProcessSource : ISampleSource
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
-    private long ReadMemory(HashSet<int> pids)
+    private long ReadMemory(int[] pids)
     {
-        foreach (var exitedPid in _memoryByPid.Keys.Where(pid => !pids.Contains(pid)).ToArray())
-            _memoryByPid.Remove(exitedPid);
-        foreach (var pid in pids.Where(pid => !_memoryByPid.ContainsKey(pid)))
-        {
-            _memoryByPid[pid] = 0;
-            _memoryReadQueue.Enqueue(pid);
-        }
+        int[] sessions = [.. pids.Skip(OldestProcesses)];
+        var readCount = Math.Min(SampledSessions, sessions.Length);
+        long[] sizes =
+        [
+            .. Enumerable
+                .Range(0, readCount)
+                .Select(i => _proc.ReadPssBytes(sessions[i * sessions.Length / readCount]) ?? 0)
+                .Order(),
+        ];
 
-        for (var reads = Math.Min(MemoryReadsPerSecond, _memoryReadQueue.Count); reads > 0; reads--)
-        {
-            var pid = _memoryReadQueue.Dequeue();
-            if (!_memoryByPid.ContainsKey(pid))
-                continue;
-            _memoryByPid[pid] = _proc.ReadPssBytes(pid) ?? 0;
-            _memoryReadQueue.Enqueue(pid);
-        }
-
-        return _memoryByPid.Values.Sum();
+        // With the mean, one autovacuum worker among them would stand for dozens of sessions.
+        var unreadBytes = (sessions.Length - readCount) * sizes.ElementAtOrDefault(readCount / 2);
+        return pids.Take(OldestProcesses).Sum(pid => _proc.ReadPssBytes(pid) ?? 0) + sizes.Sum() + unreadBytes;
     }
 }

@@ -22,6 +22,8 @@ internal sealed class RunQueueSource : ISampleSource
         _time = time;
     }
 
+    public TimeSpan Interval => ProcFiles.GetInterval(_lastReadings?.Count ?? 0);
+
     public Task ReadAsync(IDictionary<string, double> metrics, CancellationToken cancellation)
     {
         var now = _time.GetTimestamp();

@@ -91,10 +91,15 @@ internal sealed class RunSampling : IAsyncDisposable
                 await QueryUserAsync(plan, cancellation),
                 databasePid is null ? null : new ProcFiles().CountCores(),
                 time
-            );
+            )
+            {
+                SessionOpened = options.SessionOpened,
+            };
             sources.Add(postgres);
         }
 
+        // Statements count from the first reading, so the run must not start before it.
+        await ReadBaselineAsync((SqlSource?)postgres ?? cockroachStatements!, cancellation);
         return new RunSampling(sources, console, postgres, cockroachStatements, server, time);
     }
 
@@ -130,6 +135,18 @@ internal sealed class RunSampling : IAsyncDisposable
     }
 
     public ValueTask DisposeAsync() => _sampler.DisposeAsync();
+
+    private static async Task ReadBaselineAsync(SqlSource source, CancellationToken cancellation)
+    {
+        try
+        {
+            await source.ReadAsync(new Dictionary<string, double>(), cancellation);
+        }
+        catch (Exception e) when (DatabaseError.IsExpected(e))
+        {
+            // The sampler tries again, and leaves a gap as long as it fails.
+        }
+    }
 
     private static bool IsLoopback(PostgresUri uri) =>
         uri.Addresses.All(host =>

@@ -4,13 +4,12 @@ using Dcp.Workload.Results;
 namespace Dcp.Workload.Sampling;
 
 /// <summary>
-/// Polls its sources once a second from <see cref="Start"/> to <see cref="StopAsync"/>. Each source is polled
+/// Polls its sources from <see cref="Start"/> to <see cref="StopAsync"/>. Each source is polled
 /// independently, so a slow database does not delay the others. A source that fails leaves a gap and is retried a
 /// second later. A slow source yields fewer samples and does not catch up.
 /// </summary>
 internal sealed class Sampler : IAsyncDisposable
 {
-    private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan FinishTimeout = TimeSpan.FromSeconds(20);
 
     private readonly IReadOnlyList<ISampleSource> _sources;
@@ -88,7 +87,7 @@ internal sealed class Sampler : IAsyncDisposable
 
     private async Task RunAsync(ISampleSource source, TimeSpan startDelay)
     {
-        using PeriodicTimer timer = new(SampleInterval, _time);
+        using PeriodicTimer timer = new(source.Interval, _time);
         try
         {
             await Task.Delay(startDelay, _time, _stop.Token);
@@ -97,6 +96,8 @@ internal sealed class Sampler : IAsyncDisposable
                 Dictionary<string, double> values = new(StringComparer.Ordinal);
                 await ReadAsync(source, values);
                 _readings.Enqueue(new Reading(_time.GetUtcNow(), values));
+                if (timer.Period != source.Interval)
+                    timer.Period = source.Interval;
             } while (await timer.WaitForNextTickAsync(_stop.Token));
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)

@@ -24,6 +24,9 @@ internal sealed record SamplingOptions
     /// <summary>The pooler's process ID; null to find the local process that listens on the console's port.</summary>
     public int? PoolerPid { get; init; }
 
+    /// <summary>Receives the process ID of the sampler's own PostgreSQL session, as its host numbers it.</summary>
+    public Func<int, Task>? SessionOpened { get; init; }
+
     /// <summary>HTTP addresses of the CockroachDB nodes; null for port 8080 on each database host.</summary>
     public IReadOnlyList<Uri>? CockroachNodes { get; init; }
 }

@@ -1,3 +1,4 @@
+using System.Data;
 using System.Data.Common;
 using Dcp.Workload.Connections;
 using Npgsql;
@@ -13,13 +14,7 @@ internal abstract class SqlSource(ConnectionFactory connections) : ISampleSource
     {
         try
         {
-            if (_connection is null)
-            {
-                _connection = (await connections.OpenAsync(cancellation)).Connection;
-                await OnOpenedAsync(_connection, cancellation);
-            }
-
-            await ReadAsync(_connection, metrics, cancellation);
+            await ReadAsync(await GetConnectionAsync(cancellation), metrics, cancellation);
         }
         catch (DbException)
         {
@@ -28,11 +23,8 @@ internal abstract class SqlSource(ConnectionFactory connections) : ISampleSource
         }
     }
 
-    public async Task FinishAsync(CancellationToken cancellation)
-    {
-        if (_connection is not null)
-            await FinishAsync(_connection, cancellation);
-    }
+    public async Task FinishAsync(CancellationToken cancellation) =>
+        await FinishAsync(await GetConnectionAsync(cancellation), cancellation);
 
     public async ValueTask DisposeAsync()
     {
@@ -50,9 +42,20 @@ internal abstract class SqlSource(ConnectionFactory connections) : ISampleSource
         CancellationToken cancellation
     );
 
-    /// <summary>Takes the final reading. Called once, and only if the connection is still open.</summary>
+    /// <summary>Takes the final reading. Called once.</summary>
     protected virtual Task FinishAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
         Task.CompletedTask;
+
+    /// <summary>The end of sampling cancels a reading, which can break the connection before the final one.</summary>
+    private async Task<NpgsqlConnection> GetConnectionAsync(CancellationToken cancellation)
+    {
+        if (_connection is { State: ConnectionState.Open })
+            return _connection;
+        await CloseAsync();
+        _connection = (await connections.OpenAsync(cancellation)).Connection;
+        await OnOpenedAsync(_connection, cancellation);
+        return _connection;
+    }
 
     private async Task CloseAsync()
     {

@@ -18,15 +18,14 @@
 
   const valuesOf = chart => chart.panels.flatMap(panel => panel.series).flatMap(series => series.points).map(point => point.at(-1) ?? 0);
 
-  // Interpolates a series linearly. Returns null before its first point, after its last, and in a gap.
+  // Interpolates a series linearly. Its first and last values extend outward, so that a stack has no false dips.
   const valueAt = (points, x) => {
     const next = points.findIndex(point => point[0] >= x);
-    if (next < 0) return null;
+    if (next < 0) return points.at(-1)?.[1] ?? null;
     const [right, high] = points[next];
-    if (right === x) return high;
-    if (next === 0) return null;
+    if (right === x || next === 0) return high;
     const [left, low] = points[next - 1];
-    return low == null || high == null ? null : low + (high - low) * (x - left) / (right - left);
+    return low + (high - low) * (x - left) / (right - left);
   };
 
   // Turns each point into [seconds, plotted height, value]. Sources are sampled at different times, so stacked series
@@ -102,7 +101,7 @@
   };
 
   const legend = (panel, quiet, show) => ({
-    show, top: 0, left: 0, itemWidth: 14, itemHeight: 8, icon: "roundRect", itemGap: 14, type: narrow() ? "scroll" : "plain",
+    show, top: 0, left: 0, itemWidth: 14, itemHeight: 8, icon: "roundRect", itemGap: narrow() ? 6 : 14,
     data: panel.series.map(series => series.name), textStyle: { color: quiet, fontSize: 11 }, selectedMode: false,
   });
 
@@ -115,7 +114,7 @@
     return {
       ...option,
       tooltip: { ...option.tooltip, axisPointer: { ...option.tooltip.axisPointer, type: "line" } },
-      grid: { left: 44, right: 14, top: named ? 28 : 10, bottom: 24 },
+      grid: { left: 44, right: 14, top: !named ? 10 : narrow() && panel.series.length > 3 ? 44 : 28, bottom: 24 },
       legend: legend(panel, quiet, named),
       xAxis: {
         type: "value", min: startOf(chart), max: seconds, axisLine: { lineStyle: { color: rule } }, axisTick: { show: false }, splitLine: { show: false },
@@ -190,19 +189,19 @@
     };
   };
 
-  const partsOption = ({ chart, panel }) => {
+  const partsOption = ({ chart, panel, element }) => {
     const { quiet, rule, option } = common(chart);
     const sums = chart.categories.map((_, index) => panel.series.reduce((sum, series) => sum + (series.points[index][1] ?? 0), 0));
     const scale = scaleFor(Math.max(...sums));
-    const top = legendRows(panel) * 20 + 12;
+    const top = legendRows(element) * 20 + 12;
     return {
       ...option,
       tooltip: { ...option.tooltip, axisPointer: { type: "shadow", shadowStyle: { opacity: 0.15 } } },
       grid: { left: 14, right: 24, top, bottom: 12, containLabel: true },
-      legend: { ...legend(panel, quiet, true), type: "plain", itemGap: narrow() ? 8 : 16 },
+      legend: { ...legend(panel, quiet, true), itemGap: 8 },
       xAxis: {
         type: "value", min: 0, ...scale, splitLine: { lineStyle: { color: rule } },
-        axisLabel: { color: quiet, fontSize: 11, hideOverlap: true, formatter: value => short(scale.max)(value) + " ms" },
+        axisLabel: { color: quiet, fontSize: 11, hideOverlap: true, formatter: value => short(scale.max)(value) },
       },
       yAxis: {
         type: "category", inverse: true, data: chart.categories, axisLine: { show: false }, axisTick: { show: false },
@@ -215,13 +214,13 @@
     };
   };
 
-  const legendRows = panel => isPrinting ? 2 : narrow() ? Math.ceil(panel.series.length / 1.5) : 1;
+  const legendRows = element => isPrinting || element.clientWidth < 480 ? 2 : 1;
 
   const optionOf = { time: timeOption, percentiles: percentilesOption, parts: partsOption, clients: clientsOption };
 
   const paint = item => {
     if (item.chart.kind === "parts") {
-      item.instance.getDom().style.height = legendRows(item.panel) * 20 + 52 + 46 * item.chart.categories.length + "px";
+      item.instance.getDom().style.height = legendRows(item.element) * 20 + 52 + 46 * item.chart.categories.length + "px";
       item.instance.resize();
     }
     item.instance.setOption(optionOf[item.chart.kind](item), true);

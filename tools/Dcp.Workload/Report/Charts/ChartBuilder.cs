@@ -1,3 +1,4 @@
+using Dcp.Workload.Output;
 using Dcp.Workload.Results;
 using Dcp.Workload.Sampling;
 
@@ -27,6 +28,20 @@ internal static class ChartBuilder
         ("max", item => item.MaxMs),
     ];
 
+    public static ChartVariant Waits { get; } =
+        new(
+            "pg_stat_activity by wait_event_type: none (running or waiting for a CPU), IO, LWLock, Lock, other",
+            "",
+            new ChartLine(MetricKeys.WaitsNone, "CPU", "w4"),
+            new ChartLine(MetricKeys.WaitsIo, "disk", "w1"),
+            new ChartLine(MetricKeys.WaitsLwLock, "internal locks", "w2"),
+            new ChartLine(MetricKeys.WaitsLock, "data locks", "w3"),
+            new ChartLine(MetricKeys.WaitsOther, "other", "rest")
+        )
+        {
+            Stacked = true,
+        };
+
     /// <summary>Charts of the clients' throughput and latencies in each second.</summary>
     public static IReadOnlyList<Chart> CreateClientCharts(RunGroup group)
     {
@@ -54,19 +69,7 @@ internal static class ChartBuilder
     public static IReadOnlyList<Chart> CreateDatabaseCharts(RunGroup group)
     {
         List<Chart> charts = [.. DatabaseCharts.All.Select(chart => CreateDatabaseCharts(group, chart))];
-        ChartVariant waitsVariant = new(
-            "pg_stat_activity by wait_event_type: none (running or waiting for a CPU), IO, LWLock, Lock, other",
-            "",
-            new ChartLine(MetricKeys.WaitsNone, "no wait event", "strong"),
-            new ChartLine(MetricKeys.WaitsIo, "I/O", "w1"),
-            new ChartLine(MetricKeys.WaitsLwLock, "LWLock", "w2"),
-            new ChartLine(MetricKeys.WaitsLock, "lock", "w3"),
-            new ChartLine(MetricKeys.WaitsOther, "other", "rest")
-        )
-        {
-            Stacked = true,
-        };
-        var chart = CreateSampledChart(group, "waits", "Wait events of active sessions", waitsVariant);
+        var chart = CreateSampledChart(group, "waits", "Wait events of active sessions", Waits);
         if (HasData(chart))
             charts.Add(chart);
         return charts;
@@ -135,11 +138,10 @@ internal static class ChartBuilder
         (string Name, string Tone, Func<CycleBreakdown, double?> Value)[] parts =
         [
             ("think time", "rest", item => item.Pause),
-            ("pool wait", "w3", item => item.PoolWait),
-            ("execution", "w1", item => item.Execution),
-            ("commit", "w2", item => item.Commit),
-            ("network, scheduling, client", "w4", item => item.Rest),
-            ("connecting", "pooler", item => item.Connect),
+            ("pool wait", "t1", item => item.PoolWait),
+            ("execution", "t0", item => item.Execution),
+            ("commit", "t0-3", item => item.Commit),
+            ("other", "quiet", item => item.Rest),
         ];
         Series[] series =
         [
@@ -214,7 +216,7 @@ internal static class ChartBuilder
             );
         return new(
             id,
-            title,
+            variant.Title ?? title,
             ChartKind.TimeSeries,
             variant.SourceNote,
             variant.Unit,
@@ -243,7 +245,7 @@ internal static class ChartBuilder
                 .MedianRun.Timeline.Where(point => point.Operation == RunGroup.WholeCycleName)
                 .ToDictionary(point => point.Second, point => point.Count);
             if (counts.Count == 0)
-                return PanelBuilder.Create(target, []);
+                return PanelBuilder.Create(target, "", []);
 
             // A second without a completed cycle is a zero, not a gap. The last second is usually incomplete and would
             // look like a drop.
@@ -253,7 +255,10 @@ internal static class ChartBuilder
                 .. from second in Enumerable.Range(0, end)
                 select new double?[] { second, counts.GetValueOrDefault(second) },
             ];
-            return PanelBuilder.Create(target, [new Series("cycles", "strong", points)]);
+            var summary =
+                $"mean {Numbers.Compact(RunMetrics.CyclesPerSecond(target.MedianRun))}, "
+                + $"max {Numbers.Whole(counts.Values.Max())}";
+            return PanelBuilder.Create(target, summary, [new Series("cycles", "strong", points)]);
         }
     }
 
@@ -279,10 +284,12 @@ internal static class ChartBuilder
                 orderby point.Second
                 select point,
             ];
-            return points.Length == 0
-                ? PanelBuilder.Create(target, [])
+            return points.Length == 0 || TargetRuns.FindOperation(target.MedianRun, operation) is not { } total
+                ? PanelBuilder.Create(target, "", [])
                 : PanelBuilder.Create(
                     target,
+                    $"whole run: p50 {Numbers.Compact(total.P50Ms)}, p95 {Numbers.Compact(total.P95Ms)}, "
+                        + $"p99 {Numbers.Compact(total.P99Ms)}",
                     [
                         new Series("p50", "strong", SelectPoints(point => point.P50Ms)),
                         new Series("p95", "middle", SelectPoints(point => point.P95Ms)),

@@ -16,6 +16,9 @@ internal sealed record DatabaseChart(
 internal sealed record ChartVariant(string SourceNote, string Unit, params IReadOnlyList<ChartLine> Lines)
 {
     public bool Stacked { get; init; }
+
+    /// <summary>Replaces the chart's title, if that would promise another quantity.</summary>
+    public string? Title { get; init; }
 }
 
 /// <summary>A metric as a line of a chart.</summary>

@@ -76,7 +76,8 @@ internal static class DatabaseCharts
             ),
             [
                 new(
-                    "all processes, with shared memory counted once (PSS in /proc/PID/smaps_rollup)",
+                    "all processes, with shared memory counted once (PSS in /proc/PID/smaps_rollup); "
+                        + "estimated from 16 sessions if there are more",
                     "MB",
                     MainLine(MetricKeys.DatabaseMemory, "database"),
                     new ChartLine(MetricKeys.PoolerMemory, "pooler", "pooler")
@@ -234,13 +235,15 @@ internal static class DatabaseCharts
                 PercentileLines(MetricKeys.CommitP50, MetricKeys.CommitP99)
             ),
             [
-                new("mean time of COMMIT (pg_stat_statements)", "ms", MainLine(MetricKeys.CommitMean, "mean")),
                 new(
-                    "sessions waiting to commit (wait_event WALSync, WALWrite, SyncRep), "
-                        + "because no separate COMMIT statements were recorded",
+                    "PostgreSQL does not measure commit latency; these sessions are in COMMIT, "
+                        + "or wait for WALSync, WALWrite or SyncRep",
                     "",
                     MainLine(MetricKeys.WaitingForCommit, "waiting")
-                ),
+                )
+                {
+                    Title = "Sessions waiting to commit",
+                },
             ],
             "needs the pg_monitor role"
         ),

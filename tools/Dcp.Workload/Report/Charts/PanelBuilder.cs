@@ -3,52 +3,40 @@ using Dcp.Workload.Results;
 
 namespace Dcp.Workload.Report.Charts;
 
-/// <summary>Builds time series panels, each from a single run.</summary>
+/// <summary>
+/// Builds time series panels, each from a single run. The figures under a panel come from <see cref="RunMetrics"/>, not
+/// from its points, so they agree with the rest of the report.
+/// </summary>
 internal static class PanelBuilder
 {
-    // Seconds. The line is interrupted where samples are further apart than this.
-    private const double MaxGapSeconds = 15;
-
-    public static Panel Create(TargetRuns target, IReadOnlyList<Series> series) =>
-        new(
-            target.Rounds.Count == 1 ? target.Label : RunGroup.GetRunLabel(target, target.MedianRun),
-            target.CssClass,
-            Describe(series),
-            series
-        );
+    public static Panel Create(TargetRuns target, string summary, IReadOnlyList<Series> series) =>
+        new(RunGroup.GetRunLabel(target, target.MedianRun), target.CssClass, summary, series);
 
     /// <summary>Builds a panel from a run's samples, omitting metrics that were not sampled.</summary>
     /// <param name="showsZerosIfMissing">True to show zeros if the run has none of these database metrics.</param>
-    public static Panel FromSamples(TargetRuns target, IEnumerable<ChartLine> lines, bool showsZerosIfMissing)
+    public static Panel FromSamples(TargetRuns target, IReadOnlyList<ChartLine> lines, bool showsZerosIfMissing)
     {
         var run = target.MedianRun;
-        var chartLines = lines.ToArray();
-        Series[] series =
-        [
-            .. chartLines
-                .Where(line => HasMetric(run, line.Metric))
-                .Select(line => new Series(line.Name, line.Tone, GetPoints(run, line.Metric))),
-        ];
-        return Create(
-            target,
-            series.Length > 0
-            || !showsZerosIfMissing
-            || run.Samples.Count == 0
-            || !chartLines[0].Metric.StartsWith("db.", StringComparison.Ordinal)
-                ? series
-                :
-                [
-                    new Series(
-                        chartLines[0].Name,
-                        chartLines[0].Tone,
-                        [
-                            .. run
-                                .Samples.Where(sample => sample.Second <= RunMetrics.DurationSeconds(run))
-                                .Select(sample => new double?[] { Math.Round(sample.Second, 2), 0 }),
-                        ]
-                    ),
-                ]
-        );
+        ChartLine[] sampled = [.. lines.Where(line => HasMetric(run, line.Metric))];
+        Series[] series = [.. sampled.Select(line => new Series(line.Name, line.Tone, GetPoints(run, line.Metric)))];
+        if (
+            series.Length == 0
+            && showsZerosIfMissing
+            && run.Samples.Count > 0
+            && lines[0].Metric.StartsWith("db.", StringComparison.Ordinal)
+        )
+            series =
+            [
+                new(
+                    lines[0].Name,
+                    lines[0].Tone,
+                    [
+                        [0, 0],
+                        [Round(RunMetrics.DurationSeconds(run)), 0],
+                    ]
+                ),
+            ];
+        return Create(target, Describe(run, sampled), series);
     }
 
     public static bool HasMetric(RunResult run, string metric) =>
@@ -56,36 +44,23 @@ internal static class PanelBuilder
 
     public static double Round(double value) => Math.Round(value, Math.Abs(value) < 1 ? 4 : 2);
 
-    private static string Describe(IReadOnlyList<Series> series)
+    public static IReadOnlyList<double?[]> GetPoints(RunResult run, string metric) =>
+        [
+            .. from sample in run.Opening.Concat(RunMetrics.GetSamples(run, metric))
+            where sample.Values.ContainsKey(metric)
+            select new double?[] { Math.Round(sample.Second, 2), Round(sample.Values[metric]) },
+        ];
+
+    private static string Describe(RunResult run, ChartLine[] lines)
     {
-        List<string> summaries = [];
-        foreach (var item in series)
-        {
-            double[] values = [.. item.Points.Select(point => point[1]).OfType<double>()];
-            var name = series.Count == 1 ? "" : item.Name + ": ";
-            if (values.Length > 0 && (values.Max() > 0 || series.Count == 1))
-                summaries.Add($"{name}mean {Numbers.Compact(values.Average())}, max {Numbers.Compact(values.Max())}");
-        }
-
-        return summaries.Count == 0 ? "all zero" : string.Join("; ", summaries);
-    }
-
-    private static List<double?[]> GetPoints(RunResult run, string metric)
-    {
-        List<double?[]> points = [];
-        double lastSecond = 0;
-        foreach (
-            var sample in run.Opening.Concat(run.Samples).Where(item => item.Second <= RunMetrics.DurationSeconds(run))
-        )
-        {
-            if (!sample.Values.TryGetValue(metric, out var value))
-                continue;
-            if (sample.Second - lastSecond > MaxGapSeconds && points.Count > 0)
-                points.Add([Math.Round((lastSecond + sample.Second) / 2, 2), null]);
-            points.Add([Math.Round(sample.Second, 2), Round(value)]);
-            lastSecond = sample.Second;
-        }
-
-        return points;
+        var summaries =
+            from line in lines
+            let peak = RunMetrics.Peak(run, line.Metric) ?? 0
+            let openingPeak = run.Opening.Max(sample => (double?)sample.Values.GetValueOrDefault(line.Metric)) ?? 0
+            where peak > 0 || openingPeak > 0
+            select (lines.Length == 1 ? "" : $"{line.Name}: ")
+                + $"mean {Numbers.Compact(RunMetrics.Mean(run, line.Metric) ?? 0)}, max {Numbers.Compact(peak)}"
+                + (openingPeak > 0 ? $", and up to {Numbers.Compact(openingPeak)} before the start" : "");
+        return string.Join("; ", summaries.DefaultIfEmpty("all zero"));
     }
 }

@@ -92,7 +92,7 @@ internal static class ChartsSection
 
     private static Html RenderDatabaseCharts(RunGroup group, string id) =>
         $"""
-        <p class="note">Sampled once a second. {(group.IsCockroach
+        <p class="note">Sampled once a second, or less often with many sessions. {(group.IsCockroach
             ? "The metrics come from the node's _status/vars."
             : "The charts follow CockroachDB's console and show PostgreSQL's closest equivalents.")} {DescribeAxes(group)}
         {DescribeMachines(group)}</p>

@@ -21,7 +21,10 @@ internal static class ComparisonSection
     {
         if (!group.IsComparison)
             return null;
-        var roundsNote = group.HasRounds ? " Each value is the median across rounds, with the range below it." : "";
+        var roundsNote = group.HasRounds
+            ? " Each value is the median across rounds, with the range below it. A difference is shown only if it is "
+                + "statistically significant and exceeds the variation between identical runs."
+            : "";
         var skippedNote = group.Runs.Any(run => run.Operations.Any(operation => operation.Skipped is null))
             ? " These results come from an older version of dcp, which counted skipped transactions as taking no time."
             : "";
@@ -29,9 +32,8 @@ internal static class ComparisonSection
             "Latency by operation",
             "mean, p95, p99 and maximum of each transaction",
             $"""
-            <p class="note">Latencies are in milliseconds, measured by the clients. Skipped transactions are excluded.
-            A difference is shown only if it is statistically significant and exceeds the variation between identical
-            runs.{roundsNote}{skippedNote}</p>
+            <p class="note">Latencies are in milliseconds, measured by the clients.
+            Skipped transactions are excluded.{roundsNote}{skippedNote}</p>
             <div class="tables n{Math.Min(3, group.Targets.Count)}">{Tables.Select(table =>
                 RenderTable(group, table.Title, table.Value)
             )}</div>

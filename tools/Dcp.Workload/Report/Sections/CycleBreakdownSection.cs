@@ -19,9 +19,9 @@ internal static class CycleBreakdownSection
             "where an average cycle spends its time",
             $"""
             <p class="note">The pooler measures the pool wait, the database measures execution
-            (pg_stat_statements or statement_statistics), and the clients measure connect time, which is averaged
-            over all cycles. Any time that was not measured is listed under network, scheduling
-            and client.</p>
+            (pg_stat_statements or statement_statistics), and the clients measure connect time, which is averaged over
+            all cycles but is not part of them.
+            {(group.HasRounds ? " This is the round with the median throughput." : "")}</p>
             {ChartsSection.Render([chart], group, id)}
             <div class="wide"><table class="facts">
             <thead><tr><th></th>{ReportPage.RenderHeadings(group)}</tr></thead>
@@ -30,8 +30,8 @@ internal static class CycleBreakdownSection
             {RenderRow("Think time", parts => parts.Pause)}
             {RenderRow("Pool wait", parts => parts.PoolWait)}
             {RenderRow("Execution in the database", parts => parts.Execution)}
-            {RenderRow("Commit (estimated from sampled wait events)", parts => parts.Commit)}
-            {RenderRow("Network, scheduling, client and unmeasured time", parts => parts.Rest)}
+            {RenderRow("Commit (estimated from samples of the sessions)", parts => parts.Commit)}
+            {RenderRow("Other: planning, waiting for a CPU, network, pauses in transactions", parts => parts.Rest)}
             </tbody></table></div>
             """
         );

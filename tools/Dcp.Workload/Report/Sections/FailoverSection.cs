@@ -24,7 +24,7 @@ internal static class FailoverSection
 
     public static Html Render(IReadOnlyList<FailoverRun> failovers)
     {
-        if (failovers.MaxBy(item => (item.Problem is not null, item.Ledger.GapMs)) is not { } worst)
+        if (FailoverRun.FindWorst(failovers) is not { } worst)
             return Html.Empty;
         var run = worst.Run;
         var choice = failovers.Count > 1 ? $" · the worst of {failovers.Count} failovers" : "";
@@ -44,7 +44,9 @@ internal static class FailoverSection
             <p class="note">Each request writes one row. The gap is the longest time between two rows, and the slowest
             client has the longest time between two of its own. A failed request got an error. An unanswered request
             lost its connection, and may have committed. A row is lost if its request was answered and the database
-            lacks it. A missing client was hung or disconnected at the end.</p>
+            lacks it. A missing client was hung or disconnected at the end. The other host fences the silent one,
+            which means switching it off, before it takes over. It delays that for the first host, so that the two never
+            switch each other off.</p>
             </article>
 
             """;

@@ -1,11 +1,20 @@
 using Dcp.Workload.Output;
-using Dcp.Workload.Sampling;
 
 namespace Dcp.Workload.Report.Sections;
 
 /// <summary>The top of the page: the main result, failures, the key metrics and the caveats.</summary>
 internal static class HeaderSection
 {
+    private static readonly Figure[] s_tiles =
+    [
+        Figure.Throughput,
+        Figure.MeanLatency,
+        Figure.TailLatency,
+        Figure.ColdStart,
+        Figure.Sessions,
+        Figure.Memory,
+    ];
+
     public static Html Render(RunGroup group)
     {
         var firstRun = group.Baseline.Rounds[0];
@@ -44,10 +53,16 @@ internal static class HeaderSection
         others.Select(other =>
             (Html)
                 $"""
-                    <p class="lead">{Findings.DescribeResult(group, other) ?? Findings.Headline(group, other)}</p>
+                    <p class="lead">{GetLead(group, other)}</p>
 
                     """
         );
+
+    /// <summary>The caveat about a single round is at the top of the page already.</summary>
+    private static string GetLead(RunGroup group, TargetRuns other) =>
+        group.Compare(other, Figure.Throughput.Value) is { Doubt: Doubt.OneRound }
+            ? Findings.DescribeMeasurements(group, other)
+            : Findings.DescribeResult(group, other) ?? Findings.Headline(group, other);
 
     private static IEnumerable<string> Caveats(RunGroup group) =>
         [
@@ -85,62 +100,25 @@ internal static class HeaderSection
             """;
     }
 
-    private static IEnumerable<Html> RenderTiles(RunGroup group, TargetRuns other)
-    {
-        IEnumerable<Html?> tiles =
-        [
-            RenderTile(
-                "Cycles per second",
-                run => RunMetrics.CyclesPerSecond(run),
-                Numbers.Compact,
-                isTime: false,
-                false
-            ),
-            RenderTile("Cycle latency, mean", run => RunMetrics.FindCycleResult(run)?.MeanMs, Numbers.Latency),
-            RenderTile("Cycle latency, p99", run => RunMetrics.FindCycleResult(run)?.P99Ms, Numbers.Latency),
-            RenderTile("First cycle (cold start), p95", run => run.First?.P95Ms, Numbers.Latency),
-            RenderTile(
-                "Database sessions, peak",
-                run => RunMetrics.Peak(run, MetricKeys.OpenSessions),
-                Numbers.Whole,
-                isTime: false
-            ),
-            RenderTile(
-                "Database memory, peak",
-                run => RunMetrics.Peak(run, MetricKeys.DatabaseMemory),
-                value => $"{Numbers.Whole(value)} MB",
-                isTime: false
-            ),
-        ];
-        return tiles.OfType<Html>();
+    private static IEnumerable<Html> RenderTiles(RunGroup group, TargetRuns other) =>
+        s_tiles.Select(figure => RenderTile(group, other, figure));
 
-        Html? RenderTile(
-            string heading,
-            Func<Results.RunResult, double?> metric,
-            Func<double, string> format,
-            bool isTime = true,
-            bool isLowerBetter = true
-        )
-        {
-            if (
-                group.Baseline.GetStats(metric) is not { } baselineStats
-                || other.GetStats(metric) is not { } otherStats
-            )
-                return null;
-            var change = group.Compare(other, metric);
-            var changeText = isTime ? change?.DescribeTime() : change?.DescribeAmount();
-            return $"""
-                <div class="tile"><h3>{heading}</h3>
-                <p class="pair"><span class="{group.Baseline.CssClass}">{format(
-                    baselineStats.Median
-                )}</span> <span class="arrow">→</span> <span class="{other.CssClass}">{format(otherStats.Median)}</span></p>
-                <p class="change {ReportPage.GetCssClass(change?.GetVerdict(isLowerBetter) ?? Verdict.Same)}">{changeText}</p>{RenderRange(
-                    change,
-                    (baselineStats, otherStats),
-                    format
-                )}</div>
-                """;
-        }
+    private static Html RenderTile(RunGroup group, TargetRuns other, Figure figure)
+    {
+        if (group.Baseline.GetStats(figure.Value) is not { } before || other.GetStats(figure.Value) is not { } after)
+            return Html.Empty;
+        var change = group.Compare(other, figure.Value);
+        var verdict = ReportPage.GetCssClass(change?.GetVerdict(figure.IsLowerBetter) ?? Verdict.Same);
+        return $"""
+            <div class="tile"><h3>{figure.Heading}</h3>
+            <p class="pair"><span class="{group.Baseline.CssClass}">{figure.Format(before.Median)}</span>
+            <span class="arrow">→</span> <span class="{other.CssClass}">{figure.Format(after.Median)}</span></p>
+            <p class="change {verdict}">{figure.Describe(change)}</p>{RenderRange(
+                change,
+                (before, after),
+                figure.Format
+            )}</div>
+            """;
     }
 
     private static Html RenderRange(

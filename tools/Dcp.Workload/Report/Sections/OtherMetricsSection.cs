@@ -23,7 +23,7 @@ internal static class OtherMetricsSection
             )}
             {RenderRow("Cycles per second", run => RunMetrics.CyclesPerSecond(run), Numbers.Compact)}
             {RenderRow(
-                "Transactions per second",
+                "Requests per second",
                 run => RunMetrics.OperationsPerSecond(run),
                 Numbers.Compact
             )}

@@ -1,76 +1,97 @@
 using Dcp.Workload.Output;
-using Dcp.Workload.Results;
-using Dcp.Workload.Sampling;
+using Dcp.Workload.Report.Charts;
 
 namespace Dcp.Workload.Report.Sections;
 
-/// <summary>The main figures of a report that compares targets on several workloads.</summary>
+/// <summary>The first screen of a report on several workloads: the answer, its charts and the main figures.</summary>
 internal static class OverviewSection
 {
     private static readonly Figure[] s_figures =
     [
-        new("cycles per second", run => RunMetrics.CyclesPerSecond(run), Numbers.Compact, IsLowerBetter: false),
-        new("mean latency", run => RunMetrics.FindCycleResult(run)?.MeanMs, Numbers.RoundedLatency),
-        new("p99 latency", run => RunMetrics.FindCycleResult(run)?.P99Ms, Numbers.RoundedLatency),
-        new("database sessions", run => RunMetrics.Peak(run, MetricKeys.OpenSessions), Numbers.Whole),
+        Figure.StatementTime,
+        Figure.Throughput,
+        Figure.MeanLatency,
+        Figure.TailLatency,
+        Figure.Sessions,
+        Figure.Memory,
     ];
 
     /// <param name="workloads">The main group of each article, in the page's order.</param>
-    public static Html Render(IReadOnlyList<RunGroup> workloads)
+    /// <param name="caveat">Applies to the whole page, so it appears even without an overview.</param>
+    public static Html Render(IReadOnlyList<RunGroup> workloads, Answer? answer, string? caveat)
     {
+        var caveatNote = caveat is null ? Html.Empty : (Html)$"""<p class="note">{caveat}</p>""";
         if (workloads.Count(group => group.IsComparison) < 2)
-            return Html.Empty;
-        var headings = s_figures.Select(figure => (Html)$"<th>{figure.Heading}</th>");
-        var rows = workloads.SelectMany(
-            (group, index) => group.ComparedTargets.Select(other => RenderRow(group, other, $"g{index}"))
+            return caveatNote;
+        var tables = workloads.SelectMany(
+            (group, index) => group.ComparedTargets.Select(other => RenderTable(group, other, $"g{index}"))
         );
+        var roundsNote = workloads.Any(group => group.HasRounds)
+            ? " The tables show medians across rounds, and the charts the round with the median throughput."
+            : "";
         return $"""
-            <article>
-            <header><h1>Overview</h1></header>
-            <div class="wide"><table>
-            <thead><tr><th>workload</th>{headings}<th>data</th></tr></thead>
-            <tbody>{rows}</tbody>
-            </table></div>
-            <p class="note">The figures are medians across rounds. Each workload has its side-by-side charts below.</p>
+            <article id="overview">
+            <header>{RenderAnswer(answer)}{caveatNote}</header>
+            {RenderCharts(Answer.FindExample(workloads))}
+            <div class="columns">{tables}</div>
+            <p class="note">A cycle is one pass of one client through its workload's transactions. The clients measure
+            cycles, and the database measures statements.{roundsNote}</p>
             </article>
 
             """;
     }
 
-    private static Html RenderRow(RunGroup group, TargetRuns other, string id)
+    private static Html RenderAnswer(Answer? answer)
     {
-        var connections = Numbers.CountWithNoun(other.Rounds[0].Connections, "connection");
+        if (answer is null)
+            return $"<h1>Overview</h1>";
+        var warnings = answer.Warnings.Select(text => (Html)$"""<p class="failures">{text}</p>""");
+        var points = answer.Points.Select(point => (Html)$"<dt>{point.Topic}</dt><dd>{KeepUnits(point.Text)}</dd>");
+        return $"<h1>{KeepUnits(answer.Headline)}</h1><p>{answer.Introduction}</p>{warnings}<dl>{points}</dl>";
+
+        static string KeepUnits(string text) => text.Replace(" %", "\u00a0%", StringComparison.Ordinal);
+    }
+
+    private static Html RenderCharts(RunGroup? group)
+    {
+        if (group is null)
+            return Html.Empty;
+        Chart[] charts =
+        [
+            .. AnswerCharts.Create(group).Select(chart => chart with { Note = $"{group.Workload}: {chart.Note}" }),
+        ];
+        return $"""<div class="columns">{ChartsSection.Render(charts, group, "a")}</div>""";
+    }
+
+    private static Html RenderTable(RunGroup group, TargetRuns other, string id)
+    {
+        var clients = Numbers.CountWithNoun(other.Rounds[0].Connections, "client");
         var data =
             group.Runs.Any(run => run.Violations is [_, ..]) ? "WRONG"
             : group.Runs.All(run => run.Violations is []) ? "verified"
             : "not verified";
         return $"""
-            <tr><th scope="row"><a href="#{id}">{group.Workload}</a><br>
-            <span class="range">{connections}, {group.Baseline.Label} → {other.Label}</span></th>
-            {s_figures.Select(figure => RenderCell(group, other, figure))}<td>{data}</td></tr>
+            <table><caption><a href="#{id}">{group.Workload}</a> <span class="range">{clients}, data {data}</span></caption>
+            <thead><tr><th></th><th class="{group.Baseline.CssClass}">{group.Baseline.Label}</th>
+            <th class="{other.CssClass}">{other.Label}</th></tr></thead>
+            <tbody>{s_figures.Select(figure => RenderRow(group, other, figure))}</tbody></table>
+
             """;
     }
 
-    private static Html RenderCell(RunGroup group, TargetRuns other, Figure figure)
+    private static Html RenderRow(RunGroup group, TargetRuns other, Figure figure)
     {
         if (group.Baseline.GetStats(figure.Value) is not { } before || other.GetStats(figure.Value) is not { } after)
-            return $"<td>–</td>";
+            return Html.Empty;
         var change = group.Compare(other, figure.Value);
-        var (text, verdict) =
-            change is not { Doubt: Doubt.Failed } && RunValidity.DescribeBusyMachine(group) is not null
-                ? ("inconclusive: busy machine", Verdict.Same)
-                : (change?.DescribeAmount(), change?.GetVerdict(figure.IsLowerBetter) ?? Verdict.Same);
+        var verdict = RunValidity.DescribeBusyMachine(group) is null ? change?.GetVerdict(figure.IsLowerBetter) : null;
         return $"""
-            <td><b class="{group.Baseline.CssClass}">{figure.Format(before.Median)}</b> →
-            <b class="{other.CssClass}">{figure.Format(after.Median)}</b>
-            <span class="range {ReportPage.GetCssClass(verdict)}">{text}</span></td>
+            <tr><th scope="row">{figure.Heading}</th><td>{figure.Format(before.Median)}</td><td>{figure.Format(
+                after.Median
+            )}
+            <span class="range {ReportPage.GetCssClass(verdict ?? Verdict.Same)}">{figure.Describe(
+                change
+            )}</span></td></tr>
             """;
     }
-
-    private sealed record Figure(
-        string Heading,
-        Func<RunResult, double?> Value,
-        Func<double, string> Format,
-        bool IsLowerBetter = true
-    );
 }

@@ -14,7 +14,8 @@ internal static class StatementsSection
             return null;
         var contentionNote = group.IsCockroach
             ? "Contention is measured by the database"
-            : "Contention is the time spent waiting for locks, estimated from one sample per second";
+            : "PostgreSQL also omits planning and the commit itself. "
+                + "Contention is the time spent waiting for locks, estimated from one sample per second";
         return new Section(
             "SQL activity",
             "statements by total execution time",
@@ -38,18 +39,30 @@ internal static class StatementsSection
         var hiddenCount = run.Statements.Count - MaxShown;
         var hiddenNote = hiddenCount > 0 ? $" {hiddenCount} more are in the result file." : "";
         return $"""
-            <h3 class="run {target.CssClass}">{target.Label}</h3>
+            <h3 class="run {target.CssClass}">{RunGroup.GetRunLabel(target, run)}</h3>
             <div class="wide"><table class="statements">
             <thead><tr><th>statement</th><th>count</th><th>mean</th><th>total</th><th>share</th><th>rows</th><th>contention</th></tr></thead>
             <tbody>{run.Statements.Take(MaxShown).Select(statement => RenderRow(statement, totalMs))}</tbody>
             </table></div>
             <p class="summary">{Numbers.Whole(calls)} executions in {Numbers.Latency(totalMs)}, {Numbers.Latency(
-                calls > 0 ? totalMs / calls : 0
+                RunMetrics.StatementMs(run) ?? 0
             )} each.{hiddenNote}</p>
             """;
     }
 
+    /// <summary>PostgreSQL stops timing a COMMIT before it commits, so its time would mislead.</summary>
     private static Html RenderRow(StatementActivity statement, double totalMs) =>
+        statement.Text.ToUpperInvariant() is "COMMIT" or "END"
+            ? RenderUntimedRow(statement)
+            : RenderTimedRow(statement, totalMs);
+
+    private static Html RenderUntimedRow(StatementActivity statement) =>
+        $"""
+            <tr><th scope="row"><code>{statement.Text}</code></th><td>{Numbers.Whole(statement.Calls)}</td>
+            <td colspan="5">see the latency breakdown</td></tr>
+            """;
+
+    private static Html RenderTimedRow(StatementActivity statement, double totalMs) =>
         $"""
             <tr><th scope="row"><code>{StatementText.Redact(statement.Text)}</code></th><td>{Numbers.Whole(
                 statement.Calls

@@ -1,0 +1,132 @@
+using Dcp.Workload.Report;
+using Dcp.Workload.Results;
+using Dcp.Workload.Sampling;
+
+namespace Dcp.Tests.Report;
+
+public sealed class AnswerTests
+{
+    private static RunResult Direct => CreateRun("direct", seconds: 100, statementMs: 800, sessions: 500);
+
+    [Fact]
+    public void One_round_says_what_changed_and_why()
+    {
+        var answer = ReportBuilder.GetAnswer([Direct, CreatePooled(80)])!;
+
+        Assert.Equal("Pooling cut statement time by 95 %, and raised throughput", answer.Headline);
+        Assert.Equal(
+            [
+                "The time per statement fell by 95 %. In flights, sessions went from 500 to 20, and memory from 2,000 MB to 80 MB.",
+                "Throughput rose by 25 %. Mean latency fell by 20 %. Latency at the 99th percentile fell by 20 %.",
+                "In flights, the database worked on 500 statements at once without a pooler, and on 20.0 through dcp. "
+                    + "Fewer of them competed for internal locks and CPU, so each finished sooner.",
+                "Waiting moved out of the database. Clients of flights spent 90 % of their time in the pooler's queue, "
+                    + "which their latency includes. Statements and commits took 5 %, compared with 80 % without a pooler.",
+            ],
+            answer.Points.Select(point => point.Text)
+        );
+        Assert.Empty(answer.Warnings);
+    }
+
+    [Theory]
+    [InlineData(50, 80, "and raised throughput", "rose by 25–100 %.")]
+    [InlineData(125, 200, "but lowered throughput", "fell by 20–50 %.")]
+    [InlineData(80, 125, "but lowered throughput in other", "rose by 25 % in flights, and fell by 20 % in other.")]
+    [InlineData(99, 101, "but made no clear difference to throughput", "showed no clear change.")]
+    public void A_loss_is_as_plain_as_a_gain(int seconds, int otherSeconds, string headline, string throughput)
+    {
+        var answer = ReportBuilder.GetAnswer([
+            Direct,
+            CreatePooled(seconds),
+            AsOther(Direct),
+            AsOther(CreatePooled(otherSeconds)),
+        ])!;
+
+        Assert.Equal($"Pooling cut statement time by 95 %, {headline}", answer.Headline);
+        Assert.StartsWith($"Throughput {throughput}", answer.Points[1].Text, StringComparison.Ordinal);
+        Assert.Equal(
+            otherSeconds > 110,
+            answer.Points[2].Text.Contains("Pooling lost in other", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public void The_page_begins_with_the_terminal_s_answer_and_three_open_charts()
+    {
+        var failover = CreatePooled(40) with { Failover = new("ha1", 5, new(100, 0, 0, 0, 14_500, 17_000), 19, 5) };
+        RunResult[] runs = [Direct, CreatePooled(80), AsOther(Direct), AsOther(CreatePooled(80)), failover];
+
+        var page = System.Net.WebUtility.HtmlDecode(ReportBuilder.Build(runs)).Replace('\u00a0', ' ');
+
+        var top = page.Split("</article>")[0].Replace("</dt><dd>", ": ", StringComparison.Ordinal);
+        Assert.All(ReportBuilder.GetAnswer(runs)!.Format(1000).Split("\n\n"), paragraph =>
+            Assert.Contains(paragraph.TrimEnd('.'), top, StringComparison.Ordinal)
+        );
+        Assert.Contains(
+            "fencing delay of 5 s. The slowest client wrote again after 17.0 s.",
+            top,
+            StringComparison.Ordinal
+        );
+        Assert.Equal((3, 0), (top.AsSpan().Count("<figure"), top.AsSpan().Count("<details")));
+        Assert.Equal((1, 0), (page.AsSpan().Count("One round"), page.AsSpan().Count("not compared")));
+    }
+
+    [Fact]
+    public void A_damaged_workload_is_left_out_and_unequal_work_draws_a_warning()
+    {
+        var damaged = CreatePooled(10) with { Losses = new(1, 0, 0) };
+        var idle = CreatePooled(80) with { Statements = [new("UPDATE t", 8192, 8192, 4000)] };
+
+        var answer = ReportBuilder.GetAnswer([Direct, damaged, AsOther(Direct), AsOther(idle)])!;
+
+        Assert.StartsWith("flights is left out.", answer.Warnings[0], StringComparison.Ordinal);
+        Assert.Equal("The runs of other did not do the same work: rows written 8,192 vs. 4,000.", answer.Warnings[1]);
+        Assert.StartsWith("Throughput rose by 25 % in other.", answer.Points[1].Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Noise_between_rounds_is_no_result_and_other_targets_are_no_poolers()
+    {
+        RunResult[] runs = [.. SampleRuns.Rounds("direct", 1, 1.4, 1.2), .. SampleRuns.Rounds("dcp", 0.9, 1.3, 1)];
+
+        var answer = ReportBuilder.GetAnswer(runs)!;
+
+        Assert.Equal(("Pooling made no clear difference to throughput", null), (answer.Headline, answer.Caveat));
+        Assert.Null(ReportBuilder.GetAnswer([Direct, Direct with { Target = "replica" }]));
+    }
+
+    private static RunResult AsOther(RunResult run) => run with { Workload = "other" };
+
+    private static RunResult CreatePooled(int seconds) =>
+        CreateRun("dcp", seconds, statementMs: 40, sessions: 20) with
+        {
+            PoolWait = new(8192 * 9 * seconds, 8192, 0),
+        };
+
+    /// <summary>8,192 cycles of one statement. A cycle takes a hundredth of the run.</summary>
+    private static RunResult CreateRun(string target, int seconds, double statementMs, int sessions)
+    {
+        var run = SampleRuns.Direct();
+        Dictionary<string, double> values = new()
+        {
+            [MetricKeys.StatementMean] = statementMs,
+            [MetricKeys.OpenSessions] = sessions,
+            [MetricKeys.ActiveSessions] = sessions,
+            [MetricKeys.WaitsLwLock] = 0.75 * sessions,
+            [MetricKeys.WaitsNone] = 0.25 * sessions,
+            [MetricKeys.DatabaseMemory] = 4 * sessions,
+        };
+        return run with
+        {
+            Target = target,
+            EndTime = run.StartTime.AddSeconds(seconds),
+            Operations =
+            [
+                SampleRuns.CreateOperation("__cycle__", 10 * seconds),
+                SampleRuns.CreateOperation("status", 10 * seconds),
+            ],
+            Statements = [new("UPDATE t", 8192, 8192 * statementMs, 8192)],
+            Samples = [new(seconds, values)],
+        };
+    }
+}

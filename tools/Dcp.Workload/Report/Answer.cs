@@ -1,0 +1,45 @@
+using Dcp.Terminal;
+
+namespace Dcp.Workload.Report;
+
+/// <summary>Says what pooling did and why, in the same words on the page, in the terminal and in JSON.</summary>
+/// <param name="Warnings">Reasons to distrust the runs. They precede the findings.</param>
+internal sealed record Answer(
+    string Headline,
+    string Introduction,
+    IReadOnlyList<string> Warnings,
+    IReadOnlyList<Answer.Point> Points,
+    string? Caveat
+)
+{
+    /// <summary>Null unless the runs compare direct connections with one pooler.</summary>
+    public static Answer? From(IEnumerable<RunGroup> groups, IEnumerable<FailoverRun> failovers) =>
+        groups.Where(IsAboutPooling).DistinctBy(group => group.Workload).ToArray() is [_, ..] workloads
+            ? new AnswerBuilder(workloads).Build(FailoverRun.FindWorst(failovers))
+            : null;
+
+    /// <summary>The workload that the explanation and the charts are about; null if none can be trusted.</summary>
+    public static RunGroup? FindExample(IEnumerable<RunGroup> groups) =>
+        groups.FirstOrDefault(group => IsAboutPooling(group) && IsComparable(group));
+
+    public static bool IsComparable(RunGroup group) =>
+        group.Compare(group.Targets[1], Figure.Throughput.Value) is { Doubt: not (Doubt.Failed or Doubt.Few) };
+
+    public string Format(int width)
+    {
+        string?[] paragraphs =
+        [
+            $"{Headline}.",
+            Introduction,
+            .. Warnings,
+            .. Points.Select(point => $"{point.Topic}: {point.Text}"),
+            Caveat,
+        ];
+        return string.Join("\n\n", paragraphs.OfType<string>().Select(text => TextWidth.Wrap(text, width)));
+    }
+
+    private static bool IsAboutPooling(RunGroup group) =>
+        group is { Kind: RunKind.Work, Targets: [{ Name: RunGroup.DirectTarget }, { IsPooler: true }] };
+
+    internal sealed record Point(string Topic, string Text);
+}
