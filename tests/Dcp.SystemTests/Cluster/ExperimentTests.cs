@@ -19,7 +19,7 @@ public sealed class ExperimentTests(PostgresFixture postgres)
         await using var lab = await LabScope.CreateAsync();
         using SharedTempDirectory files = new();
 
-        (await lab.RunAsync("experiment", [.. s_small, "--out", files.Path])).EnsureSuccess();
+        var result = (await lab.RunAsync("experiment", [.. s_small, "--out", files.Path])).EnsureSuccess();
 
         using var report = JsonDocument.Parse(await File.ReadAllTextAsync(files["report.json"], Cancellation));
         Assert.Equal(
@@ -29,6 +29,8 @@ public sealed class ExperimentTests(PostgresFixture postgres)
                 .EnumerateArray()
                 .Select(group => $"{group.GetProperty("workload")} {group.GetProperty("targets").GetArrayLength()}")
         );
+        Assert.Contains("Where the time went: ", result.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("did not do the same work", result.Output, StringComparison.Ordinal);
         var failover = Assert.Single(report.RootElement.GetProperty("failovers").EnumerateArray());
         var (requests, ledger) = (
             failover.GetProperty("requests"),

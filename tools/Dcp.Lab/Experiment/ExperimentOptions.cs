@@ -1,3 +1,6 @@
+using Dcp.Workload.Workloads.Flights;
+using Dcp.Workload.Workloads.Train;
+
 namespace Dcp.Lab.Experiment;
 
 /// <summary>The size of an experiment.</summary>
@@ -23,18 +26,37 @@ internal sealed record ExperimentOptions
 
     /// <summary>Both targets do the same amount of work, however long it takes them.</summary>
     public IReadOnlyList<ExperimentWorkload> Workloads =>
-        [
-            new("flights", Clients, IsQuick ? 6 : 32, "flights", IsQuick ? 50_000 : 1_000_000),
-            new("train-jsonb", Clients / 2, IsQuick ? 1 : 16, "events", IsQuick ? 5_000 : 20_000),
-            new("train-text", Clients / 2, IsQuick ? 1 : 16, "events", IsQuick ? 5_000 : 20_000),
-        ];
+        [CreateFlights(), CreateTrain("train-jsonb"), CreateTrain("train-text")];
 
     /// <summary>The command that repeats the experiment. The URI is left out, because it may have a password.</summary>
     public string CommandLine =>
         $"dcp lab experiment{(IsQuick ? " --quick" : "")} --clients {Clients} --pool-size {PoolSize} "
         + $"--rounds {Rounds} --failovers {Failovers}{(DatabaseUri is null ? "" : " --database URI")}";
+
+    /// <summary>
+    /// The table and the batches are both about a tenth of the defaults, so two batches overlap just as often.
+    /// </summary>
+    private ExperimentWorkload CreateFlights() =>
+        new("flights", Clients, IsQuick ? 6 : 32, FlightsArguments.Flights, 100_000)
+        {
+            Arguments = new Dictionary<string, string> { [FlightsArguments.BatchSize] = "6" },
+        };
+
+    /// <summary>The queue holds twice the events that all clients can lock, so each finds a full batch.</summary>
+    private ExperimentWorkload CreateTrain(string name) =>
+        new(name, Clients / 2, IsQuick ? 3 : 16, TrainArguments.Events, Math.Max(2_000, 10 * Clients))
+        {
+            Arguments = new Dictionary<string, string>
+            {
+                [TrainArguments.MinBatchSize] = "1",
+                [TrainArguments.MaxBatchSize] = "10",
+            },
+        };
 }
 
 /// <param name="Cycles">Cycles of each client.</param>
 /// <param name="RowNoun">The argument of <c>init</c> that sets the number of rows.</param>
-internal sealed record ExperimentWorkload(string Name, int Clients, int Cycles, string RowNoun, int Rows);
+internal sealed record ExperimentWorkload(string Name, int Clients, int Cycles, string RowNoun, int Rows)
+{
+    public IReadOnlyDictionary<string, string> Arguments { get; init; } = new Dictionary<string, string>();
+}

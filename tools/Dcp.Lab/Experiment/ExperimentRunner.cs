@@ -25,6 +25,7 @@ internal sealed class ExperimentRunner(
 
     private int _startedRuns;
     private int _progressReports;
+    private CpuPriority? _priority;
 
     /// <summary>The reason why a run fails the experiment; null if it does not.</summary>
     internal static string? FindProblem(RunResult run) =>
@@ -32,6 +33,10 @@ internal sealed class ExperimentRunner(
 
     internal async Task RunAsync(CancellationToken cancellation)
     {
+        // The lab's database limits the clients' CPU use. Another one could let them take the whole machine.
+        _priority = options.DatabaseUri is null ? CpuPriority.TryCreate(site.Hosts) : null;
+        if (options.DatabaseUri is null && _priority is null)
+            log("cannot give the clients priority over the database, so the charts may have few samples");
         if (options.Rounds > 0)
             await CompareAsync(cancellation);
         for (var round = 1; round <= options.Failovers; round++)
@@ -40,6 +45,7 @@ internal sealed class ExperimentRunner(
 
     public void Report(RunProgress value)
     {
+        _priority?.Apply();
         if (++_progressReports % SecondsPerProgressLine == 0)
             log(
                 $"  {100 * value.Fraction:0} % done, {value.OpenConnections:N0} clients connected, {value.Errors:N0} errors"
@@ -70,7 +76,7 @@ internal sealed class ExperimentRunner(
         CancellationToken cancellation
     )
     {
-        var way = target == PooledTarget ? "through the virtual IP" : "directly";
+        var way = target == PooledTarget ? "through dcp" : "directly";
         Announce($"{workload.Name}, {workload.Clients:N0} clients {way}, round {round}");
         await site.ResetAsync(workload.Name, new() { [workload.RowNoun] = $"{workload.Rows}" }, cancellation);
         var run = site.CreateRun(workload.Name, workload.Clients, target) with
@@ -78,9 +84,15 @@ internal sealed class ExperimentRunner(
             RunName = $"{workload.Name}.{target}.r{round}",
             Round = round,
             Seed = round,
+            Arguments = workload.Arguments,
             Iterations = workload.Clients * workload.Cycles,
         };
-        await using var sampling = await RunSampling.StartAsync(site.CreateSampling(run), clock, cancellation);
+        _priority?.Apply();
+        var sources = site.CreateSampling(run) with
+        {
+            SessionOpened = _priority is null ? null : _priority.ApplyToSessionAsync,
+        };
+        await using var sampling = await RunSampling.StartAsync(sources, clock, cancellation);
         var result = await sampling.StopAndAddToAsync(
             await new WorkloadRunner(clock).RunAsync(run, this, cancellation)
         );
@@ -116,11 +128,19 @@ internal sealed class ExperimentRunner(
     {
         cancellation.ThrowIfCancellationRequested();
         var checks = await WorkloadVerification.RunAsync(result.Workload, site.TablesUri, cancellation);
-        Dictionary<string, string> conditions = new(result.Options) { ["command"] = options.CommandLine };
+        Dictionary<string, string> conditions = new(result.Options)
+        {
+            ["command"] = options.CommandLine,
+            ["cpu_priority"] = _priority is not null
+                ? "the clients, the pooler and the sampler run ahead of the database"
+                : "none",
+        };
         if (result.Target == PooledTarget)
             conditions["pooler"] =
-                $"2 hosts on the load generator's machine, with {options.PoolSize} servers behind one virtual IP"
-                + (options.DatabaseUri is null ? "" : ", and a TCP relay to the database");
+                options.DatabaseUri is not null && result.Workload != LedgerWorkload.WorkloadName
+                    ? $"one dcp on the load generator's machine, with {options.PoolSize} servers"
+                    : $"2 hosts on the load generator's machine, with {options.PoolSize} servers behind one virtual IP"
+                        + (options.DatabaseUri is null ? "" : ", and a TCP relay to the database");
         result = result with
         {
             Options = conditions,

@@ -1,3 +1,4 @@
+using Dcp.Cluster.Pacemaker;
 using Dcp.Workload;
 using Dcp.Workload.Connections;
 using Dcp.Workload.Results;
@@ -11,7 +12,10 @@ internal sealed class PowerCut(ExperimentSite site, IProgress<RunProgress> progr
     : IProgress<RunProgress>
 {
     /// <summary>A slow machine's rate. The run lasts until all clients can have logged in again.</summary>
-    private const int LoginsPerSecond = 40;
+    private const int LoginsPerSecond = 100;
+
+    /// <summary>In a longer attempt, TCP's backoff would delay a client for seconds after the VIP is back.</summary>
+    private const string ConnectTimeout = "connect_timeout=4";
 
     private static readonly TimeSpan s_cutAfter = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_minDuration = TimeSpan.FromSeconds(35);
@@ -31,7 +35,9 @@ internal sealed class PowerCut(ExperimentSite site, IProgress<RunProgress> progr
         // A lab's host boots in a second, and would then reset its old connections much sooner than a real one.
         await using var bootDelay = File.Create(site.Hosts.Lab.DelayBootFile, 1, FileOptions.DeleteOnClose);
         var duration = s_minDuration + TimeSpan.FromSeconds(options.Connections / LoginsPerSecond);
-        var running = new WorkloadRunner(clock).RunAsync(options with { Duration = duration }, this, cancellation);
+        var uri = $"{options.Uri}{(options.Uri.Contains('?', StringComparison.Ordinal) ? '&' : '?')}{ConnectTimeout}";
+        options = options with { Duration = duration, Uri = uri };
+        var running = new WorkloadRunner(clock).RunAsync(options, this, cancellation);
         if (await Task.WhenAny(_due.Task, running) == running)
             return await running;
 
@@ -55,7 +61,8 @@ internal sealed class PowerCut(ExperimentSite site, IProgress<RunProgress> progr
                 holder.Name,
                 (cutAt - run.StartTime).TotalSeconds,
                 ledger,
-                (movedAt - run.StartTime)?.TotalSeconds
+                (movedAt - run.StartTime)?.TotalSeconds,
+                holder.Name == site.Hosts.Nodes[0].Name ? HostKind.Virtual.FencingDelaySeconds : 0
             ),
         };
     }

@@ -51,7 +51,7 @@ internal static class LabExperimentCommand
     private static OptionSet<ExperimentOptions> CreateOptions()
     {
         OptionSet<ExperimentOptions> options = new();
-        options.AddFlag("--quick", "Run one short round on less data, with the same number of clients.", o =>
+        options.AddFlag("--quick", "Run one round of fewer cycles, with the same number of clients.", o =>
             o with
             {
                 IsQuick = true,
@@ -161,10 +161,5 @@ internal static class LabExperimentCommand
     }
 
     private static string Summarize(List<RunResult> runs) =>
-        string.Concat(
-            from part in RunGroup.CreateAll(runs.Where(run => run.Failover is null))
-            where part.IsComparison
-            let finding = RunValidity.DescribeBusyMachine(part) ?? Findings.Headline(part)
-            select TextWidth.Wrap($"{part.Workload}: {finding}", TextWidth.GetOutputWidth()) + "\n"
-        );
+        ReportBuilder.GetAnswer(runs) is { } answer ? $"{answer.Format(TextWidth.GetOutputWidth())}\n" : "";
 }
