@@ -42,14 +42,14 @@ internal sealed record ExperimentOptions
             Arguments = new Dictionary<string, string> { [FlightsArguments.BatchSize] = "6" },
         };
 
-    /// <summary>The queue holds twice the events that all clients can lock, so each finds a full batch.</summary>
+    /// <summary>The queue holds four times the events that all clients can lock, so batches are full.</summary>
     private ExperimentWorkload CreateTrain(string name) =>
         new(name, Clients / 2, IsQuick ? 3 : 16, TrainArguments.Events, Math.Max(2_000, 10 * Clients))
         {
             Arguments = new Dictionary<string, string>
             {
                 [TrainArguments.MinBatchSize] = "1",
-                [TrainArguments.MaxBatchSize] = "10",
+                [TrainArguments.MaxBatchSize] = "5",
             },
         };
 }
