@@ -79,6 +79,8 @@ public sealed class ExperimentTests(PostgresFixture postgres)
         var page = await File.ReadAllTextAsync(files["report.html"], Cancellation);
         Assert.Contains("8 connections, without a pooler and through dcp", page, StringComparison.Ordinal);
         Assert.DoesNotMatch("postgresql://[a-z_]+:", page);
+        var pooledRun = await File.ReadAllTextAsync(files["flights.dcp.r1.run.json"], Cancellation);
+        Assert.True(pooledRun.Contains("@127.0.0.1:", StringComparison.Ordinal), "the pooled run used the lab's relay");
         Assert.Equal("7", await admin.ScalarAsync("table flights"));
         Assert.Equal("0", await admin.ScalarAsync("select count(*) from pg_namespace where nspname like 'dcp%'"));
         await AssertRemovedAsync(lab);
