@@ -33,8 +33,6 @@ public sealed class ScratchCockroach : IWorkloadDatabase
 
     public string Version { get; private set; } = "";
 
-    public string Host => CockroachPlan.Addresses[0];
-
     public int Port => _plan.SqlPort;
 
     /// <summary>Each node's address for its web console, metrics and health check.</summary>
@@ -42,7 +40,7 @@ public sealed class ScratchCockroach : IWorkloadDatabase
 
     public string UserUri => CreateUri("pgb", _userPassword, CockroachPlan.Addresses);
 
-    public string AdminUri => CreateUri("me", _adminPassword, [Host]);
+    public string AdminUri => CreateUri("me", _adminPassword, [CockroachPlan.Addresses[0]]);
 
     public IReadOnlyList<int> Pids => [.. _nodes.Select(node => node.Pid)];
 

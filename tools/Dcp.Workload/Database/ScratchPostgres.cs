@@ -57,7 +57,7 @@ public sealed class ScratchPostgres : IWorkloadDatabase
     /// <summary>Directory of <c>psql</c>, <c>pgbench</c> and the other executables of the same version.</summary>
     public string ProgramDirectory { get; }
 
-    public string Host => "127.0.0.1";
+    public string Host { get; } = "127.0.0.1";
 
     public int Port { get; }
 
