@@ -18,7 +18,7 @@ public sealed class AnswerTests
             [
                 "The time per statement fell by 95 %. In flights, sessions went from 500 to 20, and memory from 2,000 MB to 80 MB.",
                 "Throughput rose by 25 %. Mean latency fell by 20 %. Latency at the 99th percentile fell by 20 %.",
-                "In flights, the database worked on 500 statements at once without a pooler, and on 20.0 through dcp. "
+                "In flights, the database averaged 500 statements at once without a pooler, and 20.0 through dcp. "
                     + "Fewer of them competed for internal locks and CPU, so each finished sooner.",
                 "Waiting moved out of the database. Clients of flights spent 90 % of their time in the pooler's queue, "
                     + "which their latency includes. Statements and commits took 5 %, compared with 80 % without a pooler.",

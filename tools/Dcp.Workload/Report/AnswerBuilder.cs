@@ -116,8 +116,8 @@ internal sealed class AnswerBuilder(IReadOnlyList<RunGroup> workloads)
         )
             return null;
         var counts =
-            $"In {group.Workload}, the database worked on {Numbers.Compact(before)} statements at once "
-            + $"{direct.Phrase}, and on {Numbers.Compact(after)} {pooled.Phrase}.";
+            $"In {group.Workload}, the database averaged {Numbers.Compact(before)} statements at once "
+            + $"{direct.Phrase}, and {Numbers.Compact(after)} {pooled.Phrase}.";
         if (before - after < 1)
             return $"{counts} The pooler did not reduce the competition between them.";
         if (group.Compare(pooled, Figure.StatementTime.Value) is not { Direction: < 0 })

@@ -49,7 +49,9 @@ internal static class OverviewSection
         var points = answer.Points.Select(point => (Html)$"<dt>{point.Topic}</dt><dd>{KeepUnits(point.Text)}</dd>");
         return $"<h1>{KeepUnits(answer.Headline)}</h1><p>{answer.Introduction}</p>{warnings}<dl>{points}</dl>";
 
-        static string KeepUnits(string text) => text.Replace(" %", "\u00a0%", StringComparison.Ordinal);
+        // No line may break inside "94–96 %".
+        static string KeepUnits(string text) =>
+            text.Replace(" %", "\u00a0%", StringComparison.Ordinal).Replace("–", "–\u2060", StringComparison.Ordinal);
     }
 
     private static Html RenderCharts(RunGroup? group)
