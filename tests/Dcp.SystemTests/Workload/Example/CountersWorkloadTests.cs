@@ -56,7 +56,7 @@ public sealed class CountersWorkloadTests(PostgresFixture postgres)
         await using var connection = await connections.OpenAsync(TestContext.Current.CancellationToken);
         TransactionRunner runner = new(
             RetryPolicy.Default,
-            new WorkerStatistics(Counters.Operations),
+            new WorkerStatistics(Counters.Operations, TimeProvider.System),
             autocommit: true,
             Counters.Name,
             random,
