@@ -62,15 +62,16 @@ public sealed class WorkerTimingTests(PostgresFixture postgres)
         // During the outage, no login gets an answer.
         async Task RelayAsync(Socket client, CancellationToken end)
         {
+            await using NetworkStream stream = new(client);
             if (outage.IsCancellationRequested)
             {
                 Interlocked.Increment(ref attempts);
-                await Task.Delay(Timeout.Infinite, end);
+                await stream.CopyToAsync(Stream.Null, end);
+                return;
             }
 
             using TcpClient server = new();
             await server.ConnectAsync(IPAddress.Loopback, postgres.Port, end);
-            await using NetworkStream stream = new(client);
             await Task.WhenAny(
                 stream.CopyToAsync(server.GetStream(), outage.Token),
                 server.GetStream().CopyToAsync(stream, outage.Token)
