@@ -124,7 +124,7 @@ public sealed class ChartValueTests
                 Sample(
                     100,
                     (MetricKeys.WaitingForCommit, 4.096),
-                    ("db.commit.mean.ms", 0.002),
+                    (MetricKeys.CommitMean, 0.002),
                     (MetricKeys.StatementMean, 10),
                     (MetricKeys.WaitsIo, 4),
                     (MetricKeys.WaitsLock, 1)

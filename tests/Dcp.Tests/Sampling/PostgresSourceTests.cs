@@ -26,6 +26,20 @@ public sealed class PostgresSourceTests
         Assert.Equal(4, values[MetricKeys.WalSyncTime]);
     }
 
+    [Theory]
+    [InlineData(80, 50.0)]
+    [InlineData(0, null)]
+    public void Commit_time_follows_from_the_committing_sessions(double transactionRate, double? milliseconds)
+    {
+        Dictionary<string, double> values = new()
+        {
+            [MetricKeys.WaitingForCommit] = 4,
+            [MetricKeys.Transactions] = transactionRate,
+        };
+
+        Assert.Equal(milliseconds, PostgresSource.EstimateCommitMs(values));
+    }
+
     [Fact]
     public void An_unmeasured_time_is_missing_rather_than_zero()
     {

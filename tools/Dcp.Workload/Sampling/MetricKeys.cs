@@ -53,6 +53,9 @@ internal static class MetricKeys
     public static readonly string WalSyncTime = Register("db.wal.sync.ms", "ms");
     public static readonly string WalSyncP99 = Register("db.wal.sync.p99.ms", "ms");
     public static readonly string WalSyncs = Register("db.wal.sync.rate", "/s");
+
+    /// <summary>An estimate from one sample, which is too noisy for a chart.</summary>
+    public static readonly string CommitMean = Register("db.commit.mean.ms", "ms");
     public static readonly string CommitP50 = Register("db.commit.p50.ms", "ms");
     public static readonly string CommitP99 = Register("db.commit.p99.ms", "ms");
     public static readonly string BlockReads = Register("db.reads.rate", "/s");

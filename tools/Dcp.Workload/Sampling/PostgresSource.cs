@@ -33,6 +33,14 @@ internal sealed class PostgresSource : SqlSource
     /// </summary>
     public IReadOnlyList<StatementActivity> GetStatements(DateTimeOffset start) => _statements.GetActivitySince(start);
 
+    /// <summary>PostgreSQL does not time commits, so this applies Little's law to the committing sessions.</summary>
+    internal static double? EstimateCommitMs(IDictionary<string, double> metrics) =>
+        metrics.TryGetValue(MetricKeys.WaitingForCommit, out var sessions)
+        && metrics.TryGetValue(MetricKeys.Transactions, out var rate)
+        && rate > 0
+            ? 1000 * sessions / rate
+            : null;
+
     protected override async Task OnOpenedAsync(NpgsqlConnection connection, CancellationToken cancellation)
     {
         try
@@ -59,6 +67,7 @@ internal sealed class PostgresSource : SqlSource
         await _activity.ReadAsync(connection, _statements, metrics, cancellation);
         await _counters.ReadAsync(connection, metrics, cancellation);
         await _statements.ReadAsync(connection, metrics, cancellation);
+        metrics.SetIfKnown(MetricKeys.CommitMean, EstimateCommitMs(metrics));
     }
 
     protected override Task FinishAsync(NpgsqlConnection connection, CancellationToken cancellation) =>
