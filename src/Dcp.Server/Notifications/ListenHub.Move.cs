@@ -14,9 +14,6 @@ namespace Dcp.Server.Notifications;
 /// </content>
 internal sealed partial class ListenHub
 {
-    /// <summary>The most notifications that the new connection may deliver before it has taken over.</summary>
-    private const int MaxHeldBytes = 2 * 1024 * 1024;
-
     private long? _moveFailedAt;
 
     /// <summary>
@@ -73,17 +70,16 @@ internal sealed partial class ListenHub
             // A burst can come between the marker and the query's end. It makes the move fail, and loses nothing.
             if (!newReachedMarker)
                 newReachedMarker = IsMarker(body, markerToken);
-            else if ((heldBytes += body.Length) <= MaxHeldBytes)
+            else if ((heldBytes += body.Length) <= NotificationBudget.MinBytesPerServer)
                 newAfterMarker.Add(body.ToArray());
-            else
-                newReachedMarker = false;
         });
         var markerChannel = Quote.Identifier(MarkerChannel);
         var error = await ServerQuery.RunAsync(
             newServer,
             $"{GetSetupSql(newServer)};" + ChannelSet.Empty.GetDiffSql(ChannelSet.From(activeChannels))
         ) ?? await ServerQuery.RunAsync(newServer, $"NOTIFY {markerChannel},'{markerToken}'");
-        var hasMoved = error is null && newReachedMarker && await ListenUntilAsync(oldServer, () => oldReachedMarker);
+        var isNewReady = error is null && newReachedMarker && heldBytes <= NotificationBudget.MinBytesPerServer;
+        var hasMoved = isNewReady && await ListenUntilAsync(oldServer, () => oldReachedMarker);
         if (!hasMoved)
             oldServer.Pool.Discard(
                 newServer,

@@ -10,8 +10,8 @@ internal sealed class NotificationBudget(MemoryBudget memory)
     /// <summary>A hub may always queue this much, so that other databases cannot stop its listeners.</summary>
     internal const int MinBytesPerHub = 64 * 1024;
 
-    /// <summary>A client may always hold this much from its own server, which cannot pause.</summary>
-    internal const int MinBytesPerClient = 2 * 1024 * 1024;
+    /// <summary>This much may always be held from a server that cannot pause, because it owes a response.</summary>
+    internal const int MinBytesPerServer = 2 * 1024 * 1024;
 
     private long _usedBytes;
     private int _laggingHubCount;
@@ -28,7 +28,7 @@ internal sealed class NotificationBudget(MemoryBudget memory)
 
     /// <summary>A client with this much unsent output may get no more notifications from its own server.</summary>
     internal bool IsExceededByClient(long unsentBytes) =>
-        unsentBytes > MinBytesPerClient && (unsentBytes >= Limit || !memory.HasRoom(MemoryUse.Notifications));
+        unsentBytes > MinBytesPerServer && (unsentBytes >= Limit || !memory.HasRoom(MemoryUse.Notifications));
 
     internal void OnBacklogChanged(long oldBytes, long newBytes)
     {

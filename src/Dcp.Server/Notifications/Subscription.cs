@@ -201,7 +201,7 @@ internal sealed class Subscription(Signal signal, Counters counters)
             _heldFromServer.Enqueue(NotificationBatch.FromBody(channel, body, Hub!.Backlog));
 
         // The server cannot wait as the hub does, because the end of its response comes after these.
-        if (_heldFromServer.Size > NotificationBudget.MinBytesPerClient && Hub!.Backlog.IsFull)
+        if (_heldFromServer.Size > NotificationBudget.MinBytesPerServer && Hub!.Backlog.IsFull)
             EndAsTooSlow();
         return false;
     }
