@@ -20,7 +20,7 @@ internal static class OpenServerTransfer
         pool.WithLock(scheduler => scheduler.TryMarkClosed(server));
         server.ReleaseTarget();
         pool.Constraints.Release(server.Kind);
-        PoolSet.OnServerClosed(pool);
+        pool.Grow();
     }
 
     /// <summary>
@@ -31,7 +31,7 @@ internal static class OpenServerTransfer
     {
         pool.PoolSet.OldServerSlots?.OnAdopted(pool);
         pool.WithLock(scheduler => scheduler.Adopt(server));
-        pool.Constraints.ForceAcquire();
+        pool.Constraints.ForceAcquire(server.Kind);
         pool.PoolSet.Log.ServerConnected(server.LogName, server.LocalAddress);
     }
 

@@ -104,11 +104,6 @@ internal sealed partial class Pool
     /// <summary>The pool's limits are for all nodes together. Copied from the settings.</summary>
     internal bool HasClusterLimits { get; private set; }
 
-    /// <summary>
-    /// Other pools come first at a shared limit (quality_of_service=background). Copied from the settings.
-    /// </summary>
-    internal bool IsBackground { get; private set; }
-
     /// <summary>The pool was removed and does not come back: a new client gets a new pool.</summary>
     internal bool IsRemoved { get; set; }
 
@@ -124,14 +119,14 @@ internal sealed partial class Pool
     /// <summary>Clients wait for a server. Any thread.</summary>
     internal bool HasWaiters => WithLock(static scheduler => scheduler.HasWaiters);
 
+    /// <inheritdoc cref="PoolScheduler.LastResponseAt"/>
+    internal long LastResponseAt => _scheduler.LastResponseAt;
+
     /// <inheritdoc cref="PoolScheduler.LoginFailure"/>
     internal PoolError? LoginFailure => WithLock(static scheduler => scheduler.LoginFailure);
 
     /// <summary>The time since which the longest-idle server is idle; null if none is. Any thread.</summary>
-    internal long? OldestIdleSince => WithLock(static scheduler => scheduler.EvictionInfo.Idle?.IdleSince);
-
-    /// <inheritdoc cref="PoolConstraints.DemandHistory"/>
-    internal SlotDemandHistory DemandHistory => Constraints.DemandHistory;
+    internal long? OldestIdleSince => WithLock(static scheduler => scheduler.OldestIdle?.IdleSince);
 
     /// <summary>
     /// The time since which <see cref="OnHeartbeat"/> has seen neither client nor server, or null. Any thread.
@@ -143,6 +138,9 @@ internal sealed partial class Pool
 
     /// <summary>Begins to measure for how long the lock is held, for the benchmark. Any thread.</summary>
     internal PoolLockMeter StartLockMeter() => _lock.Meter = new PoolLockMeter();
+
+    /// <inheritdoc cref="PoolScheduler.NeedsServer"/>
+    internal bool NeedsServer(ServerKind kind) => _scheduler.NeedsServer(kind);
 
     internal void OnClientJoined() => Interlocked.Increment(ref _clientCount);
 
@@ -237,6 +235,7 @@ internal sealed partial class Pool
         var now = Reactors[0].Clock.GetTimestamp();
         foreach (var decision in WithLock(scheduler => scheduler.OnHeartbeat(now, ClientCount > 0)))
             Execute(decision);
+        Constraints.OnHeartbeat();
         UpdateAutoSize();
         Grow();
     }
@@ -262,7 +261,7 @@ internal sealed partial class Pool
             return;
         server.Close(reason);
         Constraints.Release(server.Kind);
-        PoolSet.OnServerClosed(this);
+        Grow();
     }
 
     /// <summary>Handles an idle server that was lost or sent an unexpected message. On its reactor.</summary>
@@ -309,7 +308,6 @@ internal sealed partial class Pool
 
     private void CopyHotSettings(PoolerSettings settings)
     {
-        IsBackground = settings.QualityOfService == QualityOfService.Background;
         CanRetry = settings.HasRetries;
         AlwaysRunsResetQuery = settings.ServerResetQueryAlways;
         ResetsBetweenClients = settings.ServerCleanAlways;
@@ -350,10 +348,6 @@ internal sealed partial class Pool
                 return true;
             case PoolAction.Close:
                 Discard(server!, decision.CloseReason!);
-                return false;
-            case PoolAction.Evict:
-                // This pool tries again when the evicted server has closed.
-                PoolSet.EvictIdle(this, decision.Limit!);
                 return false;
             case PoolAction.Fail:
                 decision.Client!.Signal.Set();

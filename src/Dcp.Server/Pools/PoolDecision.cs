@@ -18,9 +18,6 @@ internal readonly record struct PoolDecision(
     /// <summary>The reason for the log, for <see cref="PoolAction.Close"/>.</summary>
     internal CloseReason? CloseReason { get; private init; }
 
-    /// <summary>The limit that is reached, for <see cref="PoolAction.Evict"/>.</summary>
-    internal ConnectionLimit? Limit { get; init; }
-
     /// <summary>Time until the pool must retry; zero if it need not.</summary>
     internal TimeSpan RetryDelay { get; init; }
 
@@ -54,7 +51,7 @@ internal enum PoolAction
     /// <summary>The server is closed.</summary>
     Close,
 
-    /// <summary>Another pool under the same limit has to close an idle server.</summary>
+    /// <summary>The pool is full, but could close an idle server. The scheduler resolves this itself.</summary>
     Evict,
 
     /// <summary>The client, or all clients with the same problem, get an error.</summary>

@@ -84,7 +84,7 @@ internal sealed partial class PoolScheduler
     /// <summary>Removes the server that has been idle longest, to be closed. Null if none is idle.</summary>
     internal PooledServer? EvictOldestIdle(CloseReason reason)
     {
-        if (Shared.PeekIdle(oldest: true) is not { } oldest)
+        if (OldestIdle is not { } oldest)
             return null;
         oldest.MarkForClose(reason);
         SetState(oldest, ServerState.Active);

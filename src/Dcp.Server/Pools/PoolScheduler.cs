@@ -109,9 +109,7 @@ internal sealed partial class PoolScheduler
     internal long? OldestWaitSince =>
         (_queue.First(ServerKind.Shared) ?? _queue.First(ServerKind.Dedicated))?.WaitingSince;
 
-    /// <summary>The number of shared servers, and the times of the one that has been idle longest, if any.</summary>
-    internal (int Count, (long ConnectedAt, long IdleSince)? Idle) EvictionInfo =>
-        (Shared.Count, Shared.PeekIdle(oldest: true) is { } idle ? (idle.ConnectedAt, idle.IdleSince) : null);
+    internal PooledServer? OldestIdle => Shared.PeekIdle(oldest: true);
 
     /// <summary>The time at which <see cref="OnHeartbeat"/> first saw neither client nor server.</summary>
     internal long? UnusedSince { get; private set; }
@@ -163,6 +161,12 @@ internal sealed partial class PoolScheduler
     /// clients that arrive together also wait together, and the reactors would work in turns.
     /// </summary>
     private int MaxOvertake => Math.Max(2 * Shared.Count, _queue.SharedCount);
+
+    /// <summary>More clients wait than servers are being opened. It only reads numbers, and needs no lock.</summary>
+    internal bool NeedsServer(ServerKind kind) =>
+        kind == ServerKind.Shared
+            ? _queue.SharedCount > Shared.CountInState(ServerState.New)
+            : _queue.First(kind) is not null;
 
     /// <summary>Gives a client that wants a server an idle one, or lets it wait.</summary>
     internal PoolDecision Acquire(Waiter client, long now)
@@ -224,10 +228,10 @@ internal sealed partial class PoolScheduler
         if (!server.IsUsable)
             return PoolDecision.Close(server, CloseReason.ServerClosed);
         LastResponseAt = Math.Max(LastResponseAt, server.QuietSince);
-        if ((_constraints.IsLimitExceeded ? CloseReason.AboveLimitShare : GetCloseReason(server, now)) is { } reason)
+        if (_constraints.IsClusterShareExceeded)
+            return PoolDecision.Close(server, CloseReason.AboveLimitShare);
+        if ((GetCloseReason(server, now) ?? _constraints.TryYield(server, HasWaiters, now)) is { } reason)
             return PoolDecision.Close(server, reason);
-        if (_constraints.TryYield(server, Shared.Count == 1, HasWaiters, now) is { } limit)
-            return PoolDecision.Close(server, limit.EvictionReason);
         var canAssign = HasWaiters && (_maxInUse == 0 || InUseCount <= _maxInUse);
         var nextWaiter = canAssign
             ? _queue.OverloadOrder?.Choose(_queue, reactorIndex, InUseCount, now)
@@ -410,8 +414,7 @@ internal sealed partial class PoolScheduler
             return new PoolDecision(PoolAction.Evict, PoolReason.Full, Client: client);
         }
 
-        var isFirst = client.Kind == ServerKind.Listening || _servers[client.Kind].Count == 0;
-        if (TryAcquireSlot(client.Kind, isFirst ? SlotPriority.FirstServer : SlotPriority.Additional) is { } blocker)
+        if (TryAcquireSlot(client.Kind, isSpare: false) is { } blocker)
             return blocker with { Client = client };
         if (client.Kind == ServerKind.Shared)
             return BeginOpen(client.ReactorIndex, null, reason);
@@ -434,7 +437,7 @@ internal sealed partial class PoolScheduler
             _pendingReplacementCount = 0;
         if (isBelowMinimum ? now < _nextMinPoolOpenAt : _pendingReplacementCount == 0)
             return PoolDecision.Wait(PoolReason.NoWaiters);
-        if (TryAcquireSlot(ServerKind.Shared, SlotPriority.Spare) is { } blocker)
+        if (TryAcquireSlot(ServerKind.Shared, isSpare: true) is { } blocker)
             return blocker.Action == PoolAction.Evict ? PoolDecision.Wait(blocker.Reason) : blocker;
         if (!isBelowMinimum)
             _pendingReplacementCount--;
@@ -446,17 +449,20 @@ internal sealed partial class PoolScheduler
     }
 
     /// <summary>Acquires a slot under the shared limits. Returns null on success.</summary>
-    private PoolDecision? TryAcquireSlot(ServerKind kind, SlotPriority priority) =>
-        _constraints.TryAcquire(kind, priority) switch
+    private PoolDecision? TryAcquireSlot(ServerKind kind, bool isSpare) =>
+        _constraints.TryAcquire(kind, isSpare) switch
         {
             null => null,
-            (null, var retryDelay) => PoolDecision.Wait(PoolReason.RateLimited) with { RetryDelay = retryDelay },
-            var (limit, _) => new PoolDecision(PoolAction.Evict, PoolReason.SharedLimitReached) { Limit = limit },
+            (SlotObstacle.ConnectRate, var delay) => PoolDecision.Wait(PoolReason.RateLimited) with
+            {
+                RetryDelay = delay,
+            },
+            (SlotObstacle.ClusterShare, _) => new PoolDecision(PoolAction.Evict, PoolReason.Full),
+            _ => PoolDecision.Wait(PoolReason.SharedLimitReached),
         };
 
     /// <summary>
-    /// Removes an obstacle to opening a server. At a limit, an idle server is closed: one of this pool if the client
-    /// cannot use it, or else one of another pool under that limit.
+    /// Removes an obstacle to opening a server. A full pool closes an idle server if the client cannot use it.
     /// </summary>
     private PoolDecision ResolveBlocker(PoolDecision blocker)
     {
@@ -467,16 +473,12 @@ internal sealed partial class PoolScheduler
             return wasScheduled ? PoolDecision.Wait(blocker.Reason) : blocker;
         }
 
-        if (blocker.Client!.Kind != ServerKind.Shared)
-        {
-            if (_servers.IsEvicting)
-                return PoolDecision.Wait(blocker.Reason);
-            var reason = blocker.Limit?.EvictionReason ?? CloseReason.EvictedForPoolSize;
-            if (EvictOldestIdle(reason) is { } idle)
-                return PoolDecision.Close(idle, reason);
-        }
-
-        return blocker.Limit is null ? PoolDecision.Wait(blocker.Reason) : blocker;
+        return
+            blocker.Client!.Kind != ServerKind.Shared
+            && !_servers.IsEvicting
+            && EvictOldestIdle(CloseReason.EvictedForPoolSize) is { } idle
+            ? PoolDecision.Close(idle, CloseReason.EvictedForPoolSize)
+            : PoolDecision.Wait(blocker.Reason);
     }
 
     private PoolDecision BeginOpen(int reactorIndex, Waiter? client, string reason)

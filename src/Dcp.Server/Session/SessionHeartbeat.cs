@@ -13,7 +13,10 @@ internal static class SessionHeartbeat
     {
         if (session.Lease.Server is { } server)
         {
-            server.SetPinnedClient(session.StateTracker is { IsPinned: true } ? session.Id : 0);
+            server.SetRetainingClient(
+                session.RetainsServer ? session.Id : 0,
+                session.StateTracker is { IsPinned: true }
+            );
             ServerLiveness.OnHeartbeat(session, server);
         }
 

@@ -1,6 +1,7 @@
 using Dcp.Net;
 using Dcp.Server.Config;
 using Dcp.Server.Pools;
+using Dcp.Server.Telemetry;
 using Dcp.Simulation;
 
 namespace Dcp.Tests.Pools;
@@ -39,7 +40,7 @@ internal sealed class FakePool : IPoolConstraints
 
     public int MinServers { get; set; }
 
-    public bool IsLimitExceeded { get; set; }
+    public bool IsClusterShareExceeded { get; set; }
 
     /// <summary>The limit shared with other pools; each kind of server counts.</summary>
     internal ConnectionLimit SharedLimit { get; } = new(0);
@@ -47,12 +48,12 @@ internal sealed class FakePool : IPoolConstraints
     /// <summary>The delay that the rate limit imposes on opening a server, or zero for none.</summary>
     internal TimeSpan RateLimitDelay { get; set; }
 
-    public ConnectionLimit? TryYield(PooledServer server, bool isOnlyServer, bool hasWaiters, long now) => null;
+    public CloseReason? TryYield(PooledServer server, bool hasWaiters, long now) => null;
 
-    public SlotRejection? TryAcquire(ServerKind kind, SlotPriority priority) =>
-        RateLimitDelay > TimeSpan.Zero ? new SlotRejection(null, RateLimitDelay)
+    public SlotRejection? TryAcquire(ServerKind kind, bool isSpare) =>
+        RateLimitDelay > TimeSpan.Zero ? new SlotRejection(SlotObstacle.ConnectRate, RateLimitDelay)
         : SharedLimit.TryAcquire() ? null
-        : new SlotRejection(SharedLimit, TimeSpan.Zero);
+        : SlotRejection.SharedLimit;
 
     public PooledServer CreateServer(int reactorIndex, Waiter? client) =>
         new FakeServer(reactorIndex, Now)

@@ -320,7 +320,7 @@ public sealed class PoolSchedulerTests
     }
 
     [Fact]
-    public void Reaching_a_shared_limit_evicts_servers_of_other_pools()
+    public void At_a_shared_limit_a_client_waits_until_there_is_a_slot()
     {
         FakePool pool = new(s_sizeTwoSettings);
         pool.SharedLimit.Max = 1;
@@ -328,7 +328,7 @@ public sealed class PoolSchedulerTests
 
         var decision = pool.Acquire(FakePool.CreateWaiter());
 
-        Assert.Equal((PoolAction.Evict, pool.SharedLimit), (decision.Action, decision.Limit));
+        Assert.Equal((PoolAction.Wait, PoolReason.SharedLimitReached), (decision.Action, decision.Reason));
         pool.SharedLimit.Max = 2;
         Assert.Equal(PoolAction.Open, pool.DecideNext().Action);
         Assert.Equal(2, pool.SharedLimit.Count);
@@ -339,7 +339,7 @@ public sealed class PoolSchedulerTests
     {
         FakePool pool = new(s_sizeTwoSettings);
         var server = pool.OpenServer();
-        pool.IsLimitExceeded = true;
+        pool.IsClusterShareExceeded = true;
 
         Assert.Equal(CloseReason.AboveLimitShare, pool.Release(server).CloseReason);
     }

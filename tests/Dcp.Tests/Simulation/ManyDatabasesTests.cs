@@ -32,10 +32,10 @@ public sealed class ManyDatabasesTests
         var registry = world.Pooler.Host.Registry;
         Assert.All(registry.Databases, database => Assert.Same(database, Assert.Single(database.Pools.All).Database));
         // Most pools have no server left, so they are skipped when another pool needs one.
-        Assert.InRange(registry.GetAccount("alice").ActivePools.VisitCount, 0, 30 * databaseCount);
+        Assert.InRange(world.Pools.SlotDispatcher.StepCount, 0, 30 * databaseCount);
         world.AdvanceSeconds(80);
         Assert.Empty(registry.Databases);
-        Assert.Empty(registry.GetAccount("alice").ActivePools.GetActive());
+        Assert.Empty(registry.GetAccount("alice").ServerLimit.Holders);
         var scans = world.Pools.EnumerationCount;
         Assert.Empty(world.Pools.All);
         world.AssertClean();

@@ -1,5 +1,6 @@
 using System.Net;
 using Dcp.Server.Targets;
+using Dcp.Tests.Simulation.Overload;
 using Dcp.Tests.Simulation.Scripted;
 
 namespace Dcp.Tests.Simulation;
@@ -34,6 +35,29 @@ public sealed class StandbyPoolTests
         Assert.Equal(2, hostLimit.TotalLimit.Count);
         world.AssertClean();
         Assert.Equal(0, hostLimit.TotalLimit.Count);
+    }
+
+    [Theory]
+    [InlineData("max_db_connections = 8")]
+    [InlineData("max_host_connections = 8\nhost_guaranteed = 0")]
+    public async Task Reads_on_a_standby_get_their_share_next_to_a_busy_writer(string limit)
+    {
+        await using var world = Start("10.0.0.1,10.0.0.2");
+        AddStandby(world, "10.0.0.2");
+        Assert.Null(world.Reload(CreateOptions("10.0.0.1,10.0.0.2", $"default_pool_size = 8\n{limit}")));
+        ReadOnStandby(world);
+        var writes = new Jobs(world, 1) { User = "bob", Timeouts = [100] }.StartWorkers(16, 15);
+        world.AdvanceSeconds(7);
+        string[] read = ["begin read only", "sleep 50", "commit"];
+        var reads = new Jobs(world, 2) { Statements = read, Timeouts = [100] }.StartWorkers(16, 8);
+        world.AdvanceSeconds(7);
+
+        Assert.Equal(
+            (4, 4),
+            (world.PoolStats(user: "bob").Servers.Count, world.PoolStats("app@10.0.0.2").Servers.Count)
+        );
+        world.AdvanceSeconds(2);
+        OrderTests.AssertDone(world, writes, reads);
     }
 
     [Fact]

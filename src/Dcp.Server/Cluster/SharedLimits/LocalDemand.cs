@@ -41,6 +41,7 @@ internal sealed class LocalDemand(DatabaseRegistry registry, PoolSet pools, Time
                 );
         }
 
+        var poolsByHost = pools.All.ToLookup(pool => pool.Database.SharedHostLimit);
         foreach (var host in registry.HostLimits.All)
         {
             if (host.ClusterLimit.Total > 0)
@@ -49,8 +50,8 @@ internal sealed class LocalDemand(DatabaseRegistry registry, PoolSet pools, Time
                     $"host {host.Name}",
                     host.ClusterLimit,
                     host.TotalLimit,
-                    () => host.Pools,
-                    SumDemand(host.Pools)
+                    () => pools.All.Where(pool => pool.Database.SharedHostLimit == host),
+                    SumDemand(poolsByHost[host])
                 );
         }
 

@@ -12,7 +12,7 @@ namespace Dcp.Server.Pools;
 internal sealed record ReconnectWindow(long StartedAt, long Duration);
 
 /// <summary>A database name that clients connect to, and its hosts. Any thread.</summary>
-internal sealed class Database(string name, DatabaseConfig config, ConnectionLimit limit)
+internal sealed class Database(string name, DatabaseConfig config, ServerLimit limit)
 {
     private readonly ConcurrentDictionary<string, UserSecret> _authQuerySecrets = new(StringComparer.Ordinal);
 
@@ -69,8 +69,6 @@ internal sealed class Database(string name, DatabaseConfig config, ConnectionLim
             ? [.. Pools.All, .. readStandbys.Databases.SelectMany(standby => standby.Pools.All)]
             : Pools.All;
 
-    internal ActivePools ActivePools { get; init; } = new();
-
     /// <summary>The standbys that serve reads; null until a read is routed to one.</summary>
     internal ReadStandbys? ReadStandbys { get; set; }
 
@@ -100,7 +98,7 @@ internal sealed class Database(string name, DatabaseConfig config, ConnectionLim
     internal NotableReplies Replies { get; } = new();
 
     /// <summary>The limit of max_db_connections.</summary>
-    internal ConnectionLimit ServerLimit { get; } = limit;
+    internal ServerLimit ServerLimit { get; } = limit;
 
     /// <summary>max_host_connections; null: its hosts have no limit. Set by <see cref="HostLimit.Assign"/>.</summary>
     internal HostLimit? SharedHostLimit { get; set; }

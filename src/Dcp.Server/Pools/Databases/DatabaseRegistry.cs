@@ -83,10 +83,7 @@ internal sealed class DatabaseRegistry
 
     /// <summary>The account with this name.</summary>
     internal Account GetAccount(string name) =>
-        _accounts.GetOrAdd(name, key => new Account(
-            key,
-            new ConnectionLimit(GetUserLimit(Config, key)) { SettingName = "max_user_connections" }
-        ));
+        _accounts.GetOrAdd(name, key => new Account(key, GetUserLimit(Config, key)));
 
     /// <summary>
     /// The settings that apply to a pool. Transaction retries also apply to single statements, unless the database sets
@@ -160,7 +157,7 @@ internal sealed class DatabaseRegistry
     }
 
     private Database Create(DatabaseConfig entry) =>
-        new(entry.Name, entry, new ConnectionLimit(GetDatabaseLimit(entry)) { SettingName = "max_db_connections" })
+        new(entry.Name, entry, new ServerLimit(LimitLevel.Database, GetDatabaseLimit(entry)))
         {
             Outage = GetOutage(entry),
             SharedHostLimit = HostLimits.Find(entry),

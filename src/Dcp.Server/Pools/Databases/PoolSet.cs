@@ -38,7 +38,7 @@ internal sealed class PoolSet(
 
     internal DatabaseRegistry Registry => registry;
 
-    internal SharedLimitQueue LimitQueue { get; } = new(new PoolTime(reactors[0].Clock.TimestampFrequency));
+    internal SlotDispatcher SlotDispatcher { get; } = new(reactors[0]);
 
     /// <summary>Null unless an old process is still running after an online restart.</summary>
     internal OldServerSlots? OldServerSlots { get; set; }
@@ -211,8 +211,6 @@ internal sealed class PoolSet(
         pool.IsRemoved = true;
         _poolList.OnPoolRemoved();
         pool.Database.Pools.OnPoolRemoved();
-        pool.Database.ActivePools.Remove(pool);
-        pool.User.ActivePools.Remove(pool);
         log.Problems.Resolve(ProblemKind.Password, $"{pool.Database.Name}/{pool.User.Name}");
     }
 
@@ -281,9 +279,10 @@ internal sealed class PoolSet(
     /// <summary>Runs periodic maintenance for every pool. Called a few times a second.</summary>
     internal void OnHeartbeat()
     {
-        LimitQueue.OnHeartbeat(reactors[0].Clock.GetTimestamp());
+        var startedAt = reactors[0].Clock.GetTimestamp();
         foreach (var pool in All)
             OnHeartbeat(pool);
+        SlotDispatcher.OnHeartbeat(startedAt);
         foreach (var database in registry.Databases)
             database.Targets?.OnHeartbeat();
         Rebalancer.Run(this);
@@ -304,45 +303,4 @@ internal sealed class PoolSet(
             log.Error($"maintenance of pool {pool.Database.Name}/{pool.User.Name} failed: {exception}");
         }
     }
-
-    /// <summary>
-    /// Frees a slot under a limit that is reached and that <paramref name="requester"/> shares with other pools: closes
-    /// the server that has been idle longest in one of them, if there is any.
-    /// </summary>
-    internal static void EvictIdle(Pool requester, ConnectionLimit limit)
-    {
-        var competingPools =
-            requester.Database.ServerLimit == limit ? requester.Database.ActivePools.GetActive()
-            : requester.User.ServerLimit == limit ? requester.User.ActivePools.GetActive()
-            : [];
-        var hasServer = requester.WithLock(static scheduler => scheduler.EvictionInfo.Count > 0);
-        EvictionCandidates candidates = new(competingPools, requester, hasServer);
-        var evictsOnlyUnused = requester.IsBackground && hasServer;
-        (evictsOnlyUnused ? candidates.PoolWithUnusedServer : candidates.AnyIdlePool)?.TryEvictOldestIdle(
-            limit.EvictionReason
-        );
-    }
-
-    /// <summary>
-    /// Lets pools that share a limit open servers, because one was closed. Waiting clients come before any pool's
-    /// minimum.
-    /// </summary>
-    internal static void OnServerClosed(Pool pool)
-    {
-        pool.GrowForWaiters();
-        foreach (var other in GetPoolsSharingLimits(pool))
-        {
-            if (!ReferenceEquals(other, pool))
-                other.GrowForWaiters();
-        }
-
-        pool.Grow();
-    }
-
-    /// <summary>The pools that share a limit with this one, itself included, if there is such a limit.</summary>
-    internal static IEnumerable<Pool> GetPoolsSharingLimits(Pool pool) =>
-        [
-            .. pool.Database.ServerLimit.Max > 0 ? pool.Database.ActivePools.GetActive() : [],
-            .. pool.User.ServerLimit.Max > 0 ? pool.User.ActivePools.GetActive() : [],
-        ];
 }

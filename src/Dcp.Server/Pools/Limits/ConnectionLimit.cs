@@ -1,27 +1,16 @@
-using Dcp.Server.Telemetry;
-
 namespace Dcp.Server.Pools;
 
 /// <summary>
-/// A limit for the number of connections, shared by the pools of a database or of a user (max_db_connections,
-/// max_user_connections), or by clients. Any thread. A limit of 0 means none. If the limit is lowered below the present
-/// number, new connections are rejected until enough have been closed.
+/// A limit for a number of clients or servers. Any thread. A limit of 0 means none. If the limit is lowered below the
+/// present number, new connections are rejected until enough have been closed.
 /// </summary>
-internal sealed class ConnectionLimit(int limit)
+internal class ConnectionLimit(int limit)
 {
     /// <summary>
     /// The limit in the upper 32 bits, and the connection count in the lower. Both change in one step, so that a caller
     /// that lowers the limit knows how many are above it.
     /// </summary>
     private long _state = (long)limit << 32;
-
-    private long _contendedUntil = long.MinValue;
-
-    /// <summary>The setting that the limit comes from, for the reason why a server is closed.</summary>
-    internal string SettingName { get; init; } = "pool_size";
-
-    /// <summary>The reason to close a server whose slot under this limit is needed.</summary>
-    internal CloseReason EvictionReason => field ??= CloseReason.Evicted.Format(SettingName);
 
     internal int Max
     {
@@ -35,10 +24,9 @@ internal sealed class ConnectionLimit(int limit)
     internal bool IsExceeded =>
         Volatile.Read(ref _state) is var state && UnpackMax(state) > 0 && UnpackCount(state) > UnpackMax(state);
 
-    /// <summary>A pool with waiting clients was rejected a moment ago.</summary>
-    internal bool IsContended(long now) => now < Volatile.Read(ref _contendedUntil);
-
-    internal void MarkContended(long until) => Volatile.Write(ref _contendedUntil, until);
+    /// <summary>No further connection is allowed.</summary>
+    internal bool IsReached =>
+        Volatile.Read(ref _state) is var state && UnpackMax(state) > 0 && UnpackCount(state) >= UnpackMax(state);
 
     /// <summary>Changes the limit. Returns the number of connections taken.</summary>
     internal int SetMax(int limit)
@@ -65,6 +53,9 @@ internal sealed class ConnectionLimit(int limit)
                 return true;
         }
     }
+
+    /// <summary>Counts a connection even above the limit.</summary>
+    internal void ForceAcquire() => Interlocked.Increment(ref _state);
 
     internal void Release() => Interlocked.Decrement(ref _state);
 

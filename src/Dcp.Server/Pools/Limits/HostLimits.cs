@@ -20,22 +20,17 @@ internal sealed class HostLimits
     }
 
     /// <summary>
-    /// Divides the limits among this number of processes, if peer_divide_limit says so. Called regularly, because a
-    /// server above the limit may become idle at any time.
+    /// Divides the limits among this number of processes, if peer_divide_limit says so. The pools follow at their next
+    /// heartbeat.
     /// </summary>
     internal void DivideAmongPeers(int peerCount)
     {
         lock (_lock)
         {
             var previousCount = Interlocked.Exchange(ref _peerCount, peerCount);
-            if (_config is not { Pooler.PeerDivideLimit: true })
-                return;
-            if (previousCount != peerCount)
+            if (previousCount != peerCount && _config is { Pooler.PeerDivideLimit: true })
                 Apply(_config);
         }
-
-        foreach (var hostLimit in All)
-            hostLimit.ApplyLimit();
     }
 
     private void Apply(DcpConfig config)

@@ -174,7 +174,7 @@ internal sealed class OldServerSlots
         return slots;
     }
 
-    private IEnumerable<IGrouping<ConnectionLimit, Share>> GroupByLimit() =>
+    private IEnumerable<IGrouping<ServerLimit, Share>> GroupByLimit() =>
         from share in _shares.Values
         from limit in share.Pool.Constraints.SharedLimits
         group share by limit;
@@ -182,13 +182,14 @@ internal sealed class OldServerSlots
     private static int CountLasting(IEnumerable<Pool> pools) =>
         pools.Select(pool => pool.Snapshot()).Sum(pool => pool.PinnedCount + pool.ListeningServers.Count);
 
-    /// <summary>These pools, and the active ones that may share a limit with them.</summary>
-    private static IEnumerable<Pool> WithNeighbours(List<Pool> pools) =>
-        pools
-            .Union(pools.SelectMany(PoolSet.GetPoolsSharingLimits))
-            .Union(
-                pools.Select(pool => pool.Database.SharedHostLimit).Distinct().SelectMany(host => host?.Pools ?? [])
-            );
+    /// <summary>These pools, and those that share a limit with them.</summary>
+    private static IEnumerable<Pool> WithNeighbours(List<Pool> pools)
+    {
+        var limits = pools.SelectMany(pool => pool.Constraints.SharedLimits).ToHashSet();
+        return limits.Count == 0
+            ? pools
+            : pools.Union(pools[0].PoolSet.All.Where(pool => limits.Overlaps(pool.Constraints.SharedLimits)));
+    }
 
     private sealed class Share(Pool pool)
     {

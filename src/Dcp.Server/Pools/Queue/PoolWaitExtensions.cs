@@ -41,9 +41,6 @@ internal static class PoolWaitExtensions
     /// </summary>
     internal static bool TryCancelWait(this Pool pool, Waiter waiter)
     {
-        // A claim for shared servers expires later, so that clients that retry keep their pool's queue position.
-        if (waiter.Kind != ServerKind.Shared)
-            pool.PoolSet.LimitQueue.Remove(pool, waiter.Kind);
         // Another reactor may assign a server at any moment, so only the lock can tell whether that has happened.
         if (pool.WithLock(scheduler => scheduler.RemoveWaiter(waiter)))
             return true;

@@ -77,7 +77,7 @@ internal static class ServerActivator
             server.RenewAsListening(parameters);
             scheduler.Adopt(server);
         });
-        pool.ClusterShare.Release();
+        pool.Constraints.OnConvertedToListening();
         pool.Grow();
         return "RESET ALL;" + string.Concat(parameters.Select(one => $"SET {one.Key}={Quote.Literal(one.Value)};"));
     }

@@ -80,8 +80,14 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
     /// <summary>Its pinned client runs nothing until RESUME, so PAUSE need not wait. Any thread may read.</summary>
     internal bool IsParked { get; private set; }
 
-    /// <summary>The id of the server's client if it was pinned at the last heartbeat; otherwise 0.</summary>
-    private protected long PinnedClientId { get; private set; }
+    /// <summary>Its client keeps the server between transactions. Any thread; may be one heartbeat late.</summary>
+    internal virtual bool IsRetained => false;
+
+    /// <summary>The id of the server's client if it was pinned or in a session at the last heartbeat, or 0.</summary>
+    private protected long RetainingClientId { get; private set; }
+
+    /// <summary>That client was pinned.</summary>
+    private protected bool WasPinned { get; private set; }
 
     /// <summary>The number of cancel requests for this server that are still on their way.</summary>
     internal int PendingCancelCount { get; private set; }
@@ -129,7 +135,8 @@ internal abstract class PooledServer : IntrusiveNode<PooledServer>
 
     internal void SetParked(bool isParked) => IsParked = isParked;
 
-    internal void SetPinnedClient(long clientId) => PinnedClientId = clientId;
+    internal void SetRetainingClient(long clientId, bool isPinned) =>
+        (RetainingClientId, WasPinned) = (clientId, isPinned);
 
     internal void BeginCancel() => PendingCancelCount++;
 

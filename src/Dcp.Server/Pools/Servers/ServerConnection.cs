@@ -122,7 +122,9 @@ internal sealed partial class ServerConnection : PooledServer, IConnectionOwner
     internal long LinkedClientId { get; private set; }
 
     /// <summary>Session state keeps the client on this server. Any thread; may be one heartbeat late.</summary>
-    internal bool IsPinned => LinkedClientId != 0 && LinkedClientId == PinnedClientId;
+    internal bool IsPinned => WasPinned && IsRetained;
+
+    internal override bool IsRetained => LinkedClientId != 0 && LinkedClientId == RetainingClientId;
 
     internal override bool IsUsable =>
         Connection is { IsAlive: true } connection

@@ -37,8 +37,8 @@ internal static class SideConnection
         OpenAsync(server.Pool, server.Reactor, server.Target!, server.EndPoint!);
 
     /// <summary>A limit that the pool shares with others and that allows no further server, or null.</summary>
-    internal static ConnectionLimit? FindReachedLimit(Pool pool) =>
-        pool.Constraints.SharedLimits.FirstOrDefault(limit => limit.Count >= limit.Max);
+    internal static ServerLimit? FindReachedLimit(Pool pool) =>
+        pool.Constraints.SharedLimits.FirstOrDefault(limit => limit.IsReached);
 
     internal static string DescribeFailure(CheckResult failure) =>
         failure.Info.Length > 0 ? failure.Info : failure.Code;

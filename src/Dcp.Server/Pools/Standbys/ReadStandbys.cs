@@ -111,7 +111,6 @@ internal sealed class ReadStandbys(PoolSet pools, Database parent)
             Targets = parent.Targets,
             Schema = parent.Schema,
             StateCosts = parent.StateCosts,
-            ActivePools = parent.ActivePools,
             ConnectRateLimiter = parent.ConnectRateLimiter,
             SharedHostLimit = parent.SharedHostLimit,
         });

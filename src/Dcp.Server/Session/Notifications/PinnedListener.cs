@@ -47,8 +47,7 @@ internal sealed class PinnedListener
         )
             return false;
 
-        var userLimit = server.Pool.User.ServerLimit;
-        var hasUserSlot = userLimit.Max == 0 || userLimit.Count < userLimit.Max;
+        var hasUserSlot = !server.Pool.User.ServerLimit.IsReached;
         foreach (var (clientId, pool) in hub.PinnedClients)
         {
             if (clientId != session.Id && (hasUserSlot || pool == server.Pool))

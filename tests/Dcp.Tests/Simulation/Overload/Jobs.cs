@@ -12,7 +12,7 @@ internal sealed class Jobs(World world, int seed)
     private readonly System.Random _random = new(seed);
     private readonly Stack<SimClient> _idleClients = new();
     private readonly List<Task> _tasks = [];
-    private readonly List<double> _successTimes = [];
+    private readonly List<(double FinishedAt, double Latency)> _successes = [];
     private readonly List<double> _failureTimes = [];
 
     internal string ApplicationName { get; init; } = "shop";
@@ -29,10 +29,16 @@ internal sealed class Jobs(World world, int seed)
     /// <summary>The share of jobs that give up by a cancel request. The others close their connection.</summary>
     internal double CancelShare { get; init; } = 0.5;
 
+    /// <summary>Each job has a connection of its own, as it needs in session pooling.</summary>
+    internal bool Reconnects { get; init; }
+
     internal int MaxAttempts { get; init; } = 1;
 
     /// <summary>The longest duration of a successful attempt, in seconds.</summary>
-    internal double MaxLatency { get; private set; }
+    internal double MaxLatency => _successes.Select(success => success.Latency).DefaultIfEmpty().Max();
+
+    /// <summary>The time of the last response that arrived in time.</summary>
+    internal double LastSuccessAt => _successes is [.., var last] ? last.FinishedAt : double.NegativeInfinity;
 
     internal int StartedCount { get; private set; }
 
@@ -40,7 +46,14 @@ internal sealed class Jobs(World world, int seed)
     internal double Now => world.Network.TestReactor.Clock.GetElapsedTime(0).TotalSeconds;
 
     /// <summary>The number of responses that arrived in time, from the given time on.</summary>
-    internal int SuccessesSince(double time = 0) => _successTimes.Count(finishedAt => finishedAt >= time);
+    internal int SuccessesSince(double time = 0) => _successes.Count(success => success.FinishedAt >= time);
+
+    /// <summary>The latency in seconds that this share of the responses since the given time did not exceed.</summary>
+    internal double GetLatency(double quantile, double since = 0)
+    {
+        double[] latencies = [.. _successes.Where(one => one.FinishedAt >= since).Select(one => one.Latency).Order()];
+        return latencies[(int)(quantile * (latencies.Length - 1))];
+    }
 
     /// <summary>The number of attempts that were given up or refused from this time on.</summary>
     internal int FailuresSince(double time = 0) => _failureTimes.Count(finishedAt => finishedAt >= time);
@@ -105,9 +118,10 @@ internal sealed class Jobs(World world, int seed)
             isSuccess = response is { Error: null };
         }
 
-        (isSuccess ? _successTimes : _failureTimes).Add(Now);
         if (isSuccess)
-            MaxLatency = Math.Max(MaxLatency, Now - startedAt);
+            _successes.Add((Now, Now - startedAt));
+        else
+            _failureTimes.Add(Now);
         if (response is null && sendsCancel && client.IsLoggedIn && !client.IsClosed)
             response = await CancelAsync(client);
         if (response is { Status: not TransactionStatus.Idle })
@@ -116,7 +130,7 @@ internal sealed class Jobs(World world, int seed)
             response = await client.ReadResponseAsync();
         }
 
-        if (response is null)
+        if (response is null || Reconnects)
             client.Close();
         else
             _idleClients.Push(client);

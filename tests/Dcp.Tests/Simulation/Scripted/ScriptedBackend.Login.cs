@@ -23,6 +23,7 @@ internal sealed partial class ScriptedBackend
         DatabaseName = packet.Parameters.Database!;
         if (_database.LoginDelay > TimeSpan.Zero)
             await DelayAsync(_database.LoginDelay);
+        _database.OnLogin?.Invoke(this);
         switch (_database.LoginBehaviour)
         {
             case LoginBehaviour.Silent:

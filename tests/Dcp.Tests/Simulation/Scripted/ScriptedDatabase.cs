@@ -76,6 +76,9 @@ internal sealed class ScriptedDatabase
     /// <summary>Time between the startup packet and the response.</summary>
     internal TimeSpan LoginDelay { get; set; }
 
+    /// <summary>Called for each new backend, after <see cref="LoginDelay"/>.</summary>
+    internal Action<ScriptedBackend>? OnLogin { get; set; }
+
     /// <summary>Time between a cancel request and its effect.</summary>
     internal TimeSpan CancelDelay { get; set; }
 

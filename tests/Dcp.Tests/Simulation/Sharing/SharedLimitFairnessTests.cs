@@ -1,7 +1,8 @@
 using CsCheck;
 using Dcp.SystemTests.Support;
+using Dcp.Tests.Simulation.Overload;
 
-namespace Dcp.Tests.Simulation.Overload;
+namespace Dcp.Tests.Simulation.Sharing;
 
 /// <summary>Pools that share a limit with fewer connections than they need.</summary>
 public sealed class SharedLimitFairnessTests
