@@ -313,16 +313,8 @@ internal sealed class SlowPoolAnalyzer(
                 QueueText,
                 "Check the entry's host and port with 'dcp check --ask'. min_pool_size keeps connections open."
             );
-        if (
-            (pool.Size == 0 || _poolSnapshot.Servers.Count < pool.Size)
-            && SideConnection.FindReachedLimit(pool) is { } limit
-        )
-            return new Finding(
-                ProblemKind.Pool,
-                $"{limit.SettingName} = {limit.Max} has been reached, and this pool has {ServersText}.",
-                QueueText,
-                "Raise the limit if the database can handle more connections."
-            );
+        if ((pool.Constraints.RefusingLimit ?? SideConnection.FindReachedLimit(pool)) is { } limit)
+            return DiagnoseLimit(limit);
         return activity is { FailureReason: null }
             ? DiagnoseDatabaseLoad(activity)
             : new Finding(
@@ -336,6 +328,39 @@ internal sealed class SlowPoolAnalyzer(
                             : $"dcp cannot query it: {activity.FailureReason}."
                     )
             );
+    }
+
+    /// <summary>
+    /// A neighbour may hold the limit, and may be waiting for a lock. A higher limit would then only lengthen the
+    /// lock's queue. dcp usually cannot ask, because that needs one more connection.
+    /// </summary>
+    private Finding DiagnoseLimit(ServerLimit limit)
+    {
+        var pools = pool.PoolSet.SlotDispatcher.GetHolders(limit);
+        var (largestPool, largestCount) = pools
+            .Prepend(pool)
+            .Select(other => (Pool: other, Count: other.Constraints.Usage.Size))
+            .MaxBy(entry => entry.Count);
+        var stuckHolders = pools
+            .SelectMany(other => allHolders[other])
+            .Where(holder => holder.Use is ServerUse.Running or ServerUse.IdleInTransaction)
+            .Where(holder => holder.Duration >= Symptoms.LongDuration && activity?.FindBackend(holder) is null)
+            .ToList();
+        var neighbourText = largestPool == pool ? "" : $" {largestPool.GetName()} holds the most: {largestCount}.";
+        var stuckText = stuckHolders.MinBy(holder => holder.Since) is { } oldest
+            ? $" {FormatCount(stuckHolders.Count, "transaction has", "transactions have")} made no progress, "
+                + $"the oldest for {FormatDuration(oldest.Duration)}: {oldest.Name} in {oldest.Pool.GetName()}."
+            : "";
+        var isPoolFull = pool.Size > 0 && _poolSnapshot.Servers.Count >= pool.Size;
+        return new Finding(
+            ProblemKind.Pool,
+            $"{limit.SettingName} = {limit.Max} has been reached, and this pool has {ServersText}.",
+            neighbourText + stuckText + QueueText,
+            stuckHolders.Count > 0
+                ? "Look for lock waits in pg_stat_activity, because dcp cannot query the database at this limit."
+                : $"No transaction is stuck. Raise {(isPoolFull ? "pool_size and " : "")}the limit if the database "
+                    + "has spare cores, and pg_stat_activity shows few lock waits."
+        );
     }
 
     /// <summary>Without the number of cores, the database counts as busy if most servers work in it.</summary>

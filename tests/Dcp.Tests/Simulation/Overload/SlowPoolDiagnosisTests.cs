@@ -122,6 +122,44 @@ public sealed class SlowPoolDiagnosisTests
         OrderTests.AssertDone(world, jobs);
     }
 
+    [Theory]
+    [InlineData("max_db_connections = 3", "sleep 50", "No transaction is stuck. Raise the limit if")]
+    [InlineData("max_db_connections = 3", "sleep 12000", "Look for lock waits")]
+    [InlineData("max_host_connections = 4", "sleep 12000", "Look for lock waits")]
+    public async Task A_full_limit_is_blamed_on_the_pool_that_holds_most_of_it(string limit, string work, string remedy)
+    {
+        await using var world = OrderTests.Start(settings: limit);
+        var neighbour = new Jobs(world, 1) { Statements = [work], Timeouts = [100] }.StartWorkers(4, 10);
+        world.AdvanceSeconds(work == "sleep 50" ? 1 : 0);
+        var web = new Jobs(world, 2) { User = "bob", Timeouts = [100] }.StartWorkers(10, 9);
+        world.AdvanceSeconds(8);
+
+        var text = Assert
+            .Single(GetActiveProblems(world), problem => problem.Text.StartsWith("app/bob", StringComparison.Ordinal))
+            .Text;
+        Assert.Matches($"^app/bob: {limit} has been reached, .* app/alice holds the most: [23]\\. .*{remedy}", text);
+        Assert.Equal(work == "sleep 50", text.Contains("Raise", StringComparison.Ordinal));
+        world.AdvanceSeconds(40);
+        OrderTests.AssertDone(world, neighbour, web);
+    }
+
+    [Fact]
+    public async Task A_pile_up_that_fills_both_the_pool_and_the_limit_gets_no_advice_to_raise_either()
+    {
+        await using var world = OrderTests.Start(settings: "max_db_connections = 4");
+        var jobs = new Jobs(world, 1) { Statements = ["sleep 12000"], Timeouts = [100] }.StartWorkers(6, 1);
+        world.AdvanceSeconds(8);
+
+        var text = GetSingleProblemText(world, ProblemKind.Pool);
+        Assert.Matches(
+            @"4 transactions have made no progress, .*: shop \(client \d+\) in app/alice\. .*lock waits",
+            text
+        );
+        Assert.DoesNotContain("Raise", text, StringComparison.Ordinal);
+        world.AdvanceSeconds(20);
+        OrderTests.AssertDone(world, jobs);
+    }
+
     [Fact]
     public async Task An_idle_transaction_is_reported_with_the_statements_it_may_block()
     {
