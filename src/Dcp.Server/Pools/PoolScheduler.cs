@@ -90,7 +90,7 @@ internal sealed partial class PoolScheduler
     private int Adjust(int limit) => limit == 0 ? 0 : Math.Max(1, limit + _extraCount);
 
     /// <summary>The number of waiting clients, including those that want a server of their own.</summary>
-    internal int WaitingCount => _queue.SharedCount + _queue.DedicatedCount;
+    internal int WaitingCount => _queue.SharedCount + _queue.Count(ServerKind.Dedicated);
 
     internal OverloadController Overload { get; }
 
@@ -164,9 +164,7 @@ internal sealed partial class PoolScheduler
 
     /// <summary>More clients wait than servers are being opened. It only reads numbers, and needs no lock.</summary>
     internal bool NeedsServer(ServerKind kind) =>
-        kind == ServerKind.Shared
-            ? _queue.SharedCount > Shared.CountInState(ServerState.New)
-            : _queue.First(kind) is not null;
+        _queue.Count(kind) > (kind == ServerKind.Shared ? Shared.CountInState(ServerState.New) : 0);
 
     /// <summary>Gives a client that wants a server an idle one, or lets it wait.</summary>
     internal PoolDecision Acquire(Waiter client, long now)

@@ -16,10 +16,10 @@ public sealed class WaitQueueTests
         Assert.True(queue.Remove(dedicated));
 
         queue.Requeue(dedicated);
-        Assert.Equal((0, 1, false), (queue.SharedCount, queue.DedicatedCount, queue.HasOnlyShared));
+        Assert.Equal((0, 1, false), (queue.SharedCount, queue.Count(ServerKind.Dedicated), queue.HasOnlyShared));
         Assert.Null(queue.First(ServerKind.Shared));
 
         Assert.True(queue.Remove(dedicated));
-        Assert.Equal((0, 0, true), (queue.SharedCount, queue.DedicatedCount, queue.HasOnlyShared));
+        Assert.Equal((0, 0, true), (queue.SharedCount, queue.Count(ServerKind.Dedicated), queue.HasOnlyShared));
     }
 }

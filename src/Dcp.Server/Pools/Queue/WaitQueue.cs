@@ -32,9 +32,6 @@ internal sealed class WaitQueue
     /// <summary>The number of clients that can use any server.</summary>
     internal int SharedCount { get; private set; }
 
-    /// <summary>The number of clients that want a server of their own.</summary>
-    internal int DedicatedCount => _dedicatedWaiters.Count;
-
     /// <summary>
     /// The order that <see cref="OverloadController"/> sets during an overload; null for first come, first served.
     /// </summary>
@@ -61,6 +58,15 @@ internal sealed class WaitQueue
 
     /// <summary>All clients that can use any server. Those of one reactor are in their order.</summary>
     internal IEnumerable<Waiter> All => _queuesByReactor.SelectMany(queue => queue.All);
+
+    /// <summary>The number of clients that wait for a kind of server.</summary>
+    internal int Count(ServerKind kind) =>
+        kind switch
+        {
+            ServerKind.Shared => SharedCount,
+            ServerKind.Dedicated => _dedicatedWaiters.Count,
+            _ => _listeningWaiters.Count,
+        };
 
     /// <summary>The client that has waited longest for a kind of server, or null.</summary>
     internal Waiter? First(ServerKind kind) =>
