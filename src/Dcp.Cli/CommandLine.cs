@@ -44,6 +44,7 @@ internal static class CommandLine
         var parsed = root.Parse(args is ["help", .. var helpArgs] ? [.. helpArgs, "--help"] : args);
         if (
             UsageErrors.FindMistypedOption(parsed) is not null
+            || (!isPgBouncer && UsageErrors.FindHostAfterHelp(parsed) is not null)
             || (parsed.Action is ParseErrorAction && !UsageErrors.ShouldShowHelp(parsed))
         )
         {

@@ -36,15 +36,37 @@ internal static partial class UsageErrors
                 .Select(token => token.Value)
                 .FirstOrDefault(value => value is ['-', _, ..]);
 
+    /// <summary>
+    /// The word after <c>-h</c>, or null. Users of psql mean a host, and the help's exit code would tell their scripts
+    /// that the command has succeeded.
+    /// </summary>
+    internal static string? FindHostAfterHelp(ParseResult parsed) =>
+        parsed
+            .Tokens.Zip(parsed.Tokens.Skip(1))
+            .Where(pair => pair is ({ Type: TokenType.Option, Value: "-h" }, { Type: TokenType.Argument }))
+            .Select(pair => pair.Second.Value)
+            .FirstOrDefault();
+
     internal static string Describe(ParseResult parsed)
     {
         var command = parsed.CommandResult.Command;
         var unmatched = parsed.UnmatchedTokens is [var word, ..] ? word : null;
-        var lines = (FindMistypedOption(parsed) ?? unmatched) is { } unrecognized
-            ? [$"unrecognized argument '{unrecognized}'{FormatSuggestion(command, unrecognized)}"]
+        var lines =
+            FindHostAfterHelp(parsed) is { } host
+                ? [$"-h prints the help, and takes no host{FormatHostForm(command, host)}"]
+            : (FindMistypedOption(parsed) ?? unmatched) is { } unrecognized
+                ? [$"unrecognized argument '{unrecognized}'{FormatSuggestion(command, unrecognized)}"]
             : parsed.Errors.Select(error => Simplify(error.Message)).Distinct();
         return $"{string.Concat(lines.Select(line => $"dcp: {ConnectionStrings.HidePasswords(line)}\n"))}See '{GetCommandName(parsed)} --help'.\n";
     }
+
+    private static string FormatHostForm(Command command, string host) =>
+        command.Arguments.Any(argument => argument.Name.StartsWith("CONNINFO", StringComparison.Ordinal))
+            ? $"; use a connection string, as in: dcp {command.Name} 'host={host} port=6432 user=USER'"
+        : command.Options.Any(option => option.Name == "--uri")
+            ? $"; use --uri postgresql://{host}:5432/DATABASE?user=USER"
+        : command.Name == ReadyCommand.Name ? "; this command checks the local dcp, and pg_isready checks another"
+        : "";
 
     private static string FormatSuggestion(Command command, string word)
     {

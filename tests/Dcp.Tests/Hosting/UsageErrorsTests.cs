@@ -35,6 +35,33 @@ public sealed class UsageErrorsTests
         Assert.Equal(expected, UsageErrors.Describe(DcpCommand.Create(ToolCommands.Create()).Parse(line.Split(' '))));
 
     [Theory]
+    [InlineData("admin -h db -p 6432 -U admin PAUSE app", "dcp admin 'host=db port=6432 user=USER'")]
+    [InlineData("admin PAUSE app -h db", "dcp admin 'host=db port=6432 user=USER'")]
+    [InlineData("problems -p 6432 -h db", "dcp problems 'host=db port=6432 user=USER'")]
+    [InlineData("top -h db", "dcp top 'host=db port=6432 user=USER'")]
+    [InlineData("advise -h db", "dcp advise 'host=db port=6432 user=USER'")]
+    [InlineData("ready -h db -p 6432", "pg_isready checks another")]
+    [InlineData("workload run flights -h db", "--uri postgresql://db:5432/DATABASE?user=USER")]
+    [InlineData("cluster status -h db", "takes no host\n")]
+    public void A_host_after_the_help_option_is_a_usage_error_that_shows_the_right_form(string line, string expected)
+    {
+        var parsed = DcpCommand.Create(ToolCommands.Create()).Parse(line.Split(' '));
+
+        Assert.Equal("db", UsageErrors.FindHostAfterHelp(parsed));
+        Assert.Contains(expected, UsageErrors.Describe(parsed), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("-h")]
+    [InlineData("-h serve")]
+    [InlineData("admin -h")]
+    [InlineData("admin SHOW POOLS -h")]
+    [InlineData("admin -h --json")]
+    [InlineData("admin -- -h db")]
+    public void The_help_option_without_a_value_is_no_error(string line) =>
+        Assert.Null(UsageErrors.FindHostAfterHelp(DcpCommand.Create(ToolCommands.Create()).Parse(line.Split(' '))));
+
+    [Theory]
     [InlineData("", true)]
     [InlineData("workload", true)]
     [InlineData("sevre", false)]
