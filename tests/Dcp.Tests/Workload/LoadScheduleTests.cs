@@ -43,6 +43,32 @@ public sealed class LoadScheduleTests : IDisposable
     }
 
     [Theory]
+    [InlineData("\"connections\",\"max_rate\",\"ramp\",\"duration\"\n\"2\",\"\",\"0.5\",\"1.5\"\n")]
+    [InlineData("connections,max_rate,ramp,duration\n2,,\"0,5\",\"1,5\"\n")]
+    [InlineData("connections;max_rate;ramp;duration\n2;;0.5;1.5\n")]
+    [InlineData("sep=;\r\nconnections;max_rate;ramp;duration\r\n2;;0,5;1,5\r\n")]
+    [InlineData("connections\tmax_rate\tramp\tduration\n2\t\t0.5\t1.5\n\t\t\t\n")]
+    [InlineData("CONNECTIONS,MAX_RATE,RAMP,DURATION\r2,,0.5,1.5\r")]
+    [InlineData("connections,max_rate,ramp,duration,\n2,,0.5,1.5,\n,,,,\n")]
+    [InlineData("Rush hour 2,,,\n,,,\nConnections, Max_Rate, Ramp, Duration\n2,,0.5,1.5\n")]
+    [InlineData("2;-;30;1,5\n")]
+    [InlineData("\t2,\t-,\t30,\t1.500\t# aligned by hand\n")]
+    public void A_schedule_is_read_as_spreadsheets_save_it(string text)
+    {
+        File.WriteAllText(_file, text);
+
+        Assert.Equal(
+            [new LoadPhase(2, null, TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(90))],
+            LoadSchedule.Read(_file)
+        );
+    }
+
+    [Theory]
+    [InlineData("1;1.000;0;5", ":1: '1.000' could have decimals or a thousands separator")]
+    [InlineData("1,\"1,000\",0,5", ":1: '1,000' could have decimals or a thousands separator")]
+    [InlineData("1,,1,5\nconnections,max_rate,ramp,duration\n1,,1,5", ":1: a phase precedes the header")]
+    [InlineData("connections,ramp,max_rate,duration\n1,1,,5", ":1: unknown header 'connections,ramp,")]
+    [InlineData("1, -, 0, 5, 7", ":1: invalid phase '1, -, 0, 5, 7'")]
     [InlineData("connections,max_rate,ramp,duration\n,90,0,1", ":2: max_rate needs a number of connections")]
     [InlineData("connections,max_rate,ramp,duration\n1,,2,1", ":2: invalid phase '1,,2,1'")]
     [InlineData("64, -, 0, 5\n64, -, 0", ":2: invalid phase '64, -, 0'; expected connections, cycles per second")]

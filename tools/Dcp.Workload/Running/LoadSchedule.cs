@@ -20,26 +20,18 @@ internal static class LoadSchedule
     /// <exception cref="BadInputException">The schedule is invalid.</exception>
     public static IReadOnlyList<LoadPhase> Read(string path)
     {
-        List<LoadPhase> phases = [];
-        var isDbworkload = false;
-        foreach (var (index, line) in TextFile.Read(path).Split('\n').Index())
-        {
-            var text = line.Split('#')[0].Trim();
-            if (text.Length == 0)
-                continue;
-            if (phases.Count == 0 && text.Replace(" ", "", StringComparison.Ordinal) == DbworkloadHeader)
-                isDbworkload = true;
-            else if (isDbworkload)
-                phases.Add(ParseDbworkload(text, $"{path}:{index + 1}"));
-            else
-                phases.Add(
-                    Parse(text.Split(',', StringSplitOptions.TrimEntries), rampUnitSeconds: 1)
-                        ?? throw new BadInputException(
-                            $"{path}:{index + 1}: invalid phase '{text}'; expected {LineFormat}, such as 64, -, 30, 5"
-                        )
-                );
-        }
-
+        var rows = ScheduleRow.ReadAll(path, TextFile.Read(path));
+        var headerIndex = rows.FindIndex(IsDbworkloadHeader);
+        // The lines above the header are a title. A phase there could have its ramp in either unit.
+        if (rows.Take(headerIndex).FirstOrDefault(row => Parse(row.Cells, rampUnitSeconds: 1) is not null) is { } early)
+            throw new BadInputException(
+                $"{early.Location}: a phase precedes the header, so its ramp could be in seconds or minutes; "
+                    + "move the header above it"
+            );
+        List<LoadPhase> phases =
+        [
+            .. rows.Skip(headerIndex + 1).Select(row => headerIndex < 0 ? ParseOwn(row) : ParseDbworkload(row)),
+        ];
         return phases.Count is > 0 and <= MaxPhases && phases.Any(phase => phase.Connections > 0)
             ? phases
             : throw new BadInputException(
@@ -86,12 +78,25 @@ internal static class LoadSchedule
         }
     }
 
-    /// <summary>In dbworkload, an empty field is 0, and a rate of 0 is unlimited.</summary>
-    private static LoadPhase ParseDbworkload(string text, string location)
-    {
-        var words = Array.ConvertAll(text.Split(',', StringSplitOptions.TrimEntries), word =>
-            word.Length == 0 ? "0" : word
+    private static bool IsDbworkloadHeader(ScheduleRow row) =>
+        string.Join(',', row.Cells)
+            .Replace(" ", "", StringComparison.Ordinal)
+            .Equals(DbworkloadHeader, StringComparison.OrdinalIgnoreCase);
+
+    private static LoadPhase ParseOwn(ScheduleRow row) =>
+        Parse(row.GetNumbers(), rampUnitSeconds: 1)
+        ?? throw new BadInputException(
+            row.Text.Contains("connections", StringComparison.OrdinalIgnoreCase)
+                ? $"{row.Location}: unknown header '{row.Text}'; use {DbworkloadHeader} for ramps in minutes, "
+                    + "or no header for ramps in seconds"
+                : $"{row.Location}: invalid phase '{row.Text}'; expected {LineFormat}, such as 64, -, 30, 5"
         );
+
+    /// <summary>In dbworkload, an empty field is 0, and a rate of 0 is unlimited.</summary>
+    private static LoadPhase ParseDbworkload(ScheduleRow row)
+    {
+        var (location, text) = row;
+        var words = Array.ConvertAll(row.GetNumbers(), word => word.Length == 0 ? "0" : word);
         if (words is [_, "0", ..])
             words[1] = "-";
         return Parse(words, rampUnitSeconds: 60) switch
