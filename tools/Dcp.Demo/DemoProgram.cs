@@ -29,7 +29,7 @@ internal sealed partial class DemoProgram(DemoOptions options, IDemoDisplay disp
     public static void Validate(DemoOptions options)
     {
         foreach (var part in (DemoPart[])[DemoPart.Comparison(options), DemoPart.ByClientCount(options)])
-            RunPlan.Create(part.BaseOptions with { Uri = "postgresql://demo" });
+            RunPlan.Create(part.BaseOptions with { Uri = "postgresql://demo:5432/demo" });
     }
 
     /// <returns>All runs, in the order in which they ran.</returns>

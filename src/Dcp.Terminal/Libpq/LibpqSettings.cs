@@ -144,7 +144,11 @@ internal sealed partial class LibpqSettings
                 url.Parameters[name] = value;
         }
 
-        return (new(url.Parameters, LibpqLogin.GetProcessVariable, database, port), url.WithoutPassword);
+        LibpqSettings settings = new(url.Parameters, LibpqLogin.GetProcessVariable, database, port);
+        // For a console, PGPORT and PGDATABASE usually mean the database behind it.
+        if (!isConsole)
+            LibpqDestination.Check(settings, LibpqLogin.GetProcessVariable);
+        return (settings, url.WithoutPassword);
     }
 
     /// <summary>The settings with which a <see cref="SimpleQueryClient"/> connects to the first host.</summary>
