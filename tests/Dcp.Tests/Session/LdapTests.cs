@@ -1,5 +1,6 @@
 using System.Formats.Asn1;
 using CsCheck;
+using Dcp.Server.Config.Hba;
 using Dcp.Server.Session;
 using Dcp.Tests.Config;
 
@@ -49,6 +50,9 @@ public sealed class LdapTests
     [InlineData("ldapurl=\"ftp://h/\"", "ldapurl must begin with ldap:// or ldaps://")]
     [InlineData("ldapurl=\"ldaps://h/\" ldaptls=1", "ldaps and ldaptls are mutually exclusive")]
     [InlineData("ldapserver=\"h", "unterminated quoted string")]
+    [InlineData("ldapserver=h ldapbasedn=x ldapsearchfilter=(uid", "invalid search filter \"(uid\"; see RFC 4515")]
+    [InlineData("ldapurl=ldap://h/x???($username=a)", "invalid search filter \"($username=a)\"; see RFC 4515")]
+    [InlineData("ldapbindpasswd=open sesame", "an unknown option follows ldapbindpasswd; quote a password with spaces")]
     public void Invalid_options_are_rejected(string text, string expected)
     {
         Assert.Null(LdapOptions.Parse(text, out var error));
@@ -63,6 +67,14 @@ public sealed class LdapTests
     [InlineData("(&(a=b)(c=d))", "A010A306040161040162A306040163040164")]
     [InlineData("(a=b*c)", "A40B04016130068001628201" + "63")]
     [InlineData("(a=\\2a)", "A30604016104012A")]
+    [InlineData("(a=\\*)", "A30604016104012A")]
+    [InlineData("(a=*b*)", "A4080401613003810162")]
+    [InlineData(" ( & (a=b) ( c=d) ) ", "A010A306040161040162A306040163040164")]
+    [InlineData("(a= b )", "A3080401610403206220")]
+    [InlineData("(a:=b)", "A906820161830162")]
+    [InlineData("(a:1.2:=b)", "A90B8103312E32820161830162")]
+    [InlineData("(a:dn:=b)", "A9098201618301628401FF")]
+    [InlineData("(:DN:r:=b)", "A9098101728301628401FF")]
     public void A_filter_is_encoded_as_in_RFC_4511(string filter, string expected)
     {
         AsnWriter writer = new(AsnEncodingRules.BER);
@@ -76,25 +88,70 @@ public sealed class LdapTests
     [InlineData("(uid)")]
     [InlineData("(uid=a")]
     [InlineData("(uid=a))")]
-    [InlineData("(uid:=a)")]
+    [InlineData("(:=a)")]
+    [InlineData("(:dn:=a)")]
+    [InlineData("(uid::=a)")]
+    [InlineData("(uid:a:b:=c)")]
+    [InlineData("(uid:=a*)")]
+    [InlineData("(uid =a)")]
+    [InlineData("(uid=a\\")]
+    [InlineData("(uid=**)")]
+    [InlineData("(!(a=b)(c=d))")]
     [InlineData("(uid=\\zz)")]
     [InlineData("(=a)")]
     public void Invalid_filters_are_rejected(string filter) =>
         Assert.False(LdapFilter.TryWrite(filter, new AsnWriter(AsnEncodingRules.BER)));
 
-    [Fact]
-    public void A_user_name_cannot_inject_filter_syntax() =>
-        Gen.String[Gen.Char["ab*()\\\0&|!=ü"], 0, 20]
+    /// <summary>The encoded filter is that of the name "@", except for the values.</summary>
+    [Theory]
+    [InlineData("(uid=$username)")]
+    [InlineData("uid=$username")]
+    [InlineData("(uid>=$username)")]
+    [InlineData("(cn=$username*$username*x$username)")]
+    [InlineData("(uid:dn:caseExactMatch:=$username)")]
+    [InlineData("( & (| (uid=$username) (mail=$username\\2a)) (!(memberOf:1.2.840.113556.1.4.1941:=cn=$username)) )")]
+    public void Any_user_name_stays_a_value(string template)
+    {
+        var options = LdapOptions.Parse($"ldapserver=h ldapbasedn=x ldapsearchfilter=\"{template}\"", out _)!;
+        var expected = ReadElements(options, "@");
+        string[] pieces = ["$username", ":dn:", "\\2a", ")(uid=*", "😀"];
+        Gen.OneOf(
+                Gen.Int[0, pieces.Length - 1].Select(i => pieces[i]),
+                Gen.Char["*()\\\0&|!=:<>~ \t\n2a"].Select(c => $"{c}"),
+                Gen.Char['\0', '\ud7ff'].Select(c => $"{c}")
+            )
+            .Array[1, 12]
+            .Select(parts => string.Concat(parts))
             .Seeded()
             .Sample(name =>
-            {
-                AsnWriter writer = new(AsnEncodingRules.BER);
-                Assert.True(LdapFilter.TryWrite($"(uid={LdapFilter.Escape(name)})", writer));
-                AsnReader reader = new(writer.Encode(), AsnEncodingRules.BER);
-                var equality = reader.ReadSequence(new Asn1Tag(TagClass.ContextSpecific, 3));
-                equality.ReadOctetString();
-                Assert.Equal(name, System.Text.Encoding.UTF8.GetString(equality.ReadOctetString()));
-            });
+                Assert.Equal(
+                    expected.Select(element => element.Replace("@", name, StringComparison.Ordinal)),
+                    ReadElements(options, name)
+                )
+            );
+    }
+
+    [Theory]
+    [InlineData("ldap", "t.ini:4")]
+    [InlineData("hba", "hba.conf:1")]
+    public void An_invalid_filter_is_named_and_the_file_still_loads(string authType, string position)
+    {
+        const string options = "ldapserver=h ldapbasedn=x ldapsearchfilter=\"(&(uid=$username)\"";
+        using TempFolder folder = new();
+        var hba = folder.Write("hba.conf", $"host all all all ldap {options}\nhost all all all trust");
+        var setting = authType == "hba" ? $"auth_hba_file = {hba}" : $"auth_ldap_options = {options}";
+
+        var (config, problems) = ConfigText.Load(
+            $"[pgbouncer]\nlisten_addr = 127.0.0.1\nauth_type = {authType}\n{setting}\n[databases]\nd = host=x"
+        );
+
+        Assert.Equal(authType == "hba" ? 2 : 0, config!.Hba.Count);
+        Assert.EndsWith(
+            $"{position}: warning: LDAP logins will fail: invalid search filter \"(&(uid=$username)\"; see RFC 4515",
+            Assert.Single(problems, problem => problem.Contains("LDAP", StringComparison.Ordinal)),
+            StringComparison.Ordinal
+        );
+    }
 
     [Theory]
     [InlineData("erin", "erin")]
@@ -176,6 +233,28 @@ public sealed class LdapTests
         Environment.SetEnvironmentVariable("LDAPCONF", null);
 
         Assert.Contains(folder["ca"], reason, StringComparison.Ordinal);
+    }
+
+    /// <summary>The tags, nesting and contents of a user's encoded filter.</summary>
+    private static List<string> ReadElements(LdapOptions options, string user)
+    {
+        AsnWriter writer = new(AsnEncodingRules.BER);
+        Assert.True(LdapFilter.TryWrite(options.GetFilter(user), writer));
+        return [.. Read(new AsnReader(writer.Encode(), AsnEncodingRules.BER))];
+
+        static IEnumerable<string> Read(AsnReader reader)
+        {
+            while (reader.HasData)
+            {
+                var (tag, content) = (reader.PeekTag(), reader.PeekContentBytes());
+                reader.ReadEncodedValue();
+                IEnumerable<string> inner = tag.IsConstructed
+                    ? Read(new AsnReader(content, AsnEncodingRules.BER))
+                    : [System.Text.Encoding.UTF8.GetString(content.Span)];
+                foreach (var element in inner.Prepend($"{tag}").Append("end"))
+                    yield return element;
+            }
+        }
     }
 
     private static Task<string?> CheckAsync(string options, string password = "sesame", TimeProvider? clock = null) =>

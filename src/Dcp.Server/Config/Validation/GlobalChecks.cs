@@ -87,6 +87,8 @@ internal static class GlobalChecks
         PassthroughChecks.Run(config, draft);
         if (settings.AuthType == AuthType.Ldap && string.IsNullOrEmpty(settings.AuthLdapOptions))
             draft.Problems.Error(draft.GetPosition("auth_type"), "auth_type = ldap requires auth_ldap_options");
+        else if (settings.AuthType == AuthType.Ldap)
+            Hba.LdapOptions.Check(settings.AuthLdapOptions!, draft.Problems, draft.GetPosition("auth_ldap_options"));
         if (settings.AuthDbName is { Length: > 0 } authDatabase && config.FindDatabase(authDatabase) is null)
             draft.Problems.Warning(
                 draft.GetPosition("auth_dbname"),

@@ -2,6 +2,7 @@ using System.Formats.Asn1;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
+using Dcp.Server.Config.Hba;
 
 namespace Dcp.Server.Session;
 
@@ -67,10 +68,7 @@ internal static class Ldap
             var result = await connection.BindAsync(options.BindDn, options.BindPassword, cancellation);
             if (result != LdapResult.Success)
                 return $"ldap: could not bind for the search: result {(int)result}";
-            var escapedUser = LdapFilter.Escape(user);
-            var filter = options.Filter?.Replace("$username", escapedUser, StringComparison.Ordinal)
-                ?? $"({options.SearchAttribute}={escapedUser})";
-            switch (await connection.SearchAsync(options, filter, cancellation))
+            switch (await connection.SearchAsync(options, options.GetFilter(user), cancellation))
             {
                 case null:
                     return "ldap: invalid search filter";

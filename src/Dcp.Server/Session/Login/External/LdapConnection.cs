@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
+using Dcp.Server.Config.Hba;
 using Dcp.Server.Targets;
 
 namespace Dcp.Server.Session;

@@ -1,7 +1,6 @@
 using System.Globalization;
-using Dcp.Server.Config.Hba;
 
-namespace Dcp.Server.Session;
+namespace Dcp.Server.Config.Hba;
 
 /// <summary>The depth of a search (RFC 4511, 4.5.1.2). The values are those of the protocol.</summary>
 internal enum LdapScope : byte
@@ -19,6 +18,7 @@ internal sealed record LdapOptions
 {
     private const int PlainPort = 389;
     private const int LdapsPort = 636;
+    private const string UserPlaceholder = "$username";
 
     /// <summary>The servers, in the order in which they are tried.</summary>
     public IReadOnlyList<string> Servers { get; private init; } = [];
@@ -55,6 +55,22 @@ internal sealed record LdapOptions
 
     public LdapScope Scope { get; private init; } = LdapScope.Sub;
 
+    private string FilterTemplate => Filter ?? $"({SearchAttribute}={UserPlaceholder})";
+
+    /// <summary>
+    /// The filter that finds this user. Only a value can have a dollar sign, so a valid filter has the name in values
+    /// only.
+    /// </summary>
+    internal string GetFilter(string user) =>
+        FilterTemplate.Replace(UserPlaceholder, LdapFilter.Escape(user), StringComparison.Ordinal);
+
+    /// <summary>Warns about options that would make every login fail. The rest of the file still works.</summary>
+    internal static void Check(string text, ProblemList problems, Position at)
+    {
+        if (Parse(text, out var error) is null)
+            problems.Warning(at, $"LDAP logins will fail: {error}");
+    }
+
     /// <summary>Reads the options. Null if they are invalid; <paramref name="error"/> then has the reason.</summary>
     internal static LdapOptions? Parse(string text, out string error)
     {
@@ -75,6 +91,8 @@ internal sealed record LdapOptions
             error = "either ldapserver or ldapurl is required";
         else if (error.Length == 0 && options is { UsesLdaps: true, UsesStartTls: true })
             error = "ldaps and ldaptls are mutually exclusive";
+        else if (error.Length == 0 && options.BaseDn is not null && !LdapFilter.IsValid(options.FilterTemplate))
+            error = $"invalid search filter \"{options.FilterTemplate}\"; see RFC 4515";
         if (error.Length > 0)
             return null;
         return options.Port > 0 ? options : options with { Port = options.UsesLdaps ? LdapsPort : PlainPort };
@@ -102,7 +120,11 @@ internal sealed record LdapOptions
             _ => null,
         };
         if (options is null)
-            error = name == "ldapport" ? $"ldapport {value} is not a valid port" : $"{name} is not an LDAP option";
+            error =
+                name == "ldapport" ? $"ldapport {value} is not a valid port"
+                // The word may be the rest of that password.
+                : BindPassword.Length > 0 ? "an unknown option follows ldapbindpasswd; quote a password with spaces"
+                : $"{name} is not an LDAP option";
         return options ?? this;
     }
 
