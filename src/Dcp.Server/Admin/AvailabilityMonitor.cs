@@ -16,6 +16,7 @@ namespace Dcp.Server.Admin;
 internal sealed class AvailabilityMonitor(IPoolerControl control)
 {
     private const double NearlyFullShare = 0.9;
+    private const int MaxListedRules = 3;
 
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
 
@@ -53,6 +54,7 @@ internal sealed class AvailabilityMonitor(IPoolerControl control)
             CheckDrain();
             CheckClientLimit();
             CheckUserFiles();
+            CheckIgnoredRestrictions();
             foreach (var database in Host.Registry.Databases)
             {
                 CheckAdminState(database);
@@ -166,6 +168,31 @@ internal sealed class AvailabilityMonitor(IPoolerControl control)
                 Remedy = "Correct the file, and run RELOAD. 'dcp check' lists all errors.",
             }
         );
+    }
+
+    private void CheckIgnoredRestrictions()
+    {
+        var config = Host.Registry.Config;
+        if (config is { Pooler.AuthType: AuthType.Hba, Hba.SkippedLines: [_, ..] skippedLines })
+            _found.Add(
+                new Problem(ProblemKind.Users, Severity.Warning, "HBA rules")
+                {
+                    Summary = $"dcp ignores {Plural.Format(skippedLines.Count, "rule")} in auth_hba_file",
+                    Evidence = string.Join(". ", skippedLines.Take(MaxListedRules)),
+                    Remedy =
+                        "Rewrite or remove each rule, and run RELOAD. 'dcp check' lists all of them, and "
+                        + "'dcp help authentication' shows the supported syntax.",
+                }
+            );
+        foreach (var warnings in config.IgnoredRevocations.GroupBy(warning => warning.File))
+            _found.Add(
+                new Problem(ProblemKind.Users, Severity.Warning, warnings.Key)
+                {
+                    Summary = $"dcp ignores the revocation list in {warnings.Key}",
+                    Evidence = string.Join(". ", warnings),
+                    Remedy = "When you no longer rely on the list, remove it from the file, and run RELOAD.",
+                }
+            );
     }
 
     private void CheckAdminState(Database database)

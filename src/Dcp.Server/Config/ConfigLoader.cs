@@ -168,6 +168,7 @@ public static class ConfigLoader
         return newConfig with
         {
             HasNoUsers = GlobalChecks.HasNoUsers(newConfig),
+            IgnoredRevocations = RevocationLists.Check(newConfig, new ProblemList()),
         };
     }
 
@@ -219,6 +220,7 @@ public static class ConfigLoader
         config = config with { HasNoUsers = GlobalChecks.HasNoUsers(config, canRunAuthQuery: !isAuthFileUnreadable) };
         GlobalChecks.Run(config, draft);
         TlsChecks.Run(config, draft);
+        config = config with { IgnoredRevocations = RevocationLists.Check(config, problems) };
         EntryChecks.Run(config, draft);
         FrontendChecks.Run(config, draft);
         AddressChecks.Run(config, draft.Problems);

@@ -42,7 +42,7 @@ internal enum ProblemKind
     /// <summary>The number of clients is near max_client_conn.</summary>
     Clients,
 
-    /// <summary>The user list or the HBA rules were not read completely.</summary>
+    /// <summary>dcp ignores part of the user list, of the HBA rules or of a CA file.</summary>
     Users,
 
     /// <summary>A finding of <c>dcp cluster status</c>, or a lost contact to another node's dcp.</summary>

@@ -121,6 +121,11 @@ internal static class HbaLine
                 case ("krb_realm", HbaMethod.Gss) when value.Length > 0:
                     realm = realm with { RequiredRealm = value };
                     break;
+                case ("clientcert", _):
+                    error =
+                        $"dcp does not support \"{option}\"; to require a certificate, use the method cert without "
+                        + "this option, or client_tls_sslmode = verify-full";
+                    break;
                 default:
                     error = $"invalid option \"{option}\" for this authentication method";
                     break;

@@ -12,6 +12,29 @@ internal sealed class HbaReader(
     /// <summary>PostgreSQL's limit, which also ends a file that includes itself.</summary>
     private const int MaxIncludeDepth = 10;
 
+    private readonly List<(Position At, string Reason, int NextRuleIndex)> _skippedLines = [];
+
+    /// <summary>Warns about each skipped line and its effect, once all rules are read. Returns the warnings.</summary>
+    internal List<ConfigProblem> ReportSkippedLines()
+    {
+        var lastAdmittingIndex = rules.FindLastIndex(rule => rule.Method != HbaMethod.Reject);
+        List<ConfigProblem> warnings = [];
+        foreach (var (at, reason, nextRuleIndex) in _skippedLines)
+        {
+            var text =
+                $"line ignored: {reason}. "
+                + (
+                    nextRuleIndex <= lastAdmittingIndex
+                        ? "Its clients can log in by any later rule that matches them, without this line's conditions"
+                        : "No later rule admits its clients"
+                );
+            problems.Warning(at, text);
+            warnings.Add(new ConfigProblem(ProblemSeverity.Warning, at.File, at.Line, text));
+        }
+
+        return warnings;
+    }
+
     /// <summary>
     /// Reads a file. False if an included file cannot be read. Then no rule is used, because the missing file might
     /// refuse a client that a later line accepts.
@@ -50,12 +73,14 @@ internal sealed class HbaReader(
         var rule = HbaLine.Read(tokens, at.Line, maps, name => readFile(Path.Combine(folder, name)), out var error);
         if (rule is null || tokens.HasUnclosedQuote)
         {
-            problems.Warning(at, $"line ignored: {(tokens.HasUnclosedQuote ? "unterminated quote" : error)}");
+            _skippedLines.Add((at, tokens.HasUnclosedQuote ? "unterminated quote" : error, rules.Count));
             return;
         }
 
         if (rule.Addresses.HasStrayBits)
             problems.Warning(at, "the address has bits set outside its mask; they are ignored");
+        if (rule.Method == HbaMethod.Ldap)
+            LdapOptions.Check(rule.LdapOptions, problems, at);
         rules.Add(rule);
     }
 

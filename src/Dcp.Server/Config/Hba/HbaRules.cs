@@ -32,6 +32,9 @@ public sealed class HbaRules
     /// <summary>The files and directories that were read.</summary>
     internal IReadOnlyList<string> Files { get; set; } = [];
 
+    /// <summary>The warnings about lines that are not in effect.</summary>
+    internal IReadOnlyList<ConfigProblem> SkippedLines { get; private set; } = [];
+
     /// <summary>The rule for a client. Null if none matches; the client is then refused.</summary>
     internal HbaRule? Find(in HbaClient client)
     {
@@ -57,7 +60,9 @@ public sealed class HbaRules
     )
     {
         HbaRules rules = new();
-        new HbaReader(maps, readFile, listFolder ?? (_ => null), problems, rules._rules).Read(text, file, "", 0);
+        HbaReader reader = new(maps, readFile, listFolder ?? (_ => null), problems, rules._rules);
+        reader.Read(text, file, "", 0);
+        rules.SkippedLines = reader.ReportSkippedLines();
         return rules;
     }
 }

@@ -69,6 +69,9 @@ public sealed record DcpConfig
     /// <summary>The same for auth_hba_file and the files that it refers to.</summary>
     internal IReadOnlyList<ConfigProblem> HbaFaults { get; init; } = [];
 
+    /// <summary>The warnings about revocation lists in CA files.</summary>
+    internal IReadOnlyList<ConfigProblem> IgnoredRevocations { get; init; } = [];
+
     /// <summary>dcp runs in its container image, whose health check sees only the clients' port.</summary>
     internal bool IsInContainer { get; init; }
 
