@@ -28,18 +28,19 @@ internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool
     internal async Task<WebIdentity?> IdentifyAsync(HttpContext context)
     {
         var config = Config;
+
+        // Without users, an Authorization header can only be meant for a proxy in front.
+        if (!needsLogin && WebLogin.Anonymous.IsValidIn(config))
+            return WebIdentity.Anonymous;
         if (GetSessionId(context) is { } id && Sessions.Find(id, config) is { } session)
             return WebIdentity.From(session.Login, session);
         string? header = context.Request.Headers.Authorization;
-        if (!string.IsNullOrEmpty(header))
-        {
-            if (await AuthenticateAsync(config, header, context.RequestAborted) is { } user)
-                return WebIdentity.From(WebLogin.From(config, user), null);
-            await OnLoginFailedAsync(context, "token or password");
+        if (string.IsNullOrEmpty(header))
             return null;
-        }
-
-        return !needsLogin && WebLogin.Anonymous.IsValidIn(config) ? WebIdentity.Anonymous : null;
+        if (await AuthenticateAsync(config, header, context.RequestAborted) is { } user)
+            return WebIdentity.From(WebLogin.From(config, user), null);
+        await OnLoginFailedAsync(context, "token or password");
+        return null;
     }
 
     /// <summary>The user would still have access now. For long-running responses.</summary>
@@ -66,19 +67,15 @@ internal sealed class WebAccess(IPoolerControl control, TimeProvider clock, bool
     }
 
     /// <summary>
-    /// The action comes from dcp's own page, or from a program that identifies itself with each request.
+    /// The action comes from dcp's own page, or from a program that identifies itself with each request. A
+    /// page of another origin cannot send the header, because dcp allows no CORS preflight. Origin is not compared with
+    /// Host, which a proxy changes.
     /// </summary>
     internal static bool PassesCsrfCheck(HttpContext context, WebIdentity identity)
     {
         var headers = context.Request.Headers;
         string? fetchSite = headers["Sec-Fetch-Site"];
         if (fetchSite is not (null or "" or "same-origin" or "none"))
-            return false;
-        string? origin = headers.Origin;
-        if (
-            !string.IsNullOrEmpty(origin)
-            && !(Uri.TryCreate(origin, UriKind.Absolute, out var uri) && uri.Authority == context.Request.Host.Value)
-        )
             return false;
         return identity.Session is { } session
             ? System.Security.Cryptography.CryptographicOperations.FixedTimeEquals(

@@ -42,6 +42,9 @@ public sealed class BrowserFixture : IAsyncLifetime
                     "--disable-background-networking",
                     "--disable-component-update",
                     "--disable-sync",
+                    // Browsers trust loopback addresses, and treat a name without HTTPS differently.
+                    "--host-resolver-rules=\"MAP example.com 127.0.0.1, MAP example.org 127.0.0.1\"",
+                    "--no-proxy-server",
                 ],
             }
         );

@@ -112,19 +112,17 @@ public sealed class WebAccessTests
         const string pauseJson = """{"action":"pause"}""";
 
         Assert.Equal(403, (await web.SendAsync(HttpMethod.Post, "/api/action", token, pauseJson)).Status);
-        Assert.Equal(
-            403,
-            (
-                await web.SendAsync(
-                    HttpMethod.Post,
-                    "/api/action",
-                    token,
-                    pauseJson,
-                    s_csrfHeader,
-                    ("Origin", "http://example.com")
-                )
-            ).Status
+        var preflight = await web.SendAsync(
+            HttpMethod.Options,
+            "/api/action",
+            null,
+            null,
+            ("Origin", "http://example.com"),
+            ("Access-Control-Request-Method", "POST"),
+            ("Access-Control-Request-Headers", "x-dcp-csrf")
         );
+        Assert.Equal(405, preflight.Status);
+        Assert.False(preflight.Message.Headers.Contains("Access-Control-Allow-Origin"));
         Assert.Equal(
             403,
             (
@@ -257,6 +255,24 @@ public sealed class WebAccessTests
         dnsRebindingRequest.Headers.Host = "evil.example.com";
         using var response = await client.SendAsync(dnsRebindingRequest, TestContext.Current.CancellationToken);
         Assert.Equal(421, (int)response.StatusCode);
+    }
+
+    [Theory]
+    [InlineData("=1+1", "'=1+1")]
+    [InlineData("+A1", "'+A1")]
+    [InlineData("-1+A1", "'-1+A1")]
+    [InlineData("@SUM(A1,A2)", "\"'@SUM(A1,A2)\"")]
+    [InlineData("a;=1+1", "\"a;=1+1\"")]
+    [InlineData("a-b", "a-b")]
+    public async Task A_database_name_stays_text_in_the_CSV(string name, string cell)
+    {
+        await using var web = await WebHarness.StartAsync(extraConfig: "[databases]\n* = host=127.0.0.1 port=1");
+        var host = web.Harness.Pooler.Host;
+        host.Pools.GetTargets(host.Registry.FindOrCreate(name)!);
+
+        var csv = (await web.GetAsync("/;csv", WebHarness.ViewerToken)).Body;
+
+        Assert.Contains($"\n{cell},BACKEND,", csv, StringComparison.Ordinal);
     }
 
     [Fact]

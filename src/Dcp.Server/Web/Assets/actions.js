@@ -12,7 +12,7 @@ export function useIdentity(who, whenUnknown) {
   askAgain = whenUnknown;
 }
 
-function say(text, isBad = false) {
+export function say(text, isBad = false) {
   $('message').hidden = !text;
   $('message').className = isBad ? 'bad' : '';
   setText($('message'), text);

@@ -2,7 +2,7 @@
 
 import { LiveTable, element, number, setText } from './tables.js';
 import { Histogram, Timeline, add, difference, duration } from './charts.js';
-import { actions, forgetQuestion, post, useIdentity } from './actions.js';
+import { actions, forgetQuestion, post, say, useIdentity } from './actions.js';
 import { adviceStateTable, adviceTable, drawAdvice } from './advice.js';
 import { ClientList } from './clients.js';
 import { causeTable, costTable, drawCauses, hasCost } from './costs.js';
@@ -512,8 +512,16 @@ $('login').onsubmit = async (event) => {
   }
 };
 $('logout').onclick = async () => {
-  await post('api/logout', {});
-  askLogin();
+  try {
+    const { ok, status, answer } = await post('api/logout', {});
+    // dcp answers so if the login has already ended. A proxy's 401 has another text.
+    if (ok || (status === 401 && answer.message.startsWith('authentication required'))) {
+      say('');
+      askLogin();
+    } else say(`The logout failed with status ${status}. You are still logged in.`, true);
+  } catch {
+    say('The logout failed, because dcp is not responding. You may still be logged in.', true);
+  }
 };
 const filter = () => Object.values(tables ?? {}).forEach((table) => table.filterBy($('filter').value));
 $('filter').oninput = filter;

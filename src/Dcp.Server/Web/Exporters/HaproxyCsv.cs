@@ -80,11 +80,19 @@ internal static class HaproxyCsv
             proxyId.ToString(CultureInfo.InvariantCulture),
             serverId.ToString(CultureInfo.InvariantCulture)
         );
-        text.AppendJoin(',', Columns.Select(column => Quote(row.GetValueOrDefault(column, "")))).Append(",\n");
+        text.AppendJoin(',', Columns.Select(column => Quote(EscapeFormula(row.GetValueOrDefault(column, "")))))
+            .Append(",\n");
     }
 
+    /// <summary>Clients choose the names of a wildcard's databases, and a spreadsheet must not run them.</summary>
+    private static string EscapeFormula(string value) =>
+        value.AsSpan().TrimStart() is ['=' or '+' or '-' or '@', ..] && !long.TryParse(value, out _)
+            ? $"'{value}"
+            : value;
+
+    /// <summary>Some spreadsheets also split at semicolons and tabs.</summary>
     private static string Quote(string value) =>
-        value.AsSpan().IndexOfAny(",\"\n\r") < 0
+        value.AsSpan().IndexOfAny(",;\t\"\n\r") < 0
             ? value
             : $"\"{value.Replace("\"", "\"\"", StringComparison.Ordinal).Replace('\n', ' ').Replace('\r', ' ')}\"";
 }
