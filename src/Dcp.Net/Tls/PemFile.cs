@@ -80,7 +80,7 @@ internal static class PemFile
             || text.Contains("Proc-Type: 4,ENCRYPTED", StringComparison.Ordinal)
         )
         {
-            problems.Add($"{keyFile}: the private key is encrypted; only unencrypted keys are supported");
+            problems.Add($"{keyFile}: the private key is encrypted; decrypt it with 'openssl pkey'");
             return null;
         }
 

@@ -83,7 +83,7 @@ public sealed class SampleRunTests
         sample switch
         {
             { Language: "sh", Mark: "serves" } => $"{{\n{sample.Text}}} >>$SCRATCH/log/serve 2>&1 &\nwait_for 6432",
-            { Language: "sh" } => sample.Text,
+            { Language: "sh" } => $"{sample.Text}check_access",
             { Mark: "added to the file above" } =>
                 $"cat >>sample.ini <<'END OF SAMPLE'\n{sample.Text}END OF SAMPLE\ncheck_file sample.ini",
             { Language: "ini" } =>

@@ -34,6 +34,8 @@ chmod 600 "$HOME/.pgpass"
 # As the packages make it.
 getent passwd dcp >/dev/null || useradd --system --user-group --no-create-home dcp
 chgrp -R dcp /etc/dcp
+chmod 640 /etc/dcp/certs/dcp.key
+as_dcp() { setpriv --reuid=dcp --regid=dcp --init-groups "$@"; }
 
 chown postgres "$SCRATCH/data"
 as_postgres() { (cd / && exec setpriv --reuid=postgres --regid=postgres --init-groups "$@"); }
@@ -83,5 +85,12 @@ check_file() {
     grep -q '^\[databases\]' "$1" || { printf '[databases]\napp = host=127.0.0.1\n'; cat "$1"; } >"$1.whole"
     [ ! -e "$1.whole" ] || mv "$1.whole" "$1"
     grep -q '^auth_file' "$1" || printf '[pgbouncer]\nauth_file = /etc/dcp/userlist.txt\n' >>"$1"
-    dcp check "$1"
+    as_dcp dcp check "$1"
+}
+
+# check_access: the service's account can read every file that the samples have put in /etc/dcp, and others no key.
+check_access() {
+    local wrong
+    wrong=$(cd / && as_dcp find /etc/dcp ! -readable -o -name '*.key' -perm /o=r)
+    [ -z "$wrong" ] || { echo "wrong permissions: $wrong"; return 1; }
 }

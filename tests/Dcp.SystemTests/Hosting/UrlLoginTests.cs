@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Dcp.SystemTests.Demo;
 using Dcp.SystemTests.Support;
 using Dcp.SystemTests.Tls;
@@ -61,6 +62,29 @@ public sealed class UrlLoginTests(TlsDatabase database) : IClassFixture<TlsDatab
 
         Assert.Equal(3, result.ExitCode);
         Assert.Matches("cannot load .*postgresql.crt or .*one.sql", result.Error);
+    }
+
+    [Theory]
+    [InlineData("serve")]
+    [InlineData("check --ask")]
+    [InlineData("workload init ledger --uri")]
+    public async Task An_encrypted_default_key_gets_an_error_that_names_the_way_out(string command)
+    {
+        WriteHome();
+        using var key = CertificateFiles.LoadSharedKey();
+        PbeParameters encryption = new(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 2048);
+        await File.WriteAllTextAsync(
+            _home[".postgresql/postgresql.key"],
+            key.ExportEncryptedPkcs8PrivateKeyPem("secret", encryption),
+            TestContext.Current.CancellationToken
+        );
+        var (dcp, url) = (await DcpBinary.GetPathAsync(), GetUrl(Users.Scram));
+
+        var result = await RunAsync([dcp, .. command.Split(' '), url]);
+
+        Assert.NotEqual(0, result.ExitCode);
+        Assert.Matches("postgresql.key.*encrypted.*add sslcertmode=disable", result.Error);
+        (await RunAsync(dcp, "check", "--ask", $"{url}&sslcertmode=disable")).EnsureSuccess();
     }
 
     [Fact]

@@ -48,7 +48,13 @@ internal sealed class ConnectionFactory : IAsyncDisposable
             {
                 // Npgsql reads these files at each handshake, and does not wrap their errors.
                 string?[] files = [_uri["sslcert"], _uri["sslkey"], _uri.Libpq.RootCertificate];
-                throw new NpgsqlException($"cannot load {string.Join(" or ", files.OfType<string>())}: {e.Message}");
+                var advice = files[0] is null
+                    ? ""
+                    : " For an encrypted key, add sslpassword to the URI. "
+                        + "To present no certificate, add sslcertmode=disable.";
+                throw new NpgsqlException(
+                    $"cannot load {string.Join(" or ", files.OfType<string>())}: {e.Message}{advice}"
+                );
             }
         }
     }

@@ -116,7 +116,19 @@ internal sealed class TlsChecks(ConfigDraft draft, DatabaseConfig? entry)
                 settings.ServerTlsKeyFile,
                 settings.ServerTlsCertFile
             );
-        return canLoad && TryLoad("server_tls_cert_file", problems => TlsSetup.LoadForServers(settings, problems));
+        return canLoad && TryLoad("server_tls_cert_file", problems => LoadForServers(settings, problems));
+    }
+
+    private void LoadForServers(PoolerSettings settings, List<string> problems)
+    {
+        TlsSetup.LoadForServers(settings, problems);
+
+        // A URL gets psql's default certificate, which the database may not even need.
+        var index = problems.FindIndex(text =>
+            text.StartsWith($"{settings.ServerTlsKeyFile}: ", StringComparison.Ordinal)
+        );
+        if (index >= 0 && GetPosition("server_tls_key_file").Line == 0)
+            problems[index] += ". To present no certificate, add sslcertmode=disable to the URL";
     }
 
     /// <summary>Loads a part of the TLS setup and reports its problems. True if there are none.</summary>
