@@ -14,6 +14,7 @@ namespace Dcp.Server.Notifications;
 /// </content>
 internal sealed partial class ListenHub
 {
+    private readonly HubPoolChooser _poolChooser = new();
     private long? _moveFailedAt;
 
     /// <summary>
@@ -47,9 +48,7 @@ internal sealed partial class ListenHub
     /// </summary>
     private async Task<ServerConnection?> MoveAsync(ServerConnection oldServer, HashSet<string> activeChannels)
     {
-        _moveFailedAt = Reactor.Clock.GetTimestamp();
-        var newServer = await ServerActivator.OpenListeningAsync(oldServer.Pool, _endPoint, ClientEncoding, Reactor);
-        if (newServer is null)
+        if (await OpenReplacementAsync(oldServer) is not { } newServer)
             return null;
         var markerToken = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
         var (oldReachedMarker, newReachedMarker) = (false, false);
@@ -81,15 +80,40 @@ internal sealed partial class ListenHub
         var isNewReady = error is null && newReachedMarker && heldBytes <= NotificationBudget.MinBytesPerServer;
         var hasMoved = isNewReady && await ListenUntilAsync(oldServer, () => oldReachedMarker);
         if (!hasMoved)
-            oldServer.Pool.Discard(
+            newServer.Pool.Discard(
                 newServer,
                 error is null ? CloseReason.ListenMoveFailed : CloseReason.FromError(error)
             );
         foreach (var body in hasMoved ? newAfterMarker : oldAfterMarker)
             OnNotification(body);
-        if (hasMoved)
+        if (!hasMoved)
+            return null;
+        ResetMove();
+        return newServer;
+    }
+
+    private async Task<ServerConnection?> OpenReplacementAsync(ServerConnection oldServer)
+    {
+        _moveFailedAt = Reactor.Clock.GetTimestamp();
+        if (_poolChooser.Choose(oldServer, Subscriptions) is not { } pool)
+            return null;
+        var credentials = pool.Credentials;
+        var (server, error) = await ServerActivator.OpenListeningAsync(pool, _endPoint, ClientEncoding, Reactor);
+
+        // The database refuses this role only, so the next one is tried at once.
+        if (error?.SqlState is ['2', '8', ..] or SqlState.InsufficientPrivilege)
+        {
+            _poolChooser.OnRefused(pool, credentials, Reactor.Clock.GetTimestamp());
             _moveFailedAt = null;
-        return hasMoved ? newServer : null;
+        }
+
+        return server;
+    }
+
+    private void ResetMove()
+    {
+        _moveFailedAt = null;
+        _poolChooser.Reset();
     }
 
     /// <summary>Continues to listen on the old connection. False if it ends, or if this takes too long.</summary>

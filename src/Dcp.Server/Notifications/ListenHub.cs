@@ -181,7 +181,7 @@ internal sealed partial class ListenHub
     {
         if (_failedAt is { } failedAt && Reactor.Elapsed(failedAt, Reactor.Clock.GetTimestamp()) < s_retryDelay)
             return CloseReason.ListenerUnavailable;
-        var server = await ServerActivator.OpenListeningAsync(pool, _endPoint, ClientEncoding, Reactor);
+        var (server, _) = await ServerActivator.OpenListeningAsync(pool, _endPoint, ClientEncoding, Reactor);
         _failedAt = server is null ? Reactor.Clock.GetTimestamp() : null;
         return server is null ? CloseReason.ListenerUnavailable : await ListenAsync(server, ChannelSet.Empty, "");
     }
@@ -362,6 +362,7 @@ internal sealed partial class ListenHub
     {
         (_server, _dispatcher.Source, _unusedSince) = (null, null, null);
         Ping.Reset();
+        ResetMove();
         var closed = CloseReason.ListenerClosed.Format(reason);
         _dispatcher.Add([.. _subscribers.All], subscription => subscription.End(SqlState.AdminShutdown, closed));
         foreach (var handover in _handovers)

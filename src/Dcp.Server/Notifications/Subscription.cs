@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 using Dcp.Net;
+using Dcp.Server.Pools;
 using Dcp.Server.Sql;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
@@ -40,6 +41,9 @@ internal sealed class Subscription(Signal signal, Counters counters)
 
     /// <summary>The server has to be asked for the client's channels.</summary>
     internal required Func<bool> NeedsChannelCapture { get; init; }
+
+    /// <summary>The client's pool; null if the client is being disconnected. Any thread.</summary>
+    internal required Func<Pool?> GetPool { get; init; }
 
     /// <summary>The last transaction may have begun to listen. A <see cref="ChannelHandover"/> follows then.</summary>
     internal bool MayHaveNewChannels => NeedsChannelCapture();

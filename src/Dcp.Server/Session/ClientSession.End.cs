@@ -15,6 +15,9 @@ internal sealed partial class ClientSession
     /// <summary>The session ends because the client has disconnected, not because dcp has ended it.</summary>
     internal bool HasDisconnected => !IsStopped && !_hasFailed;
 
+    /// <inheritdoc cref="StopRequest.CancelsStatement"/>
+    internal bool MustCancelStatement => _stopRequest is { CancelsStatement: true };
+
     /// <summary>
     /// The client's server may have prepared statements that no other client may use: under the client's own names, or
     /// for tables that a rollback removes. Set at the end of the session, before the lease forgets them.

@@ -26,6 +26,9 @@ internal sealed partial class ClientSession
 {
     internal ClientState State { get; private set; }
 
+    /// <summary>RECONNECT has found the client with an entry's former user, so it ends with its transaction.</summary>
+    internal bool HasRetiredRole { get; set; }
+
     /// <summary>Ends the login of a console client, which never needs a server and has no time limit.</summary>
     internal void OpenConsole()
     {
@@ -37,7 +40,7 @@ internal sealed partial class ClientSession
     internal void BecomeIdle()
     {
         State = ClientState.Idle;
-        var mayNeedDisconnect = !Host.DrainingAddresses.IsEmpty || ToClient.SawPrimaryDemoted;
+        var mayNeedDisconnect = !Host.DrainingAddresses.IsEmpty || ToClient.SawPrimaryDemoted || HasRetiredRole;
         if (mayNeedDisconnect && !IsMovingTransaction && Host.GetDisconnectReason(this) is { } stopRequest)
             Stop(stopRequest);
         BeginActivity(Lease.LostTransaction is null ? Activity.Idle : Activity.InTransaction);

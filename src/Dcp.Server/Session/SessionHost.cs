@@ -241,6 +241,7 @@ internal sealed class SessionHost
         !DrainingAddresses.IsEmpty && DrainingAddresses.Contains(session.Connection.LocalEndPoint)
             ? StopRequest.AddressMoving
         : session.ToClient.SawPrimaryDemoted ? s_demotedStopRequest
+        : session.HasRetiredRole ? StopRequest.RoleChanged
         : null;
 
     /// <summary>

@@ -33,7 +33,12 @@ internal sealed record StopRequest(CloseReason Reason, ErrorFields? Error)
         "client_lifetime: connect again"
     );
     internal static readonly StopRequest Reconnect = Fatal(SqlState.AdminShutdown, "RECONNECT_CLIENTS: connect again");
+    internal static readonly StopRequest RoleChanged = Fatal(
+        SqlState.AdminShutdown,
+        "the database entry's user has changed: connect again"
+    );
     internal static readonly StopRequest Killed = Fatal(SqlState.AdminShutdown, "admin forced disconnect");
+    internal static readonly StopRequest UserKilled = Killed with { CancelsStatement = true };
     internal static readonly StopRequest Terminated = Fatal(
         SqlState.AdminShutdown,
         "terminating connection due to administrator command"
@@ -45,6 +50,9 @@ internal sealed record StopRequest(CloseReason Reason, ErrorFields? Error)
 
     /// <summary>The error message already states the cause, and needs no detail.</summary>
     internal bool DescribesCause { get; private init; }
+
+    /// <summary>A running statement is canceled, whatever cancel_abandoned says.</summary>
+    internal bool CancelsStatement { get; private init; }
 
     internal static StopRequest FromError(PoolError cause) =>
         Fatal(cause.SqlState, cause.Reason) with

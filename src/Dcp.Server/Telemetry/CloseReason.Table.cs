@@ -36,6 +36,7 @@ internal sealed partial record CloseReason
         PasswordChanged = new("the user's password has changed") { SparesReplication = true },
         DatabaseRemoved = new("database removed"),
         Killed = new("killed"),
+        UserKilled = new("user killed"),
         ExclusiveCommand = new("a client wants to drop, rename or copy the database"),
         ExclusiveCommandWaiting =
             new(

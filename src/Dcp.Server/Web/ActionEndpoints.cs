@@ -105,9 +105,7 @@ internal sealed class ActionEndpoints(IPoolerControl control)
                 PoolSet.Resume([database]);
                 break;
             case "reconnect":
-                foreach (var pool in database.AllPools)
-                    pool.Reconnect();
-                control.OldProcess?.Evict(database.Name, OldProcess.EvictionGrace);
+                await ReconnectCommand.ReconnectAsync(control, [.. database.AllPools], database.Name);
                 break;
             case "kill":
                 await KillCommand.KillAsync(Host, [database]);

@@ -23,6 +23,7 @@ internal static class CommandTable
         new WaitCloseCommand(),
         new KillCommand(),
         new KillClientCommand(),
+        new KillUserCommand(),
         new ReloadCommand(),
         new ShutdownCommand(),
         new DrainCommand(),

@@ -27,12 +27,13 @@ internal static class Help
         	RECONNECT_CLIENTS [<db> [<time>]]
         	KILL [<db>]
         	KILL_CLIENT <client_id>
+        	KILL_USER <user>
         	SHUTDOWN
         	SHUTDOWN WAIT_FOR_SERVERS|WAIT_FOR_CLIENTS
         	WAIT_CLOSE [<db> [<time>]]
         	DRAIN "<address> [<milliseconds>]"
         	ACCEPT "<address>"
         	PAUSE|RESUME|DISABLE|ENABLE|RECONNECT|RECONNECT_CLIENTS ... CLUSTER
-        	KILL|RELOAD|WAIT_CLOSE ... CLUSTER
+        	KILL|KILL_USER|RELOAD|WAIT_CLOSE ... CLUSTER
         """;
 }

@@ -17,11 +17,14 @@ internal sealed class ReloadCommand() : NodeCommand("RELOAD", takesArgument: fal
             context.Host.Log.Reopen();
             return context.Control.Reload();
         });
-        if (problems is null && await ModeChange.DescribeAsync(context.Host) is { } notice)
-            context.Notice(notice);
-        if (problems is null)
-            await OldProcessWait.CompleteAsync(context, Name);
-        else
+        if (problems is not null)
+        {
             context.Error("RELOAD failed, see logs for additional details", SqlState.ConfigurationFileError);
+            return;
+        }
+
+        foreach (var notice in await ModeChange.DescribeAsync(context.Host))
+            context.Notice(notice);
+        await OldProcessWait.CompleteAsync(context, Name);
     }
 }

@@ -29,10 +29,10 @@ internal static class ServerActivator
     internal static void BeginCheck(ServerConnection server) => RunOnReactor(server, () => CheckAsync(server));
 
     /// <summary>
-    /// Opens a connection for listening at this address. Null if that fails or the limits do not allow it; the log has
-    /// the reason. On <paramref name="reactor"/>.
+    /// Opens a connection for listening at this address. There is no server if that fails, and no error either if the
+    /// limits do not allow it. On <paramref name="reactor"/>.
     /// </summary>
-    internal static async Task<ServerConnection?> OpenListeningAsync(
+    internal static async Task<(ServerConnection? Server, PoolError? Error)> OpenListeningAsync(
         Pool pool,
         EndPoint endPoint,
         string encoding,
@@ -52,7 +52,7 @@ internal static class ServerActivator
         for (var attempt = 0; waiter is { Server: null, Failure: null }; attempt++)
         {
             if (attempt >= MaxSlotAttempts && pool.TryCancelWait(waiter))
-                return null;
+                return (null, null);
 
             using Deadline deadline = new(signal, waiter.IsAssigned ? null : connectInterval + s_slotRetryDelay);
             await signal.WaitAsync();
@@ -60,7 +60,7 @@ internal static class ServerActivator
                 pool.GrowForWaiters();
         }
 
-        return waiter.Server;
+        return (waiter.Server, waiter.Failure);
     }
 
     /// <summary>

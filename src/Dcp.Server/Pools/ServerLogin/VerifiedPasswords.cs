@@ -76,6 +76,15 @@ internal sealed class VerifiedPasswords(DatabaseRegistry registry, TimeProvider 
     }
 
     /// <summary>
+    /// Makes the database check the user's next login. A verification that has already begun does not count.
+    /// </summary>
+    internal void Revoke(string user)
+    {
+        foreach (var (name, known) in _passwords.Where(pair => pair.Key.User == user))
+            Store(name, known with { IsRejected = true, VerifiedAt = clock.GetTimestamp() });
+    }
+
+    /// <summary>
     /// Forgets passwords that are no longer needed. That takes two sweeps, because a client that has just been admitted
     /// or taken over may not have its pool yet. One thread.
     /// </summary>

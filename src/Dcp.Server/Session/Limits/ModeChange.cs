@@ -37,16 +37,23 @@ internal static class ModeChange
         : hasStatements && configured == PoolMode.Session ? PoolMode.Transaction
         : configured;
 
-    /// <summary>Counts the clients with an old mode for the operator; null if there is none. Any thread.</summary>
-    internal static async Task<string?> DescribeAsync(SessionHost host) =>
-        (await host.CollectAsync(HasOldMode)).Count(hasOldMode => hasOldMode) is > 0 and var count
-            ? $"the old pool_mode or transaction_state still applies to {Plural.Format(count, "client")}; "
-                + "RECONNECT_CLIENTS makes clients connect again"
-            : null;
+    /// <summary>Tells the operator how many clients keep an old mode or an old role. Any thread.</summary>
+    internal static async Task<List<string>> DescribeAsync(SessionHost host)
+    {
+        List<string> notices = [];
+        if ((await host.CollectAsync(HasOldMode)).Count(hasOldMode => hasOldMode) is > 0 and var count)
+            notices.Add(
+                $"the old pool_mode or transaction_state still applies to {Plural.Format(count, "client")}; "
+                    + "RECONNECT_CLIENTS makes clients connect again"
+            );
+        if (await RoleChange.DescribeAsync(host) is { } notice)
+            notices.Add(notice);
+        return notices;
+    }
 
     internal static async Task LogAsync(SessionHost host)
     {
-        if (await DescribeAsync(host) is { } text)
+        foreach (var text in await DescribeAsync(host))
             host.Log.Note(text);
     }
 }

@@ -40,6 +40,7 @@ internal static class NotificationRelay
         {
             ClientProcessId = session.ToClient.ClientProcessId,
             NeedsChannelCapture = () => session.StateTracker is { NeedsCapture: true },
+            GetPool = () => session.IsStopped ? null : session.Pool,
             OnEnded = (sqlState, reason) => session.Stop(StopRequest.Fatal(sqlState, reason)),
         };
 

@@ -63,7 +63,7 @@ internal sealed class AbandonedServer
     {
         (_host, _server, _abandonedAt) = (session.Host, server, server.Reactor.Now);
         _runsResetQuery = server.Pool.AlwaysRunsResetQuery || session.Mode == PoolMode.Session;
-        _cancelsAbandoned = server.Pool.Settings.CancelsAbandoned;
+        _cancelsAbandoned = GetCancelRule(session, server);
         _pendingCommit = session is { StateTracker: not null, TrackedStatements: not null }
             ? session.Lease.PendingCommit
             : null;
@@ -86,7 +86,7 @@ internal sealed class AbandonedServer
         bool isDisconnecting
     )
     {
-        var shouldCancel = server.Pool.Settings.CancelsAbandoned == true && server.Replies.IsBusy;
+        var shouldCancel = GetCancelRule(session, server) == true && server.Replies.IsBusy;
         if (!isDisconnecting)
             server.Pool.Discard(server, isMidMessage ? CloseReason.PartialMessage : CloseReason.NotInSync);
         else if (!server.Connection!.IsAlive)
@@ -100,6 +100,9 @@ internal sealed class AbandonedServer
                 server.LogName
             );
     }
+
+    private static bool? GetCancelRule(ClientSession session, ServerConnection server) =>
+        session.MustCancelStatement ? true : server.Pool.Settings.CancelsAbandoned;
 
     private async Task RunAsync()
     {

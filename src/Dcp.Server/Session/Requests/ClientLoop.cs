@@ -504,6 +504,8 @@ internal static partial class ClientLoop
         }
 
         session.StateTracker?.OnTransactionEnded();
+        if (session.HasRetiredRole)
+            session.Stop(StopRequest.RoleChanged);
 
         // A capture that a timer has started must not restart the idle timeouts.
         if (session.Activity != Activity.Idle)

@@ -77,7 +77,7 @@ public sealed class ClusterPooler : IAsyncDisposable
         return config.WriteAsync(Directory, Port);
     }
 
-    public async Task<NpgsqlConnection> ConnectAsync(string database)
+    public async Task<NpgsqlConnection> ConnectAsync(string database, string user = Users.Trust)
     {
         NpgsqlConnection connection = new(
             new NpgsqlConnectionStringBuilder
@@ -85,7 +85,7 @@ public sealed class ClusterPooler : IAsyncDisposable
                 Host = Directory,
                 Port = Port,
                 Database = database,
-                Username = Users.Trust,
+                Username = user,
                 Pooling = false,
                 NoResetOnClose = true,
                 CommandTimeout = 60,

@@ -1,0 +1,50 @@
+using Dcp.Server.Admin.Commands;
+using Dcp.Tests.Simulation;
+
+namespace Dcp.Tests.Admin;
+
+public sealed class KillUserTests
+{
+    [Fact]
+    public async Task The_user_s_idle_active_waiting_and_console_clients_end_and_no_others()
+    {
+        await using var world = World.Start("admin_users = alice\nstats_users = bob\ndefault_pool_size = 1");
+        SimClient[] clients =
+        [
+            world.Login("bob"),
+            world.Login("bob"),
+            world.Login("bob"),
+            world.Login("bob", "pgbouncer"),
+        ];
+        var other = world.Login();
+        other.Execute("begin");
+        clients[0].Execute("begin");
+        clients[1].SendQuery("echo waits");
+        world.Run();
+
+        world.Administer("KILL_USER bob");
+
+        Assert.All(clients, client => Assert.Equal("admin forced disconnect", client.FatalError?.Message));
+        Assert.Null(other.Execute("commit").Error);
+        Assert.Equal("again", world.Login("bob").Execute("echo again").Row);
+        world.AssertClean();
+    }
+
+    [Fact]
+    public async Task The_command_needs_a_user_and_an_administrator()
+    {
+        await using var world = World.Start("admin_users = alice\nstats_users = bob");
+
+        Assert.Equal("a user is required", world.Login("alice", "pgbouncer").Execute("KILL_USER").Error?.Message);
+        Assert.Equal("admin access needed", world.Login("bob", "pgbouncer").Execute("KILL_USER alice").Error?.Message);
+    }
+
+    [Theory]
+    [InlineData("dcp 0.5.0 (8cdd8a84)", "dcp 0.6.0", true)]
+    [InlineData("dcp 0.4.1", "dcp 0.6.0", true)]
+    [InlineData("dcp 0.5.0 (8cdd8a84)", "dcp 0.5.0 (12345678)", true)]
+    [InlineData("dcp 0.5.0", "dcp 0.5.0", false)]
+    [InlineData("dcp 0.6.0", "dcp 0.10.0", false)]
+    public void Only_earlier_releases_lack_the_command(string oldVersion, string ownVersion, bool expected) =>
+        Assert.Equal(expected, KillUserCommand.LacksCommand(oldVersion, ownVersion));
+}
