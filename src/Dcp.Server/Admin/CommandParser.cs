@@ -5,8 +5,8 @@ namespace Dcp.Server.Admin;
 /// <summary>
 /// Parses the console's commands: <c>WORD [WORD] [CLUSTER] [;]</c>, <c>WORD db time [CLUSTER] [;]</c> and
 /// <c>SET key =|to value [;]</c>. A word consists of ASCII letters, digits and underscores, or of any characters in
-/// double quotes. The value of a SET may also have dots and dashes, or be a string in single quotes. Quotes within a
-/// word are doubled.
+/// double quotes. The value of a SET may also have dots and dashes, or be a string in single quotes. A user's name
+/// may have dots, dashes and at signs. Quotes within a word are doubled.
 /// </summary>
 internal static class CommandParser
 {
@@ -31,7 +31,7 @@ internal static class CommandParser
             return null;
         if (hasCluster && cursor.IsRestOnly(AllNodesKeyword))
             return new ParsedCommand(verb, "", null, IsForAllNodes: true);
-        if (!cursor.TryReadWord(out var argument))
+        if (!cursor.TryReadWord(out var argument, extraChars: EqualsIgnoreCase(verb, "KILL_USER") ? ".-@" : ""))
             return null;
         hasSeparator = cursor.SkipBlanks();
         if (cursor.AtEnd)

@@ -3,7 +3,6 @@ using Dcp.Server.Admin;
 using Dcp.Server.Admin.Commands;
 using Dcp.Server.Pools;
 using Dcp.Server.Session;
-using Dcp.Server.Takeover;
 using Dcp.Server.Targets;
 using Microsoft.AspNetCore.Http;
 

@@ -179,7 +179,7 @@ public sealed class RevokeAccessTests(ITestOutputHelper output)
         var waiting = other.ScalarAsync("select 1");
         await pooler.WaitForProblemAsync("login|");
         await holder.ExecuteAsync("commit");
-        await ((Task)waiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAny(waiting);
 
         Assert.Equal("1", await holder.ScalarAsync("select 1"));
         Assert.Equal(processId, await site.Admin.ScalarAsync(processQuery));

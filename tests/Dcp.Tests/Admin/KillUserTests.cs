@@ -1,3 +1,4 @@
+using Dcp.Server.Admin;
 using Dcp.Server.Admin.Commands;
 using Dcp.Tests.Simulation;
 
@@ -37,6 +38,16 @@ public sealed class KillUserTests
 
         Assert.Equal("a user is required", world.Login("alice", "pgbouncer").Execute("KILL_USER").Error?.Message);
         Assert.Equal("admin access needed", world.Login("bob", "pgbouncer").Execute("KILL_USER alice").Error?.Message);
+    }
+
+    [Theory]
+    [InlineData("KILL_USER anna-b.c@example.com", "anna-b.c@example.com", false)]
+    [InlineData("kill_user \"Anna B\" CLUSTER", "Anna B", true)]
+    public void A_name_from_a_directory_is_one_argument(string text, string user, bool isForAllNodes)
+    {
+        var parsed = CommandParser.Parse(text, hasCluster: true)!;
+
+        Assert.Equal((user, isForAllNodes), (parsed.Argument, parsed.IsForAllNodes));
     }
 
     [Theory]

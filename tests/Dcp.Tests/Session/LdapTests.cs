@@ -248,7 +248,7 @@ public sealed class LdapTests
             {
                 var (tag, content) = (reader.PeekTag(), reader.PeekContentBytes());
                 reader.ReadEncodedValue();
-                IEnumerable<string> inner = tag.IsConstructed
+                var inner = tag.IsConstructed
                     ? Read(new AsnReader(content, AsnEncodingRules.BER))
                     : [System.Text.Encoding.UTF8.GetString(content.Span)];
                 foreach (var element in inner.Prepend($"{tag}").Append("end"))

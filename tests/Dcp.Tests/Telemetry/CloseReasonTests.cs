@@ -126,6 +126,7 @@ public sealed class CloseReasonTests
         "transaction could not be rolled back",
         "unexpected answer from server",
         "unexpected message from idle server",
+        "user killed",
     ];
 
     /// <summary>

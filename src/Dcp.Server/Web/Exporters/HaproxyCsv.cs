@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text;
 using Dcp.Server.Admin;
@@ -27,6 +28,9 @@ internal static class HaproxyCsv
         + "src_ilim,qtime_max,ctime_max,rtime_max,ttime_max,eint,idle_conn_cur,safe_conn_cur,used_conn_cur,need_conn_est,uweight,agg_server_status,"
         + "agg_server_check_status,agg_check_status,-"
     ).Split(',');
+
+    /// <summary>Some spreadsheets also split at semicolons and tabs.</summary>
+    private static readonly SearchValues<char> s_quotedChars = SearchValues.Create(",;\t\"\n\r");
 
     internal static Task HandleAsync(HttpContext context, IPoolerControl control) =>
         HttpReply.WriteBytesAsync(
@@ -90,9 +94,8 @@ internal static class HaproxyCsv
             ? $"'{value}"
             : value;
 
-    /// <summary>Some spreadsheets also split at semicolons and tabs.</summary>
     private static string Quote(string value) =>
-        value.AsSpan().IndexOfAny(",;\t\"\n\r") < 0
+        value.AsSpan().IndexOfAny(s_quotedChars) < 0
             ? value
             : $"\"{value.Replace("\"", "\"\"", StringComparison.Ordinal).Replace('\n', ' ').Replace('\r', ' ')}\"";
 }
