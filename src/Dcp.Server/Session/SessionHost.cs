@@ -159,15 +159,6 @@ internal sealed class SessionHost
         : PeerGroup is { IsUnlisted: true } ? "peer_dns_name does not list this dcp yet"
         : null;
 
-    /// <summary>
-    /// The reason why dcp cannot serve a new client now; null if it can. A container's health check ignores it, because
-    /// a restart would disconnect all clients.
-    /// </summary>
-    internal string? OverloadReason =>
-        !Memory.HasRoom(MemoryUse.NewClient, MemoryBudget.BytesPerClient) ? "out of memory"
-        : Settings.MaxClientConn is > 0 and var max && ClientCount >= max ? "max_client_conn has been reached"
-        : UnhealthyReason;
-
     /// <summary>The reason why this process should be restarted; null if there is none. Any thread.</summary>
     internal string? UnhealthyReason => LoopDelays.Any(delay => delay.IsStuck) ? "an event loop is unresponsive" : null;
 

@@ -6,7 +6,8 @@ namespace Dcp.Server.Web;
 /// <summary>
 /// Answers supervisors and load balancers, without a login. <c>/health</c>: the process and each of its reactors
 /// respond. <c>/ready</c>: dcp should get new clients. It fails during a shutdown, while an address is drained, if no
-/// user can log in, and while dcp is full or stuck. Neither endpoint depends on the database.
+/// user can log in, and while a reactor is stuck. Neither endpoint depends on the database or on the load, because
+/// many load balancers cut all connections of a target that fails.
 /// </summary>
 internal sealed class HealthEndpoints(IPoolerControl control)
 {
@@ -16,7 +17,7 @@ internal sealed class HealthEndpoints(IPoolerControl control)
 
     /// <summary>The reason why dcp should get no clients; null if it should.</summary>
     internal string? GetNotReadyReason() =>
-        control.IsShuttingDown ? "shutting down" : control.Host.NotReadyReason ?? control.Host.OverloadReason;
+        control.IsShuttingDown ? "shutting down" : control.Host.NotReadyReason ?? control.Host.UnhealthyReason;
 
     private static Task ReplyAsync(HttpContext context, string? failure, string success) =>
         failure is null

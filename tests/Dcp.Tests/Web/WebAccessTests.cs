@@ -50,16 +50,14 @@ public sealed class WebAccessTests
     }
 
     [Fact]
-    public async Task Readiness_fails_while_there_is_no_memory_for_a_client()
+    public async Task An_instance_at_its_memory_limit_stays_ready()
     {
         await using var web = await WebHarness.StartAsync();
         var memory = web.Harness.Pooler.Host.Memory;
 
         memory.Charge(memory.Limit);
-        Assert.Equal((503, "out of memory\n"), GetStatusAndBody(await web.SendAsync(HttpMethod.Get, "/ready")));
-
+        Assert.Equal((200, "ready\n"), GetStatusAndBody(await web.SendAsync(HttpMethod.Get, "/ready")));
         memory.Release(memory.Limit);
-        Assert.Equal(200, (await web.SendAsync(HttpMethod.Get, "/ready")).Status);
     }
 
     [Fact]

@@ -70,7 +70,7 @@ internal static class ProcessMetrics
                 "",
                 MetricType.Gauge,
                 "1 while /ready reports ready.",
-                control.IsShuttingDown || (host.NotReadyReason ?? host.OverloadReason) is not null ? 0 : 1
+                control.IsShuttingDown || (host.NotReadyReason ?? host.UnhealthyReason) is not null ? 0 : 1
             ),
             .. CollectHeadroom(host),
             CollectCloses(host.Log.CloseCounts),
