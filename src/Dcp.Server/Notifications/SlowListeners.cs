@@ -9,7 +9,10 @@ namespace Dcp.Server.Notifications;
 internal sealed class SlowListeners(ListenHub hub)
 {
     /// <summary>The time after which a client that takes no notification has stopped reading.</summary>
-    internal static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(1);
+    internal static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Replaces <see cref="StallTimeout"/> for a client that delays others.</summary>
+    internal static readonly TimeSpan DelayingStallTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>The total time for which a client may delay faster ones, until it has caught up.</summary>
     internal static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(30);
@@ -59,9 +62,10 @@ internal sealed class SlowListeners(ListenHub hub)
         if ((!hub.Backlog.IsFull && hub.Backlog.Bytes <= targetBytes) || !clients.TryDequeue(out var subscription))
             return;
         var isOverdue = mustMakeRoom || _delays.GetValueOrDefault(subscription) >= MaxDelay;
+        var timeout = _delays.ContainsKey(subscription) ? DelayingStallTimeout : StallTimeout;
         subscription.Reactor.Post(() =>
         {
-            if (subscription.QueuedBytes == 0 || (!isOverdue && subscription.TimeSinceProgress <= StallTimeout))
+            if (subscription.QueuedBytes == 0 || (!isOverdue && subscription.TimeSinceProgress <= timeout))
                 return;
             subscription.EndAsTooSlow();
             hub.Reactor.Post(() => DisconnectNext(clients, targetBytes, mustMakeRoom));

@@ -209,6 +209,24 @@ public sealed class NotificationBurstTests
         world.AssertClean();
     }
 
+    [Theory]
+    [InlineData(9, null)]
+    [InlineData(11, "54000")]
+    public async Task A_listener_that_delays_no_other_client_may_pause_for_ten_seconds(int seconds, string? error)
+    {
+        await using var world = StartBounded(new());
+        var listener = Listen(world, isPaused: true);
+        SendBurst(world);
+
+        world.AdvanceSeconds(seconds);
+        listener.ResumeReading();
+        world.Run();
+
+        Assert.Equal(error, listener.FatalError?.SqlState);
+        Assert.Equal(error is null, listener.Notifications.Count == s_payloads.Length);
+        world.AssertClean();
+    }
+
     [Fact]
     public async Task A_listener_that_leaves_releases_the_others_at_once()
     {
