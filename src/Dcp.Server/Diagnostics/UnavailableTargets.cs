@@ -35,7 +35,7 @@ internal sealed class UnavailableTargets
         if ((DescribeFailure(target) ?? connectError) is not { } reason)
             return;
         var hasOtherTarget = HasOtherTarget(owner, target);
-        if (hasOtherTarget && DeclinesRole(target))
+        if (hasOtherTarget && (DeclinesRole(target) || ServesOnlyInOtherFamily(owner, target)))
             return;
         _faults.Add(
             new Fault(
@@ -84,7 +84,22 @@ internal sealed class UnavailableTargets
     }
 
     private static bool HasOtherTarget(TargetSet owner, TargetState target) =>
-        owner.States.Any(other => other != target && other is { IsAvailable: true, IsServing: true });
+        owner.States.Any(other => other != target && Serves(other));
+
+    private static bool Serves(TargetState target) => target is { IsAvailable: true, IsServing: true };
+
+    /// <summary>
+    /// A name such as localhost has an IPv4 and an IPv6 address, and its database often listens on only one. If another
+    /// address of the same family serves, this one is a host that is down.
+    /// </summary>
+    private static bool ServesOnlyInOtherFamily(TargetSet owner, TargetState target) =>
+        owner
+            .States.Where(other => other.Entry.Target == target.Entry.Target && Serves(other))
+            .Where(other => other != target && DescribeFailure(other) is null)
+            .Select(other => other.EndPoint?.AddressFamily)
+            .ToList()
+            is [_, ..] families
+        && !families.Contains(target.EndPoint?.AddressFamily);
 
     private static string? DescribeFailure(TargetState target) =>
         target switch
