@@ -81,6 +81,40 @@ public sealed class SwitchoverTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_address_that_balances_reads_keeps_its_standby_connections_until_a_write_is_rejected()
+    {
+        await using LossyRelay proxy = new(_primary.Port);
+        await using var pooler = await StartAsync($"host=127.0.0.1 port={proxy.Port} pool_size=2");
+        await using var first = await pooler.ConnectAsync();
+        Assert.Equal("False", await first.ScalarAsync("begin; select pg_is_in_recovery()"));
+        proxy.DatabasePort = _standby.Port;
+        await using var second = await pooler.ConnectAsync();
+        Assert.Equal("True", await second.ScalarAsync("select pg_is_in_recovery()"));
+
+        // These logins start the probe, whose result lets them in.
+        proxy.DatabasePort = _primary.Port;
+        await Eventually.TrueAsync(async () =>
+            (
+                await Tool.RunAsync("psql", [$"{pooler.Conninfo()} target_session_attrs=primary", "-Xc", @"\echo"])
+            ).ExitCode == 0
+        );
+
+        Assert.Equal("True", await second.ScalarAsync("select pg_is_in_recovery()"));
+        await Eventually.EqualAsync($"{_primary.Port}", async () =>
+        {
+            try
+            {
+                await using var writer = await pooler.ConnectAsync();
+                return await WriteAsync(writer);
+            }
+            catch (PostgresException error) when (error.SqlState == PostgresErrorCodes.AdminShutdown)
+            {
+                return null;
+            }
+        });
+    }
+
+    [Fact]
     public async Task A_check_without_a_password_takes_no_host_down_and_then_borrows_the_keys_of_a_client()
     {
         var config = await CreateCheckedConfigAsync();

@@ -17,17 +17,17 @@ internal static class SwitchoverProbe
     internal static void OnStandbyAdvertised(Pool pool)
     {
         foreach (var target in pool.Database.Targets?.States ?? [])
-            Start(pool, target);
+            Start(pool, target, wasWriteRejected: false);
     }
 
     /// <summary>A server in recovery has rejected a write.</summary>
     internal static void OnWriteRejected(ServerConnection server)
     {
         if (server.TargetState is { } target)
-            Start(server.Pool, target);
+            Start(server.Pool, target, wasWriteRejected: true);
     }
 
-    private static void Start(Pool pool, TargetState target)
+    private static void Start(Pool pool, TargetState target, bool wasWriteRejected)
     {
         // An entry that requires a role checks it at each login, and a standby's own pool is meant to be there.
         if (
@@ -36,11 +36,15 @@ internal static class SwitchoverProbe
             && target is { IsAvailable: true, EndPoint: not null }
             && target.TryBeginSwitchoverProbe(s_minInterval)
         )
-            pool.Reactors[0].Post(() => _ = pool.PoolSet.Log.WatchAsync(RunAsync(pool, target), target.Name));
+            pool.Reactors[0]
+                .Post(() => _ = pool.PoolSet.Log.WatchAsync(RunAsync(pool, target, wasWriteRejected), target.Name));
     }
 
-    private static async Task RunAsync(Pool pool, TargetState target)
+    private static async Task RunAsync(Pool pool, TargetState target, bool wasWriteRejected)
     {
+        // An address that leads to both kinds of hosts balances reads. Each replaced server might land on the primary
+        // and stay there, so the primary would collect them all.
+        var keepsStandbys = !wasWriteRejected && HasPrimaryServer(pool.Database, target);
         var (session, _) = await SideConnection.OpenAsync(
             pool,
             pool.Reactors[0],
@@ -53,11 +57,16 @@ internal static class SwitchoverProbe
                 return;
         }
 
-        foreach (var other in pool.Database.Pools.All)
+        foreach (var other in keepsStandbys ? [] : pool.Database.Pools.All)
             other.Drain(
                 server => server.TargetState == target && server is ServerConnection { InRecovery: true },
                 CloseReason.HostHasWrongRole
             );
         DatabaseTargets.OnRoleReported(pool, target, inRecovery: false);
     }
+
+    private static bool HasPrimaryServer(Database database, TargetState target) =>
+        database
+            .Pools.All.SelectMany(pool => pool.Snapshot().Servers)
+            .Any(server => server.TargetState == target && server.InRecovery == false);
 }
