@@ -40,7 +40,10 @@ internal sealed class SchemaCache
     /// <summary>
     /// The names that harmless changes have touched. They may depend on an object that a later change gives an effect.
     /// </summary>
-    private readonly HashSet<ulong> _harmlessChangeTargets = [];
+    private HashSet<ulong> _harmlessChangeTargets = [];
+
+    /// <summary>Those of these names that have not inherited <see cref="StateEffects.ChangesScope"/> yet.</summary>
+    private HashSet<ulong> _unscopedChangeTargets = [];
 
     /// <summary>Unknown names that clients have called since the last refresh began.</summary>
     private HashSet<ulong> _unknownCalls = [];
@@ -340,7 +343,7 @@ internal sealed class SchemaCache
                 .. _nonFunctionNames.Count < MaxNonFunctions ? _nonFunctionNames : [],
                 .. isOnPrimary ? unknownCalls : [],
             ];
-            _harmlessChangeTargets.Clear();
+            (_harmlessChangeTargets, _unscopedChangeTargets) = ([], []);
             var effects = snapshot.CreateEffects(_nonFunctionNames, CustomSettings);
             SequenceIndex? sequences = effects.Sequences is { } catalog ? new(catalog, []) : null;
             foreach (var change in _pendingChanges.SelectMany(changes => changes.All))
@@ -354,13 +357,21 @@ internal sealed class SchemaCache
     private SchemaEffects ApplyChange(SchemaEffects effects, SchemaChange change)
     {
         var inheritedEffects = change.Effects & (StateEffects.Unknown | StateEffects.ChangesScope);
-        if (inheritedEffects != StateEffects.None && _harmlessChangeTargets.Count > 0)
-            effects = effects.With(new SchemaChange([.. _harmlessChangeTargets], inheritedEffects, IsFunction: false));
+        var isUnknown = (inheritedEffects & StateEffects.Unknown) != 0;
+        var heirs = isUnknown ? _harmlessChangeTargets : _unscopedChangeTargets;
+        if (inheritedEffects != StateEffects.None && heirs.Count > 0)
+        {
+            effects = effects.With(new SchemaChange([.. heirs], inheritedEffects, IsFunction: false));
 
-        if ((inheritedEffects & StateEffects.Unknown) != 0)
-            _harmlessChangeTargets.Clear();
-        else
+            // Clear would take time for the largest size that the set has had.
+            (_harmlessChangeTargets, _unscopedChangeTargets) = (isUnknown ? [] : _harmlessChangeTargets, []);
+        }
+
+        if (!isUnknown)
+        {
             _harmlessChangeTargets.UnionWith(change.TargetKeys);
+            _unscopedChangeTargets.UnionWith(change.TargetKeys);
+        }
 
         return effects.With(change);
     }

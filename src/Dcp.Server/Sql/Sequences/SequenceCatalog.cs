@@ -21,6 +21,7 @@ internal sealed class SequenceCatalog
     private readonly Dictionary<uint, ulong> _namesBySequence;
     private readonly Dictionary<uint, SequenceCaching> _cachingByOid;
     private readonly ConcurrentDictionary<ulong, Namesakes> _namesakes = new();
+    private readonly ConcurrentDictionary<Namesakes, ulong[]> _sequenceNames = new();
 
     /// <summary>The calls in the code of each name.</summary>
     private readonly Dictionary<ulong, HashSet<SequenceAdvance>> _advances = [];
@@ -71,8 +72,12 @@ internal sealed class SequenceCatalog
             : null;
 
     /// <summary>The names of the sequences that the relations of this name use.</summary>
-    internal IEnumerable<ulong> GetSequenceNames(ulong name) =>
-        (FindRelations(name)?.Sequences.Oids ?? []).Where(HasSequence).Select(oid => _namesBySequence[oid]).Distinct();
+    internal ulong[] GetSequenceNames(ulong name) =>
+        FindRelations(name) is { } namesakes
+            ? _sequenceNames.GetOrAdd(namesakes, relations =>
+                [.. relations.Sequences.Oids.Where(HasSequence).Select(oid => _namesBySequence[oid]).Distinct()]
+            )
+            : [];
 
     /// <summary>False if this use of a name certainly leads nowhere.</summary>
     internal bool HasCode(ulong key) =>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text;
 
 namespace Dcp.Server.Sql;
@@ -12,7 +13,11 @@ namespace Dcp.Server.Sql;
 /// The tables and sequences whose sequences may now be a target's defaults, as may any new one. Null if the defaults
 /// stay as they are.
 /// </param>
-internal sealed record SequenceChange(SequenceNode[] Edges, SequenceAdvance[] Advances, ulong[]? DefaultSources = null)
+internal sealed record SequenceChange(
+    ImmutableHashSet<SequenceNode> Edges,
+    ImmutableHashSet<SequenceAdvance> Advances,
+    ImmutableHashSet<ulong>? DefaultSources = null
+)
 {
     /// <summary>A change that dcp cannot read.</summary>
     internal static readonly SequenceChange Unknown = new([], [SequenceAdvance.Any with { IsSetval = true }]);
@@ -70,27 +75,24 @@ internal sealed record SequenceChange(SequenceNode[] Edges, SequenceAdvance[] Ad
         return new(
             [.. edges],
             [.. from call in advances where runsCode || call.Key == NameKey.AnyName select call with { Name = null }],
-            changesDefaults ? [.. sources.Distinct()] : null
+            changesDefaults ? [.. sources] : null
         )
         {
             MayDefer = mayDefer,
         };
     }
 
-    /// <summary>Both changes; this object if the other adds nothing, as when each tenant gets the same one.</summary>
+    /// <summary>
+    /// Both changes; this object if the other adds nothing, as when each tenant gets the same one. The time depends on
+    /// the other's size, because thousands of statements may name one target.
+    /// </summary>
     internal SequenceChange Merge(SequenceChange other)
     {
-        SequenceChange merged = new(
-            [.. Edges.Union(other.Edges)],
-            [.. Advances.Union(other.Advances)],
-            DefaultSources?.Union(other.DefaultSources ?? []).ToArray() ?? other.DefaultSources
-        );
-        return
-            merged.Edges.SequenceEqual(Edges)
-            && merged.Advances.SequenceEqual(Advances)
-            && merged.DefaultSources?.Length == DefaultSources?.Length
+        var (edges, advances) = (Edges.Union(other.Edges), Advances.Union(other.Advances));
+        var sources = DefaultSources?.Union(other.DefaultSources ?? []) ?? other.DefaultSources;
+        return (edges.Count, advances.Count, sources?.Count) == (Edges.Count, Advances.Count, DefaultSources?.Count)
             ? this
-            : merged;
+            : new(edges, advances, sources);
     }
 
     private static Clauses GetClause(SqlLexer lexer, scoped in SqlLexer previous) =>

@@ -12,8 +12,10 @@ internal sealed class SequenceIndex(SequenceCatalog catalog, ImmutableDictionary
 {
     private static readonly SequenceChange s_newSequence = new([], [], DefaultSources: []);
 
-    private readonly ConcurrentDictionary<ulong, SequenceSet?> _closures = new();
-    private readonly ConcurrentDictionary<ulong, SequenceSet> _changedDefaults = new();
+    // Most objects of a migration are replaced before any client asks them. A race only loses cached results.
+    private ConcurrentDictionary<ulong, SequenceSet?> Closures => field ??= new();
+
+    private ConcurrentDictionary<ulong, SequenceSet> ChangedDefaults => field ??= new();
 
     /// <inheritdoc cref="SequenceCatalog.HasDeferredTriggers"/>
     internal bool HasDeferredTriggers { get; private init; } = catalog.HasDeferredTriggers;
@@ -77,7 +79,7 @@ internal sealed class SequenceIndex(SequenceCatalog catalog, ImmutableDictionary
 
     /// <summary>The sequences of all relations of this name; null if there are none.</summary>
     private SequenceSet? GetDefaults(ulong name) =>
-        changes.GetValueOrDefault(name)?.DefaultSources is not null ? _changedDefaults.GetOrAdd(name, ComputeDefaults)
+        changes.GetValueOrDefault(name)?.DefaultSources is not null ? ChangedDefaults.GetOrAdd(name, ComputeDefaults)
         : catalog.FindRelations(name)?.Sequences is { IsEmpty: false } sequences ? sequences
         : null;
 
@@ -97,7 +99,7 @@ internal sealed class SequenceIndex(SequenceCatalog catalog, ImmutableDictionary
 
     /// <summary>The sequences that the code behind a name may advance, without the name's own defaults.</summary>
     private SequenceSet? GetClosure(ulong key) =>
-        catalog.HasCode(key) || changes.ContainsKey(GetName(key)) ? _closures.GetOrAdd(key, ComputeClosure) : null;
+        catalog.HasCode(key) || changes.ContainsKey(GetName(key)) ? Closures.GetOrAdd(key, ComputeClosure) : null;
 
     private SequenceSet? ComputeClosure(ulong start)
     {
