@@ -35,6 +35,5 @@ internal sealed record TransferredStatement(byte[] Name, byte[] Body, string? Se
         (statement.SettingsAtParse, statement.SettingsAtLastAnalysis) = (SettingsAtParse, SettingsAtLastAnalysis);
         (statement.ShapeHash, statement.ParameterTypes) = (ShapeHash, ParameterTypes);
         owner.Add(statement);
-        owner.Pack();
     }
 }

@@ -168,8 +168,16 @@ internal sealed record ClientTransferState
     {
         if (session.TrackedStatements is not { } statements)
             return;
-        foreach (var statement in Statements)
-            statement.AddTo(statements.ClientStatements, session.Host.Statements);
+
+        // Packing trims the whole name table, and unpacked statements need pooled objects.
+        const int PackInterval = 128;
+        foreach (var batch in Statements.Chunk(PackInterval))
+        {
+            foreach (var statement in batch)
+                statement.AddTo(statements.ClientStatements, session.Host.Statements);
+            statements.ClientStatements.Pack();
+        }
+
         if (UnnamedStatement is not null)
             statements.ClientStatements.SetUnnamed(UnnamedStatement);
     }

@@ -84,7 +84,7 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
     /// Writes the fields that later versions added. They go at the end of the message, where an older process ignores
     /// them.
     /// </summary>
-    internal void WriteExtensions(TransferWriter writer)
+    internal void WriteExtensions(TransferWriter writer, ParseSettingsTable settings)
     {
         var client = Client;
         writer.WriteText(client.Address?.ToString());
@@ -97,8 +97,8 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
         foreach (var statement in client.Statements)
         {
             writer.WriteNumber((long)statement.ParseRules);
-            WriteSettings(writer, statement.SettingsAtParse);
-            WriteSettings(writer, statement.SettingsAtLastAnalysis);
+            settings.Write(writer, statement.SettingsAtParse);
+            settings.Write(writer, statement.SettingsAtLastAnalysis);
             writer.WriteNumber(statement.ShapeHash);
             writer.WriteBytes(statement.ParameterTypes);
         }
@@ -142,8 +142,9 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
         }
 
         List<TransferredStatement> statements = [];
+        ParseSettingsTable settings = new();
         foreach (var statement in client.Statements)
-            statements.Add(reader.IsAtEnd ? statement : ReadMeaning(ref reader, statement));
+            statements.Add(reader.IsAtEnd ? statement : ReadMeaning(ref reader, statement, settings));
 
         client = client with
         {
@@ -201,22 +202,16 @@ internal sealed record ClientTransfer(ClientTransferState Client, byte[] UnreadI
             ? new ScramKeys(clientKey, serverKey)
             : null;
 
-    private static void WriteSettings(TransferWriter writer, ParseSettings? settings)
-    {
-        writer.WriteNumber(settings is null ? 0 : 1);
-        if (settings is not null)
-            writer.WritePairs(settings.ChosenValues);
-    }
-
-    private static ParseSettings? ReadSettings(ref TransferReader reader) =>
-        reader.ReadNumber() == 0 ? null : ParseSettings.From(reader.ReadPairs());
-
-    private static TransferredStatement ReadMeaning(ref TransferReader reader, TransferredStatement statement) =>
+    private static TransferredStatement ReadMeaning(
+        ref TransferReader reader,
+        TransferredStatement statement,
+        ParseSettingsTable settings
+    ) =>
         statement with
         {
             ParseRules = (LexerRules)reader.ReadNumber(),
-            SettingsAtParse = ReadSettings(ref reader),
-            SettingsAtLastAnalysis = ReadSettings(ref reader),
+            SettingsAtParse = settings.Read(ref reader),
+            SettingsAtLastAnalysis = settings.Read(ref reader),
             ShapeHash = reader.ReadNumber(),
             ParameterTypes = reader.ReadBytes().ToArray(),
         };

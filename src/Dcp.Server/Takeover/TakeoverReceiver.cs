@@ -117,6 +117,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
         _host = host;
         _startAccepting = startAccepting;
         host.CancelInOldProcess = ForwardCancel;
+        _link.Send(TransferKind.ReadsSettingsReferences, []);
         _link.Send(TransferKind.Go, TlsConnection.CanImport ? s_supportsTlsBody : []);
         _movedDatabases = State.FindMoved(host.Registry.Config);
         OldProcess?.Start(host.Pools, _movedDatabases, _linkClosed.Task, _handoverBegun.Task);

@@ -34,6 +34,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
     private long _startedAt;
     private int _clientCount;
     private int _serverCount;
+    private bool _writesSettingsReferences;
     private volatile bool _isAborted;
 
     /// <param name="channelDescriptor">The descriptor of the console's connection, which now becomes the
@@ -100,7 +101,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
         ClientTransfer transfer = new(clientState, movedClient.UnreadInput, detachedServer?.Transfer);
         transfer.Write(body);
         MovedConnection.WriteTls(body, movedClient.Tls, detachedServer?.MovedConnection.Tls);
-        transfer.WriteExtensions(body);
+        transfer.WriteExtensions(body, new ParseSettingsTable(_writesSettingsReferences));
         Enqueue(
             new OutgoingMessage(
                 TransferKind.Client,
@@ -152,6 +153,8 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
             {
                 if (message.Kind == TransferKind.Go && _startedAt == 0)
                     Begin(supportsTls: message.Body.Length > 0);
+                else if (message.Kind == TransferKind.ReadsSettingsReferences)
+                    _writesSettingsReferences = true;
                 else if (message.Kind == TransferKind.Cancel)
                     HandleCancel(message.Body);
             }

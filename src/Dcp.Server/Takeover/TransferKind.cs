@@ -47,4 +47,10 @@ internal enum TransferKind : byte
 
     /// <summary>The SCRAM keys of a pool, which health checks borrow. An older process ignores them.</summary>
     ScramKeys = (byte)'k',
+
+    /// <summary>
+    /// The new process reads the references of a <see cref="ParseSettingsTable"/>. It says so before <see cref="Go"/>.
+    /// An older process ignores it.
+    /// </summary>
+    ReadsSettingsReferences = (byte)'r',
 }

@@ -59,5 +59,5 @@ internal ref struct TransferReader(ReadOnlySpan<byte> input)
         return pairs;
     }
 
-    private static InvalidDataException CreateMalformedError() => new("received malformed data from the old process");
+    internal static InvalidDataException CreateMalformedError() => new("received malformed data from the old process");
 }
