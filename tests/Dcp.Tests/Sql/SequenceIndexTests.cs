@@ -66,6 +66,29 @@ public sealed class SequenceIndexTests
     public void A_change_can_lead_a_write_to_another_table_s_sequence(string sql) =>
         Assert.True(FindAfter(sql).MayContain(OrdersOid));
 
+    [Theory]
+    [InlineData("alter table t# owner to app")]
+    [InlineData("alter table t# add foreign key (a) references orders")]
+    [InlineData("alter table items attach partition t# for values in (#)")]
+    [InlineData("create domain d# as int check (f#(value))")]
+    public void Ten_times_the_changes_allocate_at_most_fifteen_times_the_memory(string sql)
+    {
+        Assert.InRange(Measure(10_000), 0, 15 * Measure(1000));
+
+        long Measure(int count)
+        {
+            SequenceIndex index = new(s_schema.Sequences!, []);
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            for (var i = 0; i < count; i++)
+            {
+                var analysis = TestSchema.Analyze(sql.Replace("#", $"{i}", StringComparison.Ordinal), s_schema);
+                index = index.With(Assert.Single(analysis.Details!.SchemaChanges));
+            }
+
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
     private static SequenceSet FindAfter(string sql)
     {
         SequenceIndex index = new(s_schema.Sequences!, []);

@@ -40,7 +40,11 @@ internal sealed class UnreadWrites
             return first ?? second;
 
         var joined = first == Untracked ? new() : first;
-        joined.Sequences = SequenceSet.Union(first.Sequences, second.Sequences);
+
+        // An open set includes every sequence, so a restore's thousands of writes need not lengthen its list.
+        var isFull = first.Sequences is { IsOpen: true, Oids.Length: > SequenceSet.MaxCount };
+        var added = isFull && second.Sequences is { } sequences ? sequences with { Oids = [] } : second.Sequences;
+        joined.Sequences = SequenceSet.Union(first.Sequences, added);
         joined.MayHaveEnded = first.MayHaveEnded || second.MayHaveEnded;
         joined.Scope = first.Scope == second.Scope ? first.Scope : null;
         joined._index = first._index == second._index ? first._index : null;

@@ -61,6 +61,7 @@ internal sealed record SequenceSet(uint[] Oids, bool IsOpen = false, bool MayCal
     private static T[] Union<T>(T[] first, T[] second) =>
         first is [] ? second
         : second is [] || first == second ? first
+        : second is [var item] ? (Array.IndexOf(first, item) >= 0 ? first : [.. first, item])
         : [.. first.Union(second)];
 }
 
