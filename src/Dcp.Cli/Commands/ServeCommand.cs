@@ -119,7 +119,7 @@ internal static class ServeCommand
             pooler.Log.Note(DescriptorEstimate.Describe(config, fileLimit));
             pooler.LogProblems(problems.Where(problem => problem.Severity == ProblemSeverity.ErrorIfStrict));
             ReportIgnoredVariables(pooler, source);
-            pooler.SharesSockets = takeover is not null;
+            (pooler.SharesSockets, pooler.IsSupervised) = (takeover is not null, supervised);
             await pooler.StartAsync();
             await pooler.StartWebAsync();
             new RuntimeMonitor(pooler.Host).Start();

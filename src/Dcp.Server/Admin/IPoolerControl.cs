@@ -29,6 +29,9 @@ internal interface IPoolerControl
 
     bool IsShuttingDown { get; }
 
+    /// <summary>The process runs under <c>dcp supervise</c>.</summary>
+    bool IsSupervised { get; }
+
     /// <summary>Another process is taking over, or has done so.</summary>
     bool IsHandingOver { get; }
 

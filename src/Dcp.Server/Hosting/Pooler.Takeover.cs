@@ -10,6 +10,9 @@ internal sealed partial class Pooler
     private bool _isHandingOver;
 
     /// <inheritdoc/>
+    public bool IsSupervised { get; set; }
+
+    /// <inheritdoc/>
     public bool IsHandingOver => _isHandingOver;
 
     /// <inheritdoc/>

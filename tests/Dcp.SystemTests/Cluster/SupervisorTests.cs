@@ -29,6 +29,26 @@ public sealed class SupervisorTests(PostgresFixture postgres)
     }
 
     [Fact]
+    public async Task An_online_restart_is_refused_because_it_would_end_the_supervisor()
+    {
+        using SharedTempDirectory sockets = new();
+        var config = PoolerConfig.For(postgres.Server, ("unix_socket_dir", sockets.Path));
+        await using var pooler = await DcpProcess.StartSupervisedAsync(config);
+        await using var client = await pooler.ConnectAsync();
+
+        await using var other = await DcpProcess.StartWithCommandAsync(
+            config,
+            command => [.. command, "-R"],
+            pooler.Port
+        );
+
+        Assert.NotEqual(0, await other.WaitForExitAsync());
+        await other.WaitForLogAsync("dcp supervise would exit after an online restart");
+        Assert.Equal("1", await client.ScalarAsync("select 1"));
+        Assert.False(pooler.HasExited);
+    }
+
+    [Fact]
     public async Task A_stopped_dcp_continues_and_keeps_its_clients()
     {
         await using var pooler = await DcpProcess.StartSupervisedAsync(PoolerConfig.For(postgres.Server));

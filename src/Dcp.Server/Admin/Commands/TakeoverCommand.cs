@@ -18,6 +18,12 @@ internal sealed class TakeoverCommand() : Command("TAKEOVER", takesArgument: fal
             return;
         }
 
+        if (context.Control.IsSupervised)
+        {
+            context.Error("dcp supervise would exit after an online restart; stop it and start it again instead");
+            return;
+        }
+
         if (context.Control.IsShuttingDown)
         {
             context.Error("pooler is shutting down");
