@@ -56,6 +56,20 @@ public sealed class LoadBalancerTests(PostgresFixture postgres)
         }
     }
 
+    [Fact]
+    public async Task An_instance_at_max_client_conn_stays_ready()
+    {
+        var webPort = Ports.Reserve();
+        await using var pooler = await StartAsync(Ports.Reserve(), webPort);
+        await using var client = await pooler.ConnectAsync();
+        (await pooler.ConsoleAsync("SET max_client_conn = 1")).EnsureSuccess();
+        await Assert.ThrowsAnyAsync<Npgsql.NpgsqlException>(() => pooler.ConnectAsync());
+
+        using HttpClient http = new();
+        Uri ready = new($"http://127.0.0.1:{webPort}/ready");
+        Assert.Equal("ready\n", await http.GetStringAsync(ready, TestContext.Current.CancellationToken));
+    }
+
     private Task<PoolerProcess> StartAsync(int port, int webPort)
     {
         var config = PoolerConfig.For(postgres.Server, ("default_pool_size", 2), ("shutdown_notice", 6));

@@ -8,6 +8,8 @@ namespace Dcp.SystemTests.Takeover;
 [Trait("Category", "Smoke")]
 public sealed class PreparedTakeoverTests(PostgresFixture postgres) : IClassFixture<PostgresFixture>
 {
+    private const int StatementCount = 150;
+
     [Theory]
     [InlineData("select extract(epoch from timestamptz '2020-01-01 00:00'), $1::int", "set timezone = 'Asia/Tokyo'")]
     [InlineData("select to_char(date '01/02/03', 'YYYY-MM-DD'), $1::int", "set datestyle = 'ISO, DMY'")]
@@ -37,5 +39,40 @@ public sealed class PreparedTakeoverTests(PostgresFixture postgres) : IClassFixt
             Assert.Empty(await client.QueryAsync(changeSql));
             return client;
         }
+    }
+
+    [Fact]
+    public async Task Each_of_many_statements_keeps_its_own_settings()
+    {
+        using SharedTempDirectory socketDirectory = new();
+        var config = PoolerConfig.For(postgres.Server, ("unix_socket_dir", socketDirectory.Path));
+        await using var oldPooler = await DcpProcess.StartAsync(config);
+        using var client = await RawClient.LogInAsync(oldPooler.Port, "app", Users.Admin);
+        await PrepareInTwoZonesAsync(client);
+
+        await using var successor = await DcpProcess.TakeOverAsync(config, oldPooler);
+        Assert.Equal(0, await oldPooler.WaitForExitAsync());
+
+        await AssertZonesAreKeptAsync(client);
+    }
+
+    /// <summary>Statement i returns i plus an hour if it was parsed in the second zone.</summary>
+    internal static async Task PrepareInTwoZonesAsync(RawClient client)
+    {
+        for (var i = 0; i < StatementCount; i++)
+        {
+            Assert.Empty(await client.QueryAsync($"set timezone = '{(i % 2 == 0 ? "UTC" : "Etc/GMT+1")}'"));
+            var sql = $"select extract(epoch from timestamptz '1970-01-01 00:00')::int + {i}";
+            Assert.Empty(await client.QueryAsync(Request.Create(sql, 1, Send.Parse($"s{i}", sql), Send.Sync)));
+        }
+    }
+
+    internal static async Task AssertZonesAreKeptAsync(RawClient client)
+    {
+        for (var i = 0; i < StatementCount; i++)
+            Assert.Equal(
+                [$"{i + (i % 2 * 3600)}"],
+                await client.QueryAsync(Request.Create("execute", 1, Send.Bind($"s{i}"), Send.Execute, Send.Sync))
+            );
     }
 }

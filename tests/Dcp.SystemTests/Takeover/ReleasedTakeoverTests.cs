@@ -1,3 +1,4 @@
+using Dcp.SystemTests.Isolation;
 using Dcp.SystemTests.Support;
 using Npgsql;
 
@@ -8,6 +9,8 @@ namespace Dcp.SystemTests.Takeover;
 public sealed class ReleasedTakeoverTests(PostgresFixture postgres) : IDisposable
 {
     private readonly SharedTempDirectory _directory = new();
+
+    private static string ReleasedBinary => Environment.GetEnvironmentVariable("DCP_TEST_RELEASED") ?? "";
 
     public void Dispose() => _directory.Dispose();
 
@@ -47,9 +50,30 @@ public sealed class ReleasedTakeoverTests(PostgresFixture postgres) : IDisposabl
         Assert.Equal("", await newClient.ScalarAsync("select coalesce(current_setting('app.tenant', true), '')"));
     }
 
+    [Fact]
+    public async Task Prepared_statements_keep_their_meaning_in_an_upgrade_and_in_a_rollback()
+    {
+        var config = PoolerConfig.For(postgres.Server, ("unix_socket_dir", _directory.Path));
+        await using var released = await StartReleasedAsync(config);
+        using var client = await RawClient.LogInAsync(released.Port, "app", Users.Admin);
+        await PreparedTakeoverTests.PrepareInTwoZonesAsync(client);
+
+        await using var successor = await DcpProcess.TakeOverAsync(config, released);
+        Assert.Equal(0, await released.WaitForExitAsync());
+        await PreparedTakeoverTests.AssertZonesAreKeptAsync(client);
+
+        await using var rollback = await DcpProcess.StartWithCommandAsync(
+            config,
+            command => [_directory[Path.GetFileName(ReleasedBinary)], .. command[1..], "-R"],
+            released.Port
+        );
+        Assert.Equal(0, await successor.WaitForExitAsync());
+        await PreparedTakeoverTests.AssertZonesAreKeptAsync(client);
+    }
+
     private Task<PoolerProcess> StartReleasedAsync(PoolerConfig config)
     {
-        var binary = Environment.GetEnvironmentVariable("DCP_TEST_RELEASED");
+        var binary = ReleasedBinary;
         Assert.True(File.Exists(binary), "DCP_TEST_RELEASED must name the last release; ./test --slow builds it");
 
         // The pooler's account may be unable to reach the checkout.
