@@ -61,7 +61,10 @@ internal sealed class SlowPoolAnalyzer(
         ?? FindIdleTransaction()
         ?? (
             symptoms.HasWaitingClients
-                ? FindPinnedServers() ?? FindContention() ?? (IsExplainedByStateCost ? null : DiagnoseCapacity())
+                ? FindOldProcess()
+                    ?? FindPinnedServers()
+                    ?? FindContention()
+                    ?? (IsExplainedByStateCost ? null : DiagnoseCapacity())
                 : null
         );
 
@@ -231,6 +234,18 @@ internal sealed class SlowPoolAnalyzer(
                 + (oldest.OwesSync ? OpenBatchAdvice : IdleTransactionAdvice + (fillsPool ? DeadlockAdvice : ""))
         );
     }
+
+    private Finding? FindOldProcess() =>
+        pool.PoolSet.OldServerSlots?.StarvedLimits.FirstOrDefault(limit => limit.Pools.Contains(pool))?.Usage
+            is { } usage
+            ? new Finding(
+                ProblemKind.Pool,
+                $"an old process keeps {Plural.Format(usage.OldCount, "server connection")} after an online restart, "
+                    + $"and this pool has {_poolSnapshot.Servers.Count}.",
+                $" {usage.Name} is {usage.Max}.{QueueText}",
+                "RECONNECT disconnects the old process's clients after their transactions. SHOW OLD_POOLS lists them."
+            )
+            : null;
 
     private Finding? FindPinnedServers()
     {

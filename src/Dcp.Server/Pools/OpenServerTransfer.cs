@@ -47,6 +47,23 @@ internal static class OpenServerTransfer
     }
 
     /// <summary>
+    /// The most servers that the pool may have while a newer process shares its limits; 0 if the usual size applies.
+    /// The pool keeps one server that is not pinned. Any thread.
+    /// </summary>
+    internal static int GetSharedSize(this Pool pool)
+    {
+        if (pool.SuccessorShare is not (> 0 and var share) || pool.Settings.PoolMode == Config.PoolMode.Session)
+            return 0;
+        var (snapshot, constraints) = (pool.Snapshot(), pool.Constraints);
+        var dedicatedCount = snapshot.Servers.Count(server => server.Kind == ServerKind.Dedicated);
+        var size =
+            Math.Max(share - constraints.OldSizeCount, dedicatedCount + 1)
+            + snapshot.PinnedCount
+            + constraints.LeftoverSessionCount;
+        return pool.Size == 0 || size <= pool.Size + constraints.ExtraCount - constraints.OldSizeCount ? size : 0;
+    }
+
+    /// <summary>
     /// Frees the slot of a server that keeps running an abandoned statement. False if too many do. Otherwise the
     /// caller has to call <see cref="CloseDetached"/>. On its reactor.
     /// </summary>

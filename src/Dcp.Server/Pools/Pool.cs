@@ -113,6 +113,9 @@ internal sealed partial class Pool
     /// <summary>The current size, 0 for no limit. Any thread.</summary>
     internal int Size => _autoSizer?.Size ?? Settings.PoolSize;
 
+    /// <summary>The unpinned servers that a newer process leaves to this and older ones; 0 for no limit.</summary>
+    internal int SuccessorShare { get; set; }
+
     /// <summary>The automatic sizing (pool_size = auto); null if the size is fixed. Any thread.</summary>
     internal PoolAutoSizer? AutoSizer => _autoSizer;
 
@@ -380,14 +383,13 @@ internal sealed partial class Pool
     }
 
     /// <summary>Passes the current size on to the scheduler. Any thread.</summary>
-    internal void ApplySize() =>
-        WithLock(scheduler =>
-            scheduler.SetAutoSize(
-                _autoSizer?.Size ?? 0,
-                _autoSizer?.MaxOpen ?? 0,
-                Constraints.ExtraCount - Constraints.OldSizeCount
-            )
-        );
+    internal void ApplySize()
+    {
+        var (size, maxOpen, extraCount) = this.GetSharedSize() is > 0 and var shared
+            ? (shared, shared, 0)
+            : (_autoSizer?.Size ?? 0, _autoSizer?.MaxOpen ?? 0, Constraints.ExtraCount - Constraints.OldSizeCount);
+        WithLock(scheduler => scheduler.SetAutoSize(size, maxOpen, extraCount));
+    }
 }
 
 /// <summary>

@@ -20,6 +20,9 @@ internal sealed record OldPool(
     /// <summary>A shorter wait for a busy server is not worth closing one in the new process.</summary>
     private static readonly TimeSpan s_toleratedWait = TimeSpan.FromMilliseconds(500);
 
+    /// <summary>The pinned servers that the old process counts under its own pool_size.</summary>
+    internal int PinnedInSize { get; init; }
+
     /// <summary>Reads a row of SHOW OLD_POOLS, in which the old process lists its own predecessors.</summary>
     internal static OldPool Parse(Row row) =>
         new(
@@ -29,6 +32,10 @@ internal sealed record OldPool(
             row["user"],
             GetNumber(row, "clients"),
             new OldServers(GetNumber(row, "servers"), GetNumber(row, "sv_pooled"), GetNumber(row, "sv_wanted"))
+            {
+                Unpinned = GetNumber(row, "sv_pooled"),
+                Demand = GetNumber(row, "sv_pooled") + GetNumber(row, "sv_wanted"),
+            }
         );
 
     /// <summary>Counts the servers of an old pool as the new pool's settings require.</summary>
@@ -51,8 +58,18 @@ internal sealed record OldPool(
             && unlinked == 0
             && (active <= pinned + sessions || wait >= s_toleratedWait)
             && (settings.PoolSize == 0 || pooled < settings.PoolSize);
-        return new OldServers(active + unlinked + listeningCount, pooled, wantsServer ? 1 : 0);
+        return new OldServers(active + unlinked + listeningCount, pooled, wantsServer ? 1 : 0)
+        {
+            Unpinned = Math.Max(0, active - pinned - sessions) + unlinked,
+            Demand = Math.Max(0, active - pinned - sessions) + GetNumber(row, "cl_waiting"),
+        };
     }
+
+    /// <summary>Finds <see cref="PinnedInSize"/> in a row of SHOW POOLS.</summary>
+    internal static int CountPinnedInSize(Row row) =>
+        row["pool_mode"] == "session"
+            ? GetNumber(row, "sv_active")
+            : Math.Max(0, GetNumber(row, "cl_pinned") - GetNumber(row, "sv_overflow"));
 
     /// <summary>0 if the old version lacks the column.</summary>
     internal static int GetNumber(Row row, string column) =>

@@ -135,7 +135,6 @@ internal sealed class OldProcess(OldProcessMonitor monitor, OldProcessConsole co
         try
         {
             await handoverBegun;
-            await monitor.CloseUnusedServersAsync();
             await CountUntilNextRoundAsync(pools, s_handoverTime);
             await DisconnectOtherConsolesAsync();
             while (true)

@@ -7,10 +7,16 @@ using Row = System.Collections.Generic.Dictionary<string, string>;
 namespace Dcp.Server.Takeover;
 
 /// <summary>
-/// Shares the limits with the old process: counts its servers for <see cref="OldServerSlots"/>, and makes it close the
-/// unused ones. It needs only commands that released versions have. One caller at a time.
+/// Shares the limits with the old process: counts its servers for <see cref="OldServerSlots"/>, and passes its share
+/// on to an <see cref="OldProcessLimiter"/>. It needs only commands that released versions have. One caller at a time.
 /// </summary>
-internal sealed class OldProcessMonitor(int processId, string version, string help, OldProcessConsole console)
+internal sealed class OldProcessMonitor(
+    int processId,
+    string version,
+    string help,
+    OldProcessConsole console,
+    OldProcessLimiter limiter
+)
 {
     private static readonly TimeSpan s_minInterval = TimeSpan.FromMilliseconds(100);
 
@@ -24,6 +30,7 @@ internal sealed class OldProcessMonitor(int processId, string version, string he
 
     /// <summary>The number of counts since each old pool has had room for the server that it wants.</summary>
     private Dictionary<Pool, int> _countsWithRoom = [];
+    private Dictionary<Pool, OldShare> _shares = [];
     private volatile OldPool[] _pools = [];
     private readonly string _poolsCommand = help.Contains("DCP_POOLS", StringComparison.Ordinal)
         ? "SHOW DCP_POOLS"
@@ -40,33 +47,41 @@ internal sealed class OldProcessMonitor(int processId, string version, string he
     /// <summary>The pools of the old process and its predecessors at the last count. Any thread.</summary>
     internal IReadOnlyList<OldPool> Pools => _pools;
 
-    internal static async Task<OldProcessMonitor> CreateAsync(int processId, OldProcessConsole console)
+    /// <param name="shareLink">The takeover's channel, if the old process reads its shares from it.</param>
+    internal static async Task<OldProcessMonitor> CreateAsync(
+        int processId,
+        OldProcessConsole console,
+        TransferLink? shareLink
+    )
     {
         var version = (await console.RunAsync("SHOW VERSION")).Single()["version"].Split(" . ")[^1];
-        return new OldProcessMonitor(processId, version, await console.ReadHelpAsync(), console);
+        var poolSize = (await console.RunAsync("SHOW CONFIG")).Single(row => row["key"] == "default_pool_size")[
+            "value"
+        ];
+        OldProcessLimiter limiter = new(console, shareLink, poolSize);
+        return new OldProcessMonitor(processId, version, await console.ReadHelpAsync(), console, limiter);
     }
-
-    /// <summary>From now on, the old process closes each server that its remaining clients do not use.</summary>
-    internal Task CloseUnusedServersAsync() => console.TryRunAsync("SET server_idle_timeout = '0.1'");
 
     internal async Task CountAsync(PoolSet pools)
     {
         Slots.BeginCount();
         _pools = [.. await ReadPoolsAsync(pools), await ReadFrontendsAsync(), .. await ReadPredecessorsAsync()];
         Dictionary<Pool, OldServers> counts = [];
-        foreach (var old in _pools.Where(old => old.Servers != default))
+        foreach (var old in _pools.Where(old => old.Database.Length > 0))
         {
             // The pool of a standby has its own size, but the limits of its database.
             if (FindPool(pools, old.Database, old.User) is { } pool)
                 counts[pool] = counts
                     .GetValueOrDefault(pool)
-                    .Plus(pool.Database.Name == old.Database ? old.Servers : old.Servers with { Pooled = 0 });
+                    .Plus(
+                        pool.Database.Name == old.Database ? old.Servers : new(old.Servers.Open, 0, old.Servers.Wanted)
+                    );
         }
 
-        Slots.EndCount(counts);
+        _shares = Slots.EndCount(pools.All, counts);
         _countsWithRoom = counts
             .Keys.Where(pool =>
-                counts[pool].Wanted > 0 && !pool.Constraints.IsPaused && !OldServerSlots.IsOverLimit(pool)
+                Slots.IsGrowing(pool) && !pool.Constraints.IsPaused && !OldServerSlots.IsOverLimit(pool)
             )
             .ToDictionary(pool => pool, pool => _countsWithRoom.GetValueOrDefault(pool) + 1);
     }
@@ -77,6 +92,16 @@ internal sealed class OldProcessMonitor(int processId, string version, string he
             return;
         await CountAsync(pools);
         _countedAt = s_clock.GetTimestamp();
+        await limiter.SetIdleTimeoutAsync(pools, Slots.IsContended);
+
+        // Before that, a lower size would close servers that are about to be handed over.
+        if (Slots.MayExceedLimits)
+            await limiter.SendSharesAsync(
+                _shares,
+                from old in _pools
+                where old.ProcessId == processId && old.Database.Length > 0
+                select (old, FindShare(pools, old))
+            );
         await RetryLoginsAsync();
     }
 
@@ -134,10 +159,18 @@ internal sealed class OldProcessMonitor(int processId, string version, string he
     {
         _pools = [];
         Dictionary<Pool, OldServers> none = [];
-        Slots.EndCount(none);
+        Slots.EndCount([], none);
         await Task.Delay(s_minInterval, s_clock);
-        Slots.EndCount(none);
+        Slots.EndCount([], none);
     }
+
+    /// <summary>Null for the pool of a standby, or of a database that this process does not have.</summary>
+    private OldShare? FindShare(PoolSet pools, OldPool old) =>
+        FindPool(pools, old.Database, old.User) is { } pool
+        && pool.Database.Name == old.Database
+        && _shares.TryGetValue(pool, out var share)
+            ? share
+            : null;
 
     private async Task<List<OldPool>> ReadPoolsAsync(PoolSet pools)
     {
@@ -155,7 +188,12 @@ internal sealed class OldProcessMonitor(int processId, string version, string he
             var settings = FindPool(pools, name.Database, name.User)?.Settings ?? pools.Registry.Settings;
             var listeningCount = serversByPool[name].Count(server => server["state"] == "listening");
             var counted = OldPool.CountServers(row, listeningCount, settings);
-            found.Add(new OldPool(processId, version, name.Database, name.User, clientCount, counted));
+            found.Add(
+                new OldPool(processId, version, name.Database, name.User, clientCount, counted)
+                {
+                    PinnedInSize = OldPool.CountPinnedInSize(row),
+                }
+            );
         }
 
         return found;

@@ -13,7 +13,12 @@ internal sealed class OldProcessReporter(PoolerLog log)
     internal void Report(IReadOnlyList<OldPool> pools, OldServerSlots slots)
     {
         var processes = pools.ToLookup(pool => pool.ProcessId);
-        var limits = string.Join(' ', slots.FindExhaustedLimits().Take(MaxNamedLimits).Select(Describe));
+        var exhausted = slots.FindExhaustedLimits();
+        var starved =
+            from limit in slots.StarvedLimits.Select(limit => limit.Usage)
+            where !exhausted.Exists(other => other.Name == limit.Name)
+            select $"{limit.Name} is {limit.Max}, and old processes use {limit.OldCount} while clients wait here.";
+        var limits = string.Join(' ', exhausted.Select(Describe).Concat(starved).Take(MaxNamedLimits));
         foreach (var process in processes)
             log.SetProblem(CreateProblem(process, limits));
 

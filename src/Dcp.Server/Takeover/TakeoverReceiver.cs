@@ -30,6 +30,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     private SessionHost? _host;
     private Action? _startAccepting;
     private RoundRobinIndex _reactorRotation;
+    private bool _readsShares;
     private int _clientCount;
     private int _serverCount;
 
@@ -72,7 +73,11 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
     private async Task OpenConsolesAsync(PoolerSettings settings)
     {
         var console = await OpenAsync();
-        var monitor = await OldProcessMonitor.CreateAsync(OldProcessId.GetValueOrDefault(), console);
+        var monitor = await OldProcessMonitor.CreateAsync(
+            OldProcessId.GetValueOrDefault(),
+            console,
+            _readsShares ? _link : null
+        );
         OldProcess = new OldProcess(monitor, console, await OpenAsync());
         State = new InheritedState(await console.RunAsync("SHOW DATABASES"), await console.RunAsync("SHOW TARGETS"));
 
@@ -151,6 +156,7 @@ internal sealed class TakeoverReceiver : ITakeoverReceiver
                                 + "handover format: stop it with SHUTDOWN WAIT_FOR_CLIENTS instead"
                         );
                     OldProcessId = (int)reader.ReadNumber();
+                    _readsShares = !reader.IsAtEnd && reader.ReadNumber() == (long)TransferKind.Shares;
                     break;
                 case TransferKind.Listener:
                     Listeners.Add((reader.ReadText(), _link.TakeDescriptor()));

@@ -155,6 +155,8 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
                     Begin(supportsTls: message.Body.Length > 0);
                 else if (message.Kind == TransferKind.ReadsSettingsReferences)
                     _writesSettingsReferences = true;
+                else if (message.Kind == TransferKind.Shares)
+                    ShareTransfer.Apply(_host.Pools, message.Body);
                 else if (message.Kind == TransferKind.Cancel)
                     HandleCancel(message.Body);
             }
@@ -186,6 +188,7 @@ internal sealed class TakeoverSender : ITakeoverSender, IDisposable
         TransferWriter hello = new();
         hello.WriteNumber(FormatVersion);
         hello.WriteNumber(Environment.ProcessId);
+        hello.WriteNumber((long)TransferKind.Shares);
         _link.Send(TransferKind.Hello, hello.Written);
         foreach (var (name, descriptor) in listeners)
         {

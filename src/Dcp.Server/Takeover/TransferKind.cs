@@ -6,7 +6,7 @@ namespace Dcp.Server.Takeover;
 /// </summary>
 internal enum TransferKind : byte
 {
-    /// <summary>The version of the transfer format, and the old process's id.</summary>
+    /// <summary>The format's version, the old process's id, and whether it reads <see cref="Shares"/>.</summary>
     Hello = (byte)'H',
 
     /// <summary>A listening socket.</summary>
@@ -53,4 +53,7 @@ internal enum TransferKind : byte
     /// An older process ignores it.
     /// </summary>
     ReadsSettingsReferences = (byte)'r',
+
+    /// <summary>The number of servers that the new process leaves to each old pool, after each change.</summary>
+    Shares = (byte)'s',
 }

@@ -51,8 +51,9 @@ public sealed class SharedLimitsTests(PostgresFixture postgres) : IAsyncLifetime
         await RunAllAsync("commit");
         for (var round = 0; round < 2; round++)
         {
-            await WaitForOldPoolAsync(clients: 1, servers: 1);
+            await WaitForOldPoolAsync(clients: 1);
             await RunAllAsync("begin; select");
+            await WaitForOldPoolAsync(clients: 1, servers: 1);
             await RunAllAsync("commit");
             Assert.Equal("1", await listener.ScalarAsync("select count(*) from pg_sleep(0)"));
         }
@@ -130,6 +131,50 @@ public sealed class SharedLimitsTests(PostgresFixture postgres) : IAsyncLifetime
         await Eventually.EqualAsync("3", CountConnectionsAsync);
     }
 
+    [Fact]
+    public async Task An_old_process_keeps_its_idle_server_until_another_client_waits()
+    {
+        _chain.Config.Settings["max_db_connections"] = "3";
+        await _direct.ExecuteAsync($"alter database {_database} connection limit 3");
+        await _chain.StartAsync();
+        var listener = await ConnectAsync("listen jobs");
+        await _chain.RestartAsync();
+
+        // The idle timeout of a handover is far shorter than this pause.
+        await Eventually.TrueAsync(async () =>
+        {
+            var backend = await listener.ScalarAsync("select pg_backend_pid()");
+            await Delay.ElapseAsync(TimeSpan.FromSeconds(2));
+            return backend == await listener.ScalarAsync("select pg_backend_pid()");
+        });
+
+        await ConnectAsync("begin; select");
+        await ConnectAsync("begin; select");
+        await WaitForOldPoolAsync(clients: 1, servers: 1);
+    }
+
+    [Fact]
+    public async Task An_old_process_that_keeps_more_than_its_share_is_named_as_the_cause()
+    {
+        _chain.Config.Settings["default_pool_size"] = "4";
+        await _chain.StartAsync();
+        NpgsqlConnection[] holders =
+        [
+            await ConnectAsync("begin; select"),
+            await ConnectAsync("begin; select"),
+            await ConnectAsync("begin; select"),
+        ];
+        await _chain.RestartAsync();
+        var (first, second) = (await ConnectAsync("select"), await ConnectAsync("select"));
+        await first.ExecuteAsync("begin; select");
+        var waiting = second.ExecuteAsync("select pg_sleep(0)");
+
+        await WaitForProblemAsync($"old processes use 3 while clients wait here.*kill {_chain.First.Pid}");
+
+        await holders[0].ExecuteAsync("commit");
+        await waiting;
+    }
+
     private async Task<NpgsqlConnection> ConnectAsync(string sql)
     {
         var client = await _chain.Current.ConnectAsync();
@@ -141,9 +186,12 @@ public sealed class SharedLimitsTests(PostgresFixture postgres) : IAsyncLifetime
     private Task<string?> CountConnectionsAsync() =>
         _direct.ScalarAsync($"select count(*) from pg_stat_activity where datname = '{_database}'");
 
-    private Task WaitForOldPoolAsync(int clients, int servers) =>
+    private Task WaitForOldPoolAsync(int clients, int? servers = null) =>
         _chain.Current.WaitForConsoleAsync("SHOW OLD_POOLS", rows =>
-            rows.Contains($"|app|{Users.Trust}|{clients}|{servers}|", StringComparison.Ordinal)
+            rows.Contains(
+                $"|app|{Users.Trust}|{clients}|{(servers is null ? "" : $"{servers}|")}",
+                StringComparison.Ordinal
+            )
         );
 
     private Task WaitForProblemAsync(string pattern) =>

@@ -6,26 +6,46 @@ namespace Dcp.Server.Pools;
 /// <param name="Wanted">The further servers that their clients wait for.</param>
 internal readonly record struct OldServers(int Open, int Pooled, int Wanted)
 {
-    internal OldServers Plus(OldServers other) => new(Open + other.Open, Pooled + other.Pooled, Wanted + other.Wanted);
+    /// <summary>The pooled servers that clients take turns on.</summary>
+    internal int Unpinned { get; init; }
 
-    internal OldServers Without(int count) => new(Math.Max(0, Open - count), Math.Max(0, Pooled - count), Wanted);
+    /// <summary>The unpinned servers that clients use, and the clients that wait for one.</summary>
+    internal int Demand { get; init; }
 
-    internal OldServers AtLeast(OldServers other) =>
-        new(Math.Max(Open, other.Open), Math.Max(Pooled, other.Pooled), Open < other.Open ? 0 : Wanted);
+    internal OldServers Plus(OldServers other) =>
+        new(Open + other.Open, Pooled + other.Pooled, Wanted + other.Wanted)
+        {
+            Unpinned = Unpinned + other.Unpinned,
+            Demand = Demand + other.Demand,
+        };
+
+    internal OldServers Without(int count) =>
+        this with
+        {
+            Open = Math.Max(0, Open - count),
+            Pooled = Math.Max(0, Pooled - count),
+            Unpinned = Math.Max(0, Unpinned - count),
+        };
 }
 
 /// <summary>The servers of the old processes and of this one under a limit.</summary>
 internal sealed record LimitUsage(string Name, int Max, int OldCount, int OwnCount);
 
 /// <summary>
-/// Counts the servers that stay with old processes after an online restart, under this process's limits. The old
-/// processes know nothing of this one, so this one yields: it holds a slot for each of their servers, and closes its
-/// own above the limits. Any thread.
+/// Counts the servers that stay with old processes after an online restart, under this process's limits. This
+/// process holds a slot for each of their servers, and for those that they want within their <see cref="OldShare"/>. It
+/// closes its own servers above the limits. Any thread.
 /// </summary>
 internal sealed class OldServerSlots
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<Pool, Share> _shares = [];
+    private readonly LimitSplit _split = new(TimeProvider.System);
+
+    /// <inheritdoc cref="LimitSplit.IsContended"/>
+    internal bool IsContended { get; private set; } = true;
+
+    internal IReadOnlyList<StarvedLimit> StarvedLimits => _split.StarvedLimits;
 
     /// <summary>
     /// The handover has had its time. If the old processes still have all of a limit, this process takes a server above
@@ -55,18 +75,26 @@ internal sealed class OldServerSlots
         }
     }
 
-    /// <summary>Applies the answer.</summary>
-    internal void EndCount(IReadOnlyDictionary<Pool, OldServers> counts)
+    /// <summary>Applies the answer, and returns the shares of the old pools.</summary>
+    /// <param name="pools">All pools of this process.</param>
+    internal Dictionary<Pool, OldShare> EndCount(
+        IReadOnlyList<Pool> pools,
+        IReadOnlyDictionary<Pool, OldServers> counts
+    )
     {
+        Dictionary<Pool, OldShare> split;
         lock (_lock)
         {
-            foreach (var pool in counts.Keys)
+            split = _split.Update(pools, counts);
+            IsContended = _split.IsContended;
+            foreach (var pool in counts.Keys.Where(pool => counts[pool] != default))
                 _shares.TryAdd(pool, new Share(pool));
             foreach (var (pool, share) in _shares)
-                share.Update(counts.GetValueOrDefault(pool));
+                share.Update(counts.GetValueOrDefault(pool), split.GetValueOrDefault(pool).Fair);
         }
 
         Apply();
+        return split;
     }
 
     /// <summary>Passes a slot on to a server that the old process has handed over.</summary>
@@ -85,12 +113,16 @@ internal sealed class OldServerSlots
     internal void Apply()
     {
         List<Pool> pools,
-            relieved;
+            relieved,
+            displaced;
         lock (_lock)
         {
             var slots = Divide();
             pools = [.. slots.Keys];
             relieved = pools.FindAll(pool => slots[pool] < pool.Constraints.OldSlotCount);
+            displaced = pools.FindAll(pool =>
+                pool.Size > 0 && _shares[pool] is { Latest.Wanted: > 0 } share && share.SizeDemand >= pool.Size
+            );
             foreach (var (pool, share) in _shares)
             {
                 pool.HoldForOldServers(slots[pool], share.SizeDemand);
@@ -102,10 +134,14 @@ internal sealed class OldServerSlots
         // The database may have refused a login for lack of the very connection that has now been closed.
         foreach (var pool in WithNeighbours(relieved))
         {
-            if (pool.LoginFailure is { SqlState: Wire.SqlState.TooManyConnections })
+            if (WasRefused(pool))
                 pool.ClearLoginFailure();
             pool.Grow();
         }
+
+        // A pool's size never falls below one, but without clients it needs no server.
+        foreach (var pool in displaced.Where(pool => pool is { ClientCount: 0, Constraints.MinServers: 0 }))
+            pool.TryTrim();
 
         // Busy servers close when they come back.
         var exceeded = WithNeighbours(pools.FindAll(IsOverLimit)).ToList();
@@ -155,14 +191,27 @@ internal sealed class OldServerSlots
     /// <summary>This process has yet to close a server under one of the pool's limits.</summary>
     internal static bool IsOverLimit(Pool pool) => pool.Constraints.SharedLimits.Any(limit => limit.IsExceeded);
 
+    /// <summary>The database has refused the pool's last login for lack of connections.</summary>
+    internal static bool WasRefused(Pool pool) => pool.LoginFailure is { SqlState: Wire.SqlState.TooManyConnections };
+
+    /// <summary>The part of one of a pool's shared limits that is not guaranteed to other databases.</summary>
+    internal static int GetMax(ServerLimit limit, Pool pool) =>
+        pool.Database.SharedHostLimit is { } host && host.TotalLimit == limit ? host.UnreservedMax : limit.Max;
+
+    /// <summary>Slots are held for servers that this pool has yet to open in an old process.</summary>
+    internal bool IsGrowing(Pool pool)
+    {
+        lock (_lock)
+            return _shares.GetValueOrDefault(pool) is { Latest.Wanted: > 0 };
+    }
+
     private Dictionary<Pool, int> Divide()
     {
         var slots = _shares.ToDictionary(pair => pair.Key, pair => pair.Value.Demand);
         foreach (var limit in GroupByLimit())
         {
             var pools = limit.Select(share => share.Pool).ToList();
-            var host = pools[0].Database.SharedHostLimit;
-            var max = host?.TotalLimit == limit.Key ? host.UnreservedMax : limit.Key.Max;
+            var max = GetMax(limit.Key, pools[0]);
             var open = limit.Sum(share => share.Servers.Open);
             var allowance = MayExceedLimits
                 ? GetAllowance(max, open, limit.Sum(share => share.Servers.Wanted), CountLasting(pools))
@@ -206,13 +255,27 @@ internal sealed class OldServerSlots
         /// A server counts once more after it has left the old process. It may be on its way here, or the database may
         /// not have ended its session yet.
         /// </summary>
-        internal OldServers Servers => Latest.AtLeast(_previous);
+        internal OldServers Servers =>
+            new(
+                Math.Max(Latest.Open, _previous.Open),
+                Math.Max(Latest.Pooled, _previous.Pooled),
+                Latest.Open < _previous.Open ? 0 : Latest.Wanted
+            );
 
         internal int Demand => Servers.Open + Servers.Wanted;
 
         internal int SizeDemand => Servers.Pooled + Servers.Wanted;
 
-        internal void Update(OldServers count) => (_previous, Latest) = (Latest, count.Without(AdoptedCount));
+        /// <param name="fairShare">The pool's <see cref="OldShare.Fair"/>.</param>
+        internal void Update(OldServers count, int fairShare)
+        {
+            // A single sample of waiting clients is not worth closing a server here. The old process may have lower
+            // limits of its own, so it gets at most twice what it has.
+            var lacking = Math.Min(count.Demand - count.Unpinned, Latest.Demand - Latest.Unpinned);
+            var wanted = Math.Max(count.Wanted, Math.Min(lacking, count.Unpinned));
+            wanted = Math.Clamp(Math.Max(1, fairShare) - count.Unpinned, 0, wanted);
+            (_previous, Latest) = (Latest, count.Without(AdoptedCount) with { Wanted = wanted });
+        }
 
         internal void OnAdopted()
         {
