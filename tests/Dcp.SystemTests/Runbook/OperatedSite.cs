@@ -12,6 +12,10 @@ namespace Dcp.SystemTests.Runbook;
 internal sealed class OperatedSite : IAsyncDisposable
 {
     internal const string User = "app";
+    internal const string SecondUser = "reports";
+
+    /// <summary>The balancer gives up on dcp after this time. A new process must start within it.</summary>
+    internal static readonly TimeSpan BalancerPatience = TimeSpan.FromSeconds(20);
 
     private const string Prelude = """
         set -e; cd "$SITE"; PATH=$SITE/bin:$PATH
@@ -45,6 +49,8 @@ internal sealed class OperatedSite : IAsyncDisposable
     private readonly CertificateFiles _certificates = new();
     private readonly List<PostgresServer> _servers = [];
     private readonly PrivateHosts _hosts = new();
+    private readonly int _webPort = Ports.Reserve();
+    private HaproxyProcess? _balancer;
 
     /// <summary>The file of production.md; null if the site began with PgBouncer.</summary>
     private string? _productionFile;
@@ -64,6 +70,13 @@ internal sealed class OperatedSite : IAsyncDisposable
     } = "127.0.0.1";
 
     internal int Port { get; } = Ports.Reserve();
+
+    /// <summary>The balancer's port, if there is one.</summary>
+    internal int ClientPort
+    {
+        get => field > 0 ? field : Port;
+        private set;
+    }
 
     internal int StepNumber { get; set; }
 
@@ -97,7 +110,9 @@ internal sealed class OperatedSite : IAsyncDisposable
         await PrivateHosts.SkipIfUnavailableAsync();
         _productionFile = ToSite(GetSample("production.md", "1. Write the configuration", "ini").Text)
             .Replace("listen_addr = *", "listen_addr = 127.0.0.1", StringComparison.Ordinal)
-            .Replace(":8404", $":{Ports.Reserve()}", StringComparison.Ordinal);
+            .Replace(":8404", $":{_webPort}", StringComparison.Ordinal);
+        foreach (var line in DcpSettings.Split('\n'))
+            RemoveSetting(line.Split(" = ")[0]);
         PasteEntry(_productionFile);
         await InstallAsync(await _certificates.IssueForServerAsync($"*.{Domain}"));
         if (released is null)
@@ -110,13 +125,37 @@ internal sealed class OperatedSite : IAsyncDisposable
         await RunAsync("production.md", "2. Start dcp");
     }
 
+    /// <summary>Puts a balancer in front, which cuts all connections if <c>/ready</c> keeps failing.</summary>
+    internal async Task StartBalancerAsync()
+    {
+        ClientPort = Ports.Reserve();
+        _balancer = await HaproxyProcess.StartAsync(
+            $"""
+            listen dcp
+                bind 127.0.0.1:{ClientPort}
+                timeout connect 1m
+                timeout client 1h
+                timeout server 1h
+                option httpchk GET /ready
+                default-server inter 2s fall {(int)BalancerPatience.TotalSeconds / 2} on-marked-down shutdown-sessions
+                server dcp 127.0.0.1:{Port} check port {_webPort}
+            """,
+            ClientPort
+        );
+    }
+
     /// <summary>Removes a setting from the file at the next edit.</summary>
     internal void RemoveSetting(string name) => _productionFile = Regex.Replace(_productionFile!, $"\n{name} = .*", "");
 
     /// <summary>The number of the application's connections, as the database sees it.</summary>
     internal async Task<int> CountConnectionsAsync() =>
         int.Parse(
-            (await QueryAsync(Primary, $"select count(*) from pg_stat_activity where usename = '{User}'"))!,
+            (
+                await QueryAsync(
+                    Primary,
+                    $"select count(*) from pg_stat_activity where usename in ('{User}', '{SecondUser}')"
+                )
+            )!,
             CultureInfo.InvariantCulture
         );
 
@@ -182,7 +221,10 @@ internal sealed class OperatedSite : IAsyncDisposable
     internal async Task PlanUserListAsync()
     {
         var secret = IsProduction ? await ReadSecretAsync() : Password;
-        await File.WriteAllTextAsync(_directory["userlist.txt.edited"], $"\"{User}\" \"{secret}\"\n");
+        await File.WriteAllLinesAsync(
+            _directory["userlist.txt.edited"],
+            [$"\"{User}\" \"{secret}\"", $"\"{SecondUser}\" \"{Users.Password}\""]
+        );
     }
 
     internal void IssueCertificate(string name, string suffix)
@@ -208,6 +250,8 @@ internal sealed class OperatedSite : IAsyncDisposable
             await RunScriptAsync(
                 """if grep -qsF "$SITE" "/proc/$(cat pid)/cmdline"; then kill -KILL "$(cat pid)"; fi"""
             );
+        if (_balancer is not null)
+            await _balancer.DisposeAsync();
         foreach (var server in _servers)
             await server.DisposeAsync();
         _hosts.Dispose();
@@ -230,8 +274,9 @@ internal sealed class OperatedSite : IAsyncDisposable
             Primary,
             $"""
             create role {User} login password '{Password}';
+            create role {SecondUser} login password '{Users.Password}';
             create table tokens (token text, address inet default inet_server_addr(), at timestamptz default now());
-            grant all on tokens to {User}
+            grant all on tokens to {User}, {SecondUser}
             """
         );
         Directory.CreateDirectory(_directory["certs"]);

@@ -16,12 +16,18 @@ internal enum WriterKind
 
     /// <summary>Connects again for each write, with TLS 1.3.</summary>
     ShortLived,
+
+    /// <summary>Logs in as another user, whose pool shares the cap.</summary>
+    SecondLogin,
     Listening,
     Pinned,
 
     /// <summary>Holds an advisory lock. A write without that lock leaves no row.</summary>
     Leader,
     Tls12,
+
+    /// <summary>As <see cref="Busy"/>, but with TLS 1.2, so it stays on the old process in an upgrade.</summary>
+    Worker,
 }
 
 /// <param name="ConnectedAtStep">The number of the step during which the failed connection was opened.</param>
@@ -99,11 +105,12 @@ internal sealed class TokenWriter : IAsyncDisposable
         }
     }
 
-    private async Task RunSessionAsync()
+    private NpgsqlDataSource CreateSource()
     {
-        _shouldReconnect = _kind == WriterKind.ShortLived;
         NpgsqlSlimDataSourceBuilder builder = new(
-            Connections.GetConnectionString(_site.Port, "app", OperatedSite.User, _site.Password)
+            _kind == WriterKind.SecondLogin
+                ? Connections.GetConnectionString(_site.ClientPort, "app", OperatedSite.SecondUser, Users.Password)
+                : Connections.GetConnectionString(_site.ClientPort, "app", OperatedSite.User, _site.Password)
         );
         builder.ConfigureTypeLoading(types => types.EnableTypeLoading(false)).EnableTransportSecurity();
         builder.ConnectionStringBuilder.GssEncryptionMode = GssEncryptionMode.Disable;
@@ -112,18 +119,24 @@ internal sealed class TokenWriter : IAsyncDisposable
         builder.UseSslClientAuthenticationOptionsCallback(options =>
         {
 #pragma warning disable CA5397, CA5398 // The version decides whether a client can move to another process.
-            options.EnabledSslProtocols = _kind == WriterKind.Tls12 ? SslProtocols.Tls12 : SslProtocols.Tls13;
+            options.EnabledSslProtocols = _kind >= WriterKind.Tls12 ? SslProtocols.Tls12 : SslProtocols.Tls13;
 #pragma warning restore CA5397, CA5398
             options.RemoteCertificateValidationCallback = (_, certificate, _, _) =>
                 (Certificate = certificate?.Subject) is not null;
         });
-        await using var source = builder.Build();
+        return builder.Build();
+    }
+
+    private async Task RunSessionAsync()
+    {
+        _shouldReconnect = _kind == WriterKind.ShortLived;
+        await using var source = CreateSource();
         var stopwatch = Stopwatch.StartNew();
         await using var connection = await source.OpenConnectionAsync();
         connection.Notification += (_, _) => _wasNotified = true;
         var (setup, clause) = _kind switch
         {
-            WriterKind.Busy => (null, "from pg_sleep(0.2)"),
+            WriterKind.Busy or WriterKind.Worker => (null, "from pg_sleep(0.2)"),
             WriterKind.Listening => ("listen jobs", ""),
             WriterKind.Pinned => ("create temp table mine as select", "from mine"),
             WriterKind.Leader => (
@@ -147,11 +160,11 @@ internal sealed class TokenWriter : IAsyncDisposable
             if (stopwatch.Elapsed > LongestWrite)
                 LongestWrite = stopwatch.Elapsed;
 
-            // An old process closes its server between two of the listener's writes.
+            // While other clients wait, an old process closes its server between two of the listener's writes.
             await Delay.PaceAsync(
                 _kind switch
                 {
-                    WriterKind.Busy => 0,
+                    WriterKind.Busy or WriterKind.Worker => 0,
                     WriterKind.Listening => 500,
                     _ => 80,
                 }

@@ -4,7 +4,8 @@ namespace Dcp.SystemTests.Runbook;
 
 /// <summary>
 /// Plays a year of operation with the manual's commands, in random orders, while clients write. No acknowledged row may
-/// be missing, and a client may fail only where the manual says so. DCP_YEAR_SEEDS chooses other orders, as in "7 8 9".
+/// be missing, a client may fail only where the manual says so, and each kind of client must keep its share of the
+/// answers. DCP_YEAR_SEEDS chooses other orders, as in "7 8 9".
 /// </summary>
 public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDisposable
 {
@@ -22,6 +23,8 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
     private int _cap = int.MaxValue;
     private bool _keepsSessions;
 
+    private ServiceShares Shares => field ??= new(_writers);
+
     /// <summary>Runs a procedure, and returns which failures the manual announces for it.</summary>
     private delegate Task<Predicate<WriterFailure>> Procedure();
 
@@ -38,7 +41,8 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
     /// <summary>
     /// The seed also chooses the installation. One year in three begins in session pooling, one has reached step 5 of
     /// production.md, and one step 6. Odd years begin with the last release, if there is one. In every fifth, the
-    /// database does not enforce the cap, so that an excess shows.
+    /// database does not enforce the cap, so that an excess shows. The years in transaction pooling also have busy
+    /// workers that stay on an old process, a second login and a balancer.
     /// </summary>
     [Theory]
     [MemberData(nameof(Seeds))]
@@ -46,11 +50,16 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
     {
         (_seed, _keepsSessions) = (seed, seed % 12 == 0);
         var isSessionMode = seed % 3 == 0;
-        _cap = isSessionMode ? 13 : 8;
+        _cap = isSessionMode ? 13 : 12;
         _site.DcpSettings = $"max_db_connections = {_cap}\ndns_max_ttl = 1";
-        _site.Entry["pool_size"] = $"{(isSessionMode ? _cap : _cap - 1)}";
-        if (!isSessionMode)
+        if (isSessionMode)
         {
+            _site.Entry["pool_size"] = $"{_cap}";
+        }
+        else
+        {
+            // An upgrade from 0.5.0 cannot lower an entry's own pool_size.
+            _site.DcpSettings += $"\ndefault_pool_size = {_cap - 1}";
             _site.PasteEntry("\napp = pool_mode=transaction transaction_state=follow");
             _advisedAtStep = 0;
         }
@@ -67,14 +76,24 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
 
         if (seed % 5 != 0)
             await OperatedSite.QueryAsync(_site.Primary, $"alter role {OperatedSite.User} connection limit {_cap}");
-        _writers.AddRange(Enumerable.Range(0, BusyWriterCount).Select(_ => new TokenWriter(WriterKind.Busy, _site)));
+        if (!isSessionMode)
+        {
+            await _site.StartBalancerAsync();
+            AddWriters(WriterKind.Worker, 2 * BusyWriterCount);
+            AddWriters(WriterKind.SecondLogin, 1);
+        }
+
+        AddWriters(WriterKind.Busy, isSessionMode ? BusyWriterCount : 2 * BusyWriterCount);
         await StartWritersAsync(includesTls: true);
 
         // Two sessions take turns on the last server.
         if (isSessionMode)
-            _writers.Add(new TokenWriter(WriterKind.ShortLived, _site));
+            AddWriters(WriterKind.ShortLived, 1);
         Procedure[] advice = seed % 6 == 0 ? [ApplyAdviceAsync] : [];
-        await PlayAsync(Shuffle([ChangeAddressAsync, InterruptMoveAsync, .. advice]));
+
+        // This comes after the upgrades, because 0.5.0 fails it.
+        Procedure[] surge = isSessionMode ? [] : [FillAsync];
+        await PlayAsync([.. Shuffle([ChangeAddressAsync, InterruptMoveAsync, .. advice]), .. surge]);
         await _site.RunScriptAsync("systemctl stop dcp");
         AssertNoInternalError();
     }
@@ -117,10 +136,18 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
 
     private async Task PlayAsync(Procedure[] year)
     {
+        if (_writers.Count > 0)
+            output.WriteLine($"shares: {await Shares.CheckAsync("start")}");
         foreach (var procedure in year)
         {
             _site.StepNumber++;
-            await CheckWritersAsync(procedure.Method.Name, await procedure());
+            var isAnnounced = await procedure();
+            await WaitForWritersAsync();
+            if (_advisedAtStep == _site.StepNumber || procedure == RollBackAsync)
+                Shares.Reset();
+            if (_upgradedAtStep != _site.StepNumber)
+                output.WriteLine($"shares: {await Shares.CheckAsync(procedure.Method.Name)}");
+            await CheckWritersAsync(procedure.Method.Name, isAnnounced);
             await CheckLedgerAsync();
             await Eventually.MatchAsync(_site.CountConnectionsAsync, count => count <= _cap);
         }
@@ -146,6 +173,9 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
         Assert.DoesNotContain("internal error", completeLog, StringComparison.Ordinal);
     }
 
+    private void AddWriters(WriterKind kind, int count) =>
+        _writers.AddRange(Enumerable.Range(0, count).Select(_ => new TokenWriter(kind, _site)));
+
     private TokenWriter GetWriter(WriterKind kind) => _writers.First(writer => writer.Kind == kind);
 
     private Task StopWritersAsync() => Task.WhenAll(_writers.Select(writer => writer.DisposeAsync().AsTask()));
@@ -156,8 +186,9 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
     {
         var kinds = Enum.GetValues<WriterKind>()
             .Where(kind => includesTls || kind is not (WriterKind.Tls12 or WriterKind.ShortLived))
-            .Except(_writers.ConvertAll(writer => writer.Kind));
-        _writers.AddRange(kinds.Select(kind => new TokenWriter(kind, _site)));
+            .Except([WriterKind.Worker, WriterKind.SecondLogin, .. _writers.Select(writer => writer.Kind)]);
+        foreach (var kind in kinds)
+            AddWriters(kind, 1);
         return WaitForWritersAsync();
     }
 
@@ -184,10 +215,17 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
         && _upgradedAtStep > 0
         && (failure.Kind >= WriterKind.Listening || failure.ConnectedAtStep < _advisedAtStep);
 
-    /// <summary>production.md limits the life of an old process, which may end during any later step.</summary>
+    /// <summary>
+    /// production.md limits the life of an old process, which may end during any later step. A worker is then in the
+    /// middle of a write.
+    /// </summary>
     private bool IsFromShutdownTimeout(WriterFailure failure) =>
         MayBeOnOldProcess(failure)
-        && failure.Error.SqlState == Npgsql.PostgresErrorCodes.AdminShutdown
+        && (failure.Kind, failure.Error.SqlState)
+            is
+                (_, Npgsql.PostgresErrorCodes.AdminShutdown)
+                or
+                (WriterKind.Worker, Npgsql.PostgresErrorCodes.TransactionResolutionUnknown)
         && _site.Log.Contains("shutdown_timeout: disconnecting", StringComparison.Ordinal);
 
     /// <summary>PgBouncer cannot hand over TLS clients, so in a takeover they begin afterwards.</summary>
@@ -227,14 +265,28 @@ public sealed class YearOfOperationTests(ITestOutputHelper output) : IAsyncDispo
         _upgradedAtStep = _site.StepNumber;
         await Delay.ElapseAsync(TimeSpan.FromSeconds(3));
         List<int> counts = [];
-        for (var progress = WaitForWritersAsync(); !progress.IsCompleted; await Delay.PaceAsync(200))
+
+        // A wait for each writer's progress would last until shutdown_timeout has ended any starvation.
+        var shares = Shares.CheckAsync(nameof(UpgradeAsync));
+        for (; !shares.IsCompleted; await Delay.PaceAsync(200))
             counts.Add(await _site.CountConnectionsAsync());
+        output.WriteLine($"shares: {await shares}");
+        await WaitForWritersAsync();
         var slowest = _writers.MaxBy(writer => writer.LongestWrite)!;
         output.WriteLine(
             $"year {_seed}: the longest write in an upgrade took {slowest.LongestWrite.TotalSeconds:0.00} s ({slowest.Kind}), "
                 + $"and the database then had up to {counts.Max()} connections of {_cap}"
         );
         return _ => false;
+    }
+
+    /// <summary>dcp is full for longer than the balancer would wait. Only new clients may be refused.</summary>
+    private async Task<Predicate<WriterFailure>> FillAsync()
+    {
+        await _site.RunScriptAsync("dcp admin --config dcp.ini 'SET max_client_conn = 1'");
+        await Delay.ElapseAsync(OperatedSite.BalancerPatience * 1.2);
+        await _site.RunScriptAsync("dcp admin --config dcp.ini RELOAD");
+        return failure => failure.Error.Message.Contains("max_client_conn", StringComparison.Ordinal);
     }
 
     /// <summary>The old address keeps working, so only dcp can make the clients leave it.</summary>

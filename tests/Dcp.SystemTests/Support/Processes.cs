@@ -42,6 +42,13 @@ internal static class Processes
         }
     }
 
+    /// <summary>The CPU time that all threads of the process have used, in steps of 10 ms.</summary>
+    public static TimeSpan GetCpuTime(int pid)
+    {
+        using var process = System.Diagnostics.Process.GetProcessById(pid);
+        return process.TotalProcessorTime;
+    }
+
     /// <summary>Returns false once the process has exited, even if it is still a zombie.</summary>
     public static bool IsAlive(int pid) => ReadStatFields(pid) is [not ("Z" or "X"), ..];
 

@@ -79,6 +79,41 @@ public sealed class BystanderTests(BystanderTests.TenantDatabase tenants) : ICla
             await ReceiveAsync(listener);
     }
 
+    /// <summary>
+    /// A restore shares its event loop with other tenants. Ten times its size would cost a hundred times the CPU if the
+    /// cost were quadratic, so the bound leaves room for a busy machine and a coarse clock.
+    /// </summary>
+    [Fact]
+    public async Task A_tenant_does_not_pay_for_a_restore_whose_cost_grows_only_with_its_size()
+    {
+        var (usual, large) = (await RestoreAsync(500), await RestoreAsync(5000));
+
+        Assert.True(
+            large < 25 * (usual + TimeSpan.FromMilliseconds(20)),
+            $"dcp used {usual} of CPU, and {large} for ten times the tables."
+        );
+    }
+
+    /// <summary>Sends what pg_restore -1 does, and returns dcp's CPU time for that.</summary>
+    private async Task<TimeSpan> RestoreAsync(int tableCount)
+    {
+        await using CountingRelay relay = new(tenants.Server.Port);
+        await using var pooler = await StartAsync(relay);
+        await using var neighbor = await pooler.ConnectAsync("app", Users.Admin);
+        await neighbor.ExecuteAsync("BEGIN; CREATE SCHEMA restored");
+        var before = Processes.GetCpuTime(pooler.Pid);
+        for (var i = 0; i < tableCount; i++)
+        {
+            await neighbor.ExecuteAsync($"CREATE TABLE restored.r{i} (id integer)");
+            await neighbor.ExecuteAsync($"ALTER TABLE restored.r{i} OWNER TO {Users.Trust}");
+        }
+
+        var used = Processes.GetCpuTime(pooler.Pid) - before;
+        await AssertUndisturbedAsync(pooler, relay);
+        await neighbor.ExecuteAsync("ROLLBACK");
+        return used;
+    }
+
     private static async Task ReceiveAsync(NpgsqlConnection listener) =>
         Assert.True(await listener.WaitAsync(TimeSpan.FromMinutes(1)));
 
@@ -172,6 +207,7 @@ public sealed class BystanderTests(BystanderTests.TenantDatabase tenants) : ICla
                 ["log_lock_waits"] = "on",
                 ["deadlock_timeout"] = "1ms",
                 ["autovacuum"] = "off",
+                ["max_locks_per_transaction"] = "256",
             };
             Server = await PostgresServer.StartAsync(new() { Settings = settings });
             await using var admin = await Server.ConnectAsync("app", Users.Admin);
