@@ -1,3 +1,4 @@
+using System.Text;
 using Dcp.Server.Sql;
 
 namespace Dcp.Tests.Sql;
@@ -87,6 +88,46 @@ public sealed class SequenceIndexTests
 
             return GC.GetAllocatedBytesForCurrentThread() - before;
         }
+    }
+
+    [Fact]
+    public void The_names_of_a_whole_migration_are_followed_in_linear_time_with_the_same_result()
+    {
+        var (index, mentions) = Migrate(100);
+        var together = index.Find(mentions)!;
+        var separately = mentions.Select(mention => index.Find([mention])).Aggregate(SequenceSet.Union)!;
+
+        Assert.Contains(OrdersOid, together.Oids);
+        Assert.Equal(separately.Oids.Order(), together.Oids.Order());
+        Assert.Equal(separately with { Oids = together.Oids, Named = together.Named }, together);
+        Assert.Equal(separately.Named.Length, together.Named.Length);
+        Assert.InRange(Measure(1000), 0, 15 * Measure(100));
+
+        static long Measure(int count)
+        {
+            var (index, mentions) = Migrate(count);
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            index.Find(mentions);
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
+    /// <summary>Each table's rule writes to the next, and the last one's to the orders.</summary>
+    private static (SequenceIndex Index, HashSet<Mention> Mentions) Migrate(int count)
+    {
+        SequenceIndex index = new(s_schema.Sequences!, []);
+        HashSet<Mention> mentions = [];
+        for (var i = 1; i <= count; i++)
+        {
+            var sql =
+                $"create rule r as on insert to t{i} do insert into {(i < count ? $"t{i + 1}" : "orders")} default values";
+            index = index.With(Assert.Single(TestSchema.Analyze(sql, s_schema).Details!.SchemaChanges));
+            mentions.UnionWith(
+                WriteScan.Read(Encoding.UTF8.GetBytes($"insert into t{i} values (1)"), default).Mentions
+            );
+        }
+
+        return (index, mentions);
     }
 
     private static SequenceSet FindAfter(string sql)

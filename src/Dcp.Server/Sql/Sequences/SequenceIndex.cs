@@ -10,6 +10,12 @@ namespace Dcp.Server.Sql;
 /// <param name="changes">The changes by the key of their target.</param>
 internal sealed class SequenceIndex(SequenceCatalog catalog, ImmutableDictionary<ulong, SequenceChange> changes)
 {
+    /// <summary>
+    /// More names are followed in one search instead of one each. The names of a whole migration lead to each other, so
+    /// separate searches would take quadratic time.
+    /// </summary>
+    private const int MaxSeparateSearches = 32;
+
     private static readonly SequenceChange s_newSequence = new([], [], DefaultSources: []);
 
     // Most objects of a migration are replaced before any client asks them. A race only loses cached results.
@@ -48,19 +54,25 @@ internal sealed class SequenceIndex(SequenceCatalog catalog, ImmutableDictionary
     internal SequenceSet? Find(HashSet<Mention> mentions)
     {
         var found = GetClosure(GetName(NameKey.EveryStatement));
+        List<ulong>? starts = mentions.Count > MaxSeparateSearches ? [] : null;
         foreach (var mention in mentions)
         {
             for (var use = NameUse.Call; use <= NameUse.Type; use++)
             {
-                if (mention.Kind != MentionKind.Read || use != NameUse.Write)
-                    found = SequenceSet.Union(found, GetClosure(NameKey.WithUse(mention.Key, use)));
+                if (mention.Kind == MentionKind.Read && use == NameUse.Write)
+                    continue;
+                var key = NameKey.WithUse(mention.Key, use);
+                if (starts is null)
+                    found = SequenceSet.Union(found, GetClosure(key));
+                else if (HasCode(key))
+                    starts.Add(key);
             }
 
             if (mention.Kind >= MentionKind.Defaulted)
                 found = SequenceSet.Union(found, FindOwnSequences(mention));
         }
 
-        return found;
+        return starts is null ? found : SequenceSet.Union(found, ComputeClosure(starts));
     }
 
     private static ulong GetName(ulong key) => NameKey.WithUse(key, NameUse.Call);
@@ -99,12 +111,14 @@ internal sealed class SequenceIndex(SequenceCatalog catalog, ImmutableDictionary
 
     /// <summary>The sequences that the code behind a name may advance, without the name's own defaults.</summary>
     private SequenceSet? GetClosure(ulong key) =>
-        catalog.HasCode(key) || changes.ContainsKey(GetName(key)) ? Closures.GetOrAdd(key, ComputeClosure) : null;
+        HasCode(key) ? Closures.GetOrAdd(key, static (start, index) => index.ComputeClosure([start]), this) : null;
 
-    private SequenceSet? ComputeClosure(ulong start)
+    private bool HasCode(ulong key) => catalog.HasCode(key) || changes.ContainsKey(GetName(key));
+
+    private SequenceSet? ComputeClosure(List<ulong> starts)
     {
         SequenceSet? found = null;
-        HashSet<SequenceNode> seen = [new(start, UsesDefaults: false)];
+        HashSet<SequenceNode> seen = [.. starts.Select(start => new SequenceNode(start, UsesDefaults: false))];
         for (Stack<SequenceNode> open = new(seen); open.TryPop(out var node); )
         {
             var change = changes.GetValueOrDefault(GetName(node.Key));
