@@ -238,7 +238,7 @@ internal sealed partial class Pool
         var now = Reactors[0].Clock.GetTimestamp();
         foreach (var decision in WithLock(scheduler => scheduler.OnHeartbeat(now, ClientCount > 0)))
             Execute(decision);
-        Constraints.OnHeartbeat();
+        Constraints.ApplyLimits();
         UpdateAutoSize();
         Grow();
     }

@@ -150,6 +150,7 @@ internal sealed class DatabaseRegistry
             pool.Settings = GetSettings(pool.Database, pool.User);
             if (!IsManagedByCluster(pool.ClusterShare, wasShared: true, GetClusterShare(pool)))
                 pool.ClusterShare.Max = GetClusterShare(pool).Guaranteed;
+            pool.Constraints.ApplyLimits();
             pool.Grow();
         }
 

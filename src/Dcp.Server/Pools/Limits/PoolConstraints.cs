@@ -59,6 +59,9 @@ internal sealed class PoolConstraints(Pool pool)
     /// <summary>The dispatcher's version when it last let a returning server stay. Under the pool's lock.</summary>
     private int _keptAtVersion;
 
+    /// <summary>The last heartbeat or reload found no shared limit, so transactions need not look at them.</summary>
+    private volatile bool _isUnlimited;
+
     internal Pool Pool => pool;
 
     /// <summary>The number of servers allowed beyond the pool's size (pinned_overflow). On the first reactor.</summary>
@@ -140,7 +143,7 @@ internal sealed class PoolConstraints(Pool pool)
     }
 
     public CloseReason? TryYield(PooledServer server, bool hasWaiters, long now) =>
-        IsContended || IsAnyLimitExceeded ? Offer(server, hasWaiters, now) : null;
+        !_isUnlimited && (IsContended || IsAnyLimitExceeded) ? Offer(server, hasWaiters, now) : null;
 
     public PooledServer CreateServer(int reactorIndex, Waiter? client) =>
         client is not null
@@ -175,12 +178,19 @@ internal sealed class PoolConstraints(Pool pool)
     }
 
     /// <summary>Reports the pool's pins, and closes its idle servers above a lowered limit.</summary>
-    internal void OnHeartbeat()
+    internal void ApplyLimits()
     {
+        if (DatabaseLimit.Max == 0 && UserLimit.Max == 0 && HostLimit is null)
+        {
+            _isUnlimited = true;
+            return;
+        }
+
         var retainedCount = pool.WithLock(static scheduler =>
             scheduler.Servers.Count(server => server is { Kind: ServerKind.Shared, IsRetained: true })
         );
         Dispatcher.SetRetainedCount(this, retainedCount);
+        _isUnlimited = false;
         if (IsAnyLimitExceeded)
             OfferIdleServers();
     }
