@@ -11,8 +11,8 @@ namespace Dcp.Server.Sql;
 internal sealed class SequenceIndex(SequenceCatalog catalog, ImmutableDictionary<ulong, SequenceChange> changes)
 {
     /// <summary>
-    /// More names are followed in one search instead of one each. The names of a whole migration lead to each other, so
-    /// separate searches would take quadratic time.
+    /// More uses of code are followed in one search instead of one each. The names of a whole migration lead to each
+    /// other, so separate searches would take quadratic time.
     /// </summary>
     private const int MaxSeparateSearches = 32;
 
@@ -25,6 +25,11 @@ internal sealed class SequenceIndex(SequenceCatalog catalog, ImmutableDictionary
 
     /// <inheritdoc cref="SequenceCatalog.HasDeferredTriggers"/>
     internal bool HasDeferredTriggers { get; private init; } = catalog.HasDeferredTriggers;
+
+    /// <summary>
+    /// The index without changes that this one extends; null if this is that index. Each change only adds ways.
+    /// </summary>
+    internal SequenceIndex? Origin { get; private init; }
 
     /// <summary>This index together with a change that the catalog does not have yet.</summary>
     internal SequenceIndex With(SchemaChange schemaChange)
@@ -44,7 +49,11 @@ internal sealed class SequenceIndex(SequenceCatalog catalog, ImmutableDictionary
 
         return merged == changes && !change.MayDefer
             ? this
-            : new(catalog, merged) { HasDeferredTriggers = HasDeferredTriggers || change.MayDefer };
+            : new(catalog, merged)
+            {
+                HasDeferredTriggers = HasDeferredTriggers || change.MayDefer,
+                Origin = Origin ?? this,
+            };
 
         void Add(ulong key, SequenceChange added) =>
             merged = merged.SetItem(GetName(key), merged.GetValueOrDefault(GetName(key))?.Merge(added) ?? added);
@@ -54,25 +63,23 @@ internal sealed class SequenceIndex(SequenceCatalog catalog, ImmutableDictionary
     internal SequenceSet? Find(HashSet<Mention> mentions)
     {
         var found = GetClosure(GetName(NameKey.EveryStatement));
-        List<ulong>? starts = mentions.Count > MaxSeparateSearches ? [] : null;
+        List<ulong> starts = [];
         foreach (var mention in mentions)
         {
             for (var use = NameUse.Call; use <= NameUse.Type; use++)
             {
-                if (mention.Kind == MentionKind.Read && use == NameUse.Write)
-                    continue;
                 var key = NameKey.WithUse(mention.Key, use);
-                if (starts is null)
-                    found = SequenceSet.Union(found, GetClosure(key));
-                else if (HasCode(key))
+                if ((mention.Kind != MentionKind.Read || use != NameUse.Write) && HasCode(key))
                     starts.Add(key);
             }
 
             if (mention.Kind >= MentionKind.Defaulted)
-                found = SequenceSet.Union(found, FindOwnSequences(mention));
+                found = SequenceSet.Union(found, FindOwnSequences(mention))?.LimitNames();
         }
 
-        return starts is null ? found : SequenceSet.Union(found, ComputeClosure(starts));
+        return starts.Count > MaxSeparateSearches
+            ? SequenceSet.Union(found, ComputeClosure(starts))
+            : starts.Select(GetClosure).Aggregate(found, SequenceSet.Union);
     }
 
     private static ulong GetName(ulong key) => NameKey.WithUse(key, NameUse.Call);

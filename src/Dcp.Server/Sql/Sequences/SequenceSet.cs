@@ -34,6 +34,9 @@ internal sealed record SequenceSet(uint[] Oids, bool IsOpen = false, bool MayCal
         || NewerThan?.HasSequence(oid) == false
         || Array.Exists(Named, relation => relation.Candidates.MayContain(oid));
 
+    /// <summary>Replaces more names than one query can resolve by all sequences.</summary>
+    internal SequenceSet LimitNames() => Named.Length > MaxCount ? this with { IsOpen = true, Named = [] } : this;
+
     /// <summary>Replaces these names by the sequences of all relations that they may mean.</summary>
     internal SequenceSet Widen(Func<NamedRelation, bool> matches) =>
         Named
