@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Invocation;
 using Dcp.Cli.Commands;
 using Dcp.Cli.Manual;
 using Dcp.Server.Config;
@@ -42,11 +41,7 @@ internal static class CommandLine
     private static async Task<int> InvokeAsync(RootCommand root, string[] args, bool isPgBouncer)
     {
         var parsed = root.Parse(args is ["help", .. var helpArgs] ? [.. helpArgs, "--help"] : args);
-        if (
-            UsageErrors.FindMistypedOption(parsed) is not null
-            || (!isPgBouncer && UsageErrors.FindHostAfterHelp(parsed) is not null)
-            || (parsed.Action is ParseErrorAction && !UsageErrors.ShouldShowHelp(parsed))
-        )
+        if (UsageErrors.Exist(parsed, isPgBouncer))
         {
             await Console.Error.WriteAsync(UsageErrors.Describe(parsed));
             return ExitCode.BadUsage;

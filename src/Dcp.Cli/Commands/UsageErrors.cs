@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using System.Text.RegularExpressions;
 using Dcp.Server.Config;
@@ -13,6 +14,11 @@ namespace Dcp.Cli.Commands;
 /// </summary>
 internal static partial class UsageErrors
 {
+    /// <param name="isPgBouncer">PgBouncer's command line has its own rules: <c>-h</c> ignores what follows.</param>
+    internal static bool Exist(ParseResult parsed, bool isPgBouncer = false) =>
+        (!isPgBouncer && (FindMistypedOption(parsed) ?? FindHostAfterHelp(parsed)) is not null)
+        || (parsed.Action is ParseErrorAction && !ShouldShowHelp(parsed));
+
     /// <summary>
     /// Returns true if the command line only lacks a subcommand (<c>dcp</c>, <c>dcp workload</c>).
     /// </summary>
@@ -23,18 +29,18 @@ internal static partial class UsageErrors
         );
 
     /// <summary>
-    /// A word in the place of a file that looks like an option; null if there is none. A file with such a name has to
-    /// follow <c>--</c>.
+    /// An argument that looks like an option; null if there is none. A file with such a name has to follow <c>--</c>.
+    /// <c>lab exec</c> and the internal commands pass their words on.
     /// </summary>
     internal static string? FindMistypedOption(ParseResult parsed) =>
-        parsed.Tokens.Any(token => token.Type == TokenType.DoubleDash)
+        parsed.CommandResult.Command is { Hidden: true } or { Name: "exec" }
+        || parsed.Tokens.Any(token => token.Type == TokenType.DoubleDash)
             ? null
             : parsed
                 .CommandResult.Children.OfType<ArgumentResult>()
-                .Where(result => result.Argument.Name is "file" or "FILE")
                 .SelectMany(result => result.Tokens)
                 .Select(token => token.Value)
-                .FirstOrDefault(value => value is ['-', _, ..]);
+                .FirstOrDefault(value => value is ['-', var second, ..] && !char.IsAsciiDigit(second));
 
     /// <summary>
     /// The word after <c>-h</c>, or null. Users of psql mean a host, and the help's exit code would tell their scripts
@@ -43,9 +49,17 @@ internal static partial class UsageErrors
     internal static string? FindHostAfterHelp(ParseResult parsed) =>
         parsed
             .Tokens.Zip(parsed.Tokens.Skip(1))
-            .Where(pair => pair is ({ Type: TokenType.Option, Value: "-h" }, { Type: TokenType.Argument }))
-            .Select(pair => pair.Second.Value)
-            .FirstOrDefault();
+            .Where(pair => pair.First is { Type: TokenType.Option, Value: "-h" })
+            .Select(pair =>
+                pair.Second switch
+                {
+                    { Type: TokenType.Argument } => pair.Second.Value,
+                    // The parser reads -hdb as -h -d b.
+                    { Type: TokenType.Option, Value.Length: 2 } => "HOST",
+                    _ => null,
+                }
+            )
+            .FirstOrDefault(host => host is not null);
 
     internal static string Describe(ParseResult parsed)
     {
@@ -55,13 +69,23 @@ internal static partial class UsageErrors
             FindHostAfterHelp(parsed) is { } host
                 ? [$"-h prints the help, and takes no host{FormatHostForm(command, host)}"]
             : (FindMistypedOption(parsed) ?? unmatched) is { } unrecognized
-                ? [$"unrecognized argument '{unrecognized}'{FormatSuggestion(command, unrecognized)}"]
+                ? [$"unrecognized argument '{unrecognized}'{FormatAdvice(command, unrecognized)}"]
             : parsed.Errors.Select(error => Simplify(error.Message)).Distinct();
         return $"{string.Concat(lines.Select(line => $"dcp: {ConnectionStrings.HidePasswords(line)}\n"))}See '{GetCommandName(parsed)} --help'.\n";
     }
 
+    private static bool IsConsoleArgument(Argument argument) =>
+        argument.Name.StartsWith("CONNINFO", StringComparison.Ordinal);
+
+    /// <summary>Users of psql, pg_isready and pgbench type these options from habit.</summary>
+    private static string FormatAdvice(Command command, string word) =>
+        word.Split('=')[0] is "--host" or "--port" or "--username" or "--dbname" or ['-', 'p' or 'U' or 'd', ..]
+        && FormatHostForm(command, "HOST") is { Length: > 0 } form
+            ? form
+            : FormatSuggestion(command, word);
+
     private static string FormatHostForm(Command command, string host) =>
-        command.Arguments.Any(argument => argument.Name.StartsWith("CONNINFO", StringComparison.Ordinal))
+        command.Arguments.Any(IsConsoleArgument)
             ? $"; use a connection string, as in: dcp {command.Name} 'host={host} port=6432 user=USER'"
         : command.Options.Any(option => option.Name == "--uri")
             ? $"; use --uri postgresql://{host}:5432/DATABASE?user=USER"

@@ -5,6 +5,9 @@ namespace Dcp.Tests.Hosting;
 
 public sealed class UsageErrorsTests
 {
+    /// <summary>Released options with the same letter. Each does its job, and says what it did.</summary>
+    private static readonly string[] s_ownMeanings = ["serve -d app", "lab drill --port=6432"];
+
     [Theory]
     [InlineData("sevre dcp.ini", "dcp: unrecognized argument 'sevre'; did you mean \"serve\"?\nSee 'dcp --help'.\n")]
     [InlineData(
@@ -51,6 +54,56 @@ public sealed class UsageErrorsTests
         Assert.Contains(expected, UsageErrors.Describe(parsed), StringComparison.Ordinal);
     }
 
+    /// <summary>No verb may take an option of psql, pg_isready or pgbench for something else, and succeed.</summary>
+    [Theory]
+    [InlineData("-h db")]
+    [InlineData("-hdb")]
+    [InlineData("--host db")]
+    [InlineData("--host=db")]
+    [InlineData("-p 6432")]
+    [InlineData("-p6432")]
+    [InlineData("--port=6432")]
+    [InlineData("-U admin")]
+    [InlineData("--username=admin")]
+    [InlineData("-d app")]
+    [InlineData("--dbname=app")]
+    [InlineData("-W")]
+    [InlineData("-X")]
+    [InlineData("-At")]
+    [InlineData("-t 3")]
+    [InlineData("-f script.sql")]
+    [InlineData("-V")]
+    [InlineData("-j 2")]
+    [InlineData("-T 30")]
+    [InlineData("-M prepared")]
+    [InlineData("-S")]
+    [InlineData("-i")]
+    [InlineData("-s 10")]
+    [InlineData("-n")]
+    [InlineData("-r")]
+    public void Options_of_PostgreSQL_s_programs_are_usage_errors(string options)
+    {
+        var root = DcpCommand.Create(ToolCommands.Create());
+
+        var accepted =
+            from line in ListCommandLines(root, "")
+            where !UsageErrors.Exist(root.Parse($"{line} {options}"))
+            select $"{line} {options}";
+
+        Assert.Empty(accepted.Except(s_ownMeanings));
+    }
+
+    [Theory]
+    [InlineData("admin -p 6432 PAUSE app", "'-p'; use a connection string, as in: dcp admin 'host=HOST port=6432")]
+    [InlineData("problems --username=admin", "'--username=admin'; use a connection string")]
+    [InlineData("workload init flights -U app", "'-U'; use --uri postgresql://HOST")]
+    public void A_connection_option_shows_the_right_form(string line, string expected) =>
+        Assert.Contains(
+            expected,
+            UsageErrors.Describe(DcpCommand.Create(ToolCommands.Create()).Parse(line)),
+            StringComparison.Ordinal
+        );
+
     [Theory]
     [InlineData("-h")]
     [InlineData("-h serve")]
@@ -73,4 +126,19 @@ public sealed class UsageErrorsTests
                 DcpCommand.Create(ToolCommands.Create()).Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
             )
         );
+
+    /// <summary>Each visible verb with a value for its arguments. <c>lab exec</c> passes its options on.</summary>
+    private static IEnumerable<string> ListCommandLines(System.CommandLine.Command parent, string prefix) =>
+        from command in parent.Subcommands
+        where !command.Hidden && command.Name != "exec"
+        let name = $"{prefix}{command.Name}"
+        let words = command.Arguments.Where(argument => argument.Arity.MinimumNumberOfValues > 0).Select(GetExample)
+        from line in command.Subcommands.Count > 0
+            ? ListCommandLines(command, $"{name} ")
+            : [string.Join(' ', words.Prepend(name))]
+        select line;
+
+    private static string GetExample(System.CommandLine.Argument argument) =>
+        argument.GetCompletions(System.CommandLine.Completions.CompletionContext.Empty).FirstOrDefault()?.Label
+        ?? "word";
 }
