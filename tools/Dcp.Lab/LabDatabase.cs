@@ -94,6 +94,10 @@ internal sealed class LabDatabase(LabDirectory lab, LabInfo info)
     /// <summary>Ends the primary's processes without a checkpoint, and starts it with crash recovery.</summary>
     internal Task CrashAsync() => RunDatabaseScriptAsync(Primary, ["restart", "immediate"], CancellationToken.None);
 
+    internal Task StopPrimaryAsync() => RunDatabaseScriptAsync(Primary, ["stop"], CancellationToken.None);
+
+    internal Task StartPrimaryAsync() => RunDatabaseScriptAsync(Primary, ["start"], CancellationToken.None);
+
     /// <summary>Cuts the primary's power, and promotes the standby at once.</summary>
     internal async Task FailOverAsync()
     {
@@ -110,9 +114,10 @@ internal sealed class LabDatabase(LabDirectory lab, LabInfo info)
         );
 
     /// <summary>Makes pg_hba.conf reject exactly these nodes. Their open connections stay.</summary>
-    internal async Task SetRejectedAsync(IReadOnlyList<LabHost> nodes)
+    /// <param name="onlyHost">The database host that rejects them; null for all.</param>
+    internal async Task SetRejectedAsync(IReadOnlyList<LabHost> nodes, LabHost? onlyHost = null)
     {
-        foreach (var host in Hosts)
+        foreach (var host in onlyHost is null ? Hosts : [onlyHost])
         {
             var path = $"{GetDataDirectory(host)}/pg_hba.conf";
             var otherRules = (await File.ReadAllLinesAsync(path)).Where(line =>

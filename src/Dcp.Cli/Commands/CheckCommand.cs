@@ -106,10 +106,12 @@ internal static class CheckCommand
                 .. StartChecks.Run(config, path),
                 .. KeepAliveCheck.Check(config, path),
                 .. HostRoleCheck.Check(config),
+                .. ServerLifetimeCheck.Check(config),
                 .. queriesDatabases
                     ? await DatabaseChecks.RunAsync(config, path)
                     : ConnectionLimitCheck.Estimate(config),
                 .. CheckCluster(config),
+                .. await DeploymentChecks.RunAsync(config),
             ];
 
         // A problem that would not prevent a start is still an error here.

@@ -66,12 +66,26 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
                 }
             }
 
+            // The report tells readers that the problems are there, so they come first.
+            if (nodeReport is { ListsProblems: true })
+                await ReportProblemsAsync(nodeReport.Problems, force).ConfigureAwait(false);
             await ReportChangesAsync(file, force, nodeReport).ConfigureAwait(false);
         }
         catch (Exception e) when (e is ClusterException or IOException or UnauthorizedAccessException)
         {
             record.LastReport = "";
         }
+    }
+
+    /// <summary>A summary may count the seconds, so a new text alone waits for the next complete report.</summary>
+    private async Task ReportProblemsAsync(IReadOnlyList<NodeProblem> problems, bool force)
+    {
+        var subjects = ProblemAttribute.Format(problems.Select(problem => problem with { Summary = "", Remedy = "" }));
+        if (!force && record.LastProblems == subjects)
+            return;
+        await UpdateAttributeAsync(ProblemAttribute.Name, "-U", ProblemAttribute.Format(problems), "--private")
+            .ConfigureAwait(false);
+        record.LastProblems = subjects;
     }
 
     private async Task ReportChangesAsync(PoolerFile file, bool force, NodeReport? nodeReport)
@@ -115,7 +129,8 @@ internal sealed class HostReporter(PoolerRecord record, TimeProvider clock)
                     LinkDelay
                 )
                 .ConfigureAwait(false);
-        await SetAttributeAsync(ResourceNames.AdmissionAttribute, ToValue(report.Rejection is null), AdmissionDelay)
+        var isAdmitted = report is { Rejection: null, PrimaryLoss: null };
+        await SetAttributeAsync(ResourceNames.AdmissionAttribute, ToValue(isAdmitted), AdmissionDelay)
             .ConfigureAwait(false);
     }
 

@@ -1,8 +1,10 @@
+using Dcp.Cluster.Config;
 using Dcp.Cluster.Distribution;
 using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Processes;
 using Dcp.Cluster.Provisioning;
 using Dcp.Server.Config;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Cluster.Agents;
 
@@ -19,7 +21,10 @@ internal static class MemberReport
             IsConfigBehind = HelperProcess.IsConfigBehind,
             Version = ConfigStore.Default.Installed.Version,
             Rejection = servedConfig?.Rejection,
+            PrimaryLoss = servedConfig?.PrimaryLoss,
+            Problems = [.. ListUnservedVips(file.Config), .. servedConfig?.ListProblems(file.Config) ?? []],
             KnowsServiceRules = true,
+            ListsProblems = true,
         };
         if (file.Config is not { } config)
             return report;
@@ -29,7 +34,7 @@ internal static class MemberReport
             {
                 NamesNeedingReload = [.. servedConfig?.ListNeedingReload(config) ?? []],
                 NamesNeedingRestart = [.. servedConfig?.ListNeedingRestart(config) ?? []],
-                FailedListeners = [.. servedConfig?.ListFailedListeners(config) ?? []],
+                LacksClientPort = servedConfig?.LacksClientPort(config) ?? false,
                 RunsAsRoot = RunsAsRoot(config, supervisorPid),
             };
 
@@ -44,6 +49,15 @@ internal static class MemberReport
 
         return report;
     }
+
+    private static IEnumerable<NodeProblem> ListUnservedVips(DcpConfig? config) =>
+        from vip in config is null ? [] : DeploymentChecks.ListUnservedVips(config)
+        select NodeProblem.CreateCritical(
+            ProblemKind.Listen,
+            $"{vip}",
+            $"nothing listens on the VIP {vip}.",
+            $"Set listen_addr = *, then on that node: {ConfigDiagnosis.RestartCommand}"
+        );
 
     /// <summary>
     /// With the user setting, dcp gives up root by itself, but has no access to Corosync until its account is set up

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Dcp.Client;
+using Dcp.Cluster.Pacemaker;
 using Dcp.Server.Config;
 using Dcp.Server.Session;
 
@@ -33,7 +34,7 @@ internal sealed class PoolerEndPoint(string socketPath)
         );
 
     /// <summary>
-    /// Checks that dcp responds, and queries its loaded configuration, which older versions do not report.
+    /// Checks that dcp responds, and queries its loaded configuration and problems, which older versions do not report.
     /// </summary>
     internal async Task<(ServedConfig? Served, string? Problem)> MonitorAsync(TimeSpan timeout)
     {
@@ -54,6 +55,10 @@ internal sealed class PoolerEndPoint(string socketPath)
                 servedConfig = ServedConfig.From(
                     (await client.QueryAsync(ServedConfig.Query, cancellation).ConfigureAwait(false)).Rows
                 );
+                if (servedConfig is not { OffersProblems: true })
+                    return;
+                var problems = await client.QueryAsync("SHOW PROBLEMS", cancellation).ConfigureAwait(false);
+                servedConfig = servedConfig with { Problems = problems.RowsByColumn().ConvertAll(ToProblem) };
             }
             catch (ServerErrorException)
             {
@@ -61,6 +66,9 @@ internal sealed class PoolerEndPoint(string socketPath)
             }
         }
     }
+
+    private static NodeProblem ToProblem(Dictionary<string, string> row) =>
+        new(row["severity"], row["kind"], row["subject"], row["summary"], row["remedy"]);
 
     private async Task<string?> RunOnConsoleAsync(
         string applicationName,

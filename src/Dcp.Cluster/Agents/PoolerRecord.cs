@@ -13,6 +13,7 @@ internal sealed class PoolerRecord(string stateDirectory, string resourceName)
     private const string SocketExtension = "socket";
     private const string ReachabilityExtension = "database";
     private const string ReportExtension = "report";
+    private const string ProblemsExtension = "problems";
     private const string PortExtension = "port";
     private const string IncompleteExtension = "incomplete";
     private const string LinksExtension = "links";
@@ -54,6 +55,13 @@ internal sealed class PoolerRecord(string stateDirectory, string resourceName)
     {
         get => ReadValue(ReportExtension);
         set => WriteValue(ReportExtension, value!);
+    }
+
+    /// <summary>The last reported problems, without their texts.</summary>
+    internal string? LastProblems
+    {
+        get => ReadValue(ProblemsExtension);
+        set => WriteValue(ProblemsExtension, value!);
     }
 
     /// <summary>The time since <see cref="LastReport"/> was set. The clock may have been set back since.</summary>
@@ -105,6 +113,7 @@ internal sealed class PoolerRecord(string stateDirectory, string resourceName)
                 ReachabilityExtension,
                 UnresponsiveExtension,
                 ReportExtension,
+                ProblemsExtension,
                 PortExtension,
                 IncompleteExtension,
             }

@@ -1,8 +1,10 @@
 using System.Net;
 using Dcp.Cluster.Config;
 using Dcp.Cluster.Distribution;
+using Dcp.Cluster.Pacemaker;
 using Dcp.Server.Config;
 using Dcp.Server.Config.Schema;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Cluster.Agents;
 
@@ -26,6 +28,15 @@ internal sealed record ServedConfig(
     /// <summary>The database's error if it rejects this node; otherwise null.</summary>
     internal string? Rejection { get; init; }
 
+    /// <summary>The entry, the host and the error if this node alone has lost a primary; otherwise null.</summary>
+    internal string? PrimaryLoss { get; init; }
+
+    /// <summary>The monitor may query the problems. An older dcp would first wait for the database.</summary>
+    internal bool OffersProblems { get; init; }
+
+    /// <summary>The rows of SHOW PROBLEMS; null if they were not queried.</summary>
+    internal IReadOnlyList<NodeProblem>? Problems { get; init; }
+
     /// <summary>Null without rows, as outside a cluster.</summary>
     internal static ServedConfig? From(IReadOnlyList<string?[]> rows)
     {
@@ -40,6 +51,8 @@ internal sealed record ServedConfig(
                 FailedListeners = [.. GetDigests(ConfigFingerprint.ListenerKind).Keys.Order(StringComparer.Ordinal)],
                 DatabaseAddresses = [.. GetDigests(ConfigFingerprint.AddressKind).Keys.Select(IPEndPoint.Parse)],
                 Rejection = GetDigests(ConfigFingerprint.RejectionKind).Keys.FirstOrDefault(),
+                PrimaryLoss = GetDigests(ConfigFingerprint.PrimaryLossKind).Keys.FirstOrDefault(),
+                OffersProblems = GetDigests(ConfigFingerprint.ProblemsKind).Count > 0,
             };
 
         Dictionary<string, string> GetDigests(string kind) =>
@@ -66,12 +79,19 @@ internal sealed record ServedConfig(
             config?.SettingPositions.TryGetValue(setting, out var at) == true && localIncludes.Contains(at.File);
     }
 
-    /// <summary>Leaves out the listeners of VIPs, because only one node has such an address.</summary>
-    internal IEnumerable<string> ListFailedListeners(DcpConfig config) =>
-        FailedListeners.Where(name =>
-            !IPEndPoint.TryParse(name, out var endPoint)
-            || ClusterConfigReader.Read(config).Config?.Vips.Any(vip => vip.Address.Equals(endPoint.Address)) != true
-        );
+    /// <summary>
+    /// Leaves out the cluster's findings, which dcp has from the status itself, and the listeners of VIPs, because only
+    /// one node has such an address.
+    /// </summary>
+    /// <param name="config">The configuration on disk; null if it is invalid.</param>
+    internal IEnumerable<NodeProblem> ListProblems(DcpConfig? config) =>
+        from problem in Problems ?? FailedListeners.Select(NodeProblem.ForFailedListener)
+        where !problem.Is(ProblemKind.Cluster) && !(problem.Is(ProblemKind.Listen) && IsVip(problem.Subject, config))
+        select problem;
+
+    /// <summary>Clients of a VIP would find a port closed. The dashboard's port does not count.</summary>
+    internal bool LacksClientPort(DcpConfig config) =>
+        FailedListeners.Any(name => IPEndPoint.TryParse(name, out _) && !IsVip(name, config));
 
     /// <summary>The files and settings that a reload would change.</summary>
     internal IEnumerable<string> ListNeedingReload(DcpConfig config) =>
@@ -80,6 +100,11 @@ internal sealed record ServedConfig(
 
     internal IEnumerable<string> ListNeedingRestart(DcpConfig config) =>
         FindChangedSettings(config).Where(name => SettingsTable.Find(name) is { IsChangeable: false });
+
+    private static bool IsVip(string listener, DcpConfig? config) =>
+        config is not null
+        && IPEndPoint.TryParse(listener, out var endPoint)
+        && ClusterConfigReader.Read(config).Config?.Vips.Any(vip => vip.Address.Equals(endPoint.Address)) == true;
 
     private IEnumerable<string> FindChangedSettings(DcpConfig config) =>
         FindDifferences(SettingDigests, ConfigFingerprint.DigestSettings(config));

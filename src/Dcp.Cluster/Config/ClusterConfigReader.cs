@@ -241,20 +241,8 @@ internal sealed class ClusterConfigReader
             AddError($"a cluster needs 2 to {MaxNodes} nodes ('node NAME = ADDRESS'), not {_nodes.Count}");
         if (_nodes.Select(node => node.Addresses.Count).Distinct().Count() > 1)
             AddError("all nodes must have the same number of addresses");
-        foreach (var vip in _vips)
-        {
-            if (_nodes.Any(node => node.Addresses.Contains(vip.Address)))
-                AddError($"vip {vip.Address} is the address of a node");
-            var isInNodeNetwork = _nodes.All(node =>
-                node.Addresses.Any(address => Networks.IsInNetwork(vip.Address, address, vip.PrefixLength))
-            );
-            if (!isInNodeNetwork && vip.Interface is null)
-                AddError(
-                    $"vip {vip.Address}/{vip.PrefixLength}: not every node has an address in this subnet; if that is "
-                        + "intended, add the interface name after the address"
-                );
-        }
-
+        foreach (var vip in _vips.Where(vip => _nodes.Any(node => node.Addresses.Contains(vip.Address))))
+            AddError($"vip {vip.Address} is the address of a node");
         if (_vips.Count == 0 && !_areVipsDisabled)
             AddError(
                 "[cluster] has no vip; add 'vip = ADDRESS/PREFIX', or 'vip = none' if something else moves the "

@@ -41,7 +41,7 @@ internal static partial class ConfigDiff
     private static IEnumerable<string> DescribeFile(string before, string after)
     {
         if (after.Contains("-----BEGIN ", StringComparison.Ordinal))
-            return CertificateExpiry.FindEarliestExpiry(after) is { } expiry
+            return CertificateExpiry.Find("", after)?.NotAfter is { } expiry
                 ? [$"certificate valid until {expiry:yyyy-MM-dd}"]
                 : [];
         var (oldLines, newLines) = (ReadLines(before), ReadLines(after));

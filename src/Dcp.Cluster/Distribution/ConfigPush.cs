@@ -1,4 +1,5 @@
 using Dcp.Cluster.Agents;
+using Dcp.Cluster.Config;
 using Dcp.Server.Config;
 using Dcp.Server.Config.Schema;
 
@@ -91,6 +92,10 @@ internal sealed class ConfigPush(IClusterNode node, Action<string> print, bool f
             );
         if (!set.Files.ContainsKey(ConfigSet.MainFile))
             throw new ClusterInputException($"{directory.MainFile} is a symbolic link, so the nodes do not share it");
+
+        // Each node's trial finds the files that its account cannot read.
+        foreach (var warning in DeploymentChecks.Run(file.Config!, node.Clock.GetUtcNow()))
+            print(warning.ToString());
 
         // The operator may not know that another push has replaced the edit that this one was meant for.
         var installed = node.Store.Installed;

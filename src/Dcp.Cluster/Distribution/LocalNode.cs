@@ -89,8 +89,9 @@ internal sealed class LocalNode : IClusterNode
             file => ConfigFingerprint.Digest(file.Value)
         );
         IReadOnlyList<ClusterFinding> findings = [];
+        IEnumerable<ClusterFinding> nodeProblems = [];
         await Polling.UntilAsync(HaveReportedAsync, s_reportTimeout).ConfigureAwait(false);
-        return findings;
+        return [.. nodeProblems, .. findings];
 
         async Task<bool> HaveReportedAsync()
         {
@@ -103,6 +104,7 @@ internal sealed class LocalNode : IClusterNode
                 .SelectMany(node => node.Report?.Digests ?? [])
                 .All(entry => digests.GetValueOrDefault(entry.Name, entry.Digest) == entry.Digest);
             findings = isCurrent ? [.. ConfigDiagnosis.Analyze(view)] : [];
+            nodeProblems = isCurrent ? ClusterDiagnosis.ListNodeProblems(view) : [];
             return isCurrent
                 && findings.All(finding =>
                     finding.Command.EndsWith(ConfigDiagnosis.RestartCommand, StringComparison.Ordinal)

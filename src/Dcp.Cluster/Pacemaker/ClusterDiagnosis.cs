@@ -61,12 +61,22 @@ internal sealed class ClusterDiagnosis
         diagnosis.CheckNewNodes(wanted.Nodes);
         diagnosis.CheckVips();
         diagnosis.CheckPoolers();
+        diagnosis._findings.AddRange(ListNodeProblems(view));
         diagnosis.CheckFencing();
+        diagnosis.CheckCorosyncLinks(wanted.NodeNamesById);
         diagnosis._findings.AddRange(ConfigDiagnosis.Analyze(view, wanted));
         diagnosis.CheckOtherResources();
         diagnosis.CheckMaintenanceMode();
         return diagnosis._findings;
     }
+
+    /// <summary>The problems of the running processes that keep clients from being served.</summary>
+    internal static IEnumerable<ClusterFinding> ListNodeProblems(ClusterView view) =>
+        from node in view.Nodes
+        where node.IsOnline && view.RunsPooler(node.Name)
+        from problem in node.Problems
+        where problem.FailsStatus
+        select problem.ToFinding(node.Name);
 
     private void AddFinding(string kind, string text, string command) =>
         _findings.Add(new ClusterFinding(text, command, kind));
@@ -226,6 +236,17 @@ internal sealed class ClusterDiagnosis
                         + $"stonith_admin --cleanup --history {node.Name}"
                 );
         }
+    }
+
+    private void CheckCorosyncLinks(IReadOnlyDictionary<int, string> nodeNamesById)
+    {
+        foreach (var (link, nodeId) in _quorum?.DeadLinks ?? [])
+            AddFinding(
+                ClusterFinding.Node,
+                $"Corosync's link {link} to {nodeNamesById.GetValueOrDefault(nodeId, $"node {nodeId}")} is down, so "
+                    + "the other link has no reserve",
+                "repair that network; corosync-cfgtool -s shows the links"
+            );
     }
 
     /// <summary>Reports problems of resources that an administrator has added.</summary>

@@ -52,7 +52,9 @@ internal sealed record ClusterView
 
     /// <summary>The node could take any VIP, and its clients would be served.</summary>
     internal bool CanServe(string node) =>
-        IsPoolerReady(node) && !NodeFault.List(Nodes.First(candidate => candidate.Name == node)).Any();
+        IsPoolerReady(node)
+        && Nodes.First(candidate => candidate.Name == node) is { Pause: null } found
+        && !NodeFault.List(found).Any();
 
     /// <summary>The node's dcp is running, and has its users and its port.</summary>
     internal bool IsPoolerReady(string node) =>
@@ -152,6 +154,7 @@ internal sealed record ClusterView
             ],
             IsStarting = GetFlag(node, "pending"),
             IsStandby = GetFlag(node, "standby"),
+            IsInMaintenance = GetFlag(node, "maintenance"),
         };
 
         string? GetNodeAttribute(string attribute) =>

@@ -1,6 +1,7 @@
 using Dcp.Cluster.Agents;
 using Dcp.Cluster.Distribution;
 using Dcp.Cluster.Provisioning;
+using Dcp.Server.Telemetry;
 
 namespace Dcp.Cluster.Pacemaker;
 
@@ -60,11 +61,6 @@ internal static class ConfigDiagnosis
                 $"dcp's configuration on {name} is invalid: dcp keeps running, but would fail to restart",
                 $"on {name}: {CheckCommand}"
             );
-        if (report.FailedListeners.Count > 0)
-            yield return CreateFinding(
-                $"dcp on {name} cannot listen on {string.Join(", ", report.FailedListeners)}",
-                $"on {name}: dcp admin --config {ClusterBundle.PoolerConfigPath} SHOW PROBLEMS"
-            );
         if (isBehind)
             yield return CreateFinding(
                 $"{name} has not received the cluster's configuration, and serves an older one",
@@ -75,7 +71,7 @@ internal static class ConfigDiagnosis
                 $"no user can log in on {name}",
                 $"add the users to auth_file on any node, then there: {PushCommand}"
             );
-        else if (node.PortAttribute == "0" && report.FailedListeners.Count == 0)
+        else if (node.PortAttribute == "0" && !node.Problems.Any(problem => problem.Is(ProblemKind.Listen)))
             yield return CreateFinding($"dcp on {name} is not ready to serve clients", $"on {name}: {CheckCommand}");
         if (report.NamesNeedingReload.Count > 0)
             yield return CreateFinding(

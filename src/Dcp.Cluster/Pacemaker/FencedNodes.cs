@@ -11,10 +11,16 @@ internal static class FencedNodes
         await ClusterView.FindAsync(cancellation).ConfigureAwait(false) is { } view ? From(view) : [];
 
     /// <summary>
-    /// A lost host is "unclean" until fencing has succeeded. Without fencing or quorum, none ever counts as off.
+    /// A lost host is "unclean" until fencing has succeeded. Without fencing or quorum, none ever counts as off. In
+    /// maintenance mode, a host leaves cleanly although its dcp keeps running.
     /// </summary>
     internal static IReadOnlyCollection<string> From(ClusterView view) =>
-        view is { IsFencingEnabled: true, HasQuorum: true }
-            ? [.. view.Nodes.Where(node => node is { IsOnline: false, IsUnclean: false }).Select(node => node.Name)]
+        view is { IsFencingEnabled: true, HasQuorum: true, IsInMaintenance: false }
+            ?
+            [
+                .. from node in view.Nodes
+                where node is { IsOnline: false, IsUnclean: false, IsInMaintenance: false }
+                select node.Name,
+            ]
             : [];
 }

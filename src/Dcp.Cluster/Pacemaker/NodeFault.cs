@@ -9,8 +9,9 @@ internal sealed record NodeFault(string Kind, string Text, string Remedy)
     private const string NoLink = "no_link";
     private const string Unreachable = "database_unreachable";
     private const string Rejected = "rejected";
+    private const string PrimaryLost = "primary_lost";
 
-    internal static IReadOnlyList<string> Kinds { get; } = [NoLink, Unreachable, Rejected];
+    internal static IReadOnlyList<string> Kinds { get; } = [NoLink, Unreachable, Rejected, PrimaryLost];
 
     /// <param name="link">The only <see cref="Vip.Link"/> that matters; null for all.</param>
     internal static IEnumerable<NodeFault> List(NodeView node, string? link = null)
@@ -33,10 +34,16 @@ internal sealed record NodeFault(string Kind, string Text, string Remedy)
                 $"the database rejects {node.Name} ({error})",
                 $"admit {node.Name} in pg_hba.conf and reload the database, or renew the node's certificate"
             );
+        else if (node.Report?.PrimaryLoss is { } loss)
+            yield return new(
+                PrimaryLost,
+                $"only {node.Name} has lost a primary ({loss})",
+                $"check the network from {node.Name} to that host, and the host's pg_hba.conf"
+            );
         else if (node.IsRejected)
             yield return new(
                 Rejected,
-                $"the database rejected {node.Name} until a moment ago",
+                $"{node.Name} could not use the database until a moment ago",
                 "wait 10 s, then: dcp cluster status"
             );
     }

@@ -1,12 +1,11 @@
 using System.Globalization;
-using System.Net;
 using System.Text;
 using Dcp.Server.Config;
 
 namespace Dcp.Cluster.Pacemaker;
 
 /// <summary>
-/// The configuration that a node's running dcp serves, and its problems. This is a node attribute of words such as
+/// The configuration that a node's running dcp serves, and its faults. This is a node attribute of words such as
 /// <c>/etc/dcp/dcp.ini=3fa91c02</c>, <c>reload:pool_mode</c> and <c>no-users</c>. Unknown words are ignored.
 /// </summary>
 internal sealed record NodeReport
@@ -22,6 +21,8 @@ internal sealed record NodeReport
     private const string VersionPrefix = "version:";
     private const string DownLinkPrefix = "no-link:";
     private const string RejectionPrefix = "rejected:";
+    private const string PrimaryLossPrefix = "no-primary:";
+    private const string ProblemsWord = "lists-problems";
     private const string ServiceRulesWord = "service-rules";
     private const string NoUsersWord = "no-users";
     private const string BehindWord = "behind";
@@ -34,20 +35,26 @@ internal sealed record NodeReport
 
     internal IReadOnlyList<string> NamesNeedingRestart { get; init; } = [];
 
-    /// <summary>The addresses on which dcp should listen, but cannot.</summary>
-    internal IReadOnlyList<string> FailedListeners { get; init; } = [];
+    /// <summary>They are kept in <see cref="ProblemAttribute"/>. Older agents report only failed listeners.</summary>
+    internal IReadOnlyList<NodeProblem> Problems { get; init; } = [];
+
+    /// <summary>The installed dcp keeps <see cref="ProblemAttribute"/> current.</summary>
+    internal bool ListsProblems { get; init; }
 
     /// <summary>The number of the installed version; null if the agent is too old to report it.</summary>
     internal int? Version { get; init; }
 
-    /// <summary>Clients of a VIP would find a port closed. The dashboard's port does not count.</summary>
-    internal bool LacksClientPort => FailedListeners.Any(address => IPEndPoint.TryParse(address, out _));
+    /// <summary>Clients of a VIP would find a port closed. The dashboard's port does not count. Not stored.</summary>
+    internal bool LacksClientPort { get; init; }
 
     /// <summary>Each <see cref="Vip.Link"/> that has no carrier.</summary>
     internal IReadOnlyList<string> DownLinks { get; init; } = [];
 
     /// <summary>The database's error if it rejects this node; otherwise null.</summary>
     internal string? Rejection { get; init; }
+
+    /// <summary>The entry, the host and the error if this node alone has lost a primary; otherwise null.</summary>
+    internal string? PrimaryLoss { get; init; }
 
     /// <summary>The installed dcp can manage <see cref="ServiceRules"/>.</summary>
     internal bool KnowsServiceRules { get; init; }
@@ -74,7 +81,8 @@ internal sealed record NodeReport
             ],
             NamesNeedingReload = GetNames(ReloadPrefix),
             NamesNeedingRestart = GetNames(RestartPrefix),
-            FailedListeners = GetNames(ListenPrefix),
+            Problems = [.. GetNames(ListenPrefix).Select(NodeProblem.ForFailedListener)],
+            ListsProblems = words.Contains(ProblemsWord),
             Version = int.TryParse(
                 GetNames(VersionPrefix).FirstOrDefault(),
                 CultureInfo.InvariantCulture,
@@ -84,6 +92,7 @@ internal sealed record NodeReport
                 : null,
             DownLinks = GetNames(DownLinkPrefix),
             Rejection = GetNames(RejectionPrefix).FirstOrDefault(),
+            PrimaryLoss = GetNames(PrimaryLossPrefix).FirstOrDefault(),
             KnowsServiceRules = words.Contains(ServiceRulesWord),
             HasNoUsers = words.Contains(NoUsersWord),
             IsConfigBehind = words.Contains(BehindWord),
@@ -112,10 +121,11 @@ internal sealed record NodeReport
 
         words.AddRange(NamesNeedingReload.Take(MaxNames).Select(name => ReloadPrefix + Escape(name)));
         words.AddRange(NamesNeedingRestart.Take(MaxNames).Select(name => RestartPrefix + Escape(name)));
-        words.AddRange(FailedListeners.Take(MaxNames).Select(name => ListenPrefix + Escape(name)));
         words.AddRange(DownLinks.Select(link => DownLinkPrefix + Escape(link)));
         if (Rejection is not null)
             words.Add(RejectionPrefix + Escape(Rejection));
+        if (PrimaryLoss is not null)
+            words.Add(PrimaryLossPrefix + Escape(PrimaryLoss));
         (bool IsSet, string Word)[] flags =
         [
             (Version is not null, $"{VersionPrefix}{Version}"),
@@ -123,6 +133,7 @@ internal sealed record NodeReport
             (IsConfigBehind, BehindWord),
             (RunsAsRoot, RootWord),
             (KnowsServiceRules, ServiceRulesWord),
+            (ListsProblems, ProblemsWord),
         ];
         words.AddRange(flags.Where(flag => flag.IsSet).Select(flag => flag.Word));
         return words.Count == 0 ? "-" : string.Join(' ', words);

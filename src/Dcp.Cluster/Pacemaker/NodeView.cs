@@ -23,6 +23,11 @@ internal sealed record NodeView(string Name, bool IsOnline, bool IsUnclean, stri
     /// <summary>Null if its agent is too old to report this.</summary>
     internal NodeReport? Report { get; init; }
 
+    /// <summary>The problems of its dcp, which are out of date unless that is running.</summary>
+    internal IReadOnlyList<NodeProblem> Problems => Report?.Problems ?? [];
+
+    internal NodeProblem? Pause => Problems.FirstOrDefault(problem => problem.IsPause);
+
     /// <summary>The names of its attributes that are 0.</summary>
     internal string[] ZeroAttributes { get; init; } = [];
 
@@ -50,4 +55,7 @@ internal sealed record NodeView(string Name, bool IsOnline, bool IsUnclean, stri
     internal bool IsStarting { get; init; }
 
     internal bool IsStandby { get; init; }
+
+    /// <summary>An administrator has put this node alone into maintenance mode.</summary>
+    internal bool IsInMaintenance { get; init; }
 }

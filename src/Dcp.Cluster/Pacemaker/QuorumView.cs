@@ -4,7 +4,7 @@ using Dcp.Cluster.Processes;
 
 namespace Dcp.Cluster.Pacemaker;
 
-/// <summary>Corosync's votes, as this host counts them.</summary>
+/// <summary>Corosync's votes and links, as this host sees them.</summary>
 /// <param name="WaitsForAll">There is no quorum because this host has not seen all others since its start.</param>
 internal sealed partial record QuorumView(int Votes, int ExpectedVotes, int RequiredVotes, bool WaitsForAll)
 {
@@ -15,13 +15,21 @@ internal sealed partial record QuorumView(int Votes, int ExpectedVotes, int Requ
     /// <summary>The quorum device does not vote for this part of the cluster.</summary>
     internal bool LacksDeviceVote { get; init; }
 
+    /// <inheritdoc cref="Corosync.CorosyncLinks.FindDead"/>
+    internal IReadOnlyList<(int Link, int NodeId)> DeadLinks { get; init; } = [];
+
     /// <summary>Null if Corosync does not answer here.</summary>
     internal static async Task<QuorumView?> ReadAsync()
     {
         var result = await ExternalTool
             .RunAsync(["corosync-quorumtool", "-s"], ExternalTool.DefaultTimeout)
             .ConfigureAwait(false);
-        return Parse(result.Output);
+        return Parse(result.Output) is { } quorum
+            ? quorum with
+            {
+                DeadLinks = await Corosync.CorosyncLinks.FindDeadAsync().ConfigureAwait(false),
+            }
+            : null;
     }
 
     internal static QuorumView? Parse(string text)

@@ -24,7 +24,7 @@ internal static partial class ResourceNames
     /// <summary>Node attribute: the node's <see cref="NodeReport"/>.</summary>
     internal const string NodeReportAttribute = "dcp-served";
 
-    /// <summary>Node attribute: 0 while the database rejects the node.</summary>
+    /// <summary>Node attribute: 0 while the database rejects the node, or the node alone has lost a primary.</summary>
     internal const string AdmissionAttribute = "dcp-admitted";
 
     /// <summary>Node attribute: 0 while a <see cref="Vip.Link"/> has no carrier.</summary>

@@ -15,6 +15,8 @@ internal sealed record WantedState
     /// <summary>The nodes in Corosync's configuration, each of which has a vote.</summary>
     internal IReadOnlyList<string> Nodes { get; init; } = [];
 
+    internal IReadOnlyDictionary<int, string> NodeNamesById { get; init; } = new Dictionary<int, string>();
+
     /// <summary>The parts of this node's [cluster] that Pacemaker or Corosync does not have.</summary>
     internal IReadOnlyList<string> Unapplied { get; init; } = [];
 
@@ -31,10 +33,12 @@ internal sealed record WantedState
         // The agent reports a file that is invalid.
         var config = ConfigLoader.LoadCluster(ClusterBundle.PoolerConfigPath).Config;
         var cluster = config is null ? null : ClusterConfigReader.Read(config).Config;
+        var nodeIds = Corosync.NodeIds.Parse(corosyncConf);
         return new WantedState
         {
             Version = ConfigVersion.Parse(ClusterProperty.Find(cib, ConfigVersion.PropertyName)),
-            Nodes = [.. Corosync.NodeIds.Parse(corosyncConf).Keys],
+            Nodes = [.. nodeIds.Keys],
+            NodeNamesById = nodeIds.DistinctBy(node => node.Value).ToDictionary(node => node.Value, node => node.Key),
             Unapplied = cluster is null ? [] : ClusterDrift.Find(cluster, cib, corosyncConf),
             LacksFencingDelay = cluster is { QuorumDevice: null } && FenceRace.IsUnsettled(cluster.FenceDevices, cib),
             LacksServiceRules = ServiceRules.AreDue(cib, view),

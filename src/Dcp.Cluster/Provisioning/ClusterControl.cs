@@ -19,7 +19,9 @@ internal static class ClusterControl
 
     /// <exception cref="ClusterException">Pacemaker does not answer here.</exception>
     internal static async Task<ClusterView> GetViewAsync() =>
-        ClusterView.Parse(await ReadStatusXmlAsync().ConfigureAwait(false));
+        await ProblemAttribute
+            .AddToAsync(ClusterView.Parse(await ReadStatusXmlAsync().ConfigureAwait(false)))
+            .ConfigureAwait(false);
 
     internal static async Task<string> GetNodeNameAsync() =>
         (await ExternalTool.GetOutputAsync(["crm_node", "--name"]).ConfigureAwait(false)).Trim();
@@ -86,6 +88,7 @@ internal static class ClusterControl
                 .Select(resource => resource.Name.Split(':')[0] + (resource.HasFailed ? " (FAILED)" : ""));
             var reachability = node.ReachesDatabase switch
             {
+                true when node.Report is { Rejection: null, PrimaryLoss: not null } => "PRIMARY LOST",
                 true when node.IsRejected => "REJECTED BY THE DATABASE",
                 true => "database reachable",
                 false => "DATABASE UNREACHABLE",
@@ -96,7 +99,11 @@ internal static class ClusterControl
                 : node.IsOnline ? "online"
                 : "offline";
             var links = string.Concat(node.DownLinks.Select(link => $"NO LINK ({link}), "));
-            text.Append($"{node.Name}: {state}, {reachability}, {links}{string.Join(' ', nodeResources)}\n");
+            var problems = view.RunsPooler(node.Name) ? node.Problems : [];
+            var pause = problems.Any(problem => problem.IsPause) ? "PAUSED, " : "";
+            text.Append($"{node.Name}: {state}, {reachability}, {links}{pause}{string.Join(' ', nodeResources)}\n");
+            foreach (var problem in problems.Where(problem => !problem.FailsStatus))
+                text.Append($"  {problem.Severity} [{problem.Kind}] {problem.Summary} {problem.Remedy}\n");
         }
 
         return text.ToString();
@@ -168,6 +175,7 @@ internal static class ClusterControl
     /// <param name="link">The only <see cref="Vip.Link"/> that matters; null for all.</param>
     internal static string? FindFault(NodeView node, string? link = null) =>
         NodeFault.List(node, link).FirstOrDefault()?.Text
+        ?? node.Pause?.ToFinding(node.Name).Text
         ?? (node.PortAttribute == "0" ? $"dcp on {node.Name} is not ready to serve clients" : null);
 
     /// <summary>The reason why no address can move to this host now; null if one can.</summary>

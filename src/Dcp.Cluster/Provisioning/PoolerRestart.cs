@@ -1,4 +1,5 @@
 using Dcp.Cluster.Agents;
+using Dcp.Cluster.Distribution;
 using Dcp.Cluster.Pacemaker;
 using Dcp.Cluster.Processes;
 
@@ -33,6 +34,14 @@ internal static class PoolerRestart
             { } note
         )
             print(note);
+        if (
+            !force
+            && PoolerAccount.ReadCurrent() is { } account
+            && await ConfigTrial.TryInstalledAsync(account).ConfigureAwait(false) is { } obstacle
+        )
+            throw new ClusterInputException(
+                $"dcp would not start or serve clients under the account {account.Name}: {obstacle}; fix that, or use --force"
+            );
 
         List<string> command = ["crm_resource", "--resource", ResourceNames.PoolerClone, "--node", node];
         await ExternalTool
@@ -40,14 +49,16 @@ internal static class PoolerRestart
             .ConfigureAwait(false);
         try
         {
-            await WaitForStateAsync(node, shouldRun: false, cancellation).ConfigureAwait(false);
+            await WaitAsync(node, "stop", current => !ListInstances(current, node).Any(), cancellation)
+                .ConfigureAwait(false);
         }
         finally
         {
             await Polling.RetryAsync(() => ExternalTool.GetOutputAsync([.. command, "--clear"])).ConfigureAwait(false);
         }
 
-        await WaitForStateAsync(node, shouldRun: true, cancellation).ConfigureAwait(false);
+        await WaitAsync(node, "start", current => HasStarted(current, node, view.Failures), cancellation)
+            .ConfigureAwait(false);
         return node;
     }
 
@@ -67,21 +78,37 @@ internal static class PoolerRestart
             + string.Join(", ", faults);
     }
 
-    private static async Task WaitForStateAsync(string node, bool shouldRun, CancellationToken cancellation)
+    /// <summary>Pacemaker calls a resource active after its start has failed, until it has stopped it again.</summary>
+    /// <exception cref="ClusterException">The start has failed.</exception>
+    internal static bool HasStarted(ClusterView view, string node, IReadOnlyList<FailureView> earlierFailures)
     {
-        if (!await Polling.UntilAsync(HasStateAsync, s_timeout, cancellation).ConfigureAwait(false))
+        var failure = view
+            .Failures.Except(earlierFailures)
+            .LastOrDefault(found =>
+                found is { Resource: ResourceNames.Pooler, Operation: "start" } && found.Node == node
+            );
+        if (failure is not null || ListInstances(view, node).Any(resource => resource.HasFailed))
             throw new ClusterException(
-                $"dcp did not {(shouldRun ? "start" : "stop")} on {node} within {s_timeout.TotalMinutes} minutes; see "
-                    + "'dcp cluster status'"
+                $"dcp did not start again on {node}: {failure?.Reason ?? "it has failed"}; see 'dcp cluster status'"
+            );
+        return view.RunsPooler(node) && ListInstances(view, node).All(resource => resource.IsSettled);
+    }
+
+    private static IEnumerable<ResourceView> ListInstances(ClusterView view, string node) =>
+        view.Resources.Where(resource => resource.Node == node && resource.IsPooler);
+
+    private static async Task WaitAsync(
+        string node,
+        string action,
+        Func<ClusterView, bool> isDone,
+        CancellationToken cancellation
+    )
+    {
+        if (!await Polling.UntilAsync(IsDoneAsync, s_timeout, cancellation).ConfigureAwait(false))
+            throw new ClusterException(
+                $"dcp did not {action} on {node} within {s_timeout.TotalMinutes} minutes; see 'dcp cluster status'"
             );
 
-        async Task<bool> HasStateAsync()
-        {
-            var view = await ClusterControl.GetViewAsync().ConfigureAwait(false);
-            var localInstances = view.Resources.Where(resource => resource.Node == node && resource.IsPooler).ToList();
-            return shouldRun
-                ? localInstances.Any(resource => resource is { IsActive: true, IsSettled: true })
-                : localInstances.Count == 0;
-        }
+        async Task<bool> IsDoneAsync() => isDone(await ClusterControl.GetViewAsync().ConfigureAwait(false));
     }
 }

@@ -55,6 +55,7 @@ internal sealed class AvailabilityMonitor(IPoolerControl control)
             CheckClientLimit();
             CheckUserFiles();
             CheckIgnoredRestrictions();
+            CheckCertificates();
             foreach (var database in Host.Registry.Databases)
             {
                 CheckAdminState(database);
@@ -195,6 +196,32 @@ internal sealed class AvailabilityMonitor(IPoolerControl control)
             );
     }
 
+    private void CheckCertificates()
+    {
+        var (config, now) = (Host.Registry.Config, Host.Reactors[0].Clock.GetUtcNow());
+        foreach (var certificate in control.LoadedFiles.CertificateExpiries)
+        {
+            // A user's own certificate is read again without a reload, and its failing logins are listed.
+            if (
+                certificate.Describe(now) is not { } text
+                || !ConfigFiles.Certificates(config).Contains(certificate.File)
+            )
+                continue;
+            var stopsClients = certificate.NotAfter <= now && ConfigFiles.IsCertificateInUse(config, certificate.File);
+            _found.Add(
+                new Problem(
+                    ProblemKind.Certificate,
+                    stopsClients ? Severity.Critical : Severity.Warning,
+                    certificate.File
+                )
+                {
+                    Summary = text,
+                    Remedy = "Renew it, and run RELOAD. In a cluster, run 'dcp cluster push'.",
+                }
+            );
+        }
+    }
+
     private void CheckAdminState(Database database)
     {
         if (database.IsPaused)
@@ -224,7 +251,7 @@ internal sealed class AvailabilityMonitor(IPoolerControl control)
         var isForReads =
             database.Config.SessionAttrs is SessionAttrs.Standby or SessionAttrs.PreferStandby or SessionAttrs.ReadOnly;
         _found.Add(
-            new Problem(ProblemKind.Standby, isForReads ? Severity.Warning : Severity.Critical, database.Name)
+            new Problem(ProblemKind.Standby, Severity.Warning, database.Name)
             {
                 Summary = $"{database.Name}: writes fail, because they reach a standby",
                 Evidence = $"{FormatCount(count, "write has", "writes have")} failed, the last as {user} on {target}.",

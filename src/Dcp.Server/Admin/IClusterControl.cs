@@ -17,6 +17,9 @@ internal interface IClusterControl
     /// <summary>The database's error if it rejects this node; otherwise null.</summary>
     string? DatabaseRejection { get; }
 
+    /// <summary>The entry, the host and the error if this node alone has lost a primary; otherwise null.</summary>
+    string? PrimaryLoss { get; }
+
     /// <summary>The last known addresses of the database's hosts.</summary>
     IEnumerable<IPEndPoint> DatabaseAddresses { get; }
 

@@ -34,14 +34,20 @@ internal sealed record AdmissionLogin(DatabaseConfig Entry, string User, string 
         );
     }
 
-    private static IEnumerable<AdmissionLogin> List(DcpConfig config, DatabaseConfig entry, List<string> listedUsers)
-    {
-        // Clients choose a wildcard's databases, so they must not count.
-        var ownDbName = config.Databases.ContainsKey(entry.Name) ? entry.DbName : entry.DbNameAsWritten;
-        var authDbName = (entry.AuthDbName ?? config.Pooler.AuthDbName) is { Length: > 0 } name
+    /// <summary>Null for a wildcard entry that names no database, because clients choose its others.</summary>
+    internal static string? ChooseDbName(DcpConfig config, DatabaseConfig entry) =>
+        (config.Databases.ContainsKey(entry.Name) ? entry.DbName : entry.DbNameAsWritten)
+        ?? entry.Check.DbName
+        ?? FindAuthDbName(config, entry);
+
+    private static string? FindAuthDbName(DcpConfig config, DatabaseConfig entry) =>
+        (entry.AuthDbName ?? config.Pooler.AuthDbName) is { Length: > 0 } name
             ? config.FindDatabase(name)?.DbName
             : null;
-        if ((ownDbName ?? entry.Check.DbName ?? authDbName) is not { } dbName)
+
+    private static IEnumerable<AdmissionLogin> List(DcpConfig config, DatabaseConfig entry, List<string> listedUsers)
+    {
+        if (ChooseDbName(config, entry) is not { } dbName)
             yield break;
         if (entry.User is { } forcedUser)
         {
@@ -52,7 +58,7 @@ internal sealed record AdmissionLogin(DatabaseConfig Entry, string User, string 
         if (entry.Check.User is { } checkUser)
             yield return new(entry, checkUser, entry.Check.DbName ?? dbName);
         if ((entry.AuthUser ?? config.Pooler.AuthUser) is { Length: > 0 } authUser)
-            yield return new(entry, authUser, authDbName ?? dbName);
+            yield return new(entry, authUser, FindAuthDbName(config, entry) ?? dbName);
         if (config.Secrets.Contains(dbName))
             yield return new(entry, dbName, dbName);
         foreach (var user in listedUsers)

@@ -32,6 +32,7 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
     private readonly CommandRelay _commandRelay;
     private readonly FenceMonitor _fenceMonitor;
     private readonly AdmissionMonitor _admissionMonitor;
+    private readonly PrimaryMonitor _primaryMonitor;
     private readonly CorosyncLink _link;
     private readonly HashSet<(GroupMember, string)> _reportedProblems = [];
     private (IReadOnlyList<string> Names, long Since)? _pendingNodeList;
@@ -62,6 +63,7 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
         _commandRelay = new CommandRelay(control, _link, _nodes, Send);
         _fenceMonitor = new FenceMonitor(_ledger, _link, _nodes, findFencedNodes, clock, _log);
         _admissionMonitor = new AdmissionMonitor(host.Pools, () => MayHoldVip(control.ClusterManager?.ReadHealth()));
+        _primaryMonitor = new PrimaryMonitor(host.Registry, SendIfConnected, clock, _log);
         host.CancelOnOtherNodes = _cancelRelay.BroadcastAsync;
     }
 
@@ -72,6 +74,8 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
     public IReadOnlyList<BudgetStatus> Budgets => _budgetStatuses;
 
     public string? DatabaseRejection => _admissionMonitor.Rejection;
+
+    public string? PrimaryLoss => _primaryMonitor.Loss;
 
     public IEnumerable<IPEndPoint> DatabaseAddresses => _admissionMonitor.Addresses;
 
@@ -171,6 +175,7 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
         _ledger.Rebalance();
         if (_connectionProblem is null)
             _fenceMonitor.OnTick();
+        _primaryMonitor.OnTick();
         PublishStatus();
     }
 
@@ -189,6 +194,12 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
     }
 
     private void Send(GroupMessage message) => _link.Send(GroupCodec.Encode(message));
+
+    private void SendIfConnected(GroupMessage message)
+    {
+        if (_connectionProblem is null)
+            Send(message);
+    }
 
     private void Receive(GroupEvent.Message message)
     {
@@ -213,6 +224,10 @@ internal sealed class ClusterService : IGroupHandler, IClusterControl, IAsyncDis
                 break;
             case NodeCancelRequest cancelRequest when sender.NodeId != _ledger.LocalNodeId:
                 _cancelRelay.Receive(cancelRequest);
+                break;
+            case UsablePrimaries primaries:
+                if (sender.NodeId != _ledger.LocalNodeId)
+                    _primaryMonitor.Receive(_nodes.GetName(sender.NodeId), primaries);
                 break;
             case NodeCancelResponse cancelResponse:
                 _cancelRelay.Receive(sender, cancelResponse);

@@ -11,12 +11,8 @@ internal sealed class NodeTable(IReadOnlyList<string> names)
     private readonly Dictionary<GroupMember, Hello> _hellos = [];
     private IReadOnlyList<GroupMember> _members = [];
 
-    /// <summary>A number that differs between different lists of nodes (FNV-1a).</summary>
-    internal long NodeListHash =>
-        (long)
-            _names
-                .SelectMany(name => name + '\n')
-                .Aggregate(14695981039346656037UL, (hash, letter) => (hash ^ letter) * 1099511628211UL);
+    /// <summary>A number that differs between different lists of nodes.</summary>
+    internal long NodeListHash => GroupHash.Compute(_names.SelectMany(name => name + '\n'));
 
     /// <summary>A member has a different node list, or is not in this node's list.</summary>
     internal bool HasNodeListMismatch =>

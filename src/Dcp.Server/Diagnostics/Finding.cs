@@ -9,10 +9,13 @@ internal sealed record Finding(ProblemKind Kind, string Summary, string Evidence
 {
     private const int MaxStatementLength = 100;
 
-    /// <param name="isStalled">A client has waited long for a server.</param>
-    internal Problem ToProblem(string poolName, bool isStalled)
+    /// <summary>A burst or one client's lock causes shorter waits in a healthy service.</summary>
+    private static readonly TimeSpan s_criticalWait = TimeSpan.FromSeconds(10);
+
+    /// <param name="longestWait">The time for which the first client has waited for a server.</param>
+    internal Problem ToProblem(string poolName, TimeSpan longestWait)
     {
-        var isCritical = isStalled || Kind is ProblemKind.Database or ProblemKind.Lock or ProblemKind.Overload;
+        var isCritical = longestWait >= s_criticalWait || Kind is ProblemKind.Database or ProblemKind.Overload;
         return new Problem(Kind, isCritical ? Severity.Critical : Severity.Warning, poolName)
         {
             Summary = $"{poolName}: {Summary}",

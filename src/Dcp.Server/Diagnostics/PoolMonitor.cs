@@ -143,7 +143,7 @@ internal sealed class PoolMonitor(Pool pool)
         reportedKind = finding?.Kind;
         if (finding is not null)
         {
-            var problem = finding.ToProblem(pool.GetName(), new Symptoms(_load, _load, _time).IsStalled);
+            var problem = finding.ToProblem(pool.GetName(), _time.ToTimeSpan(_load.MaxWait));
             log.Problems.Set(problem);
 
             // A pool on the edge between two causes must not fill the log.

@@ -98,9 +98,10 @@ internal static class MemoryLimit
         var detail =
             $"dcp uses {memory.UsedBytes >> 20} MB of its heap limit of {memory.Limit >> 20} MB, "
             + $"and refuses {refused} that would take it above {memory.GetLimit(use) >> 20} MB.";
-        log.AddProblem(
-            new Problem(ProblemKind.Memory, Severity.Critical, ProblemSubject) { Summary = detail, Remedy = Advice }
-        );
+
+        // One client can send a request that is too large for any limit.
+        var urgency = use is MemoryUse.NewClient or MemoryUse.SmallStatement ? Severity.Critical : Severity.Warning;
+        log.AddProblem(new Problem(ProblemKind.Memory, urgency, ProblemSubject) { Summary = detail, Remedy = Advice });
 
         // Free buffers count as used, and may be all that the next client lacks.
         session.Reactor.BlockPool.Trim();

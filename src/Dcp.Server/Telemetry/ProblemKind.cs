@@ -95,6 +95,9 @@ internal enum ProblemKind
 
     /// <summary>An old process still runs after an online restart.</summary>
     OldProcess,
+
+    /// <summary>One of dcp's own certificates has expired, or will soon.</summary>
+    Certificate,
 }
 
 internal static class ProblemKindLabels
@@ -133,6 +136,7 @@ internal static class ProblemKindLabels
             ProblemKind.Delay => "delay",
             ProblemKind.Check => "check",
             ProblemKind.OldProcess => "old_process",
+            ProblemKind.Certificate => "certificate",
             _ => throw new ArgumentOutOfRangeException(nameof(kind)),
         };
 }

@@ -6,7 +6,7 @@ internal enum Severity
     /// <summary>An operator has chosen this state, such as a pause. It must raise no alert.</summary>
     Info,
 
-    /// <summary>Clients are served, but slowly or without a reserve.</summary>
+    /// <summary>Clients are served, but slowly or without a reserve. Or one client may have made a mistake.</summary>
     Warning,
 
     /// <summary>Clients fail or are stuck, or would be if they came.</summary>

@@ -9,6 +9,7 @@ public sealed class LiveNodeDrillTests
     private static readonly string[] s_otherFaults =
     [
         "address-removed",
+        "node-paused",
         "dns-silent",
         "link-flap",
         "stale-password",

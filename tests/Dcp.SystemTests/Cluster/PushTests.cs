@@ -93,7 +93,11 @@ public sealed class PushTests
             "ha1",
             "sed -i 's/^app = .*/&\\nextra = host=10.77.0.200 user=app listen=10.77.0.1:7000/' /etc/dcp/dcp.ini; $DCP cluster push"
         );
-        await WaitAsync(lab, "ha1", "$DCP cluster status | grep 'dcp on ha2 cannot listen on 10.77.0.1:7000'");
+        await WaitAsync(
+            lab,
+            "ha1",
+            "$DCP cluster status | grep 'PROBLEM: dcp on ha2: .*cannot listen on 10.77.0.1:7000'"
+        );
         await WaitAsync(lab, "ha1", "$DCP cluster status | grep 'ha1: .* vip1'");
     }
 

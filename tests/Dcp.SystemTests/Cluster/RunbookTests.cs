@@ -122,24 +122,24 @@ public sealed class RunbookTests
     private static async Task RotateCertificateAsync(RunbookHosts hosts)
     {
         const string CreateCertCommand =
-            "cd /srv; openssl req -x509 -newkey rsa:2048 -nodes -keyout server.key -out server.crt -subj";
-        await hosts[1].RunAsync($"{CreateCertCommand} /CN=first && cp server.crt server.key /etc/dcp");
+            "cd /srv; openssl req -x509 -newkey rsa:2048 -nodes -keyout dcp.key -out dcp.crt -subj";
+        await hosts[1].RunAsync($"{CreateCertCommand} /CN=first && install -D -t /etc/dcp/certs dcp.crt dcp.key");
         await hosts.PlanEditAsync(
             1,
             "dcp.ini",
-            @"sed -i 's:^pool_mode.*:&\nclient_tls_sslmode = prefer\nclient_tls_cert_file = /etc/dcp/server.crt\nclient_tls_key_file = /etc/dcp/server.key:' $1"
+            @"sed -i 's:^pool_mode.*:&\nclient_tls_sslmode = prefer\nclient_tls_cert_file = /etc/dcp/certs/dcp.crt\nclient_tls_key_file = /etc/dcp/certs/dcp.key:' $1"
         );
         await hosts.RunSectionAsync(1, "Change a setting");
         await hosts[1].RunAsync($"{CreateCertCommand} /CN=second");
 
         // The new certificate does not fit the old key.
-        await hosts[1].RunAsync("cp /srv/server.crt /etc/dcp && ! dcp cluster push");
+        await hosts[1].RunAsync("cp /srv/dcp.crt /etc/dcp/certs && ! dcp cluster push");
         await hosts.RunSectionAsync(1, "Rotate a certificate");
         await hosts.RunOnBothAsync(
             "openssl s_client -starttls postgres -connect localhost:6432 </dev/null | grep 'subject=CN *= *second'"
         );
-        Assert.Equal("640 root dcp", await hosts[2].RunAsync("stat -c '%a %U %G' /etc/dcp/server.key"));
-        await WaitForMetricAsync(hosts[2], "dcp_certificate_expiry_timestamp_seconds{file=\"/etc/dcp/server.crt\"}");
+        Assert.Equal("640 root dcp", await hosts[2].RunAsync("stat -c '%a %U %G' /etc/dcp/certs/dcp.key"));
+        await WaitForMetricAsync(hosts[2], "dcp_certificate_expiry_timestamp_seconds{file=\"/etc/dcp/certs/dcp.crt\"}");
         await hosts.AssertNoAlertsAsync();
     }
 

@@ -134,12 +134,10 @@ public sealed class ClusterConfigTests
         "node ha2 = 10.0.0.2 10.9.0.2",
         "all nodes must have the same number of addresses"
     )]
-    [InlineData("vip = 10.0.0.250/24", "vip = 10.0.7.250/24", "not every node has an address in this subnet")]
     [InlineData("vip = 10.0.0.250/24", "vip = 10.0.0.1/24", "is the address of a node")]
     [InlineData("vip = 10.0.0.250/24", "vip = none", "vip = none cannot be combined with other vip lines")]
     [InlineData("vip = 10.0.0.250/24", "vip = 10.0.0.250", "vip must be ADDRESS/PREFIX")]
     [InlineData("vip = 10.0.0.250/24", "vip = 2001:db8::1/129", "vip must be ADDRESS/PREFIX")]
-    [InlineData("vip = 10.0.0.250/24", "vip = 2001:db8::1/64", "add the interface name after the address")]
     [InlineData("vip = 10.0.0.250/24", "vip = 10.0.0.251/24", "is listed twice")]
     [InlineData("fence ha1 = fence_ipmilan", "fence ha1 = /bin/sh", "the agent name must begin with fence_")]
     [InlineData("fence ha2", "fence ha3", "there is no such node")]

@@ -51,7 +51,6 @@ public sealed class ClusterDiagnosisTests
     [InlineData("a=1", "a=1 behind", "ha2 has not received", "journalctl")]
     [InlineData("a=1", "a=2 behind", "ha2 has not received", "journalctl")]
     [InlineData("a=1 version:3", "a=2 version:2", "ha2 has not received", "journalctl")]
-    [InlineData("a=1", "a=1 listen:0.0.0.0%3A5433", "ha2 cannot listen on 0.0.0.0:5433", "SHOW PROBLEMS")]
     [InlineData("a=1 /etc/dcp/key=1 version:3", "a=2", "different versions of a:", "push --force")]
     [InlineData("a=1", "a=1 root from-a-later-version", "dcp on ha2 runs as root", "on ha2: dcp cluster restart")]
     public void Differences_between_node_reports_are_diagnosed(
@@ -339,7 +338,8 @@ public sealed class ClusterDiagnosisTests
     [InlineData("dcp-served", "no-link:eth1", "ha2 has no link to the clients of eth1", "cable", "no_link")]
     [InlineData("dcp-link-fd00::9", "0", "ha2 has no link to the clients of fd00::9", "cable", "no_link")]
     [InlineData("dcp-served", "rejected:no%20entry", "the database rejects ha2 (no entry)", "pg_hba.conf", "rejected")]
-    [InlineData("dcp-admitted", "0", "the database rejected ha2 until a moment ago", "wait", "rejected")]
+    [InlineData("dcp-admitted", "0", "ha2 could not use the database until a moment ago", "wait", "rejected")]
+    [InlineData("dcp-served", "no-primary:app", "only ha2 has lost a primary (app)", "network", "primary_lost")]
     [InlineData("dcp-database", "0", "ha2 cannot reach any database", "SHOW TARGETS", "database_unreachable")]
     public void Every_command_knows_a_node_that_cannot_serve(
         string attribute,
@@ -364,6 +364,112 @@ public sealed class ClusterDiagnosisTests
         Assert.NotNull(LeaveCheck.FindProblem("ha1", view, null, []));
         var health = PacemakerManager.Summarize(new StatusSnapshot(xml, [finding]));
         Assert.Equal(("ha2", reason, true), Assert.Single(health.NodeFaults, fault => fault.IsPresent));
+    }
+
+    [Theory]
+    [InlineData("critical", "hosts", true, false)]
+    [InlineData("info", "paused", true, true)]
+    [InlineData("info", "disabled", true, true)]
+    [InlineData("warning", "standby", false, false)]
+    [InlineData("info", "target", false, false)]
+    public void Status_shows_a_node_s_problems_and_only_a_pause_stops_a_move(
+        string severity,
+        string kind,
+        bool fails,
+        bool refuses
+    )
+    {
+        NodeProblem problem = new(severity, kind, "a,b", "\"a,b\" <is> 100 % wrong.", "Fix it.");
+        var view = ProblemAttribute.AddTo(
+            WithReports("lists-problems"),
+            $"""
+            name="dcp-problems" host="ha1" value="{ProblemAttribute.Format([])}"
+            name="dcp-problems" host="ha2" value="{ProblemAttribute.Format([problem])}"
+            """
+        );
+
+        var findings = ClusterDiagnosis.Analyze(view, null);
+
+        Assert.Equal([problem], view.Nodes[1].Problems);
+        Assert.Equal(
+            fails ? ["PROBLEM: dcp on ha2: \"a,b\" <is> 100 % wrong | Fix it"] : [],
+            findings.Select(finding => finding.ToString())
+        );
+        Assert.Contains("100 % wrong", ClusterControl.Describe(view, findings), StringComparison.Ordinal);
+        Assert.Equal(refuses, ClusterControl.FindFault(view.Nodes[1]) is not null);
+        Assert.Equal(refuses, PoolerRestart.FindObjection("ha1", view) is not null);
+    }
+
+    [Fact]
+    public void Many_problems_do_not_hide_a_pause()
+    {
+        NodeProblem pause = new("info", "paused", "app", "paused.", "Run RESUME.");
+        var others = Enumerable.Range(0, 100).Select(i => pause with { Severity = "critical", Kind = $"k{i}" });
+
+        var view = ProblemAttribute.AddTo(
+            WithReports("lists-problems"),
+            $"host=\"ha1\" value=\"{ProblemAttribute.Format([.. others, pause])}\""
+        );
+
+        Assert.Equal(pause, view.Nodes[0].Pause);
+        Assert.Contains("does not have its list", view.Nodes[1].Problems.Single().Summary, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_older_agent_reports_only_its_listeners_whatever_the_attribute_still_says()
+    {
+        var view = ProblemAttribute.AddTo(
+            WithReports("listen:0.0.0.0%3A5433"),
+            "host=\"ha1\" value=\"critical,hosts,app,outdated,none\""
+        );
+
+        Assert.Equal(
+            ["dcp on ha1: cannot listen on 0.0.0.0:5433", "dcp on ha2: cannot listen on 0.0.0.0:5433"],
+            ClusterDiagnosis.Analyze(view, null).Select(finding => finding.Text)
+        );
+    }
+
+    [Theory]
+    [InlineData("connected", "connected", false)]
+    [InlineData("connected", "disconnected", true)]
+    [InlineData("disconnected", "disconnected", false)]
+    public void A_dead_Corosync_link_is_a_problem_while_another_one_reaches_the_node(
+        string first,
+        string second,
+        bool isProblem
+    )
+    {
+        var status = string.Concat(
+            new[] { first, second }.Select(
+                (state, link) =>
+                    $"LINK ID {link} udp\n\taddr\t= 10.0.{link}.1\n\tstatus:\n\t\tnodeid:          1:\tlocalhost\n"
+                    + $"\t\tnodeid:          2:\t{state}\n"
+            )
+        );
+        QuorumView quorum = new(2, 2, 1, false) { DeadLinks = Dcp.Cluster.Corosync.CorosyncLinks.FindDead(status) };
+        WantedState wanted = new() { NodeNamesById = new Dictionary<int, string> { [2] = "ha2" } };
+
+        var findings = ClusterDiagnosis.Analyze(ClusterView.Parse(HealthyXml), quorum, wanted: wanted);
+
+        Assert.Equal(
+            isProblem ? ["Corosync's link 1 to ha2 is down, so the other link has no reserve"] : [],
+            findings.Select(finding => finding.Text)
+        );
+    }
+
+    [Fact]
+    public void A_restart_fails_with_the_start_but_not_with_an_earlier_failure()
+    {
+        var view = ClusterView.Parse(HealthyXml);
+        FailureView[] failures = [new("pooler", "ha1", "start", "dcp exited during startup")];
+        var failedInstances = view with { Resources = [.. view.Resources.Select(r => r with { HasFailed = true })] };
+
+        Assert.True(PoolerRestart.HasStarted(view with { Failures = failures }, "ha1", failures));
+        Assert.False(PoolerRestart.HasStarted(view with { Resources = [] }, "ha1", []));
+        Assert.Throws<Dcp.Cluster.ClusterException>(() => PoolerRestart.HasStarted(failedInstances, "ha1", []));
+        Assert.Throws<Dcp.Cluster.ClusterException>(() =>
+            PoolerRestart.HasStarted(view with { Resources = [], Failures = failures }, "ha1", [])
+        );
     }
 
     [Fact]
@@ -410,4 +516,10 @@ public sealed class ClusterDiagnosisTests
 
     private static IReadOnlyList<ClusterFinding> Diagnose(string xml) =>
         ClusterDiagnosis.Analyze(ClusterView.Parse(xml), null);
+
+    private static ClusterView WithReports(string report)
+    {
+        var view = ClusterView.Parse(HealthyXml);
+        return view with { Nodes = [.. view.Nodes.Select(node => node with { Report = NodeReport.Parse(report) })] };
+    }
 }

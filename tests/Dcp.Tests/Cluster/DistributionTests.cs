@@ -123,9 +123,17 @@ public sealed class DistributionTests : IDisposable
             ["listener", "[web]", ""],
         ])!;
 
-        Assert.Equal(["0.0.0.0:5434", "[web]"], served.ListFailedListeners(Config));
-        Assert.True(new NodeReport { FailedListeners = ["0.0.0.0:5434"] }.LacksClientPort);
-        Assert.False(new NodeReport { FailedListeners = ["[web]"] }.LacksClientPort);
+        Assert.Equal(["0.0.0.0:5434", "[web]"], served.ListProblems(Config).Select(problem => problem.Subject));
+        Assert.True(served.LacksClientPort(Config));
+        Assert.False((served with { FailedListeners = ["10.0.0.9:5433", "[web]"] }).LacksClientPort(Config));
+
+        NodeProblem[] listed =
+        [
+            new("critical", "listen", "10.0.0.9:5433", "cannot listen.", "Wait."),
+            new("critical", "cluster", "ha2 is unclean", "cluster: ha2 is unclean.", "Wait."),
+            new("critical", "hosts", "app", "app: no host is read-write.", "Promote one."),
+        ];
+        Assert.Equal(listed[2..], (served with { Problems = listed }).ListProblems(Config));
     }
 
     [Fact]

@@ -110,7 +110,15 @@ public sealed class DrillTests
         var allFaults = Enum.GetValues<DrillFault>();
 
         Assert.Equal(allFaults, DrillPlan.SelectFaults([], lab with { HasStandby = true }));
-        Assert.Equal([DrillFault.DatabaseFailover], allFaults.Except(DrillPlan.SelectFaults([], lab)));
+        Assert.Equal(
+            [
+                DrillFault.DatabaseFailover,
+                DrillFault.DatabaseSwitchover,
+                DrillFault.PrimaryMissing,
+                DrillFault.PrimaryRejects,
+            ],
+            allFaults.Except(DrillPlan.SelectFaults([], lab))
+        );
         var error = Assert.Throws<ClusterInputException>(() => DrillPlan.SelectFaults(allFaults, lab));
         Assert.Contains("--standby", error.Message, StringComparison.Ordinal);
     }

@@ -27,4 +27,21 @@ public sealed class FencedNodesTests
                 }
             )
         );
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void A_host_that_left_in_maintenance_mode_may_still_serve(bool isCluster, bool isNode) =>
+        Assert.Empty(
+            FencedNodes.From(
+                new ClusterView
+                {
+                    IsFencingEnabled = true,
+                    HasQuorum = true,
+                    IsInMaintenance = isCluster,
+                    Nodes = [new NodeView("ha1", false, false, null) { IsInMaintenance = isNode }],
+                    Resources = [],
+                }
+            )
+        );
 }

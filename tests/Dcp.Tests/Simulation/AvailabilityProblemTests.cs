@@ -134,6 +134,50 @@ public sealed class AvailabilityProblemTests
         world.AssertNoProblems();
     }
 
+    [Theory]
+    [InlineData("app", "28000", "critical")]
+    [InlineData("app", "28P01", "critical")]
+    [InlineData("mistyped", "28000", "warning")]
+    [InlineData("unlisted", "28P01", "critical")]
+    public async Task A_rejected_login_is_critical_unless_the_client_may_have_mistyped_it(
+        string database,
+        string sqlState,
+        string severity
+    )
+    {
+        await using var world = World.Start(Options($"{OneHost}\n* = host=10.0.0.1"));
+        world.Database.LoginError = Dcp.Wire.ErrorFields.Fatal(sqlState, "no");
+        world.BeginLogin("alice", database);
+
+        world.AssertProblems($"{severity} login {database}/alice");
+    }
+
+    [Fact]
+    public async Task Next_to_a_served_user_only_a_login_that_has_worked_is_critical()
+    {
+        await using var world = World.Start(Options(OneHost));
+        world.Login("alice").Execute("BEGIN");
+        var carol = world.Login("carol");
+        world.Database.LoginError = Dcp.Wire.ErrorFields.Fatal("28P01", "no");
+        world.BeginLogin("bob");
+        world.AssertProblems("warning login app/bob");
+
+        world.Administer("RECONNECT");
+        carol.SendQuery("echo rejected");
+        world.AdvanceSeconds(1);
+        world.AssertProblems("critical login app/carol", "warning login app/bob");
+    }
+
+    [Fact]
+    public async Task Clients_that_mistype_their_database_cause_only_a_warning()
+    {
+        await using var world = World.Start(Options(OneHost));
+        for (var i = 0; i < 10; i++)
+            world.BeginLogin("alice", "mistyped");
+
+        world.AssertProblems("warning login clients");
+    }
+
     [Fact]
     public async Task Writes_on_a_standby_are_listed_until_the_entry_asks_for_the_primary()
     {
@@ -146,7 +190,7 @@ public sealed class AvailabilityProblemTests
         world.Login().Execute("fail 25006");
         Assert.Equal(
             "1 write has failed, the last as alice on 10.0.0.1:5432.",
-            world.AssertProblems("critical standby app").Evidence
+            world.AssertProblems("warning standby app").Evidence
         );
 
         Assert.Null(world.Reload(Options($"{TwoHosts} target_session_attrs=read-write")));

@@ -23,6 +23,18 @@ internal enum DrillFault
     /// <summary>The primary loses power, and the standby is promoted. Requires a lab with a standby.</summary>
     DatabaseFailover,
 
+    /// <summary>The primary shuts down, and the standby is promoted.</summary>
+    DatabaseSwitchover,
+
+    /// <summary>The primary stops for a while, and the standby is not promoted.</summary>
+    PrimaryMissing,
+
+    /// <summary>Only the primary's pg_hba.conf rejects the node, and its server connections end.</summary>
+    PrimaryRejects,
+
+    /// <summary>An operator pauses the node for a while.</summary>
+    NodePaused,
+
     /// <summary>The node loses only its link to the clients.</summary>
     CablePulled,
 
@@ -47,7 +59,19 @@ internal enum DrillFault
 internal static class DrillFaultKinds
 {
     internal static bool HitsDatabase(this DrillFault fault) =>
-        fault is DrillFault.DatabaseRestarted or DrillFault.DatabaseCrashed or DrillFault.DatabaseFailover;
+        fault
+            is DrillFault.DatabaseRestarted
+                or DrillFault.DatabaseCrashed
+                or DrillFault.DatabaseFailover
+                or DrillFault.DatabaseSwitchover
+                or DrillFault.PrimaryMissing;
+
+    internal static bool NeedsStandby(this DrillFault fault) =>
+        fault
+            is DrillFault.DatabaseFailover
+                or DrillFault.DatabaseSwitchover
+                or DrillFault.PrimaryMissing
+                or DrillFault.PrimaryRejects;
 
     internal static bool IsSwitchover(this DrillFault fault) =>
         fault is DrillFault.Move or DrillFault.DcpRestarted or DrillFault.DnsSilentMove;
@@ -56,6 +80,7 @@ internal static class DrillFaultKinds
     internal static bool IsHarmless(this DrillFault fault) =>
         fault
             is DrillFault.DnsSilent
+                or DrillFault.NodePaused
                 or DrillFault.LinkFlap
                 or DrillFault.StalePassword
                 or DrillFault.DatabaseFull
@@ -67,6 +92,8 @@ internal static class DrillFaultKinds
         fault.IsHarmless()
         || fault
             is DrillFault.CablePulled
+                or DrillFault.PrimaryMissing
+                or DrillFault.PrimaryRejects
                 or DrillFault.NodeRejected
                 or DrillFault.AddressRemoved
                 or DrillFault.DnsSilentMove;

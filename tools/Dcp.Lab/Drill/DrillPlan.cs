@@ -40,7 +40,7 @@ internal sealed record DrillPlan
         string? FindMissingOption(DrillFault fault) =>
             fault switch
             {
-                DrillFault.DatabaseFailover when !lab.HasStandby => "--standby",
+                _ when fault.NeedsStandby() => lab.HasStandby ? null : "--standby",
                 DrillFault.Partition when lab.Nodes != 2 => "--nodes 2",
                 _ when fault.LeavesNodesAlive() && !lab.IsProduction => "--production",
                 _ => null,

@@ -238,6 +238,10 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
             case DrillFault.DatabaseFailover:
                 await hosts.Database.FailOverAsync();
                 break;
+            case DrillFault.DatabaseSwitchover:
+                await hosts.Database.StopPrimaryAsync();
+                await hosts.Database.FailOverAsync();
+                break;
             default:
                 throw new InvalidOperationException(
                     $"{DrillFaultNames.GetName(fault)} cannot be injected by this method"
@@ -291,8 +295,8 @@ internal sealed class DrillRunner(LabHosts hosts, Action<string> log, TimeProvid
 
     private static void CheckMoves(DrillFault fault, int moves, List<string> violations)
     {
-        var neededMoves = fault.IsHarmless() ? 0 : 1;
-        if (fault.LeavesNodesAlive() && moves > neededMoves)
+        var neededMoves = fault.IsHarmless() || fault.HitsDatabase() ? 0 : 1;
+        if ((fault.LeavesNodesAlive() || fault.HitsDatabase()) && moves > neededMoves)
             violations.Add($"the VIP moved {moves} times instead of {neededMoves}");
     }
 

@@ -1,5 +1,6 @@
 using Dcp.Cluster;
 using Dcp.Cluster.Processes;
+using Dcp.Cluster.Provisioning;
 
 namespace Dcp.Lab.Drill;
 
@@ -18,9 +19,13 @@ internal sealed class LiveNodeFaults(
     private static readonly TimeSpan s_statusTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_repeatInterval = TimeSpan.FromSeconds(2);
 
-    // An event that wrongly counted as a lost link or as a rejection would move the VIP within these times.
+    // An event that wrongly counted as a lost link, a rejection or a lost primary would move the VIP in these times.
     private static readonly TimeSpan s_linkReactionTime = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan s_admissionReactionTime = TimeSpan.FromSeconds(18);
+    private static readonly TimeSpan s_primaryReactionTime = TimeSpan.FromSeconds(22);
+
+    /// <summary>dcp lists a failed login for a minute.</summary>
+    private static readonly TimeSpan s_problemLifetime = TimeSpan.FromSeconds(75);
 
     private readonly Stack<Func<Task>> _repairs = [];
 
@@ -41,6 +46,21 @@ internal sealed class LiveNodeFaults(
                 await hosts.Database.TerminateBackendsAsync(holder, cancellation);
                 await ExpectProblemAsync($"the database rejects {holder.Name}");
                 break;
+            case DrillFault.PrimaryRejects:
+                await RejectAsync([holder], hosts.Database.Primary);
+                await hosts.Database.TerminateBackendsAsync(holder, cancellation);
+                await ExpectProblemAsync($"only {holder.Name} has lost a primary");
+                break;
+            case DrillFault.PrimaryMissing:
+                _repairs.Push(hosts.Database.StartPrimaryAsync);
+                await hosts.Database.StopPrimaryAsync();
+                await EndureAsync("no host is read-write", s_primaryReactionTime);
+                break;
+            case DrillFault.NodePaused:
+                _repairs.Push(() => RunConsoleAsync(holder, "RESUME"));
+                await RunConsoleAsync(holder, "PAUSE");
+                await EndureAsync($"dcp on {holder.Name}: all databases are paused", TimeSpan.Zero);
+                break;
             case DrillFault.AddressRemoved:
                 await new LabFaults(hosts).RemoveVipAsync(holder);
                 break;
@@ -50,6 +70,7 @@ internal sealed class LiveNodeFaults(
                 await new LabFaults(hosts).MoveAsync(null, cancellation);
                 break;
             case DrillFault.DnsSilent:
+                await WaitForEarlierProblemsAsync();
                 SilenceDns([holder]);
                 await WaitAsync(s_admissionReactionTime);
                 await ExpectNoProblemAsync();
@@ -61,9 +82,11 @@ internal sealed class LiveNodeFaults(
                 await WaitAsync(s_linkReactionTime);
                 break;
             case DrillFault.StalePassword:
+                await WaitForEarlierProblemsAsync();
                 await RepeatHarmlessAsync(FailToLogInAsync);
                 break;
             case DrillFault.DatabaseFull:
+                await WaitForEarlierProblemsAsync();
                 _repairs.Push(probe.ReleaseDatabaseAsync);
                 await RepeatHarmlessAsync(() => probe.FillDatabaseAsync(hosts.Database));
                 break;
@@ -97,10 +120,10 @@ internal sealed class LiveNodeFaults(
         Task SetLinksAsync(bool up) => Task.WhenAll(nodes.Select(node => node.SetLinkAsync(up, LabNetwork.Clients)));
     }
 
-    private Task RejectAsync(IReadOnlyList<LabHost> nodes)
+    private Task RejectAsync(IReadOnlyList<LabHost> nodes, LabHost? onlyHost = null)
     {
         _repairs.Push(() => hosts.Database.SetRejectedAsync([]));
-        return hosts.Database.SetRejectedAsync(nodes);
+        return hosts.Database.SetRejectedAsync(nodes, onlyHost);
     }
 
     private void SilenceDns(IReadOnlyList<LabHost> nodes)
@@ -135,7 +158,7 @@ internal sealed class LiveNodeFaults(
         await ExpectNoProblemAsync();
     }
 
-    /// <summary>Keeps a fault of all nodes until Pacemaker knows of it, and then repairs it.</summary>
+    /// <summary>Keeps a fault that no move can cure until Pacemaker knows of it, and then repairs it.</summary>
     private async Task EndureAsync(string problem, TimeSpan duration)
     {
         try
@@ -162,6 +185,19 @@ internal sealed class LiveNodeFaults(
             exitCode = status.ExitCode;
             return !status.Ok && status.Output.Contains(problem, StringComparison.Ordinal);
         }
+    }
+
+    private static async Task RunConsoleAsync(LabHost node, string command)
+    {
+        string[] admin = [.. SelfCommand.Arguments, "admin", "--config", ClusterBundle.PoolerConfigPath, command];
+        if (await node.RunAsync(admin, s_statusTimeout) is { Ok: false } result)
+            throw new ClusterException($"{command} failed on {node.Name}: {result.ErrorMessage}");
+    }
+
+    private async Task WaitForEarlierProblemsAsync()
+    {
+        if (!await Polling.UntilAsync(async () => (await RunStatusAsync()).Ok, s_problemLifetime, clock, cancellation))
+            await ExpectNoProblemAsync();
     }
 
     private async Task ExpectNoProblemAsync()

@@ -1,6 +1,6 @@
 # Controls PostgreSQL on one of a lab's database hosts.
 # $1: the host's directory, $2: PostgreSQL's programs, $3 and $4: its user and group ID,
-# then one of: create [DIRECTORY] | follow ADDRESS | restart MODE | reload | promote
+# then one of: create [DIRECTORY] | follow ADDRESS | restart MODE | start | stop | reload | promote
 set -eu
 own=$1 programs=$2 uid=$3 gid=$4
 shift 4
@@ -50,5 +50,5 @@ follow)
     control start
     ;;
 restart) control restart --mode "$2" ;;
-reload | promote) control "$1" ;;
+start | stop | reload | promote) control "$1" ;;
 esac

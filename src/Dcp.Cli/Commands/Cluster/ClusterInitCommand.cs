@@ -52,7 +52,7 @@ internal static class ClusterInitCommand
             if (config.ClusterEntries.Count == 0)
                 throw new ClusterInputException($"{file} has no [cluster] section");
             (cluster, var clusterProblems) = ClusterConfigReader.Read(config);
-            problems = [.. problems, .. clusterProblems];
+            problems = [.. problems, .. clusterProblems, .. await DeploymentChecks.RunAsync(config)];
         }
 
         foreach (var problem in problems.Where(problem => problem.Severity != ProblemSeverity.Note))

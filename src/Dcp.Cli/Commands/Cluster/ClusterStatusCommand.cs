@@ -66,7 +66,8 @@ internal sealed record ClusterReport(
                         : node.IsStarting ? "starting"
                         : node.IsOnline ? "online"
                         : "offline",
-                    node.ReachesDatabase
+                    node.ReachesDatabase,
+                    view.RunsPooler(node.Name) ? node.Problems : []
                 )),
             ],
             view.Resources.Where(resource => resource.IsVip)
@@ -75,7 +76,12 @@ internal sealed record ClusterReport(
 }
 
 /// <param name="Database">Whether the host's dcp can reach a database; null if unknown.</param>
-internal sealed record ClusterReportHost(string Name, string State, bool? Database);
+internal sealed record ClusterReportHost(
+    string Name,
+    string State,
+    bool? Database,
+    IReadOnlyList<NodeProblem> Problems
+);
 
 [JsonSerializable(typeof(ClusterReport))]
 [JsonSourceGenerationOptions(WriteIndented = true, PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]

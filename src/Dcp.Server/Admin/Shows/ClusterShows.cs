@@ -53,8 +53,10 @@ internal sealed class FingerprintShow() : Show<(string Kind, string Name, string
 {
     private static readonly Table<(string Kind, string Name, string Digest)> s_table =
     [
-        Text("kind", "file, setting, users, listener, address or rejection; only for administrators, in a cluster", f =>
-            f.Kind
+        Text(
+            "kind",
+            "file, setting, users, listener, address, rejection, primary or problems; only for administrators, in a cluster",
+            f => f.Kind
         ),
         Text(
             "name",
@@ -75,16 +77,17 @@ internal sealed class FingerprintShow() : Show<(string Kind, string Name, string
             yield return (ConfigFingerprint.SettingKind, name, digest);
         if (config is { HasNoUsers: true, Frontends.Count: 0 })
             yield return (ConfigFingerprint.UsersKind, "", ConfigFingerprint.NoUsers);
-        foreach (var problem in context.Host.Log.Problems.All)
-        {
-            if (problem is { Kind: ProblemKind.Listen, EndedAt: null })
-                yield return (ConfigFingerprint.ListenerKind, problem.Subject, "");
-        }
-
+        var problems = context.Host.Log.Problems.Current;
+        if (problems.Count > 0)
+            yield return (ConfigFingerprint.ProblemsKind, "", "");
+        foreach (var problem in problems.Where(problem => problem.Kind == ProblemKind.Listen))
+            yield return (ConfigFingerprint.ListenerKind, problem.Subject, "");
         foreach (var address in cluster.DatabaseAddresses)
             yield return (ConfigFingerprint.AddressKind, address.ToString(), "");
         if (cluster.DatabaseRejection is { } rejection)
             yield return (ConfigFingerprint.RejectionKind, rejection, "");
+        if (cluster.PrimaryLoss is { } loss)
+            yield return (ConfigFingerprint.PrimaryLossKind, loss, "");
     }
 }
 

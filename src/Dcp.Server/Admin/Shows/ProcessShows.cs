@@ -56,6 +56,9 @@ internal sealed class ProblemsShow() : Show<Problem>("PROBLEMS", Table)
 
     private protected override async ValueTask<IEnumerable<Problem>> GetRowsAsync(ConsoleContext context)
     {
+        // Pacemaker's monitor asks every second, and must neither wait for the database nor add to its load.
+        if (Session.ClusterMonitorLogin.Matches(context.Session))
+            return context.Host.Log.Problems.Current;
         await context.Control.Diagnostics.WatchAsync();
 
         // A script may ask right after its PAUSE or RESUME.

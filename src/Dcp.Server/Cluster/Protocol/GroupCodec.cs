@@ -21,6 +21,9 @@ internal static class GroupCodec
     /// </summary>
     internal const int MaxBudgetLines = 100;
 
+    /// <summary>Limit of the keys in <see cref="UsablePrimaries"/>, which then takes 400 kB.</summary>
+    internal const int MaxPrimaries = 50_000;
+
     private const int MaxSecretLength = 256;
     private const int Magic = 0xDC;
 
@@ -33,6 +36,7 @@ internal static class GroupCodec
         NodeCommandResponse = 5,
         Goodbye = 6,
         NodeOff = 7,
+        UsablePrimaries = 8,
         BudgetSync = 16,
         BudgetDemand = 17,
         BudgetRelease = 18,
@@ -86,6 +90,7 @@ internal static class GroupCodec
             NodeCommandResponse => Kind.NodeCommandResponse,
             Goodbye => Kind.Goodbye,
             NodeOff => Kind.NodeOff,
+            UsablePrimaries => Kind.UsablePrimaries,
             BudgetSync => Kind.BudgetSync,
             BudgetDemand => Kind.BudgetDemand,
             BudgetRelease => Kind.BudgetRelease,
@@ -123,6 +128,10 @@ internal static class GroupCodec
             case NodeOff nodeOff:
                 output.WriteInt64(nodeOff.ViewId);
                 output.WriteInt32(nodeOff.NodeId);
+                break;
+            case UsablePrimaries primaries:
+                output.WriteInt32(primaries.Keys.Length);
+                Array.ForEach(primaries.Keys, output.WriteInt64);
                 break;
             case BudgetSync sync:
                 Write(output, sync);
@@ -194,6 +203,7 @@ internal static class GroupCodec
             ),
             Kind.Goodbye => new Goodbye(),
             Kind.NodeOff => new NodeOff(input.ReadInt64(), input.ReadCount(MaxNodes)),
+            Kind.UsablePrimaries => ReadPrimaries(ref input),
             Kind.BudgetSync => ReadSync(ref input),
             Kind.BudgetDemand => new BudgetDemand(
                 input.ReadString(MaxNameLength),
@@ -219,6 +229,14 @@ internal static class GroupCodec
             ),
             _ => null,
         };
+
+    private static UsablePrimaries ReadPrimaries(ref GroupMessageReader input)
+    {
+        var keys = new long[input.ReadCount(MaxPrimaries)];
+        for (var i = 0; i < keys.Length; i++)
+            keys[i] = input.ReadInt64();
+        return new UsablePrimaries(keys);
+    }
 
     private static BudgetSync ReadSync(ref GroupMessageReader input)
     {

@@ -56,6 +56,10 @@ internal sealed record BudgetReserved(int NodeId, int SyncNumber, int RequestNum
 /// <summary>A node that is not a member is certainly powered off, as found out in this membership.</summary>
 internal sealed record NodeOff(long ViewId, int NodeId) : GroupMessage;
 
+/// <summary>The primaries that the sender can use. It replaces the sender's last such message.</summary>
+/// <param name="Keys">A hash of the entry's name and the host's address for each.</param>
+internal sealed record UsablePrimaries(long[] Keys) : GroupMessage;
+
 /// <summary>The sender has closed its servers and ends.</summary>
 internal sealed record Goodbye : GroupMessage;
 

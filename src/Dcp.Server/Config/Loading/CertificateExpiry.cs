@@ -1,28 +1,35 @@
+using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Dcp.Server.Config;
 
-/// <summary>Finds out when the certificates that dcp presents expire.</summary>
-internal static class CertificateExpiry
+/// <summary>The certificate that expires first in a file that dcp presents, which may hold a chain.</summary>
+internal sealed record CertificateExpiry(string File, DateTimeOffset NotBefore, DateTimeOffset NotAfter)
 {
-    /// <summary>The earliest expiry in each certificate file, which may hold a chain.</summary>
-    internal static IReadOnlyList<(string File, DateTimeOffset NotAfter)> Read(DcpConfig config) =>
+    private static readonly TimeSpan s_maxNotice = TimeSpan.FromDays(14);
+
+    /// <summary>Certificates that live only for hours or days are usually renewed before this share is left.</summary>
+    private const double NoticeShare = 0.2;
+
+    internal static IReadOnlyList<CertificateExpiry> Read(DcpConfig config) =>
         [
-            .. from file in ConfigFiles.ExpandPerUserFiles(ConfigFiles.Certificates(config))
-            let notAfter = FindEarliestExpiry(Ini.TextFile.Read(file, Ini.TextFile.MaxConfigSize, out _, out _))
-            where notAfter is not null
-            select (file, notAfter.Value),
+            .. ConfigFiles
+                .ExpandPerUserFiles(ConfigFiles.Certificates(config))
+                .Select(file => Find(file, Ini.TextFile.Read(file, Ini.TextFile.MaxConfigSize, out _, out _)))
+                .OfType<CertificateExpiry>(),
         ];
 
     /// <summary>Null if the text has no valid certificate in PEM format.</summary>
-    internal static DateTimeOffset? FindEarliestExpiry(string? pem)
+    internal static CertificateExpiry? Find(string file, string? pem)
     {
         X509Certificate2Collection chain = [];
         try
         {
             chain.ImportFromPem(pem);
-            return chain.Min(certificate => (DateTimeOffset?)certificate.NotAfter.ToUniversalTime());
+            return chain.MinBy(certificate => certificate.NotAfter) is { } first
+                ? new(file, first.NotBefore.ToUniversalTime(), first.NotAfter.ToUniversalTime())
+                : null;
         }
         catch (CryptographicException)
         {
@@ -33,5 +40,15 @@ internal static class CertificateExpiry
             foreach (var certificate in chain)
                 certificate.Dispose();
         }
+    }
+
+    /// <summary>Null unless the certificate has expired, or is near its end.</summary>
+    internal string? Describe(DateTimeOffset now)
+    {
+        var timeLeft = NotAfter - now;
+        if (timeLeft > s_maxNotice || timeLeft > (NotAfter - NotBefore) * NoticeShare)
+            return null;
+        var date = NotAfter.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
+        return $"a certificate in {File} {(timeLeft > TimeSpan.Zero ? "expires" : "expired")} on {date}";
     }
 }

@@ -40,6 +40,12 @@ internal static class ConfigFiles
             .. config.Entries.Select(entry => entry.Tls.CertFile),
         ]);
 
+    /// <summary>Clients or databases see this certificate. The dashboard's does not count.</summary>
+    internal static bool IsCertificateInUse(DcpConfig config, string file) =>
+        (file == config.Pooler.ClientTlsCertFile && config.Pooler.ClientTlsSslMode != SslMode.Disable)
+        || file == config.Pooler.ServerTlsCertFile
+        || config.Entries.Any(entry => entry.Tls.CertFile == file);
+
     /// <summary>Replaces each name with <c>%u</c> by the files that exist for it.</summary>
     internal static IEnumerable<string> ExpandPerUserFiles(IEnumerable<string> files) =>
         files.SelectMany(file => UserFile.IsPerUser(file) ? FindPerUser(file) : [file]).Distinct();

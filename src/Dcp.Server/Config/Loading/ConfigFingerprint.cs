@@ -26,6 +26,12 @@ internal static class ConfigFingerprint
     /// <summary>The kind of the entry with the error of a database that rejects this node.</summary>
     internal const string RejectionKind = "rejection";
 
+    /// <summary>The kind of the entry that says why this node alone has lost a primary.</summary>
+    internal const string PrimaryLossKind = "primary";
+
+    /// <summary>An entry of this kind says that SHOW PROBLEMS answers a monitor at once.</summary>
+    internal const string ProblemsKind = "problems";
+
     private const int DigestLength = 8;
 
     /// <summary>Returns a digest of each file's current content, by path.</summary>

@@ -5,7 +5,7 @@ namespace Dcp.Server.Config;
 /// <param name="CertificateExpiries">The expiry of each of dcp's own certificates.</param>
 internal sealed record LoadedFiles(
     IReadOnlyDictionary<string, string> Digests,
-    IReadOnlyList<(string File, DateTimeOffset NotAfter)> CertificateExpiries
+    IReadOnlyList<CertificateExpiry> CertificateExpiries
 )
 {
     internal static LoadedFiles None { get; } = new(new Dictionary<string, string>(), []);

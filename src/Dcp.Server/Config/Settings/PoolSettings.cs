@@ -176,7 +176,7 @@ internal static class PoolSettings
             "max_client_conn = 100",
             s => s.MaxClientConn,
             (s, v) => s with { MaxClientConn = v },
-            "Maximum number of client connections."
+            "Maximum number of client connections. 0 rejects all applications."
         ),
         new TypedSetting<int>(
             "default_pool_size = 20",

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Dcp.Server.Telemetry;
 using Dcp.Wire;
 
@@ -23,6 +24,9 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
     private static readonly TimeSpan s_window = TimeSpan.FromMinutes(1);
 
     private readonly ConcurrentDictionary<string, long> _lastFailedAtBySubject = new();
+
+    /// <summary>The pools that have logged in before. A removed pool must not stay in memory.</summary>
+    private readonly ConditionalWeakTable<Pool, object?> _provenPools = [];
     private readonly Lock _gate = new();
     private (long Since, int Count) _recentRejections;
 
@@ -31,6 +35,7 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
     {
         if (failure is null)
         {
+            _provenPools.TryAdd(pool, null);
             if (!_lastFailedAtBySubject.IsEmpty)
                 EndProblem(pool.GetName());
             return;
@@ -54,7 +59,12 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
             SqlState.InvalidPassword => "Check the user's password in auth_file or in the entry.",
             _ => error.Detail ?? "Check the user's password or certificate, and the database's pg_hba.conf.",
         };
-        AddProblem(poolName, $"{poolName}: dcp cannot log in to the database: {error.Message}.", advice);
+        AddProblem(
+            poolName,
+            IsOutage(pool, error) ? Severity.Critical : Severity.Warning,
+            $"{poolName}: dcp cannot log in to the database: {error.Message}.",
+            advice
+        );
     }
 
     /// <summary>Records the result of auth_query; <paramref name="problem"/> is null for a success.</summary>
@@ -68,6 +78,7 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
         else
             AddProblem(
                 subject,
+                GetSeverity(pool.Database),
                 $"{subject} fails, so clients cannot log in: {problem}.",
                 "Correct auth_query or the privileges of auth_user. Test it with 'dcp check --ask'."
             );
@@ -82,6 +93,7 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
         else
             AddProblem(
                 subject,
+                GetSeverity(database),
                 $"{database.Name}/{user}: dcp cannot verify the client's password: {verdict.Reason}.",
                 "Check that the database is reachable, and that its pg_hba.conf asks dcp for a password."
             );
@@ -104,6 +116,7 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
 
         AddProblem(
             ClientsSubject,
+            Severity.Warning,
             $"clients cannot log in: {error.Message}.",
             error.SqlState is ['2', '8', ..]
                 ? "Check the client's user name and password."
@@ -124,7 +137,32 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
         }
     }
 
-    private void AddProblem(string subject, string summary, string remedy, string evidence = "")
+    /// <summary>
+    /// A pool without servers serves no client. But a login that has never worked may be one client's mistake, if other
+    /// users of the database are served, or if the client has chosen the database's name.
+    /// </summary>
+    private bool IsOutage(Pool pool, PoolError error)
+    {
+        if (HasServers(pool))
+            return false;
+        var mayBeMistyped =
+            pool.Database.Config.IsAutoCreated
+            && error.SqlState is not (SqlState.InvalidPassword or SqlState.TooManyConnections);
+        return HasWorked(pool) || !(mayBeMistyped || pool.Database.AllPools.Any(HasServers));
+
+        bool HasWorked(Pool candidate) => _provenPools.TryGetValue(candidate, out _);
+
+        bool HasServers(Pool candidate) =>
+            HasWorked(candidate)
+            && candidate.Snapshot() is var snapshot
+            && snapshot.Servers.Count > snapshot.LoginCount;
+    }
+
+    /// <summary>Under a wildcard entry, one client can name a database that is not set up for dcp.</summary>
+    private static Severity GetSeverity(Database database) =>
+        database.Config.IsAutoCreated ? Severity.Warning : Severity.Critical;
+
+    private void AddProblem(string subject, Severity severity, string summary, string remedy, string evidence = "")
     {
         lock (_gate)
         {
@@ -132,7 +170,7 @@ internal sealed class LoginFailureReporter(Problems problems, TimeProvider clock
                 return;
             _lastFailedAtBySubject[subject] = clock.GetTimestamp();
             problems.Add(
-                new Problem(ProblemKind.Login, Severity.Critical, subject)
+                new Problem(ProblemKind.Login, severity, subject)
                 {
                     Summary = summary,
                     Evidence = evidence,

@@ -20,7 +20,7 @@ internal static class MetricsCollector
                 control.Cluster is { } cluster ? cluster.HasQuorum == true : null,
                 control.ClusterManager?.ReadHealth()
             ),
-            CollectCertificates(control.LoadedFiles.CertificateExpiries),
+            CollectCertificates(control.LoadedFiles.CertificateExpiries.Select(found => (found.File, found.NotAfter))),
         ];
 
     /// <summary>The metrics of problems on this host.</summary>
@@ -115,7 +115,7 @@ internal static class MetricsCollector
             "dcp.cluster.node.fault",
             "",
             MetricType.Gauge,
-            "1 while a node cannot serve clients for this reason: no_link, database_unreachable or rejected."
+            "1 while a node cannot serve clients for this reason: no_link, database_unreachable, rejected or primary_lost."
         );
         if (health is not null)
         {

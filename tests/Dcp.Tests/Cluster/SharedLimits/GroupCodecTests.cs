@@ -44,6 +44,18 @@ public sealed class GroupCodecTests
         });
 
     [Fact]
+    public void Usable_primaries_keep_their_encoding()
+    {
+        const string hex = "dc0108000000020000000000000001ffffffffffffffff";
+
+        Assert.Equal(hex, Convert.ToHexStringLower(GroupCodec.Encode(new UsablePrimaries([1, -1]))));
+        Assert.Equal(
+            [1, -1],
+            Assert.IsType<UsablePrimaries>(GroupCodec.Decode(Convert.FromHexString(hex), out _)).Keys
+        );
+    }
+
+    [Fact]
     public void Messages_survive_encoding_and_decoding() => Assert.All(s_messages, message =>
         {
             Assert.Equal(message, GroupCodec.Decode(GroupCodec.Encode(message), out var problem));
